@@ -40,6 +40,14 @@ const char *command_type_name(enum map_value_type type)
         return "string";
     case MAP_VALUE_ANSWER:
         return "answer";
+    case MAP_VALUE_HASH:
+        return "hash";
+    case MAP_VALUE_LIST:
+        return "list";
+    case MAP_VALUE_SET:
+        return "set";
+    case MAP_VALUE_SORTED_SET:
+        return "zset";
     }
     return "unknown";
 }

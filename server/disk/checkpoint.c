@@ -12,6 +12,9 @@
  *
  * If the disk has no room for it, its changes go back to the active table, if they fit there. The next
  * checkpoint may be smaller.
+ *
+ * A checkpoint removes only so many nodes of dead trees. While some are left, more checkpoints follow: one
+ * after the other on an idle node, and else after checkpoint_idle_ms at the latest.
  */
 #include "checkpoint.h"
 
@@ -98,14 +101,28 @@ static bool is_urgent(const struct replica *replica)
     return map_durable_index(replica->map) < replica->checkpointing->urgent_index;
 }
 
+static bool has_work(const struct replica *replica)
+{
+    return !map_is_clean(replica->map) || map_has_dead_nodes(replica->map);
+}
+
+/* When a checkpoint is due for dead nodes, although the node is not idle. */
+static uint64_t sweep_ms(const struct replica *replica)
+{
+    return map_has_dead_nodes(replica->map) && !is_replaying(replica)
+               ? replica->checkpointing->ended_ms + replica->options.checkpoint_idle_ms
+               : UINT64_MAX;
+}
+
 static bool is_due(const struct replica *replica)
 {
-    if (map_is_clean(replica->map) || replica->is_within_entry) {
+    if (!has_work(replica) || replica->is_within_entry) {
         return false;
     }
     return map_is_freeze_due(replica->map) || (!is_replaying(replica) && has_grown(replica)) ||
            disk_space_wants_checkpoint(replica) || backup_wants_checkpoint(replica) ||
-           replica->disk_space->checkpoint_is_full || is_urgent(replica) || is_idle(replica);
+           replica->disk_space->checkpoint_is_full || is_urgent(replica) || is_idle(replica) ||
+           replica->now_ms >= sweep_ms(replica);
 }
 
 /* ---- how fast ------------------------------------------------------------------------------------ */
@@ -242,11 +259,12 @@ uint64_t checkpoint_deadline_ms(const struct replica *replica)
     if (replica->map_write == NULL && !waits_for_log(replica)) {
         deadline_ms = disk_space_map_check_ms(replica);
     }
-    if (!map_is_clean(replica->map) && replica->checkpointing->frozen == NULL) {
+    if (has_work(replica) && replica->checkpointing->frozen == NULL) {
         const uint64_t idle_ms = replica->checkpointing->last_write_ms + replica->options.checkpoint_idle_ms;
         const uint64_t wanted_ms = disk_space_checkpoint_ms(replica);
         deadline_ms = idle_ms < deadline_ms ? idle_ms : deadline_ms;
         deadline_ms = wanted_ms < deadline_ms ? wanted_ms : deadline_ms;
+        deadline_ms = sweep_ms(replica) < deadline_ms ? sweep_ms(replica) : deadline_ms;
     }
     return deadline_ms;
 }

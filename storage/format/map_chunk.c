@@ -60,7 +60,7 @@ enum storage_status map_chunk_open(struct map_chunk_chain *chain, const uint8_t 
             number);
     }
     if (chunk[0] != MAP_CHUNK_FORM || storage_get_u16(chunk + 2) != 0 || chunk[1] < MAP_CHUNK_META ||
-        chunk[1] >= MAP_CHUNK_KINDS_END) {
+        (chunk[1] >= MAP_CHUNK_ROWS_END && chunk[1] != MAP_CHUNK_NODES)) {
         return storage_fail(error, STORAGE_INCOMPATIBLE,
                             "chunk %llu of the snapshot has form %u and kind %u, which this kvd does not "
                             "know: use the version of "

@@ -14,7 +14,7 @@
  * another stream is noticed at once, and the last checksum is one of the whole stream. Against accidents, not
  * against malice (the bus proves who is at the other end).
  *
- * A stream is one META, then the rows and RECORDS in as many as it takes, then one END. Bodies:
+ * A stream is one META, then the rows, RECORDS and NODES in as many as it takes, then one END. Bodies:
  * META     the record `meta` in its envelope, as it stands in the map.
  * SCRIPTS  a piece of the record `scripts` in its envelope, if the map has one. kvd reads them since rules
  *          version 5, and there are none before it.
@@ -26,6 +26,8 @@
  * the
  *          latter already, and does not stand before it. Part after part of the map (map_databases.h), in the
  *          order of names, each key once.
+ * NODES    the same of the nodes of all trees that live, in the order of their keys, if there are any. Key and
+ *          value are those of the table `nodes` (map_node_record.h).
  * END      count of records (8), sum of their hashes, which is the digest (8).
  */
 #ifndef MAP_CHUNK_H
@@ -45,11 +47,12 @@ enum map_chunk_kind {
     MAP_CHUNK_SCRIPTS = 4,
     MAP_CHUNK_USERS = 5,
     MAP_CHUNK_DATABASES = 6,
+    MAP_CHUNK_NODES = 32, /* leaves room for more rows */
 };
 
 enum {
     MAP_CHUNK_FORM = 1,
-    MAP_CHUNK_KINDS_END = MAP_CHUNK_SCRIPTS + MAP_ROWS_COUNT,
+    MAP_CHUNK_ROWS_END = MAP_CHUNK_SCRIPTS + MAP_ROWS_COUNT,
     MAP_CHUNK_HEAD_BYTES = 24,
     MAP_CHUNK_BYTES_MAX = 256 * 1024, /* with its head */
     MAP_CHUNK_RECORD_HEAD_BYTES = 6,

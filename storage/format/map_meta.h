@@ -4,6 +4,7 @@
 #ifndef MAP_META_H
 #define MAP_META_H
 
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 
@@ -35,10 +36,20 @@ struct map_version {
 enum map_value_type {
     MAP_VALUE_STRING = 1,
     MAP_VALUE_ANSWER = 2, /* of a command that ran ONCE; rules version 5 */
+    MAP_VALUE_HASH = 3,
+    MAP_VALUE_LIST = 4,
+    MAP_VALUE_SET = 5,
+    MAP_VALUE_SORTED_SET = 6,
 };
+
+static inline bool map_type_is_collection(enum map_value_type type)
+{
+    return type >= MAP_VALUE_HASH && type <= MAP_VALUE_SORTED_SET;
+}
 
 struct map_value {
     enum map_value_type type;
+    bool has_nodes; /* of a collection: the bytes are the root of a tree (map_node.h) */
     struct map_version version;
     uint64_t expiry_ms; /* when it is gone, see MAP_EXPIRY_IS_WALL_CLOCK; 0: never */
     const uint8_t *bytes;

@@ -2,6 +2,16 @@
  *
  * A large collection is a tree (server/collections/). Its nodes are records of their own. Whoever keeps them
  * does not know what they hold.
+ *
+ * What the map (MAP_NODE_CALLS) promises and asks:
+ * - A tree lives as long as a key has its root. One key at most has it, in the database of its nodes.
+ * - A new tree must get its key in the entry that made it. Otherwise it is dead.
+ * - The nodes of a tree that has died can be read until the end of that entry, unless the database is cleared.
+ *   Until then a key may also get its root again.
+ * - Whoever changes a node puts the root too, in the same entry: it has the sum of the nodes' hashes.
+ * - The bytes of a node or of a key's value stay valid while other nodes and keys are put or removed. They are
+ *   gone when that node or key is put or removed, the database is cleared, the draft that has them is dropped,
+ *   or a checkpoint ends or is thawed.
  */
 #ifndef MAP_NODE_H
 #define MAP_NODE_H
@@ -12,6 +22,9 @@
 
 struct map;
 
+/* A field and its value take 16 MiB. Items that cannot be told apart by their hashes share a node. */
+enum { MAP_NODE_BYTES_MAX = 1024 * 1024 * 1024 };
+
 /* The entry that made the tree, and a number within that entry. */
 struct map_tree {
     uint64_t entry;
@@ -19,7 +32,7 @@ struct map_tree {
 };
 
 struct map_node {
-    const uint8_t *bytes; /* borrowed until the next change of the map */
+    const uint8_t *bytes; /* borrowed, see above */
     size_t size;
     uint64_t hash; /* of the node and its place */
 };

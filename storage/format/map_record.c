@@ -1,6 +1,7 @@
 /* map_record.c: see map_record.h. */
 #include "map_record.h"
 
+#include "map_node_record.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 #include "storage_hash.h"
@@ -11,7 +12,7 @@ static void map_record_encode_head(uint8_t *head, const struct map_value *value)
 {
     head[0] = (uint8_t)value->type;
     head[1] = MAP_RECORD_FORM;
-    storage_put_u16(head + 2, 0);
+    storage_put_u16(head + 2, value->has_nodes ? MAP_RECORD_HAS_NODES : 0);
     storage_put_u32(head + 4, value->version.command);
     storage_put_u64(head + 8, value->version.index);
     storage_put_u64(head + 16, value->expiry_ms);
@@ -46,11 +47,17 @@ uint64_t map_record_hash(const uint8_t *key, size_t key_size, const struct map_v
     return storage_hash_chain(hash, value->bytes, value->size);
 }
 
+bool map_record_get_key(const uint8_t *name, size_t name_size, struct map_value *value, struct map_key *key)
+{
+    return map_name_get_key(name, name_size, value, key) &&
+           (!value->has_nodes || value->size == MAP_ROOT_BYTES);
+}
+
 bool map_record_is_sound(const uint8_t *name, size_t name_size, const struct map_record *record)
 {
     struct map_value value = record->value;
     struct map_key key;
-    return map_name_get_key(name, name_size, &value, &key) &&
+    return map_record_get_key(name, name_size, &value, &key) &&
            map_record_hash(key.bytes, key.size, &value) == record->hash;
 }
 
@@ -65,11 +72,17 @@ void map_record_encode(uint8_t *bytes, const struct map_value *value, uint64_t h
 
 bool map_record_decode(const uint8_t *bytes, size_t size, struct map_record *record)
 {
-    if (size < MAP_RECORD_HEAD_BYTES || bytes[0] < MAP_VALUE_STRING || bytes[0] > MAP_VALUE_ANSWER ||
-        bytes[1] != MAP_RECORD_FORM || storage_get_u16(bytes + 2) != 0) {
+    if (size < MAP_RECORD_HEAD_BYTES || bytes[0] < MAP_VALUE_STRING || bytes[0] > MAP_VALUE_SORTED_SET ||
+        bytes[1] != MAP_RECORD_FORM) {
         return false;
     }
-    record->value.type = (enum map_value_type)bytes[0];
+    const enum map_value_type type = (enum map_value_type)bytes[0];
+    const uint16_t flags = storage_get_u16(bytes + 2);
+    if (flags != 0 && (flags != MAP_RECORD_HAS_NODES || !map_type_is_collection(type))) {
+        return false;
+    }
+    record->value.type = type;
+    record->value.has_nodes = flags != 0;
     record->value.version.command = storage_get_u32(bytes + 4);
     record->value.version.index = storage_get_u64(bytes + 8);
     record->value.expiry_ms = storage_get_u64(bytes + 16);

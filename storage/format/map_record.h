@@ -5,7 +5,7 @@
  * | offset | bytes | field                                              |
  * |      0 |     1 | type (enum map_value_type)                         |
  * |      1 |     1 | form: 1                                            |
- * |      2 |     2 | flags: 0                                           |
+ * |      2 |     2 | flags: 1, the value is a root (map_node_record.h)  |
  * |      4 |     4 | version.command                                    |
  * |      8 |     8 | version.index                                      |
  * |     16 |     8 | expiry in ms, 0: never (MAP_EXPIRY_IS_WALL_CLOCK)  |
@@ -25,6 +25,7 @@
 enum {
     MAP_RECORD_HEAD_BYTES = 32,
     MAP_RECORD_FORM = 1,
+    MAP_RECORD_HAS_NODES = 1, /* a flag */
     MAP_META_FORM = 1,
     MAP_META_FIXED_BYTES = 64,
     MAP_ROW_FORM = 1,
@@ -43,6 +44,9 @@ int map_name_compare(const uint8_t *left, size_t left_size, const uint8_t *right
 
 /* Of the value as users know it. */
 uint64_t map_record_hash(const uint8_t *key, size_t key_size, const struct map_value *value);
+
+/* As map_name_get_key(). A root must also have its size. */
+bool map_record_get_key(const uint8_t *name, size_t name_size, struct map_value *value, struct map_key *key);
 
 /* Has it, as it is stored under this name, the hash that it should have? */
 bool map_record_is_sound(const uint8_t *name, size_t name_size, const struct map_record *record);

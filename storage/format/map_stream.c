@@ -3,6 +3,7 @@
 
 #include "map_chunk.h"
 #include "map_databases.h"
+#include "map_node_record.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 #include "storage_memory.h"
@@ -32,6 +33,9 @@ struct map_stream {
     uint64_t keys_count, digest;     /* of all parts; keys_count <= meta.key_count */
     size_t last_name_size;           /* 0: none of this part has come */
     uint8_t last_name[MAP_NAME_BYTES_MAX];
+    bool has_nodes;                         /* all records have come */
+    struct map_node_key last_node;          /* zero: none has come */
+    uint64_t nodes_missing[MAP_DATABASES];  /* the sums in the part's roots, less the hashes of its nodes */
     struct kept_bytes pending;              /* the beginning of a record whose rest is in later chunks */
     struct kept_bytes rows[MAP_ROWS_COUNT]; /* their records, as far as they have come */
     uint32_t rows_whole;                    /* those before have come, and were checked */
@@ -112,6 +116,10 @@ static void map_stream_count(struct map_stream *stream, const struct map_stream_
     stream->part_keys++;
     stream->digest += record->decoded.hash;
     stream->part_digest += record->decoded.hash;
+    if (record->decoded.value.has_nodes) {
+        stream->nodes_missing[record->part] +=
+            map_root_read(record->name, record->name_size, &record->decoded.value).nodes_sum;
+    }
     stream->last_name_size = record->name_size;
     memcpy(stream->last_name, record->name, record->name_size);
 }
@@ -160,6 +168,35 @@ static enum storage_status map_stream_take_record(struct map_stream *stream, con
     return stream->visit == NULL ? STORAGE_OK : stream->visit(stream->context, &record, error);
 }
 
+static enum storage_status map_stream_take_node(struct map_stream *stream, const uint8_t *bytes, size_t size,
+                                                struct storage_error *error)
+{
+    const uint8_t *const key = bytes + MAP_CHUNK_RECORD_HEAD_BYTES;
+    const struct map_stream_record record = {.part = key[0],
+                                             .is_node = true,
+                                             .name = key,
+                                             .name_size = MAP_NODE_KEY_BYTES,
+                                             .bytes = key + MAP_NODE_KEY_BYTES,
+                                             .size = size - MAP_CHUNK_RECORD_HEAD_BYTES - MAP_NODE_KEY_BYTES};
+    struct map_node node;
+    if (!map_node_decode(key, MAP_NODE_KEY_BYTES, record.bytes, record.size, &node)) {
+        return map_stream_fail(stream, "holds a damaged node of a collection (wrong checksum)", error);
+    }
+    if (memcmp(stream->last_node.bytes, key, MAP_NODE_KEY_BYTES) >= 0) {
+        return map_stream_fail(stream, "holds a node of a collection that is out of order", error);
+    }
+    memcpy(stream->last_node.bytes, key, MAP_NODE_KEY_BYTES);
+    stream->nodes_missing[record.part] -= node.hash;
+    return stream->visit == NULL ? STORAGE_OK : stream->visit(stream->context, &record, error);
+}
+
+static enum storage_status map_stream_take_whole(struct map_stream *stream, const uint8_t *bytes, size_t size,
+                                                 struct storage_error *error)
+{
+    return stream->has_nodes ? map_stream_take_node(stream, bytes, size, error)
+                             : map_stream_take_record(stream, bytes, size, error);
+}
+
 /* How many bytes the record has that begins so, as far as that is known: at first those that say it. */
 static enum storage_status map_stream_measure(const struct map_stream *stream, const uint8_t *bytes,
                                               size_t size, size_t *wanted, struct storage_error *error)
@@ -172,7 +209,11 @@ static enum storage_status map_stream_measure(const struct map_stream *stream, c
     const size_t record_size = storage_get_u32(bytes + 2);
     const bool is_long = key_size > MAP_SHORT_KEY_BYTES_MAX;
     const size_t before = MAP_RECORD_HEAD_BYTES + (is_long ? MAP_LONG_KEY_HEAD_BYTES + key_size : 0);
-    if (record_size < before || record_size > before + MAP_VALUE_BYTES_MAX) {
+    const bool is_possible = stream->has_nodes
+                                 ? key_size == MAP_NODE_KEY_BYTES && record_size >= MAP_NODE_HEAD_BYTES &&
+                                       record_size - MAP_NODE_HEAD_BYTES <= MAP_NODE_BYTES_MAX
+                                 : record_size >= before && record_size <= before + MAP_VALUE_BYTES_MAX;
+    if (!is_possible) {
         return map_stream_fail(stream, "holds a record of an impossible size", error);
     }
     *wanted += (is_long ? 0 : key_size) + record_size;
@@ -203,7 +244,7 @@ static enum storage_status map_stream_take_records(struct map_stream *stream, co
             status = map_stream_measure(stream, body, size, &wanted, error);
             bool whole = status == STORAGE_OK && wanted > MAP_CHUNK_RECORD_HEAD_BYTES && wanted <= size;
             if (whole) {
-                status = map_stream_take_record(stream, body, wanted, error);
+                status = map_stream_take_whole(stream, body, wanted, error);
             } else if (status == STORAGE_OK) {
                 keep(&stream->pending, body, size);
             }
@@ -217,7 +258,7 @@ static enum storage_status map_stream_take_records(struct map_stream *stream, co
             }
             if (status == STORAGE_OK && wanted > MAP_CHUNK_RECORD_HEAD_BYTES &&
                 stream->pending.size == wanted) {
-                status = map_stream_take_record(stream, stream->pending.bytes, wanted, error);
+                status = map_stream_take_whole(stream, stream->pending.bytes, wanted, error);
                 stream->pending.size = 0;
             }
         }
@@ -225,6 +266,16 @@ static enum storage_status map_stream_take_records(struct map_stream *stream, co
         size -= used;
     }
     return status;
+}
+
+static enum storage_status map_stream_take_nodes(struct map_stream *stream, const uint8_t *body, size_t size,
+                                                 struct storage_error *error)
+{
+    if (!stream->has_nodes && stream->pending.size > 0) {
+        return map_stream_fail(stream, "begins in the middle of a record", error);
+    }
+    stream->has_nodes = true;
+    return map_stream_take_records(stream, body, size, error);
 }
 
 /* A piece of a row, whose kind comes after those that are whole. */
@@ -291,6 +342,11 @@ static enum storage_status map_stream_take_end(struct map_stream *stream, const 
     if (keys_count != stream->keys_count || digest != stream->digest || stream->part != MAP_DATABASES) {
         return map_stream_fail(stream, "ends with a wrong count or digest of what came before", error);
     }
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        if (stream->nodes_missing[i] != 0) {
+            return map_stream_fail(stream, "ends with nodes of collections missing, or too many", error);
+        }
+    }
     stream->is_complete = true;
     return STORAGE_OK;
 }
@@ -305,10 +361,12 @@ static enum storage_status map_stream_take(struct map_stream *stream, const uint
     if (status != STORAGE_OK) {
         return status;
     }
-    if (stream->is_complete || (kind == MAP_CHUNK_META) == stream->has_meta) {
+    if (stream->is_complete || (kind == MAP_CHUNK_META) == stream->has_meta ||
+        (kind == MAP_CHUNK_RECORDS && stream->has_nodes)) {
         return map_stream_fail(stream, "does not belong there", error);
     }
-    const uint32_t row = kind < MAP_CHUNK_SCRIPTS ? MAP_ROWS_COUNT : (uint32_t)kind - MAP_CHUNK_SCRIPTS;
+    const bool is_row = kind >= MAP_CHUNK_SCRIPTS && kind != MAP_CHUNK_NODES;
+    const uint32_t row = is_row ? (uint32_t)kind - MAP_CHUNK_SCRIPTS : MAP_ROWS_COUNT;
     if (kind != MAP_CHUNK_META) {
         status = map_stream_end_rows(stream, row, error);
     }
@@ -320,6 +378,8 @@ static enum storage_status map_stream_take(struct map_stream *stream, const uint
         return map_stream_take_meta(stream, body, body_size, error);
     case MAP_CHUNK_RECORDS:
         return map_stream_take_records(stream, body, body_size, error);
+    case MAP_CHUNK_NODES:
+        return map_stream_take_nodes(stream, body, body_size, error);
     case MAP_CHUNK_END:
         return map_stream_take_end(stream, body, body_size, error);
     case MAP_CHUNK_SCRIPTS:

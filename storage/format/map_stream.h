@@ -3,8 +3,8 @@
  *
  * Nothing in a chunk is trusted. Checked are: form, size, number and checksum of each chunk; that META comes
  * first, END last, and nothing after it; sizes of each record before they are used; that the names of each
- * part ascend; each value's form and hash; at the end count and digest, against those of META. Memory is
- * bounded by one record, and grows only with bytes that really arrived.
+ * part ascend; each value's form and hash; at the end count and digest, against those of META; the same of nodes, whose hashes must have in each part the sum
+ * that its roots have. Memory is bounded by one record or node, and grows only with bytes that really arrived.
  */
 #ifndef MAP_STREAM_H
 #define MAP_STREAM_H
@@ -13,12 +13,13 @@
 #include "storage_status.h"
 
 struct map_stream_record {
-    unsigned part;       /* of the map */
-    const uint8_t *name; /* of its key */
+    unsigned part; /* of the map */
+    bool is_node;
+    const uint8_t *name; /* of its key; or the key of the node */
     size_t name_size;
-    const uint8_t *bytes; /* what the table `data` holds for it */
+    const uint8_t *bytes; /* what the table `data` or `nodes` holds for it */
     size_t size;
-    struct map_record decoded; /* of these bytes */
+    struct map_record decoded; /* of these bytes, unless it is a node */
 };
 
 /* Everything is borrowed for the call. Anything but STORAGE_OK ends the stream. */

@@ -2,6 +2,8 @@
  *
  * Every change updates key count and digest: the hash of the replaced value is subtracted, that of the new
  * one is added. The hash of the replaced value comes from the hash cache, or from the value's header.
+ *
+ * The hash cache never knows a root. Whoever replaces one needs its bytes, which name the tree that dies.
  */
 #include "map_internal.h"
 
@@ -14,8 +16,6 @@
 
 enum {
     KEY_WORK_BYTES = 256, /* in map_work_bytes(), beside the bytes of the value */
-    RELEASE_BYTES = 4 * 1024 * 1024,
-    RETIRED_BYTES_MIN = 1024 * 1024, /* smaller tables are freed at once */
 };
 
 static enum storage_status read_rows(struct map *map, struct storage_error *error)
@@ -296,11 +296,16 @@ static void subtract(struct map *map, struct map_part *part, struct hash_cache_v
 }
 
 static void add(struct map *map, struct map_part *part, struct hash_cache_key cache_key,
-                struct hash_cache_value value)
+                const struct map_value *stored, uint64_t content_hash)
 {
+    const struct hash_cache_value value = {content_hash, stored->expiry_ms != 0};
     map->changes_since_freeze++;
-    map_change_sums(map, part, 1, value.expires, value.content_hash);
-    hash_cache_put(&map->hash_cache, cache_key, value);
+    map_change_sums(map, part, 1, value.expires, content_hash);
+    if (stored->has_nodes) {
+        hash_cache_forget(&map->hash_cache, cache_key);
+    } else {
+        hash_cache_put(&map->hash_cache, cache_key, value);
+    }
 }
 
 /* ---- drafts ---- */
@@ -337,13 +342,12 @@ static bool put_in_draft(struct map *map, struct map_part *part, const struct ma
 {
     struct map_record record;
     const bool was_there = map_find(map, part, name, MAP_STORE_CHECK_SMALL, &record);
-    map_use_part(map, part);
-    part->draft = part->draft != NULL ? part->draft : write_buffer_create(false, map->store->page_bytes);
+    struct write_buffer *draft = map_draft_of(map, part);
     part->draft_keys += (value != NULL) - was_there;
     if (value != NULL) {
-        write_buffer_put(part->draft, name->hash, name->bytes, name->size, value, 0);
+        write_buffer_put(draft, name->hash, name->bytes, name->size, value, 0);
     } else if (was_there) {
-        write_buffer_delete(part->draft, name->hash, name->bytes, name->size);
+        write_buffer_delete(draft, name->hash, name->bytes, name->size);
     }
     return was_there;
 }
@@ -355,6 +359,7 @@ void map_begin_entry(struct map *map, uint64_t index, uint64_t term, uint64_t lo
     assert(!map->in_entry);
     assert(index == map->meta.applied_index + 1);
     assert(term >= map->meta.applied_term);
+    map->entry_trees_count = 0;
     map->in_entry = true;
     map->entry_term = term;
     if (log_time_ms > map->meta.log_time_ms) {
@@ -409,36 +414,59 @@ struct map_row map_get_row(const struct map *map, enum map_row_kind kind)
     return map_row_get(&map->rows[kind]);
 }
 
-/* The table that takes the part's writes. */
-static struct write_buffer *active_of(struct map *map, struct map_part *part)
+/* What a write replaces. */
+struct replaced {
+    struct hash_cache_value value;
+    bool has_nodes;
+    struct map_tree tree; /* if it has nodes */
+};
+
+static struct map_tree tree_of(const struct map_name *name, const struct map_value *stored)
 {
-    if (part->active == map->nothing) {
-        map_use_part(map, part);
-        part->active = write_buffer_create(false, map->store->page_bytes);
-    }
-    return part->active;
+    return map_root_read(name->bytes, name->size, stored).tree;
 }
 
-/* What a write replaces. False: the key is not there. */
+/* False: the key is not there. */
 static bool find_replaced(struct map *map, struct map_part *part, const struct map_name *name,
-                          struct hash_cache_key cache_key, struct hash_cache_value *replaced)
+                          struct hash_cache_key cache_key, struct replaced *replaced)
 {
     struct map_record record;
-    if (hash_cache_find(&map->hash_cache, cache_key, replaced)) {
+    replaced->has_nodes = false;
+    if (hash_cache_find(&map->hash_cache, cache_key, &replaced->value)) {
         return true;
     }
     const struct write_buffer_entry *entry = map_find_entry(map, part, name);
-    if (entry != NULL) {
-        *replaced = (struct hash_cache_value){entry->content_hash, entry->expiry_ms != 0};
-        return !entry->deleted;
-    }
-    if (map_hides_store(map, part) || !map_store_find(map->store, map_part_number(map, part), name->bytes,
-                                                      name->size, MAP_STORE_CHECK_SMALL, &record)) {
+    if (entry != NULL && !entry->deleted) {
+        record = (struct map_record){write_buffer_value(entry), entry->content_hash};
+    } else if (entry != NULL || map_hides_store(map, part) ||
+               !map_store_find(map->store, map_part_number(map, part), name->bytes, name->size,
+                               MAP_STORE_CHECK_SMALL, &record)) {
         return false;
+    } else if (!record.value.has_nodes) {
+        map_remember_neighbours(map, part, name, &record);
     }
-    *replaced = map_cached_value(&record);
-    map_remember_neighbours(map, part, name, &record);
+    replaced->value = map_cached_value(&record);
+    if (record.value.has_nodes) {
+        replaced->has_nodes = true;
+        replaced->tree = tree_of(name, &record.value);
+    }
     return true;
+}
+
+/* A key gets this value, and one of the two has nodes. */
+static void change_tree(struct map *map, struct map_part *part, const struct map_name *name,
+                        const struct replaced *replaced, const struct map_value *stored)
+{
+    const struct map_tree tree = stored->has_nodes ? tree_of(name, stored) : (struct map_tree){0};
+    if (replaced->has_nodes && stored->has_nodes && map_tree_is_same(replaced->tree, tree)) {
+        return;
+    }
+    if (replaced->has_nodes) {
+        map_kill_tree(map, part, replaced->tree);
+    }
+    if (stored->has_nodes) {
+        map_keep_tree(map, part, tree);
+    }
 }
 
 static void put(struct map *map, struct map_part *part, const struct map_name *name,
@@ -446,12 +474,15 @@ static void put(struct map *map, struct map_part *part, const struct map_name *n
 {
     const struct hash_cache_key cache_key = map_cache_key(map, part, name);
     const uint64_t content_hash = hash_stored(name, stored);
-    struct hash_cache_value replaced;
+    struct replaced replaced;
     if (find_replaced(map, part, name, cache_key, &replaced)) {
-        subtract(map, part, replaced);
+        subtract(map, part, replaced.value);
     }
-    add(map, part, cache_key, (struct hash_cache_value){content_hash, stored->expiry_ms != 0});
-    write_buffer_put(active_of(map, part), name->hash, name->bytes, name->size, stored, content_hash);
+    if (replaced.has_nodes || stored->has_nodes) {
+        change_tree(map, part, name, &replaced, stored);
+    }
+    add(map, part, cache_key, stored, content_hash);
+    write_buffer_put(map_active_of(map, part), name->hash, name->bytes, name->size, stored, content_hash);
 }
 
 void map_put(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
@@ -463,6 +494,7 @@ void map_put(struct map *map, unsigned database, const uint8_t *key, size_t key_
     struct map_value stored = *value;
     assert(map->in_entry || map->is_drafting);
     assert(value->size <= MAP_VALUE_BYTES_MAX);
+    assert(!value->has_nodes || (map_type_is_collection(value->type) && value->size == MAP_ROOT_BYTES));
     count_work(map, key_size, value->size);
     uint8_t *joined = map_name_is_long(name.bytes) ? join_key(key, key_size, &stored) : NULL;
     if (map->is_drafting) {
@@ -506,8 +538,8 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
     }
     const uint64_t content_hash = hash_stored(&name, &record.value);
     subtract(map, part, replaced);
-    add(map, part, map_cache_key(map, part, &name), (struct hash_cache_value){content_hash, expiry_ms != 0});
-    struct write_buffer *active = active_of(map, part);
+    add(map, part, map_cache_key(map, part, &name), &record.value, content_hash);
+    struct write_buffer *active = map_active_of(map, part);
     struct write_buffer_entry *entry = write_buffer_find(active, name.hash, name.bytes, name.size);
     if (entry != NULL) {
         write_buffer_set_header(active, entry, version, expiry_ms, content_hash);
@@ -520,15 +552,18 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
 bool map_remove(struct map *map, struct map_part *part, const struct map_name *name)
 {
     const struct hash_cache_key cache_key = map_cache_key(map, part, name);
-    struct hash_cache_value replaced;
+    struct replaced replaced;
     count_work(map, name->size, 0);
     if (!find_replaced(map, part, name, cache_key, &replaced)) {
         return false;
     }
-    subtract(map, part, replaced);
+    if (replaced.has_nodes) {
+        map_kill_tree(map, part, replaced.tree);
+    }
+    subtract(map, part, replaced.value);
     map->changes_since_freeze++;
     hash_cache_forget(&map->hash_cache, cache_key);
-    write_buffer_delete(active_of(map, part), name->hash, name->bytes, name->size);
+    write_buffer_delete(map_active_of(map, part), name->hash, name->bytes, name->size);
     return true;
 }
 
@@ -543,33 +578,4 @@ bool map_delete(struct map *map, unsigned database, const uint8_t *key, size_t k
         return put_in_draft(map, part, &name, NULL);
     }
     return map_remove(map, part, &name);
-}
-
-void map_retire_buffer(struct map *map, struct write_buffer *buffer)
-{
-    if (buffer == map->nothing) {
-        return;
-    }
-    if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN) {
-        write_buffer_destroy(buffer);
-        return;
-    }
-    buffer->next_retired = map->retired;
-    map->retired = buffer;
-}
-
-bool map_has_retired_memory(const struct map *map)
-{
-    return map->retired != NULL || hash_cache_is_stale(&map->hash_cache);
-}
-
-void map_free_retired_memory(struct map *map)
-{
-    size_t released = 0;
-    hash_cache_release_some(&map->hash_cache);
-    while (map->retired != NULL && released < RELEASE_BYTES) {
-        struct write_buffer *next = map->retired->next_retired;
-        released += write_buffer_destroy_some(&map->retired, RELEASE_BYTES - released);
-        map->retired = map->retired == NULL ? next : map->retired;
-    }
 }

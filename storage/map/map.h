@@ -1,6 +1,8 @@
 /* map.h: the key-value map, as the commands see it.
  *
- * It has 256 databases. Whoever names a key names its database, too.
+ * It has 256 databases. Whoever names a key names its database, too. A key's value may be the root of a tree,
+ * whose nodes are in the map as well (map_node.h). The tree dies, in O(1), when its key is removed or gets a
+ * value that is not this root.
  *
  * It is an LMDB environment (map_store.h) with write buffers in front. Applied writes go into the *active*
  * table. Reads look there, then in the *frozen* table that a checkpoint is writing out, then in LMDB. A
@@ -27,6 +29,7 @@
 #define MAP_H
 
 #include "map_meta.h"
+#include "map_node.h"
 #include "paced_sync.h"
 #include "storage_space.h"
 #include "storage_status.h"
@@ -83,6 +86,10 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
                     struct map_version version, uint64_t expiry_ms);
 /* True if it was present. */
 bool map_delete(struct map *map, unsigned database, const uint8_t *key, size_t key_size);
+/* Gives the value to another key, with its expiry and its tree; O(1) for a tree. What `to` had is replaced.
+ * False: there is no key `from`. */
+bool map_rename(struct map *map, unsigned database, const uint8_t *from, size_t from_size, const uint8_t *to,
+                size_t to_size, struct map_version version);
 void map_clear(struct map *map, unsigned database);                      /* O(1) */
 void map_clear_all(struct map *map);                                     /* O(1) */
 void map_swap_databases(struct map *map, unsigned left, unsigned right); /* O(1) */
@@ -96,10 +103,20 @@ void map_replace_row(struct map *map, enum map_row_kind kind, const uint8_t *byt
  * many. They are the same on every node. */
 size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max);
 
+/* ---- trees ---- */
+
+/* All but get() are for applying, or for a draft. Ids of trees are the same on all nodes; those of a draft are
+ * others. */
+extern const struct map_node_calls MAP_NODE_CALLS;
+/* No key has this tree: it dies. It need not have nodes. */
+void map_drop_tree(struct map *map, unsigned database, struct map_tree tree);
+/* Breaks the map, because this key's collection cannot be read. */
+void map_report_damage(struct map *map, unsigned database, const uint8_t *key, size_t key_size);
+
 /* ---- reading ---- */
 
 /* Also finds keys that have expired but are not purged yet: the caller compares expiry_ms with log time.
- * value->bytes is borrowed until the next call that changes the map or finishes a checkpoint. */
+ * value->bytes is borrowed; map_node.h says how long. */
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
              struct map_value *value);
 /* The same for whoever needs no bytes of a large value: those over 1 KiB are not read, and not checked. */
@@ -172,6 +189,9 @@ uint64_t map_replay_part(const struct map *map);
 uint64_t map_frozen_replay_part(const struct map *map);
 /* True when nothing was applied since the last freeze. */
 bool map_is_clean(const struct map *map);
+/* The last checkpoint has left nodes of dead trees on the disk. Each further one removes some, also if the map
+ * is clean. */
+bool map_has_dead_nodes(const struct map *map);
 bool map_has_frozen(const struct map *map);
 /* The active table has buffer_bytes_max: freeze it as soon as no other one is frozen. */
 bool map_is_freeze_due(const struct map *map);
@@ -202,7 +222,7 @@ uint64_t map_checkpoint_paused_ms(const struct map_checkpoint *checkpoint);
 void map_checkpoint_try_again(struct map *map, struct map_checkpoint *checkpoint);
 /* After STORAGE_FULL, instead: undoes the freeze. The two tables become one. The next checkpoint may then
  * need less room, for keys may have been deleted meanwhile. False: it would take too long (more than 8 MiB,
- * or 20,000 keys), and nothing has changed. */
+ * or 20,000 keys and nodes), and nothing has changed. */
 bool map_thaw(struct map *map, struct map_checkpoint *checkpoint) STORAGE_MUST_CHECK;
 /* After a successful write. From now on reads see it in LMDB, and the frozen table is retired. */
 void map_checkpoint_finish(struct map *map, struct map_checkpoint *checkpoint);

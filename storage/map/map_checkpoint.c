@@ -4,6 +4,7 @@
 #include "map_internal.h"
 
 #include "lmdb_environment.h"
+#include "node_checkpoint.h"
 
 #include <string.h>
 
@@ -14,6 +15,9 @@ enum {
     /* A byte of log counts for no more bytes of the table, else a few copies of large values
      * (map_copy_cost.h) would make the next ones look just as large. */
     TABLE_BYTES_MAX = 16,
+    NODE_TABLE_BYTES_MAX = 64, /* the same for nodes: one small item changes a whole leaf or more */
+    RELEASE_BYTES = 4 * 1024 * 1024,
+    RETIRED_BYTES_MIN = 1024 * 1024, /* smaller tables are freed at once */
     /* How long a restart takes to apply a change again, on one processor: of a key that the table does not
      * know yet, and of another one. Measured with 3.5 million keys, and with 100,000. */
     NEW_KEY_NS = 600,
@@ -31,6 +35,7 @@ uint64_t map_bytes_since_freeze(const struct map *map)
 /* Of all tables of a kind. */
 struct tables_size {
     uint64_t entries, bytes, filled_bytes, page_bytes;
+    uint64_t nodes_filled_bytes; /* of filled_bytes */
 };
 
 static void count_table(struct tables_size *size, const struct write_buffer *table)
@@ -39,6 +44,11 @@ static void count_table(struct tables_size *size, const struct write_buffer *tab
     size->bytes += write_buffer_bytes(table);
     size->filled_bytes += write_buffer_filled_bytes(table);
     size->page_bytes += table->page_bytes;
+    if (table->nodes != NULL) {
+        size->entries += table->nodes->entries_count;
+        size->page_bytes += table->nodes->page_bytes;
+        size->nodes_filled_bytes += write_buffer_filled_bytes(table->nodes);
+    }
 }
 
 static struct tables_size size_of_active(const struct map *map)
@@ -107,10 +117,11 @@ uint32_t map_filled_part(const struct map *map)
 
 uint64_t map_log_bytes_to_fill(const struct map *map)
 {
-    const uint64_t filled = size_of_active(map).filled_bytes;
+    const struct tables_size size = size_of_active(map);
+    const uint64_t filled = size.filled_bytes, of_nodes = size.nodes_filled_bytes;
+    const uint64_t least = (filled - of_nodes) / TABLE_BYTES_MAX + of_nodes / NODE_TABLE_BYTES_MAX;
     uint64_t left = filled < map->buffer_bytes_max ? map->buffer_bytes_max - filled : 0;
-    uint64_t log_bytes = map->bytes_since_freeze;
-    log_bytes = log_bytes > filled / TABLE_BYTES_MAX ? log_bytes : filled / TABLE_BYTES_MAX;
+    const uint64_t log_bytes = map->bytes_since_freeze > least ? map->bytes_since_freeze : least;
     return (uint64_t)((double)left * (double)log_bytes / (double)filled);
 }
 
@@ -234,6 +245,7 @@ void map_checkpoint_try_again(struct map *map, struct map_checkpoint *checkpoint
 {
     assert(checkpoint == &map->checkpoint && checkpoint->is_begun && !checkpoint->written);
     map_store_renew(map->store, map->durable_index);
+    node_checkpoint_note_room(&map->store->nodes, false);
     checkpoint->need = frozen_need(map);
 }
 
@@ -255,6 +267,10 @@ static void merge_tables(struct write_buffer *newer, const struct write_buffer *
         }
     }
     newer->cleared = older->cleared;
+    newer->dead_trees += older->dead_trees;
+    if (older->nodes != NULL) {
+        merge_tables(write_buffer_nodes(newer), older->nodes);
+    }
 }
 
 static void thaw_part(struct map *map, struct map_part *part)
@@ -295,6 +311,7 @@ bool map_thaw(struct map *map, struct map_checkpoint *checkpoint)
     map->frozen_index = map->durable_index;
     map->bytes_since_freeze += map->frozen_bytes;
     map->changes_since_freeze += map->frozen_changes;
+    node_checkpoint_note_room(&map->store->nodes, false);
     map_store_renew(map->store, map->durable_index);
     return true;
 }
@@ -311,7 +328,37 @@ void map_checkpoint_finish(struct map *map, struct map_checkpoint *checkpoint)
         }
     }
     end_checkpoint(map);
+    node_checkpoint_note_room(&map->store->nodes, true);
     map->durable_index = checkpoint->meta.applied_index;
+}
+
+void map_retire_buffer(struct map *map, struct write_buffer *buffer)
+{
+    if (buffer == map->nothing) {
+        return;
+    }
+    if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN) {
+        write_buffer_destroy(buffer);
+        return;
+    }
+    buffer->next_retired = map->retired;
+    map->retired = buffer;
+}
+
+bool map_has_retired_memory(const struct map *map)
+{
+    return map->retired != NULL || hash_cache_is_stale(&map->hash_cache);
+}
+
+void map_free_retired_memory(struct map *map)
+{
+    size_t released = 0;
+    hash_cache_release_some(&map->hash_cache);
+    while (map->retired != NULL && released < RELEASE_BYTES) {
+        struct write_buffer *next = map->retired->next_retired;
+        released += write_buffer_destroy_some(&map->retired, RELEASE_BYTES - released);
+        map->retired = map->retired == NULL ? next : map->retired;
+    }
 }
 
 void map_get_usage(const struct map *map, struct map_usage *usage)

@@ -18,7 +18,7 @@ uint64_t map_large_values_bytes(const struct map *map)
 }
 
 static bool find_size(struct map *map, const struct map_part *part, const struct map_name *name,
-                      bool may_wait, uint64_t *bytes)
+                      bool may_wait, bool with_nodes, uint64_t *bytes)
 {
     struct map_record record;
     *bytes = 0;
@@ -26,7 +26,9 @@ static bool find_size(struct map *map, const struct map_part *part, const struct
         return false;
     }
     if (map_find(map, part, name, MAP_STORE_CHECK_SMALL, &record)) {
-        *bytes = record.value.size;
+        *bytes = with_nodes && record.value.has_nodes
+                     ? map_root_read(name->bytes, name->size, &record.value).items_bytes
+                     : record.value.size;
     }
     return true;
 }
@@ -39,7 +41,7 @@ bool map_copy_cost(struct map *map, unsigned database, const uint8_t *key, size_
     const struct map_name name = map_name_key(map, name_bytes, key, key_size);
     *bytes = 0;
     return write_buffer_find(part->active, name.hash, name.bytes, name.size) != NULL ||
-           find_size(map, part, &name, may_wait, bytes);
+           find_size(map, part, &name, may_wait, false, bytes);
 }
 
 bool map_value_size(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
@@ -47,5 +49,5 @@ bool map_value_size(struct map *map, unsigned database, const uint8_t *key, size
 {
     uint8_t name_bytes[MAP_NAME_BYTES_MAX];
     const struct map_name name = map_name_key(map, name_bytes, key, key_size);
-    return find_size(map, map_part_of(map, database), &name, may_wait, bytes);
+    return find_size(map, map_part_of(map, database), &name, may_wait, true, bytes);
 }

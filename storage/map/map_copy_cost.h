@@ -13,11 +13,11 @@
 uint64_t map_large_values_bytes(const struct map *map);
 
 /* Bytes of this key's value that a change copies into the active table: 0 if it is there already, or if there
- * is no such key. False: only the disk knows, and `may_wait` is false. */
+ * is no such key. Of a tree only the root counts. False: only the disk knows, and `may_wait` is false. */
 bool map_copy_cost(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
                    uint64_t *bytes);
 
-/* Bytes of this key's value, which a copy under another key takes; 0 if there is no such key. False: as
+/* Bytes of this key's value, which a copy under another key takes: of a tree, those of all its items. 0 if there is no such key. False: as
  * above. */
 bool map_value_size(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
                     uint64_t *bytes);

@@ -77,6 +77,8 @@ struct map {
     } puts;
     bool in_entry; /* between map_begin_entry() and map_end_entry() */
     uint64_t entry_term;
+    uint32_t entry_trees_count; /* that this entry has made */
+    uint64_t draft_trees_count; /* that all drafts have */
 };
 
 /* How the layers know a key. */
@@ -189,8 +191,22 @@ bool map_find(struct map *map, const struct map_part *part, const struct map_nam
 /* True if it was present. */
 bool map_remove(struct map *map, struct map_part *part, const struct map_name *name);
 
+/* No key has this tree any more; a key has got it. Not in drafts. */
+void map_kill_tree(struct map *map, struct map_part *part, struct map_tree tree);
+void map_keep_tree(struct map *map, struct map_part *part, struct map_tree tree);
+
 /* From now on this part counts among those that are used. */
 void map_use_part(struct map *map, struct map_part *part);
+/* The tables that take the part's writes; they are made if need be. */
+struct write_buffer *map_draft_of(struct map *map, struct map_part *part);
+static inline struct write_buffer *map_active_of(struct map *map, struct map_part *part)
+{
+    if (part->active == map->nothing) {
+        map_use_part(map, part);
+        part->active = write_buffer_create(false, map->store->page_bytes);
+    }
+    return part->active;
+}
 /* Adds to what it holds; less are differences that wrap. */
 void map_change_sums(struct map *map, struct map_part *part, uint64_t keys, uint64_t expiring_keys,
                      uint64_t digest);

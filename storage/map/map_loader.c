@@ -131,11 +131,33 @@ static int map_loader_append(struct map_loader *loader, MDB_val key, MDB_val val
 
 /* ---- chunks ---- */
 
+/* Notes a key for the indexes. */
+static enum storage_status map_loader_index(struct map_loader *loader, const struct map_stream_record *record,
+                                            struct storage_error *error)
+{
+    struct key_sorter_pair pair = {
+        .part = (uint8_t)record->part,
+        .number =
+            map_name_hash(map_stream_get_meta(loader->stream)->hash_seed, record->name, record->name_size),
+        .name = record->name,
+        .name_size = record->name_size,
+    };
+    enum storage_status status = key_sorter_add(loader->scan, &pair, error);
+    if (status == STORAGE_OK && record->decoded.value.expiry_ms != 0) {
+        pair.number = record->decoded.value.expiry_ms;
+        loader->expiring_keys[record->part]++;
+        status = key_sorter_add(loader->expiry, &pair, error);
+    }
+    return status;
+}
+
 static enum storage_status map_loader_take_record(void *context, const struct map_stream_record *record,
                                                   struct storage_error *error)
 {
     struct map_loader *loader = context;
-    enum storage_status status = map_loader_begin(loader, loader->store.parts[record->part].data, error);
+    const MDB_dbi table =
+        record->is_node ? loader->store.nodes.nodes : loader->store.parts[record->part].data;
+    enum storage_status status = map_loader_begin(loader, table, error);
     if (status != STORAGE_OK) {
         return status;
     }
@@ -144,19 +166,7 @@ static enum storage_status map_loader_take_record(void *context, const struct ma
     if (result != 0) {
         return map_loader_fail(loader, result, error);
     }
-    struct key_sorter_pair pair = {
-        .part = (uint8_t)record->part,
-        .number =
-            map_name_hash(map_stream_get_meta(loader->stream)->hash_seed, record->name, record->name_size),
-        .name = record->name,
-        .name_size = record->name_size,
-    };
-    status = key_sorter_add(loader->scan, &pair, error);
-    if (status == STORAGE_OK && record->decoded.value.expiry_ms != 0) {
-        pair.number = record->decoded.value.expiry_ms;
-        loader->expiring_keys[record->part]++;
-        status = key_sorter_add(loader->expiry, &pair, error);
-    }
+    status = record->is_node ? STORAGE_OK : map_loader_index(loader, record, error);
     if (status == STORAGE_OK && loader->batch_bytes >= BATCH_BYTES) {
         status = map_loader_commit(loader, error);
     }

@@ -46,7 +46,7 @@ static void remember_keys(struct map *map, const struct map_part *part, const st
         const struct map_name name = {keys->list[i].name, keys->list[i].name_size, keys->hashes[i]};
         const struct hash_cache_key cache_key = map_cache_key(map, part, &name);
         struct hash_cache_value known;
-        if (!hash_cache_find(&map->hash_cache, cache_key, &known) &&
+        if (!keys->list[i].record.value.has_nodes && !hash_cache_find(&map->hash_cache, cache_key, &known) &&
             map_find_entry(map, part, &name) == NULL) {
             hash_cache_put(&map->hash_cache, cache_key, map_cached_value(&keys->list[i].record));
         }

@@ -9,6 +9,15 @@ void map_use_part(struct map *map, struct map_part *part)
     }
 }
 
+struct write_buffer *map_draft_of(struct map *map, struct map_part *part)
+{
+    if (part->draft == NULL) {
+        map_use_part(map, part);
+        part->draft = write_buffer_create(false, map->store->page_bytes);
+    }
+    return part->draft;
+}
+
 uint64_t map_keys(const struct map *map, unsigned database)
 {
     const struct map_part *part = map_part_of(map, database);

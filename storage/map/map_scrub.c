@@ -21,6 +21,7 @@ struct walk {
     MDB_cursor *cursor;
     MDB_cursor *finder; /* of the same table: looks up what `cursor` stands at */
     struct map_scrub_slice *slice;
+    uint64_t work_bytes_max;
     struct map_meta *meta;
     struct map_databases *databases;
 };
@@ -28,6 +29,11 @@ struct walk {
 static const struct map_store_part *part_of(const struct walk *walk)
 {
     return &walk->store->parts[walk->progress->part];
+}
+
+static bool is_slice_over(const struct walk *walk)
+{
+    return walk->slice->work_bytes >= walk->work_bytes_max;
 }
 
 /* ---- damage -------------------------------------------------------------------------------------- */
@@ -55,7 +61,98 @@ static enum storage_status fail_lmdb(const struct walk *walk, int result, struct
     return storage_fail_lmdb(error, result, walk->store->directory, "scrubbing the map");
 }
 
-/* ---- the tables ---------------------------------------------------------------------------------- */
+/* ---- trees --------------------------------------------------------------------------------------- */
+
+static void begin_tree(struct scrub_progress *progress, struct map_tree tree)
+{
+    progress->is_in_tree = true;
+    progress->node = map_node_make_key(progress->part, tree, 0);
+    progress->sum.nodes = 0;
+}
+
+/* The root at the pass's position, as it is now. False: that key has lost the tree. */
+static bool find_root(const struct walk *walk, struct map_root *root)
+{
+    struct scrub_progress *progress = walk->progress;
+    MDB_val key = {progress->position_size, progress->position}, value;
+    struct map_record record;
+    if (mdb_get(walk->transaction, part_of(walk)->data, &key, &value) != 0 ||
+        !map_record_decode(value.mv_data, value.mv_size, &record) || !record.value.has_nodes ||
+        !map_record_is_sound(progress->position, progress->position_size, &record)) {
+        return false;
+    }
+    *root = map_root_read(progress->position, progress->position_size, &record.value);
+    return map_node_is_same_tree(map_node_make_key(progress->part, root->tree, 0).bytes,
+                                 progress->node.bytes);
+}
+
+static enum storage_status check_node(struct walk *walk, MDB_val key, const MDB_val *value,
+                                      struct storage_error *error)
+{
+    struct scrub_progress *progress = walk->progress;
+    struct map_node node;
+    MDB_val found;
+    walk->slice->work_bytes += KEY_WORK_BYTES + value->mv_size;
+    if (!map_node_decode(key.mv_data, key.mv_size, value->mv_data, value->mv_size, &node)) {
+        report(walk, "has a damaged node (wrong checksum)", progress->position, progress->position_size);
+        progress->is_in_tree = false; /* its sum says nothing */
+        return STORAGE_OK;
+    }
+    if (mdb_get(walk->transaction, walk->store->nodes.nodes, &key, &found) != 0 ||
+        found.mv_data != value->mv_data) {
+        return fail(walk, "a node of a collection is not found by who looks for it", error);
+    }
+    progress->sum.nodes += node.hash;
+    memcpy(progress->node.bytes, key.mv_data, MAP_NODE_KEY_BYTES);
+    return STORAGE_OK;
+}
+
+static enum storage_status check_nodes(struct walk *walk, MDB_cursor *cursor, const struct map_root *root,
+                                       struct storage_error *error)
+{
+    struct scrub_progress *progress = walk->progress;
+    const struct map_node_key next =
+        map_node_make_key(progress->part, root->tree, map_node_get_number(progress->node.bytes) + 1);
+    MDB_val key, value;
+    int result = node_store_seek(cursor, next.bytes, &key, &value);
+    while (result == 0 && key.mv_size == MAP_NODE_KEY_BYTES &&
+           map_node_is_same_tree(key.mv_data, next.bytes)) {
+        const enum storage_status status = check_node(walk, key, &value, error);
+        if (status != STORAGE_OK || !progress->is_in_tree || is_slice_over(walk)) {
+            return status;
+        }
+        result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
+    }
+    if (result != 0 && result != MDB_NOTFOUND) {
+        return fail_lmdb(walk, result, error);
+    }
+    progress->is_in_tree = false;
+    return progress->sum.nodes == root->nodes_sum ? STORAGE_OK
+                                                  : fail(walk,
+                                                         "the nodes of a collection are not those that were "
+                                                         "written: some are missing, old or too many",
+                                                         error);
+}
+
+/* Goes on in the tree that the pass is in, if any, until its end or that of the slice. */
+static enum storage_status check_tree(struct walk *walk, struct storage_error *error)
+{
+    struct map_root root;
+    MDB_cursor *cursor = NULL;
+    if (!walk->progress->is_in_tree || !find_root(walk, &root)) {
+        walk->progress->is_in_tree = false;
+        return STORAGE_OK;
+    }
+    const int result = mdb_cursor_open(walk->transaction, walk->store->nodes.nodes, &cursor);
+    if (result != 0) {
+        return fail_lmdb(walk, result, error);
+    }
+    const enum storage_status status = check_nodes(walk, cursor, &root, error);
+    mdb_cursor_close(cursor);
+    return status;
+}
+
+/* ---- keys and indexes ---------------------------------------------------------------------------- */
 
 /* A lookup needs the branches of the tree and the order of its records; the walk from leaf to leaf does not.
  * If they are damaged, a key that the walk finds reads as absent. */
@@ -117,6 +214,9 @@ static enum storage_status check_data(struct walk *walk, const MDB_val *key, con
     progress->sum.digest += record.hash;
     progress->sum.keys++;
     progress->sum.expiring += record.value.expiry_ms != 0 ? 1 : 0;
+    if (record.value.has_nodes) {
+        begin_tree(progress, map_root_read(name, key->mv_size, &record.value).tree);
+    }
     return STORAGE_OK;
 }
 
@@ -303,10 +403,14 @@ static enum storage_status end_table(struct walk *walk, struct storage_error *er
     return status;
 }
 
-static enum storage_status run(struct walk *walk, uint64_t work_bytes_max, struct storage_error *error)
+static enum storage_status run(struct walk *walk, struct storage_error *error)
 {
     MDB_val key;
     MDB_val value;
+    enum storage_status status = check_tree(walk, error);
+    if (status != STORAGE_OK || (walk->slice->work_bytes > 0 && is_slice_over(walk))) {
+        return status;
+    }
     int result = mdb_cursor_open(walk->transaction, table_of(walk), &walk->cursor);
     if (result == 0) {
         result = mdb_cursor_open(walk->transaction, table_of(walk), &walk->finder);
@@ -315,15 +419,16 @@ static enum storage_status run(struct walk *walk, uint64_t work_bytes_max, struc
         result = seek(walk, &key, &value);
     }
     while (result == 0) {
-        enum storage_status status = check(walk, &key, &value, error);
+        status = check(walk, &key, &value, error);
         if (status != STORAGE_OK) {
             return status;
         }
         if (!remember(walk->progress, &key, &value)) {
             return end_table(walk, error); /* the damage is reported, but there is no place to go on from */
         }
-        if (walk->slice->work_bytes >= work_bytes_max) {
-            return STORAGE_OK;
+        status = check_tree(walk, error);
+        if (status != STORAGE_OK || is_slice_over(walk)) {
+            return status;
         }
         result = mdb_cursor_get(walk->cursor, &key, &value, MDB_NEXT);
     }
@@ -337,6 +442,7 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
     struct walk walk = {.store = map->store,
                         .progress = &map->store->scrub,
                         .slice = slice,
+                        .work_bytes_max = work_bytes_max,
                         .meta = storage_allocate(sizeof *walk.meta),
                         .databases = storage_allocate(sizeof *walk.databases)};
     bool found_meta = false;
@@ -355,7 +461,7 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
         status = map_store_read_databases(walk.store, walk.transaction, walk.meta, walk.databases, error);
     }
     if (status == STORAGE_OK) {
-        status = run(&walk, work_bytes_max, error);
+        status = run(&walk, error);
     }
     if (walk.cursor != NULL) {
         mdb_cursor_close(walk.cursor);

@@ -6,6 +6,7 @@
  * A pass walks the tables `data`, `scan` and `expiry` in slices, each in a read transaction of its own. It
  * checks:
  * - in `data`: the checksum of each value, over key, header and bytes;
+ * - at a root: the checksum of each node of its tree, and that their sum is the root's;
  * - in `scan`: that each hash is that of its key; in `expiry`: that the key in `data` has this expiry;
  * - in all three: that a lookup finds each key where it stands;
  * - at the end of `data`: the number of keys and expiries, and that the sum of all checksums is the digest.
@@ -15,7 +16,7 @@
  * A damaged value or index entry is reported, and the walk goes on: whoever needs it will notice it, and
  * stop. Keys that are missing, or are too many, would not be noticed by anybody. So STORAGE_CORRUPT is
  * returned, and the process must stop, if the sum is not the digest although every value is sound, if a key
- * is altered or is not found, or if a tree cannot be walked.
+ * is altered or is not found, or if a table cannot be walked. The same holds for the nodes of a tree.
  */
 #ifndef MAP_SCRUB_H
 #define MAP_SCRUB_H
@@ -27,13 +28,13 @@
 #include <stdint.h>
 
 struct map_scrub_slice {
-    uint64_t work_bytes; /* of values, and something for each key */
+    uint64_t work_bytes; /* of values and nodes, and something for each */
     bool is_pass_over;   /* the next slice begins a new pass */
     bool is_damaged;
     struct storage_error damage; /* if is_damaged: the first damage that this slice found */
 };
 
-/* Does about `work_bytes_max` of work, but one key at least. Any thread, but not at the same time as
+/* Does about `work_bytes_max` of work, but one key or node at least. Any thread, but not at the same time as
  * map_checkpoint_write(). */
 enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, struct map_scrub_slice *slice,
                                   struct storage_error *error) STORAGE_MUST_CHECK;

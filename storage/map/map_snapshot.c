@@ -24,7 +24,10 @@ struct map_snapshot {
     bool ended;
     uint64_t keys_count;
     uint64_t digest;
-    /* The record that the cursor stands at, in three pieces. It has been read up to this piece and offset. */
+    struct live_nodes nodes;
+    bool has_no_more_nodes;
+    uint64_t nodes_missing[MAP_DATABASES]; /* the sums in the part's roots, less the hashes of its nodes */
+    /* The record or node that the cursor stands at, in three pieces. It has been read up to this piece and offset. */
     bool at_record;
     uint8_t record_head[MAP_CHUNK_RECORD_HEAD_BYTES];
     MDB_val pieces[3];
@@ -97,6 +100,9 @@ void map_snapshot_close(struct map_snapshot *snapshot)
         return;
     }
     map_snapshot_close_cursor(snapshot);
+    if (snapshot->nodes.cursor != NULL) {
+        mdb_cursor_close(snapshot->nodes.cursor);
+    }
     if (snapshot->transaction != NULL) {
         mdb_txn_abort(snapshot->transaction);
     }
@@ -178,6 +184,19 @@ static enum storage_status map_snapshot_move(struct map_snapshot *snapshot, MDB_
     return status;
 }
 
+/* What is copied next. `key_size` is what the stream says, `key` what stands in it. */
+static void map_snapshot_set_pieces(struct map_snapshot *snapshot, size_t key_size, MDB_val key,
+                                    MDB_val value)
+{
+    storage_put_u16(snapshot->record_head, (uint16_t)key_size);
+    storage_put_u32(snapshot->record_head + 2, (uint32_t)value.mv_size);
+    snapshot->pieces[0] = (MDB_val){sizeof snapshot->record_head, snapshot->record_head};
+    snapshot->pieces[1] = key;
+    snapshot->pieces[2] = value;
+    snapshot->piece = 0;
+    snapshot->offset = 0;
+}
+
 /* Goes to the next record, and checks and counts it. Clears snapshot->at_record at the end. */
 static enum storage_status map_snapshot_advance(struct map_snapshot *snapshot, struct storage_error *error)
 {
@@ -199,15 +218,59 @@ static enum storage_status map_snapshot_advance(struct map_snapshot *snapshot, s
     /* A long key is in what is stored. */
     const bool is_long = map_name_is_long(key.mv_data);
     const size_t key_size = is_long ? storage_get_u16(record.value.bytes) : key.mv_size - 1;
-    storage_put_u16(snapshot->record_head, (uint16_t)key_size);
-    storage_put_u32(snapshot->record_head + 2, (uint32_t)value.mv_size);
-    snapshot->pieces[0] = (MDB_val){sizeof snapshot->record_head, snapshot->record_head};
-    snapshot->pieces[1] = (MDB_val){is_long ? 0 : key_size, (uint8_t *)key.mv_data + 1};
-    snapshot->pieces[2] = value;
-    snapshot->piece = 0;
-    snapshot->offset = 0;
+    map_snapshot_set_pieces(snapshot, key_size, (MDB_val){is_long ? 0 : key_size, (uint8_t *)key.mv_data + 1},
+                            value);
+    if (record.value.has_nodes) {
+        snapshot->nodes_missing[snapshot->part] +=
+            map_root_read(key.mv_data, key.mv_size, &record.value).nodes_sum;
+    }
     snapshot->part_keys++;
     snapshot->part_digest += record.hash;
+    return STORAGE_OK;
+}
+
+static enum storage_status map_snapshot_end_nodes(struct map_snapshot *snapshot, struct storage_error *error)
+{
+    snapshot->has_no_more_nodes = true;
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        if (snapshot->nodes_missing[i] != 0) {
+            return storage_fail(error, STORAGE_CORRUPT,
+                                "%s: in part %u of the map, nodes of collections are missing or too "
+                                "many. " STORAGE_DAMAGED_ADVICE,
+                                snapshot->store->directory, i);
+        }
+    }
+    return STORAGE_OK;
+}
+
+/* The same for nodes, when all records have been read. */
+static enum storage_status map_snapshot_advance_node(struct map_snapshot *snapshot,
+                                                     struct storage_error *error)
+{
+    struct live_nodes *nodes = &snapshot->nodes;
+    struct map_node node;
+    MDB_val key, value;
+    if (snapshot->has_no_more_nodes) {
+        return STORAGE_OK;
+    }
+    nodes->store = &snapshot->store->nodes;
+    int result = nodes->cursor != NULL
+                     ? MDB_SUCCESS
+                     : mdb_cursor_open(snapshot->transaction, nodes->store->nodes, &nodes->cursor);
+    result = result != 0 ? result : node_store_next_live(nodes, &key, &value);
+    if (result != 0) {
+        return result == MDB_NOTFOUND ? map_snapshot_end_nodes(snapshot, error)
+                                      : map_snapshot_fail(snapshot, result, error);
+    }
+    if (!map_node_decode(key.mv_data, key.mv_size, value.mv_data, value.mv_size, &node)) {
+        return storage_fail(
+            error, STORAGE_CORRUPT,
+            "%s: the map holds a damaged node of a collection (wrong checksum). " STORAGE_DAMAGED_ADVICE,
+            snapshot->store->directory);
+    }
+    map_snapshot_set_pieces(snapshot, key.mv_size, key, value);
+    snapshot->nodes_missing[*(const uint8_t *)key.mv_data] -= node.hash;
+    snapshot->at_record = true;
     return STORAGE_OK;
 }
 
@@ -234,14 +297,16 @@ static size_t map_snapshot_copy(struct map_snapshot *snapshot, uint8_t *to, size
     return copied;
 }
 
-/* *size is 0 if no record is left. */
+/* With records or with nodes, as snapshot->next says. *size is 0 if none is left. */
 static enum storage_status map_snapshot_fill(struct map_snapshot *snapshot, uint8_t *body, size_t room,
                                              size_t *size, struct storage_error *error)
 {
     *size = 0;
     while (*size < room) {
         if (!snapshot->at_record) {
-            enum storage_status status = map_snapshot_advance(snapshot, error);
+            enum storage_status status = snapshot->next == MAP_CHUNK_NODES
+                                             ? map_snapshot_advance_node(snapshot, error)
+                                             : map_snapshot_advance(snapshot, error);
             if (status != STORAGE_OK || !snapshot->at_record) {
                 return status;
             }
@@ -307,7 +372,10 @@ enum storage_status map_snapshot_read(struct map_snapshot *snapshot, uint8_t *ch
         body_size = map_snapshot_put_row(&snapshot->rows[row], body, room);
     } else {
         status = map_snapshot_fill(snapshot, body, room, &body_size, error);
-        kind = MAP_CHUNK_RECORDS;
+    }
+    if (status == STORAGE_OK && body_size == 0 && kind == MAP_CHUNK_RECORDS) {
+        kind = snapshot->next = MAP_CHUNK_NODES;
+        status = map_snapshot_fill(snapshot, body, room, &body_size, error);
     }
     if (status == STORAGE_OK && body_size == 0) {
         kind = MAP_CHUNK_END;

@@ -1,7 +1,7 @@
 /* map_snapshot.h: the content of a map as a stream of chunks (map_chunk.h), for a follower that is too far
  * behind or for a backup.
  *
- * A snapshot shows what was in LMDB when it was opened, without what is buffered. So its position,
+ * A snapshot shows what was in LMDB when it was opened, without what is buffered, and without dead trees. So its position,
  * meta.applied_index, is that of the last checkpoint.
  *
  * Threads: a snapshot belongs to one thread, which need not be the map's. Meanwhile the map changes, and
@@ -28,7 +28,7 @@ const struct map_meta *map_snapshot_get_meta(const struct map_snapshot *snapshot
 uint64_t map_snapshot_keys_count(const struct map_snapshot *snapshot);
 
 /* Writes the next chunk into `chunk`, which has room for `capacity` bytes. *size is 0 after the last one. All
- * chunks but the first and the last two are filled to the capacity. MAP_CHUNK_BYTES_MAX is always enough; the
+ * chunks but the last one of each kind are filled to the capacity. MAP_CHUNK_BYTES_MAX is always enough; the
  * first chunk needs room for meta (asserted). After STORAGE_CORRUPT and STORAGE_FAILED the snapshot may only
  * be closed. */
 enum storage_status map_snapshot_read(struct map_snapshot *snapshot, uint8_t *chunk, size_t capacity,

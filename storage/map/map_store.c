@@ -147,8 +147,8 @@ static int open_part(struct map_store_part *part, unsigned number, unsigned flag
     return result;
 }
 
-/* A new map has no tables, and one that an older kvd made those of part 0. Any other one has all of them: who
- * made a missing one anew would hide that its name is damaged. */
+/* A new map has no tables. One that an older kvd made has those of part 0, or all but those of nodes. Any other
+ * one has all of them: who made a missing one anew would hide that its name is damaged. */
 int map_store_open_tables(struct map_store *store, MDB_txn *transaction)
 {
     MDB_stat statistics = {0};
@@ -160,7 +160,28 @@ int map_store_open_tables(struct map_store *store, MDB_txn *transaction)
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         result = open_part(&store->parts[i], i, i == 0 ? first_flag : flag, transaction);
     }
+    if (result == 0) {
+        result = node_store_open(&store->nodes, transaction,
+                                 statistics.ms_entries <= MAP_STORE_KEY_TABLES_MAX ? MDB_CREATE : 0);
+    }
     return result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
+}
+
+/* Room for the tables that the map lacks. */
+static enum storage_status reserve_for_tables(struct map_store *store, struct storage_error *error)
+{
+    MDB_stat tables = {0};
+    const int result = mdb_env_stat(store->environment, &tables);
+    assert(result == 0);
+    enum storage_status status =
+        space_reserve_ensure(&store->space, &(struct space_need){.pages = SPACE_SMALL_PAGES}, error);
+    if (status != STORAGE_FULL || tables.ms_entries <= MAP_STORE_OLD_TABLES_MAX) {
+        return status;
+    }
+    /* Only those of nodes, if any: for each a way down to its name, on which every page may split. */
+    const struct space_need need = {.pages = UINT64_C(2) * NODE_STORE_TABLES * (tables.ms_depth + 1)};
+    return tables.ms_entries > MAP_STORE_KEY_TABLES_MAX ? STORAGE_OK
+                                                        : space_reserve_ensure(&store->space, &need, error);
 }
 
 /* Opens the tables, and gives a new map its first meta record. */
@@ -170,17 +191,11 @@ static enum storage_status map_store_prepare(struct map_store *store, uint64_t h
     MDB_txn *transaction = NULL;
     MDB_stat statistics = {0};
     bool found = false;
-    int result = mdb_env_stat(store->environment, &statistics);
-    assert(result == 0);
-    const struct space_need small = {.pages = SPACE_SMALL_PAGES};
-    enum storage_status status = space_reserve_ensure(&store->space, &small, error);
-    if (status == STORAGE_FULL && statistics.ms_entries >= MAP_STORE_TABLES_MAX - 1) {
-        status = STORAGE_OK; /* the tables are there: nothing is written */
-    }
+    enum storage_status status = reserve_for_tables(store, error);
     if (status != STORAGE_OK) {
         return status;
     }
-    result = mdb_txn_begin(store->environment, NULL, 0, &transaction);
+    int result = mdb_txn_begin(store->environment, NULL, 0, &transaction);
     if (result != 0) {
         return storage_fail_lmdb(error, result, store->directory, "opening the map");
     }
@@ -235,7 +250,7 @@ static int map_store_measure(struct map_store *store)
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         result = measure_part(&store->parts[i], store->reader);
     }
-    return result;
+    return result != 0 ? result : node_store_measure(&store->nodes, store->reader);
 }
 
 static enum storage_status map_store_begin_reading(struct map_store *store, struct storage_error *error)
@@ -354,7 +369,7 @@ static bool has_form(const uint8_t *name, size_t name_size, const MDB_val *store
         return false;
     }
     struct map_value value = record->value;
-    return map_name_get_key(name, name_size, &value, &key);
+    return map_record_get_key(name, name_size, &value, &key);
 }
 
 bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_size, const MDB_val *stored,
@@ -364,7 +379,8 @@ bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_
         map_store_break_key(store, name, name_size, "has a damaged header");
         return false;
     }
-    if ((check == MAP_STORE_CHECK_ALL || record->value.size <= MAP_STORE_SMALL_VALUE_BYTES) &&
+    if ((check == MAP_STORE_CHECK_ALL || record->value.size <= MAP_STORE_SMALL_VALUE_BYTES ||
+         record->value.has_nodes) &&
         !map_record_is_sound(name, name_size, record)) {
         map_store_break_key(store, name, name_size, "has a damaged value (wrong checksum)");
         return false;
@@ -389,6 +405,26 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
         map_store_break_lmdb(store, result, "reading a key");
     }
     return false;
+}
+
+bool map_store_find_node(struct map_store *store, const struct map_node_key *key, struct map_node *node)
+{
+    if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
+        return false;
+    }
+    store->lookups_total++;
+    MDB_val wanted = node_store_borrow(key->bytes), value;
+    const int result = mdb_get(store->reader, store->nodes.nodes, &wanted, &value);
+    if (result == 0 && !map_node_decode(key->bytes, MAP_NODE_KEY_BYTES, value.mv_data, value.mv_size, node)) {
+        map_store_break(store,
+                        "%s: a node of a collection is damaged (wrong checksum). " STORAGE_DAMAGED_ADVICE,
+                        store->directory);
+        return false;
+    }
+    if (result != 0 && result != MDB_NOTFOUND) {
+        map_store_break_lmdb(store, result, "reading a node of a collection");
+    }
+    return result == 0;
 }
 
 size_t map_store_get_neighbours(const struct map_store *store, const uint8_t *place,

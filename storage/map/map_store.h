@@ -10,6 +10,8 @@
  * The first three are those of part 0. Each part of the map (map_databases.h) has its own: `data.7` and so
  * on. All are made when the map is opened, so that every read transaction knows them.
  *
+ * The nodes of trees have two more tables (node_store.h).
+ *
  * Invariant: `scan` has exactly the names of `data`, `expiry` exactly those with an expiry.
  *
  * All reads go through one read transaction. It shows the same state until map_store_renew(), and borrowed
@@ -24,6 +26,7 @@
 #include "map_databases.h"
 #include "map_record.h"
 #include "map_row.h"
+#include "node_store.h"
 #include "scrub_progress.h"
 #include "space_reserve.h"
 #include "write_buffer.h"
@@ -34,12 +37,13 @@
 /* Values up to this size lie on the page of their header, so that checking them costs no further read. */
 enum { MAP_STORE_SMALL_VALUE_BYTES = 1024 };
 enum {
-    MAP_STORE_TABLES_MAX = 3 * MAP_DATABASES + 2, /* the first release made one more, which nobody uses */
-    MAP_STORE_OLD_TABLES_MAX = 5,                 /* before rules version 7 */
+    MAP_STORE_KEY_TABLES_MAX = 3 * MAP_DATABASES + 2, /* the first release made one more, which nobody uses */
+    MAP_STORE_TABLES_MAX = MAP_STORE_KEY_TABLES_MAX + NODE_STORE_TABLES,
+    MAP_STORE_OLD_TABLES_MAX = 5, /* before rules version 7 */
 };
 
 enum map_store_check {
-    MAP_STORE_CHECK_SMALL, /* check the hashes of small values: the caller needs only the header */
+    MAP_STORE_CHECK_SMALL, /* check the hashes of small values and roots: the caller needs only the header */
     MAP_STORE_CHECK_ALL,   /* check all hashes: the caller needs the bytes */
 };
 
@@ -75,8 +79,9 @@ struct map_store {
     MDB_dbi tables; /* the table of all others */
     MDB_dbi meta;
     struct map_store_part parts[MAP_DATABASES];
+    struct node_store nodes;
     MDB_txn *reader;
-    uint64_t lookups_total; /* calls of map_store_find() */
+    uint64_t lookups_total; /* of keys and nodes */
     size_t page_bytes;
     uint64_t used_bytes; /* of all pages in use, as the read transaction sees them */
     /* For the thread that writes. */
@@ -110,6 +115,8 @@ void map_store_break(struct map_store *store, const char *format, ...) __attribu
 
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
                     enum map_store_check check, struct map_record *record);
+/* Its hash is checked. */
+bool map_store_find_node(struct map_store *store, const struct map_node_key *key, struct map_node *node);
 
 /* All records on a page in LMDB, without those that are damaged or have large values. `place` is any on it.
  * None, if it is no page of `data`. Returns how many; they are borrowed. */

@@ -3,13 +3,14 @@
  *
  * Keys are written in key order, so that neighbours in `data` are written while their page is at hand. Then
  * new keys are added to `scan`, and removed ones are taken out of it, in the order of hashes for the same
- * reason. `expiry` changes only when a key's expiry does.
+ * reason. `expiry` changes only when a key's expiry does. Nodes come last (node_checkpoint.h).
  */
 #include "map_store.h"
 
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
+#include "node_checkpoint.h"
 #include "page_tail.h"
 #include "read_ahead.h"
 #include "storage_bytes.h"
@@ -288,6 +289,21 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
     return result == 0 && statistics.ms_entries != keys ? MDB_CORRUPTED : result;
 }
 
+static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
+                                  const struct write_buffer *const *tables)
+{
+    struct node_checkpoint nodes = {
+        .store = &writer->store->nodes,
+        .transaction = writer->transaction,
+        .tables = tables,
+        .page_bytes = writer->store->page_bytes,
+        .ahead = writer->ahead,
+        .scrub = &writer->store->scrub,
+        .changed = writer->changed,
+    };
+    return node_checkpoint_write(&nodes);
+}
+
 /* Writes everything, but does not commit. */
 static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
                                 const struct map_store_changes *changes, struct scrub_sum *changed)
@@ -308,6 +324,7 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
             result = checkpoint_write_part(&writer, changes->tables[i], changes->databases->parts[i].keys);
         }
     }
+    result = result != 0 ? result : checkpoint_write_nodes(&first, changes->tables);
     if (result == 0) {
         result = checkpoint_write_rows(store, transaction, changes->rows);
     }
@@ -335,13 +352,13 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
                                  const struct map_row_share *rows)
 {
     const uint64_t page = store->page_bytes;
-    uint64_t copied = 0, new_bytes = 0, value_bytes_max = 0;
+    uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
-        if (tables[i] != NULL) {
-            copied += copied_pages(&store->parts[i], tables[i]);
-            new_bytes += tables[i]->page_bytes;
+        copied += tables[i] == NULL ? 0 : copied_pages(&store->parts[i], tables[i]);
+        for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
+            new_bytes += table->page_bytes;
             value_bytes_max =
-                tables[i]->value_bytes_max > value_bytes_max ? tables[i]->value_bytes_max : value_bytes_max;
+                table->value_bytes_max > value_bytes_max ? table->value_bytes_max : value_bytes_max;
         }
     }
     struct space_need need = {
@@ -482,11 +499,20 @@ static enum storage_status map_store_recycle_pages(struct map_store *store, stru
 }
 
 /* STORAGE_FULL: there is no room now, but the next try may find the pages that are recycled here. */
-static enum storage_status map_store_make_room(struct map_store *store, const struct space_need *need,
-                                               struct storage_error *error)
+static enum storage_status map_store_make_room(struct map_store *store,
+                                               const struct write_buffer *const *tables,
+                                               const struct space_need *need, struct storage_error *error)
 {
     struct storage_error second;
     enum storage_status status = map_store_reserve(store, need, error);
+    /* To count what is not written takes a while. But who removes a tree to make room must get it. */
+    const uint64_t dead_pages =
+        status == STORAGE_FULL ? node_checkpoint_dead_bytes(tables) / store->page_bytes : 0;
+    if (dead_pages > 0) {
+        assert(dead_pages < need->pages);
+        const struct space_need less = {.pages = need->pages - dead_pages, .run_pages = need->run_pages};
+        status = map_store_reserve(store, &less, error);
+    }
     if (status == STORAGE_FULL) {
         enum storage_status turned = map_store_recycle_pages(store, &second);
         if (turned != STORAGE_OK && turned != STORAGE_FULL) {
@@ -509,7 +535,7 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
     size_t id = 0;
     int result = lmdb_environment_clear_readers(store->environment);
     if (result == 0) {
-        status = map_store_make_room(store, need, error);
+        status = map_store_make_room(store, changes->tables, need, error);
         if (status != STORAGE_OK) {
             return status;
         }

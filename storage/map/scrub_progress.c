@@ -32,12 +32,22 @@ void scrub_progress_note_change(const struct scrub_progress *progress, unsigned 
     }
 }
 
+void scrub_progress_note_node(const struct scrub_progress *progress, const uint8_t *key, uint64_t old_hash,
+                              uint64_t new_hash, struct scrub_sum *change)
+{
+    if (progress->is_in_tree && map_node_is_same_tree(key, progress->node.bytes) &&
+        map_node_get_number(key) <= map_node_get_number(progress->node.bytes)) {
+        change->nodes += new_hash - old_hash;
+    }
+}
+
 void scrub_progress_note_commit(struct scrub_progress *progress, bool cleared, const struct scrub_sum *change)
 {
     if (cleared) {
         progress->sum = (struct scrub_sum){0};
     }
     progress->sum.digest += change->digest;
+    progress->sum.nodes += change->nodes;
     progress->sum.keys += change->keys;
     progress->sum.expiring += change->expiring;
 }

@@ -2,11 +2,12 @@
  *
  * The map changes between the slices of a pass, but only by checkpoints. A checkpoint tells what it changed
  * among the keys that the pass has gone by. So at the end the sum is that of one moment, and no change is
- * taken for damage.
+ * taken for damage. The same holds for the nodes of the tree that the pass is in.
  */
 #ifndef SCRUB_PROGRESS_H
 #define SCRUB_PROGRESS_H
 
+#include "map_node_record.h"
 #include "map_record.h"
 
 enum scrub_table { SCRUB_DATA, SCRUB_SCAN, SCRUB_EXPIRY };
@@ -14,6 +15,7 @@ enum scrub_table { SCRUB_DATA, SCRUB_SCAN, SCRUB_EXPIRY };
 /* Sums over keys. They wrap: a difference is one too. */
 struct scrub_sum {
     uint64_t digest, keys, expiring;
+    uint64_t nodes; /* hashes of the nodes of one tree */
 };
 
 struct scrub_progress {
@@ -22,7 +24,9 @@ struct scrub_progress {
     bool has_begun; /* `position` is the last place in this table that was checked */
     uint8_t position[MAP_NAME_BYTES_MAX];
     size_t position_size;
-    uint64_t number; /* in `scan` and `expiry`: the hash or the expiry, as its bytes are there */
+    uint64_t number;          /* in `scan` and `expiry`: the hash or the expiry, as its bytes are there */
+    bool is_in_tree;          /* of the root at `position` */
+    struct map_node_key node; /* then: the last node that was checked; number 0: none */
     struct scrub_sum sum;
     bool found_damage; /* in this pass: the sum says nothing */
 };
@@ -32,6 +36,9 @@ struct scrub_progress {
 void scrub_progress_note_change(const struct scrub_progress *progress, unsigned part, const uint8_t *name,
                                 size_t name_size, const struct map_record *old_value,
                                 const struct map_record *new_value, struct scrub_sum *change);
+/* The same for a node. A hash is 0 where there is no node. */
+void scrub_progress_note_node(const struct scrub_progress *progress, const uint8_t *key, uint64_t old_hash,
+                              uint64_t new_hash, struct scrub_sum *change);
 /* The checkpoint is committed. `cleared`: it began by removing all keys of the part that the pass is at. */
 void scrub_progress_note_commit(struct scrub_progress *progress, bool cleared,
                                 const struct scrub_sum *change);

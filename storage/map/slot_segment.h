@@ -28,6 +28,7 @@ struct write_buffer_entry {
     uint8_t type;
     bool deleted : 1;          /* a tombstone: only the key counts */
     bool value_is_outside : 1; /* `room` holds a pointer to the value */
+    bool has_nodes : 1;
     uint8_t key[];
 };
 

@@ -59,6 +59,14 @@ struct write_buffer *write_buffer_create(bool cleared, size_t one_page_bytes)
     return buffer;
 }
 
+struct write_buffer *write_buffer_nodes(struct write_buffer *buffer)
+{
+    if (buffer->nodes == NULL) {
+        buffer->nodes = write_buffer_create(false, buffer->one_page_bytes);
+    }
+    return buffer->nodes;
+}
+
 static uint8_t *room_of(struct write_buffer_entry *entry)
 {
     return entry->key + entry->key_size;
@@ -114,7 +122,7 @@ static size_t release_some_outside(struct write_buffer *buffer, size_t bytes)
 size_t write_buffer_destroy_some(struct write_buffer **some, size_t bytes)
 {
     struct write_buffer *buffer = *some;
-    size_t done = 0;
+    size_t done = buffer->nodes == NULL ? 0 : write_buffer_destroy_some(&buffer->nodes, bytes);
     while (done < bytes && buffer->arena.bytes > 0) {
         done += release_some_outside(buffer, bytes - done);
         if (done < bytes) {
@@ -144,9 +152,8 @@ void write_buffer_destroy(struct write_buffer *buffer)
     }
 }
 
-/* The most that an entry takes on LMDB's pages. Its key is in three tables. Pages may be half full, and a
- * large value has pages of its own. */
-static uint64_t write_buffer_page_bytes(const struct write_buffer *buffer, size_t key_size, size_t value_size)
+/* A key is in three tables. Pages may be half full, and a large value has pages of its own. */
+uint64_t write_buffer_page_bytes(const struct write_buffer *buffer, size_t key_size, size_t value_size)
 {
     uint64_t keys = 2 * (PAGE_OVERHEAD_BYTES + 3 * (uint64_t)key_size);
     bool shares_page = key_size + value_size < buffer->one_page_bytes / 2 - NOT_SHARED_BYTES;
@@ -168,12 +175,14 @@ size_t write_buffer_bytes(const struct write_buffer *buffer)
     const size_t heaped =
         buffer->heaps[MAP_EXPIRY_LOG_TIME].capacity + buffer->heaps[MAP_EXPIRY_WALL_CLOCK].capacity;
     return sizeof *buffer + buffer->slots_count * sizeof(struct write_buffer_slot) + buffer->arena.bytes +
-           buffer->outside_bytes + heaped * sizeof(struct write_buffer_expiry);
+           buffer->outside_bytes + heaped * sizeof(struct write_buffer_expiry) +
+           (buffer->nodes == NULL ? 0 : write_buffer_bytes(buffer->nodes));
 }
 
 size_t write_buffer_filled_bytes(const struct write_buffer *buffer)
 {
-    return write_buffer_bytes(buffer) - buffer_arena_free_bytes(&buffer->arena);
+    return write_buffer_bytes(buffer) - buffer_arena_free_bytes(&buffer->arena) -
+           (buffer->nodes == NULL ? 0 : buffer_arena_free_bytes(&buffer->nodes->arena));
 }
 
 struct write_buffer_entry *write_buffer_find(const struct write_buffer *buffer, uint64_t hash,
@@ -281,13 +290,14 @@ static void set_head(struct write_buffer *buffer, struct write_buffer_entry *ent
 void write_buffer_put(struct write_buffer *buffer, uint64_t hash, const uint8_t *key, size_t key_size,
                       const struct map_value *value, uint64_t content_hash)
 {
-    assert(value->size <= MAP_STORED_BYTES_MAX);
+    assert(value->size <= MAP_NODE_BYTES_MAX);
     struct write_buffer_entry *entry = write_buffer_find(buffer, hash, key, key_size);
     if (entry == NULL) {
         entry = write_buffer_insert(buffer, hash, key, key_size, value->size);
     }
     write_buffer_store_value(buffer, entry, value->bytes, value->size);
     entry->type = (uint8_t)value->type;
+    entry->has_nodes = value->has_nodes;
     set_head(buffer, entry, value->version, value->expiry_ms, content_hash);
 }
 
@@ -315,11 +325,18 @@ struct map_value write_buffer_value(const struct write_buffer_entry *entry)
     assert(!entry->deleted);
     return (struct map_value){
         .type = (enum map_value_type)entry->type,
+        .has_nodes = entry->has_nodes,
         .version = {.index = entry->version_index, .command = entry->version_command},
         .expiry_ms = entry->expiry_ms,
         .bytes = entry->value_is_outside ? outside_of(entry)->bytes : entry->key + entry->key_size,
         .size = entry->value_size,
     };
+}
+
+struct map_node write_buffer_node(const struct write_buffer_entry *entry)
+{
+    const struct map_value value = write_buffer_value(entry);
+    return (struct map_node){.bytes = value.bytes, .size = value.size, .hash = entry->content_hash};
 }
 
 size_t write_buffer_seek(const struct write_buffer *buffer, uint64_t hash)

@@ -8,6 +8,9 @@
  *
  * Entries never leave a table. A tombstone hides its key in older layers, `cleared` hides all of them.
  *
+ * The nodes of trees are in a second table that belongs to the first (map_nodes.c). Its keys are those of
+ * map_node_record.h.
+ *
  * Threads: several may read a table that is no longer changed. The calls about expiry belong to the map's
  * thread.
  */
@@ -16,6 +19,7 @@
 
 #include "buffer_arena.h"
 #include "map_name.h"
+#include "map_node.h"
 #include "slot_segment.h"
 
 struct write_buffer_expiry {
@@ -53,6 +57,8 @@ struct write_buffer {
     uint32_t value_bytes_max;                         /* size of the largest value so far */
     size_t released;                   /* of the newest chunk, see write_buffer_destroy_some() */
     struct write_buffer *next_retired; /* in struct map */
+    struct write_buffer *nodes;        /* NULL: there are none */
+    size_t dead_trees;                 /* in a table of nodes: at most so many are marked */
 };
 
 /* `one_page_bytes`: of the file to which it will be written. */
@@ -62,7 +68,14 @@ void write_buffer_destroy(struct write_buffer *buffer); /* NULL is allowed */
  * *buffer is NULL when the table is gone. Until then only write_buffer_bytes() may be called. */
 size_t write_buffer_destroy_some(struct write_buffer **buffer, size_t bytes);
 
-/* Memory of the table, and the same without what is free in its newest chunk, which grows more evenly. */
+/* Its table of nodes, which is made if need be. */
+struct write_buffer *write_buffer_nodes(struct write_buffer *buffer);
+
+/* The most that an entry takes on LMDB's pages. */
+uint64_t write_buffer_page_bytes(const struct write_buffer *buffer, size_t key_size, size_t value_size);
+
+/* Memory of the table with its nodes, and the same without what is free in the newest chunks, which grows more
+ * evenly. */
 size_t write_buffer_bytes(const struct write_buffer *buffer);
 size_t write_buffer_filled_bytes(const struct write_buffer *buffer);
 
@@ -86,6 +99,7 @@ void write_buffer_delete(struct write_buffer *buffer, uint64_t hash, const uint8
 
 /* The entry is no tombstone. The bytes are borrowed until it changes. */
 struct map_value write_buffer_value(const struct write_buffer_entry *entry);
+struct map_node write_buffer_node(const struct write_buffer_entry *entry);
 
 /* ---- in the order of hashes ----
  *

@@ -3,6 +3,10 @@
 
 #include "map_internal.h"
 #include "storage_error.h"
+#include "storage_hash.h"
+#include "storage_memory.h"
+
+#include <stdlib.h>
 
 struct count {
     uint64_t keys, digest;
@@ -87,6 +91,178 @@ void map_recount(struct map *map, uint64_t *key_count, uint64_t *digest)
     map_databases_sum(&databases, &meta);
     *key_count = meta.key_count;
     *digest = meta.digest;
+}
+
+/* ---- trees ---- */
+
+/* What was found of a tree, in one place. */
+struct tree_sum {
+    struct map_node_key key; /* of its node 0 */
+    uint64_t roots, marks;
+    uint64_t missing; /* the sums in roots, less the hashes of nodes */
+};
+
+struct tree_sums {
+    struct tree_sum *list;
+    size_t count, capacity;
+    const char *wrong;
+};
+
+static struct tree_sum *sum_of(struct tree_sums *sums, const uint8_t *key)
+{
+    if (sums->count > 0 && map_node_is_same_tree(sums->list[sums->count - 1].key.bytes, key)) {
+        return &sums->list[sums->count - 1];
+    }
+    if (sums->count == sums->capacity) {
+        sums->capacity = 2 * sums->capacity + 64;
+        sums->list = storage_reallocate(sums->list, sums->capacity * sizeof *sums->list);
+    }
+    struct tree_sum *sum = &sums->list[sums->count++];
+    *sum = (struct tree_sum){0};
+    memcpy(sum->key.bytes, key, MAP_TREE_KEY_BYTES);
+    return sum;
+}
+
+static void note_value(struct tree_sums *sums, unsigned part, const uint8_t *name, size_t name_size,
+                       const struct map_value *stored)
+{
+    if (stored->has_nodes) {
+        const struct map_root root = map_root_read(name, name_size, stored);
+        struct tree_sum *sum = sum_of(sums, map_node_make_key(part, root.tree, 0).bytes);
+        sum->roots++;
+        sum->missing += root.nodes_sum;
+    }
+}
+
+static void note_node(struct tree_sums *sums, const uint8_t *key, const struct map_node *node)
+{
+    struct tree_sum *sum = sum_of(sums, key);
+    sum->marks += map_node_get_number(key) == 0 ? 1 : 0;
+    if (map_node_get_number(key) > 0) {
+        sum->missing -= map_node_hash(key, node->bytes, node->size);
+    }
+}
+
+static bool knows_node(const struct map *map, const struct write_buffer *table, const uint8_t *key)
+{
+    const uint64_t hash = storage_hash_key(map->meta.hash_seed, key, MAP_NODE_KEY_BYTES);
+    return table != NULL && table->nodes != NULL &&
+           write_buffer_find(table->nodes, hash, key, MAP_NODE_KEY_BYTES) != NULL;
+}
+
+static void note_buffer(struct tree_sums *sums, const struct map *map, unsigned part,
+                        const struct write_buffer *buffer, const struct write_buffer *newer)
+{
+    const struct write_buffer_slot *slot = NULL;
+    for (size_t i = 0; (slot = write_buffer_next(buffer, &i)) != NULL; i++) {
+        const struct write_buffer_entry *entry = slot->entry;
+        if (!entry->deleted &&
+            (newer == NULL || write_buffer_find(newer, slot->hash, entry->key, entry->key_size) == NULL)) {
+            const struct map_value value = write_buffer_value(entry);
+            note_value(sums, part, entry->key, entry->key_size, &value);
+        }
+    }
+    for (size_t i = 0; buffer->nodes != NULL && (slot = write_buffer_next(buffer->nodes, &i)) != NULL; i++) {
+        if (!slot->entry->deleted && !knows_node(map, newer, slot->entry->key)) {
+            const struct map_node node = write_buffer_node(slot->entry);
+            note_node(sums, slot->entry->key, &node);
+        }
+    }
+}
+
+static void note_stored_roots(struct tree_sums *sums, const struct map *map, unsigned part)
+{
+    MDB_cursor *cursor = NULL;
+    MDB_val key, value;
+    int result = mdb_cursor_open(map->store->reader, map->store->parts[part].data, &cursor);
+    while (result == 0 && (result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
+        const struct map_name name = map_name_again(map, key.mv_data, key.mv_size);
+        struct map_record record;
+        if (!map_record_decode(value.mv_data, value.mv_size, &record) ||
+            (record.value.has_nodes && !map_record_is_sound(name.bytes, name.size, &record))) {
+            result = MDB_CORRUPTED;
+        } else if (!map_buffers_know(&map->parts[part], &name)) {
+            note_value(sums, part, name.bytes, name.size, &record.value);
+        }
+    }
+    mdb_cursor_close(cursor);
+    sums->wrong = result == MDB_NOTFOUND ? sums->wrong : "a key on the disk is damaged";
+}
+
+static void note_stored_nodes(struct tree_sums *sums, const struct map *map)
+{
+    struct live_nodes walk = {.store = &map->store->nodes};
+    MDB_val key, value;
+    int result = mdb_cursor_open(map->store->reader, walk.store->nodes, &walk.cursor);
+    while (result == 0 && (result = node_store_next_live(&walk, &key, &value)) == 0) {
+        const struct map_part *part = &map->parts[*(const uint8_t *)key.mv_data];
+        struct map_node node;
+        if (!map_node_decode(key.mv_data, key.mv_size, value.mv_data, value.mv_size, &node)) {
+            result = MDB_CORRUPTED;
+        } else if (!map_hides_store(map, part) && !knows_node(map, part->active, key.mv_data) &&
+                   !knows_node(map, part->frozen, key.mv_data)) {
+            note_node(sums, key.mv_data, &node);
+        }
+    }
+    mdb_cursor_close(walk.cursor);
+    sums->wrong = result == MDB_NOTFOUND ? sums->wrong : "a node on the disk is damaged";
+}
+
+static int compare_sums(const void *left, const void *right)
+{
+    return memcmp(left, right, MAP_TREE_KEY_BYTES);
+}
+
+static const char *judge_tree(const struct tree_sum *sum)
+{
+    if (sum->marks > 0) {
+        return sum->roots > 0 ? "a key has a tree that is dead" : NULL;
+    }
+    if (sum->roots != 1) {
+        return sum->roots == 0 ? "nodes belong to no key, and are not dead" : "two keys have the same tree";
+    }
+    return sum->missing != 0 ? "a root has not the sum of the hashes of its nodes" : NULL;
+}
+
+const char *map_check_trees(struct map *map)
+{
+    struct tree_sums sums = {0};
+    assert(!map->is_drafting);
+    for (unsigned i = 0; i < map->used_count; i++) {
+        const struct map_part *part = map->used[i];
+        const unsigned number = map_part_number(map, part);
+        note_buffer(&sums, map, number, part->active, NULL);
+        if (map_visible_frozen(part) != NULL) {
+            note_buffer(&sums, map, number, part->frozen, part->active);
+        }
+        if (!map_hides_store(map, part)) {
+            note_stored_roots(&sums, map, number);
+        }
+    }
+    note_stored_nodes(&sums, map);
+    if (sums.count > 0) {
+        qsort(sums.list, sums.count, sizeof *sums.list, compare_sums);
+    }
+    for (size_t i = 0; i < sums.count && sums.wrong == NULL; i++) {
+        const struct tree_sum *sum = &sums.list[i];
+        if (i + 1 < sums.count && compare_sums(sum, sum + 1) == 0) {
+            sums.list[i + 1].roots += sum->roots;
+            sums.list[i + 1].marks += sum->marks;
+            sums.list[i + 1].missing += sum->missing;
+        } else {
+            sums.wrong = judge_tree(sum);
+        }
+    }
+    free(sums.list);
+    return sums.wrong;
+}
+
+uint64_t map_stored_nodes(const struct map *map)
+{
+    MDB_stat statistics = {0};
+    const int result = mdb_stat(map->store->reader, map->store->nodes.nodes, &statistics);
+    assert(result == 0);
+    return statistics.ms_entries;
 }
 
 bool map_is_in_entry(const struct map *map)

@@ -8,6 +8,13 @@
  * if it finds damage. */
 void map_recount(struct map *map, uint64_t *key_count, uint64_t *digest);
 
+/* Between entries. Every node belongs to the root of one key or to a dead tree, no key has a dead tree, and each
+ * root has the sum of the hashes of its nodes. NULL, or what is wrong. A draft does not count. */
+const char *map_check_trees(struct map *map);
+
+/* Nodes in LMDB as of the last checkpoint, dead ones included. */
+uint64_t map_stored_nodes(const struct map *map);
+
 /* Between map_begin_entry() and map_end_entry()? */
 bool map_is_in_entry(const struct map *map);
 

@@ -182,6 +182,10 @@ static inline void testing_assert_counts(struct map *map)
     assert_null(map_error(map));
     assert_int_equal(key_count, map_get_meta(map)->key_count);
     assert_int_equal(digest, map_get_meta(map)->digest);
+    const char *wrong = map_check_trees(map);
+    if (wrong != NULL) {
+        fail_msg("%s", wrong);
+    }
 }
 
 /* ---- damage ---- */

@@ -1,11 +1,12 @@
 /* test_storage_map_model.c: random histories, applied to a plain model and to two maps that freeze, write,
  * crash, are replaced by what is loaded from a snapshot of themselves, and replay, at different moments. All
  * three must agree on every answer after every entry: content, meta, expiry order, purged keys, scans,
- * rows beside the keys (pitfalls 11 and 30).
+ * rows beside the keys, nodes of trees (pitfalls 11 and 30). Some entries are tried in a draft first.
  */
 #include "map_record.h"
 #include "map_walk.h"
 #include "storage_snapshots.h"
+#include "storage_trees.h"
 #include "write_buffer.h"
 
 #include <assert.h>
@@ -17,11 +18,16 @@ enum {
     VALUE_BYTES_MAX = 3000,
     SEEDS_COUNT = 6,
     DATABASES = 4,
+    TREE_NODES = 6,
     ROW_BYTES_MAX = ENTRIES_COUNT * COMMANDS_MAX * 30,
 };
 
 enum operation {
     OPERATION_PUT,
+    OPERATION_PUT_TREE,
+    OPERATION_SET_NODE,  /* or puts a tree, if the key has none */
+    OPERATION_LOSE_TREE, /* makes one that gets no key */
+    OPERATION_RENAME,
     OPERATION_EXPIRE,
     OPERATION_DELETE,
     OPERATION_CLEAR,
@@ -55,6 +61,9 @@ struct model_value {
     uint64_t expiry_ms;
     uint8_t byte;
     size_t size;
+    bool has_nodes;
+    struct map_root root;
+    size_t node_sizes[TREE_NODES]; /* 0: there is none */
 };
 
 static const unsigned FIRST_DATABASES[DATABASES] = {0, 1, 7, 255};
@@ -63,6 +72,7 @@ struct model {
     struct model_value values[KEYS_COUNT];
     unsigned databases[DATABASES]; /* of every fourth key */
     int64_t clock_offset_ms;
+    struct map_tree next_tree;
     struct map_row rows[MAP_ROW_DATABASES]; /* the last kind is the map's own */
     uint8_t rows_bytes[MAP_ROW_DATABASES][ROW_BYTES_MAX];
 };
@@ -136,6 +146,15 @@ static void fill_value(uint8_t *bytes, uint8_t byte, size_t size)
 
 static struct map_value model_to_value(const struct model_value *value, uint8_t *bytes)
 {
+    if (value->has_nodes) {
+        testing_write_root(bytes, &value->root);
+        return (struct map_value){.type = (enum map_value_type)(MAP_VALUE_HASH + value->byte % 4),
+                                  .has_nodes = true,
+                                  .version = value->version,
+                                  .expiry_ms = value->expiry_ms,
+                                  .bytes = bytes,
+                                  .size = MAP_ROOT_BYTES};
+    }
     fill_value(bytes, value->byte, value->size);
     return (struct map_value){.type = value->byte % 2 == 0 ? MAP_VALUE_STRING : MAP_VALUE_ANSWER,
                               .version = value->version,
@@ -149,6 +168,28 @@ static enum map_row_kind row_of(const struct command *command)
     return (enum map_row_kind)(command->key % MAP_ROW_DATABASES);
 }
 
+/* A key in the same database. */
+static size_t new_name_of(const struct command *command)
+{
+    return (size_t)command->byte % (KEYS_COUNT / DATABASES) * DATABASES + command->key % DATABASES;
+}
+
+/* Of a new tree, from node 0 on. */
+static size_t first_node_size(const struct command *command, size_t node)
+{
+    return (command->byte >> node & 1) != 0 ? 0 : command->size + node;
+}
+
+static size_t changed_node_size(const struct command *command)
+{
+    return command->size % 4 == 0 ? 0 : command->size;
+}
+
+static bool is_for_drafts(const struct command *command)
+{
+    return command->operation < OPERATION_PURGE;
+}
+
 static struct entry make_entry(uint64_t *random, uint64_t index)
 {
     struct entry entry = {.term = 1 + index / 100, .log_time_ms = index * 10};
@@ -156,7 +197,11 @@ static struct entry make_entry(uint64_t *random, uint64_t index)
     for (size_t i = 0; i < entry.commands_count; i++) {
         struct command *command = &entry.commands[i];
         uint64_t choice = testing_random_below(random, 1000);
-        command->operation = choice < 550   ? OPERATION_PUT
+        command->operation = choice < 330   ? OPERATION_PUT
+                             : choice < 370 ? OPERATION_PUT_TREE
+                             : choice < 500 ? OPERATION_SET_NODE
+                             : choice < 510 ? OPERATION_LOSE_TREE
+                             : choice < 550 ? OPERATION_RENAME
                              : choice < 650 ? OPERATION_EXPIRE
                              : choice < 850 ? OPERATION_DELETE
                              : choice < 854 ? OPERATION_CLEAR
@@ -236,6 +281,63 @@ static void model_clear(struct model *model, size_t key)
     }
 }
 
+static void model_set_node(struct model_value *value, size_t node, size_t size)
+{
+    uint8_t bytes[VALUE_BYTES_MAX + TREE_NODES];
+    value->node_sizes[node] = size;
+    value->root.nodes_sum = value->root.items_bytes = 0;
+    for (size_t i = 0; i < TREE_NODES; i++) {
+        if (value->node_sizes[i] > 0) {
+            const struct map_node_key key = map_node_make_key(0, value->root.tree, i + 1);
+            testing_fill_node(bytes, i + 1, value->node_sizes[i]);
+            value->root.nodes_sum += map_node_hash(key.bytes, bytes, value->node_sizes[i]);
+            value->root.items_bytes += value->node_sizes[i];
+        }
+    }
+}
+
+static void model_change_tree(struct model *model, const struct command *command, struct map_version version)
+{
+    struct model_value *value = &model->values[command->key];
+    if (command->operation == OPERATION_SET_NODE && value->present && value->has_nodes) {
+        model_set_node(value, command->byte % TREE_NODES, changed_node_size(command));
+        value->version = version;
+        return;
+    }
+    if (command->operation != OPERATION_LOSE_TREE) {
+        *value = (struct model_value){.present = true,
+                                      .version = version,
+                                      .expiry_ms = command->expiry_ms,
+                                      .byte = command->byte,
+                                      .size = MAP_ROOT_BYTES,
+                                      .has_nodes = true,
+                                      .root.tree = model->next_tree};
+        for (size_t i = 0; i < TREE_NODES; i++) {
+            model_set_node(value, i, first_node_size(command, i));
+        }
+    }
+    model->next_tree.number++;
+}
+
+static void model_rename(struct model *model, const struct command *command, struct map_version version)
+{
+    struct model_value moved = model->values[command->key];
+    if (moved.present) {
+        moved.version = version;
+        model->values[command->key].present = false;
+        model->values[new_name_of(command)] = moved;
+    }
+}
+
+static struct model_value model_string(const struct command *command, struct map_version version)
+{
+    return (struct model_value){.present = true,
+                                .version = version,
+                                .expiry_ms = command->expiry_ms,
+                                .byte = command->byte,
+                                .size = command->size};
+}
+
 static void model_apply(struct model *model, const struct keys *keys, const struct entry *entry,
                         uint64_t index)
 {
@@ -246,7 +348,15 @@ static void model_apply(struct model *model, const struct keys *keys, const stru
         const enum map_row_kind row = row_of(command);
         switch (command->operation) {
         case OPERATION_PUT:
-            *value = (struct model_value){true, version, command->expiry_ms, command->byte, command->size};
+            *value = model_string(command, version);
+            break;
+        case OPERATION_PUT_TREE:
+        case OPERATION_SET_NODE:
+        case OPERATION_LOSE_TREE:
+            model_change_tree(model, command, version);
+            break;
+        case OPERATION_RENAME:
+            model_rename(model, command, version);
             break;
         case OPERATION_EXPIRE:
             value->version = version;
@@ -288,22 +398,59 @@ static void model_apply(struct model *model, const struct keys *keys, const stru
 
 /* ---- the maps ---- */
 
-static void node_apply(struct node *node, const struct keys *keys, const struct entry *entry, uint64_t index)
+static void node_change_tree(struct map *map, unsigned database, const struct keys *keys,
+                             const struct command *command, struct map_version version)
 {
-    map_begin_entry(node->map, index, entry->term, entry->log_time_ms);
+    const uint8_t *key = keys->bytes[command->key];
+    uint8_t bytes[MAP_ROOT_BYTES];
+    struct testing_tree tree = {.database = database};
+    struct map_value value;
+    if (command->operation == OPERATION_SET_NODE &&
+        map_get(map, database, key, keys->sizes[command->key], &value) && value.has_nodes) {
+        tree.root = map_root_read((const uint8_t *)"k", 1, &value);
+        testing_set_node(map, &tree, 1 + command->byte % TREE_NODES, changed_node_size(command));
+    } else {
+        value = model_to_value(&(struct model_value){.has_nodes = true, .byte = command->byte}, bytes);
+        value.expiry_ms = command->expiry_ms;
+        tree.root.tree = MAP_NODE_CALLS.new_tree(map);
+        for (size_t i = 0; i < TREE_NODES; i++) {
+            testing_set_node(map, &tree, i + 1, first_node_size(command, i));
+        }
+    }
+    testing_write_root(bytes, &tree.root);
+    value.bytes = bytes;
+    value.version = version;
+    if (command->operation != OPERATION_LOSE_TREE) {
+        map_put(map, database, key, keys->sizes[command->key], &value);
+    } else if (command->size % 2 == 0) {
+        map_drop_tree(map, database, tree.root.tree);
+    }
+}
+
+static void node_run(struct node *node, const struct keys *keys, const struct entry *entry, uint64_t index)
+{
     for (size_t i = 0; i < entry->commands_count; i++) {
         const struct command *command = &entry->commands[i];
         const uint8_t *key = keys->bytes[command->key];
         size_t key_size = keys->sizes[command->key];
         const struct map_version version = {.index = index, .command = (uint32_t)i};
         uint8_t bytes[VALUE_BYTES_MAX];
-        const struct model_value put = {true, version, command->expiry_ms, command->byte, command->size};
+        const struct model_value put = model_string(command, version);
         const unsigned database = node->databases[command->key % DATABASES];
         struct map_value value;
         switch (command->operation) {
         case OPERATION_PUT:
             value = model_to_value(&put, bytes);
             map_put(node->map, database, key, key_size, &value);
+            break;
+        case OPERATION_PUT_TREE:
+        case OPERATION_SET_NODE:
+        case OPERATION_LOSE_TREE:
+            node_change_tree(node->map, database, keys, command, version);
+            break;
+        case OPERATION_RENAME:
+            map_rename(node->map, database, key, key_size, keys->bytes[new_name_of(command)],
+                       keys->sizes[new_name_of(command)], version);
             break;
         case OPERATION_EXPIRE:
             map_put_expiry(node->map, database, key, key_size, version, command->expiry_ms);
@@ -337,6 +484,12 @@ static void node_apply(struct node *node, const struct keys *keys, const struct 
             break;
         }
     }
+}
+
+static void node_apply(struct node *node, const struct keys *keys, const struct entry *entry, uint64_t index)
+{
+    map_begin_entry(node->map, index, entry->term, entry->log_time_ms);
+    node_run(node, keys, entry, index);
     map_end_entry(node->map, 100);
 }
 
@@ -478,6 +631,78 @@ static void compare_rows(const struct node *node, const struct model *model)
     }
 }
 
+static void compare_values(struct map *map, const struct model *model, const struct keys *keys)
+{
+    uint8_t bytes[VALUE_BYTES_MAX];
+    for (size_t i = 0; i < KEYS_COUNT; i++) {
+        const struct model_value *expected = &model->values[i];
+        const unsigned database = model->databases[i % DATABASES];
+        struct map_value found;
+        assert_int_equal(map_get(map, database, keys->bytes[i], keys->sizes[i], &found), expected->present);
+        if (!expected->present) {
+            continue;
+        }
+        assert_int_equal(found.type, model_to_value(expected, bytes).type);
+        assert_int_equal(found.has_nodes, expected->has_nodes);
+        assert_int_equal(found.size, expected->size);
+        assert_int_equal(found.expiry_ms, expected->expiry_ms);
+        assert_int_equal(found.version.index, expected->version.index);
+        assert_int_equal(found.version.command, expected->version.command);
+        if (found.size > 0) {
+            assert_memory_equal(found.bytes, bytes, found.size);
+        }
+        for (size_t node = 0; node < TREE_NODES && expected->has_nodes; node++) {
+            testing_assert_node(map, database, expected->root.tree, node + 1, expected->node_sizes[node]);
+        }
+    }
+}
+
+/* Some entries of a draft are seen in it, and leave nothing behind. */
+static void compare_draft(struct node *node, const struct model *model, const struct keys *keys,
+                          uint64_t index)
+{
+    struct model *drafted = malloc(sizeof *drafted);
+    struct node drafting = *node;
+    *drafted = *model;
+    map_draft_on(node->map);
+    drafted->next_tree = MAP_NODE_CALLS.new_tree(node->map);
+    drafted->next_tree.number++;
+    for (uint64_t i = 1; i <= 20; i++) {
+        struct entry entry = make_entry(&node->random, index + i);
+        size_t count = 0;
+        while (count < entry.commands_count && is_for_drafts(&entry.commands[count])) {
+            count++;
+        }
+        entry.commands_count = count;
+        model_apply(drafted, keys, &entry, index + i);
+        node_run(&drafting, keys, &entry, index + i);
+    }
+    compare_values(node->map, drafted, keys);
+    map_draft_off(node->map);
+    compare_values(node->map, model, keys);
+    map_draft_drop(node->map);
+    free(drafted);
+}
+
+/* In the end the disk has the nodes of the model, and no others. */
+static void compare_stored_nodes(struct node *node, const struct model *model)
+{
+    struct storage_error error = {{0}};
+    uint64_t count = 0;
+    for (size_t i = 0; i < KEYS_COUNT; i++) {
+        const struct model_value *value = &model->values[i];
+        for (size_t j = 0; j < TREE_NODES; j++) {
+            count += value->present && value->has_nodes && value->node_sizes[j] > 0 ? 1 : 0;
+        }
+    }
+    if (node->checkpoint != NULL) {
+        assert_ok(node->written ? STORAGE_OK : map_checkpoint_write(node->checkpoint, &error), error);
+        map_checkpoint_finish(node->map, node->checkpoint);
+    }
+    testing_sweep(node->map);
+    assert_int_equal(map_stored_nodes(node->map), count);
+}
+
 static void compare(struct node *node, const struct model *model, const struct keys *keys, bool thoroughly)
 {
     struct scanned expected_of[DATABASES] = {{0}};
@@ -491,22 +716,6 @@ static void compare(struct node *node, const struct model *model, const struct k
             value = model_to_value(expected, bytes);
             expiring_keys[group] += value.expiry_ms != 0 ? 1 : 0;
             scan_one(&expected_of[group], keys->bytes[i], keys->sizes[i], &value);
-        }
-        if (thoroughly) {
-            struct map_value found;
-            assert_int_equal(
-                map_get(node->map, model->databases[group], keys->bytes[i], keys->sizes[i], &found),
-                expected->present);
-            if (expected->present) {
-                assert_int_equal(found.type, value.type);
-                assert_int_equal(found.size, expected->size);
-                assert_int_equal(found.expiry_ms, expected->expiry_ms);
-                assert_int_equal(found.version.index, expected->version.index);
-                assert_int_equal(found.version.command, expected->version.command);
-                if (found.size > 0) {
-                    assert_memory_equal(found.bytes, bytes, found.size);
-                }
-            }
         }
     }
     assert_null(map_error(node->map));
@@ -529,6 +738,7 @@ static void compare(struct node *node, const struct model *model, const struct k
     compare_walk(node, model, keys);
     compare_rows(node, model);
     if (thoroughly) {
+        compare_values(node->map, model, keys);
         testing_assert_counts(node->map);
     }
 }
@@ -551,10 +761,14 @@ static void run_history(const char *directory, uint64_t seed)
     }
     for (uint64_t index = 1; index <= ENTRIES_COUNT; index++) {
         entries[index] = make_entry(&random, index);
+        model->next_tree = (struct map_tree){.entry = index};
         model_apply(model, keys, &entries[index], index);
         for (size_t i = 0; i < 2; i++) {
             node_apply(&nodes[i], keys, &entries[index], index);
             node_disturb(&nodes[i], keys, entries);
+            if (i == 0 && index % 46 == 0) {
+                compare_draft(&nodes[i], model, keys, index);
+            }
             compare(&nodes[i], model, keys, index % 23 == 0);
         }
         assert_memory_equal(map_get_meta(nodes[0].map), map_get_meta(nodes[1].map), sizeof(struct map_meta));
@@ -567,6 +781,7 @@ static void run_history(const char *directory, uint64_t seed)
         }
     }
     for (size_t i = 0; i < 2; i++) {
+        compare_stored_nodes(&nodes[i], model);
         map_close(nodes[i].map);
         free(nodes[i].directory);
     }

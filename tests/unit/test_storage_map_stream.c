@@ -515,7 +515,13 @@ static void later_forms_and_unknown_kinds_of_chunks_are_refused(void **state)
     static const struct {
         size_t offset;
         uint8_t byte;
-    } changes[] = {{0, MAP_CHUNK_FORM + 1}, {1, 0}, {1, MAP_CHUNK_KINDS_END}, {2, 1}, {3, 1}};
+    } changes[] = {{0, MAP_CHUNK_FORM + 1},
+                   {1, 0},
+                   {1, MAP_CHUNK_ROWS_END},
+                   {1, MAP_CHUNK_NODES - 1},
+                   {1, MAP_CHUNK_NODES + 1},
+                   {2, 1},
+                   {3, 1}};
     for (size_t i = 0; i < sizeof changes / sizeof changes[0]; i++) {
         struct forger *forger = forger_create();
         forge_meta(forger, 0, 0);

@@ -3,6 +3,7 @@
  * form.
  */
 #include "log_record.h"
+#include "map_node_record.h"
 #include "map_record.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
@@ -139,11 +140,59 @@ static void a_map_value_has_its_form(void **state)
     bytes[0] = 2;
     assert_true(map_record_decode(bytes, sizeof bytes, &found));
     assert_int_equal(found.value.type, MAP_VALUE_ANSWER);
-    bytes[0] = 3; /* of a newer kvd */
+    bytes[0] = 7; /* of a newer kvd */
     assert_false(map_record_decode(bytes, sizeof bytes, &found));
     bytes[0] = 1;
     bytes[1] = 2;
     assert_false(map_record_decode(bytes, sizeof bytes, &found));
+}
+
+static void a_root_has_its_form(void **state)
+{
+    (void)state;
+    const uint8_t root[MAP_ROOT_BYTES] = {0x22, 0x11, [8] = 0x33, [16] = 0x44, [32] = 0x55};
+    const uint8_t *const name = (const uint8_t *)"ka", expected[4] = {6, 1, 1, 0};
+    uint8_t bytes[MAP_RECORD_HEAD_BYTES + MAP_ROOT_BYTES];
+    struct map_value value = {
+        .type = MAP_VALUE_SORTED_SET, .has_nodes = true, .bytes = root, .size = sizeof root};
+    struct map_record found;
+    map_record_encode(bytes, &value, map_record_hash(name + 1, 1, &value));
+    assert_memory_equal(bytes, expected, sizeof expected);
+    assert_true(map_record_decode(bytes, sizeof bytes, &found) && map_record_is_sound(name, 2, &found));
+    const struct map_root read = map_root_read(name, 2, &found.value);
+    assert_true(map_tree_is_same(read.tree, (struct map_tree){0x1122, 0x33}));
+    assert_int_equal(read.items_bytes, 0x44);
+    assert_int_equal(read.nodes_sum, 0x55);
+    bytes[2] = 0; /* the hash covers the flag */
+    assert_true(map_record_decode(bytes, sizeof bytes, &found) && !map_record_is_sound(name, 2, &found));
+    bytes[2] = 3;
+    assert_false(map_record_decode(bytes, sizeof bytes, &found));
+    bytes[2] = 1;
+    for (bytes[0] = 1; bytes[0] <= 7; bytes[0]++) {
+        assert_int_equal(map_record_decode(bytes, sizeof bytes, &found), bytes[0] >= 3 && bytes[0] <= 6);
+    }
+    value.size--;
+    assert_false(
+        map_record_is_sound(name, 2, &(struct map_record){value, map_record_hash(name + 1, 1, &value)}));
+}
+
+static void a_node_has_its_form(void **state)
+{
+    (void)state;
+    const uint8_t expected[MAP_NODE_KEY_BYTES] = {7, [7] = 0x11, 0x22, [11] = 0x33, 0x44, [19] = 0x55, 0x66};
+    const struct map_node_key key = map_node_make_key(7, (struct map_tree){0x1122, 0x3344}, 0x5566);
+    uint8_t stored[MAP_NODE_HEAD_BYTES + 2];
+    struct map_node node = {.bytes = (const uint8_t *)"hi", .size = 2};
+    assert_memory_equal(key.bytes, expected, sizeof expected);
+    node.hash = map_node_hash(key.bytes, node.bytes, node.size);
+    assert_int_equal(node.hash, storage_hash_chain(storage_hash_chain(0, expected + 1, 20), "hi", 2));
+    map_node_encode(stored, &node);
+    assert_int_equal(storage_get_u64(stored), node.hash);
+    assert_memory_equal(stored + 8, "hi", 2);
+    assert_true(map_node_decode(key.bytes, sizeof expected, stored, sizeof stored, &node));
+    assert_false(map_node_decode(key.bytes, sizeof expected - 1, stored, sizeof stored, &node));
+    assert_false(map_node_decode(key.bytes, sizeof expected, stored, sizeof stored - 1, &node));
+    assert_false(map_node_decode(key.bytes, sizeof expected, stored, 7, &node));
 }
 
 static void the_record_of_scripts_has_its_form(void **state)
@@ -229,6 +278,8 @@ int main(void)
         cmocka_unit_test(an_envelope_notices_every_flipped_bit),
         cmocka_unit_test(pitfall_27_a_log_entry_notices_every_flipped_bit_and_a_wrong_place),
         cmocka_unit_test(a_map_value_has_its_form),
+        cmocka_unit_test(a_root_has_its_form),
+        cmocka_unit_test(a_node_has_its_form),
         cmocka_unit_test(the_record_of_scripts_has_its_form),
         cmocka_unit_test(the_hash_of_a_value_covers_all_of_it),
         cmocka_unit_test(pitfall_18_only_full_is_recoverable),

@@ -1,0 +1,60 @@
+/* map_node_record.h: the form of nodes in the table `nodes`, and what the map reads of a root.
+ *
+ * The key of a node; its numbers are big-endian, so that the nodes of a tree lie together:
+ * | offset | bytes | field                    |
+ * |      0 |     1 | part of the map          |
+ * |      1 |  8, 4 | id of the tree           |
+ * |     13 |     8 | number of the node       |
+ *
+ * Its value is a hash (8), then the node. The hash is the chain over the key without its part, and the node.
+ * A root has the sum of the hashes of its nodes. So the digest covers them.
+ */
+#ifndef MAP_NODE_RECORD_H
+#define MAP_NODE_RECORD_H
+
+#include "map_meta.h"
+#include "map_node.h"
+
+#include <string.h>
+
+enum {
+    MAP_TREE_KEY_BYTES = 13, /* what the keys of a tree's nodes begin with */
+    MAP_NODE_KEY_BYTES = 21,
+    MAP_NODE_HEAD_BYTES = 8,
+    MAP_ROOT_BYTES = 64,
+};
+
+struct map_node_key {
+    uint8_t bytes[MAP_NODE_KEY_BYTES];
+};
+
+struct map_root {
+    struct map_tree tree;
+    uint64_t items_bytes;
+    uint64_t nodes_sum; /* of their hashes */
+};
+
+struct map_node_key map_node_make_key(unsigned part, struct map_tree tree, uint64_t number);
+uint64_t map_node_get_number(const uint8_t *key);
+uint64_t map_node_hash(const uint8_t *key, const uint8_t *bytes, size_t size);
+
+static inline bool map_node_is_same_tree(const uint8_t *left_key, const uint8_t *right_key)
+{
+    return memcmp(left_key, right_key, MAP_TREE_KEY_BYTES) == 0;
+}
+
+static inline bool map_tree_is_same(struct map_tree left, struct map_tree right)
+{
+    return left.entry == right.entry && left.number == right.number;
+}
+
+/* Writes MAP_NODE_HEAD_BYTES + node->size bytes. */
+void map_node_encode(uint8_t *stored, const struct map_node *node);
+/* False: key or value has not the form of a node, or the hash is wrong. node->bytes is borrowed. */
+bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored, size_t size,
+                     struct map_node *node);
+
+/* Of a value that has nodes, as it is stored under this name. Its form must have been checked. */
+struct map_root map_root_read(const uint8_t *name, size_t name_size, const struct map_value *stored);
+
+#endif

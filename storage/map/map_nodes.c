@@ -1,0 +1,214 @@
+/* map_nodes.c: the nodes of trees in the layers of the map, and which trees are dead.
+ *
+ * A table keeps its nodes in a second table (write_buffer.h). There, node 0 of a tree is a *mark*: the tree is
+ * dead. To set it is all that the map's thread does for a tree that dies. The checkpoint leaves the nodes of
+ * such a tree out, and removes those on the disk (node_store.h).
+ *
+ * A new tree has this mark from its first node on, and loses it when a record gets its root. So no tree stays
+ * behind that no key has, whatever a command does with it.
+ *
+ * Drafts have no marks: they are never written.
+ */
+#include "map_internal.h"
+
+#include "storage_error.h"
+#include "storage_hash.h"
+
+enum { NODE_WORK_BYTES = 128 }; /* in map_work_bytes(), beside the bytes of the node */
+
+#define DRAFT_TREE_ENTRY (UINT64_C(1) << 63) /* no entry has such an index */
+
+/* How the tables know a node. */
+struct node_name {
+    struct map_node_key key;
+    uint64_t hash;
+};
+
+static struct node_name name_node(const struct map *map, const struct map_part *part, struct map_tree tree,
+                                  uint64_t number)
+{
+    struct node_name name = {.key = map_node_make_key(map_part_number(map, part), tree, number)};
+    name.hash = storage_hash_key(map->meta.hash_seed, name.key.bytes, MAP_NODE_KEY_BYTES);
+    return name;
+}
+
+static const struct write_buffer_entry *find_in(const struct write_buffer *table,
+                                                const struct node_name *name)
+{
+    return table->nodes == NULL
+               ? NULL
+               : write_buffer_find(table->nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
+}
+
+/* The table that takes the part's nodes. */
+static struct write_buffer *nodes_of(struct map *map, struct map_part *part)
+{
+    assert(map->in_entry || map->is_drafting);
+    return write_buffer_nodes(map->is_drafting ? map_draft_of(map, part) : map_active_of(map, part));
+}
+
+/* ---- dead trees ---- */
+
+static void set_mark(struct write_buffer *nodes, const struct node_name *mark)
+{
+    write_buffer_put(nodes, mark->hash, mark->key.bytes, MAP_NODE_KEY_BYTES, &(struct map_value){0}, 0);
+    nodes->dead_trees++;
+}
+
+void map_kill_tree(struct map *map, struct map_part *part, struct map_tree tree)
+{
+    const struct node_name mark = name_node(map, part, tree, 0);
+    const struct write_buffer_entry *entry = find_in(part->active, &mark);
+    if (entry == NULL || entry->deleted) {
+        set_mark(nodes_of(map, part), &mark);
+    }
+}
+
+void map_keep_tree(struct map *map, struct map_part *part, struct map_tree tree)
+{
+    const struct node_name mark = name_node(map, part, tree, 0);
+    const struct write_buffer_entry *entry = find_in(part->active, &mark);
+    assert(tree.entry <= map->meta.applied_index + 1); /* it is no draft's */
+    if (entry == NULL || !entry->deleted) {            /* the tombstone says that it has had its mark */
+        struct write_buffer *nodes = nodes_of(map, part);
+        nodes->dead_trees -= entry == NULL ? 0 : 1;
+        write_buffer_delete(nodes, mark.hash, mark.key.bytes, MAP_NODE_KEY_BYTES);
+    }
+}
+
+/* Marks a tree of this entry that has had no mark yet. */
+static void maybe_begin_tree(struct map *map, struct map_part *part, struct map_tree tree)
+{
+    if (tree.entry == map->meta.applied_index + 1) {
+        const struct node_name mark = name_node(map, part, tree, 0);
+        if (find_in(part->active, &mark) == NULL) {
+            set_mark(nodes_of(map, part), &mark);
+        }
+    }
+}
+
+void map_drop_tree(struct map *map, unsigned database, struct map_tree tree)
+{
+    assert(map->in_entry || map->is_drafting);
+    if (!map->is_drafting) {
+        map_kill_tree(map, map_part_of(map, database), tree);
+    }
+}
+
+bool map_has_dead_nodes(const struct map *map)
+{
+    return map->store->nodes.dead_count > 0;
+}
+
+/* ---- nodes ---- */
+
+static struct map_tree new_tree(struct map *map)
+{
+    if (map->is_drafting) {
+        const uint64_t count = map->draft_trees_count++;
+        return (struct map_tree){DRAFT_TREE_ENTRY | count >> 32, (uint32_t)count};
+    }
+    assert(map->in_entry && map->entry_trees_count < UINT32_MAX);
+    return (struct map_tree){map->meta.applied_index + 1, map->entry_trees_count++};
+}
+
+static bool find_node(struct map *map, const struct map_part *part, const struct node_name *name,
+                      struct map_node *node)
+{
+    const struct write_buffer *tables[MAP_TABLES_MAX];
+    const size_t count = map_get_tables(map, part, tables);
+    for (size_t i = 0; i < count; i++) {
+        const struct write_buffer_entry *entry = find_in(tables[i], name);
+        if (entry == NULL) {
+            continue;
+        }
+        if (!entry->deleted) {
+            *node = write_buffer_node(entry);
+        }
+        return !entry->deleted;
+    }
+    return !map_hides_store(map, part) && map_store_find_node(map->store, &name->key, node);
+}
+
+static bool get_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                     struct map_node *node)
+{
+    const struct map_part *part = map_part_of(map, database);
+    const struct node_name name = name_node(map, part, tree, number);
+    const bool is_there = number > 0 && find_node(map, part, &name, node);
+    map->work_bytes += NODE_WORK_BYTES + (is_there ? node->size : 0);
+    return is_there;
+}
+
+static void count_change(struct map *map, size_t size)
+{
+    map->work_bytes += NODE_WORK_BYTES + size;
+    map->changes_since_freeze += map->is_drafting ? 0 : 1;
+}
+
+static uint64_t put_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                         const uint8_t *bytes, size_t size)
+{
+    struct map_part *part = map_part_of(map, database);
+    const struct node_name name = name_node(map, part, tree, number);
+    const uint64_t hash = map_node_hash(name.key.bytes, bytes, size);
+    assert(number > 0 && size <= MAP_NODE_BYTES_MAX);
+    count_change(map, size);
+    if (!map->is_drafting) {
+        maybe_begin_tree(map, part, tree);
+    }
+    write_buffer_put(nodes_of(map, part), name.hash, name.key.bytes, MAP_NODE_KEY_BYTES,
+                     &(struct map_value){.bytes = bytes, .size = size}, hash);
+    return hash;
+}
+
+static void remove_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number)
+{
+    struct map_part *part = map_part_of(map, database);
+    const struct node_name name = name_node(map, part, tree, number);
+    assert(number > 0);
+    count_change(map, 0);
+    write_buffer_delete(nodes_of(map, part), name.hash, name.key.bytes, MAP_NODE_KEY_BYTES);
+}
+
+const struct map_node_calls MAP_NODE_CALLS = {
+    .new_tree = new_tree,
+    .get = get_node,
+    .put = put_node,
+    .remove = remove_node,
+};
+
+/* ---- keys that may have trees ---- */
+
+bool map_rename(struct map *map, unsigned database, const uint8_t *from, size_t from_size, const uint8_t *to,
+                size_t to_size, struct map_version version)
+{
+    uint8_t root[MAP_ROOT_BYTES];
+    struct map_value value;
+    if (!map_get(map, database, from, from_size, &value)) {
+        return false;
+    }
+    if (map_name_compare(from, from_size, to, to_size) == 0) {
+        return map_put_expiry(map, database, from, from_size, version, value.expiry_ms);
+    }
+    value.version = version;
+    if (value.has_nodes) { /* the tree dies with the old key, and lives again with the new one */
+        value.bytes = memcpy(root, value.bytes, sizeof root);
+        (void)map_delete(map, database, from, from_size);
+        map_put(map, database, to, to_size, &value);
+    } else {
+        map_put(map, database, to, to_size, &value);
+        (void)map_delete(map, database, from, from_size);
+    }
+    return true;
+}
+
+void map_report_damage(struct map *map, unsigned database, const uint8_t *key, size_t key_size)
+{
+    uint8_t name[MAP_NAME_BYTES_MAX];
+    const size_t name_size = map_name_make(name, key, key_size);
+    map_store_break(map->store,
+                    "%s: the key with hash %016llx in database %u has a collection that cannot be read: a "
+                    "node is missing or damaged. " STORAGE_DAMAGED_ADVICE,
+                    map->store->directory, (unsigned long long)map_name_hash(0, name, name_size), database);
+}

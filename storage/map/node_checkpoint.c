@@ -1,0 +1,358 @@
+/* node_checkpoint.c: see node_checkpoint.h.
+ *
+ * Nodes are written in the order of their keys. The mark of a dead tree (map_nodes.c) comes before its nodes.
+ */
+#include "node_checkpoint.h"
+
+#include "page_tail.h"
+#include "storage_bytes.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+enum {
+    /* A sweep removes so many nodes, of so many trees. It removes more when the checkpoint writes nodes, so
+     * that it keeps up with any load. */
+    SWEEP_NODES = 100000,
+    SWEEP_TREES = 2048,
+    SWEEP_SHIFT_MAX = 20,
+    SWEEP_SHIFT_STEP = 2,
+    /* The pages between the ends of a dead tree are freed one by one, and LMDB uses the copy of one for the
+     * next. At each end it keeps a copy of the page, and of its neighbour. */
+    SWEEP_PAGES_PER_TREE = 4,
+    DEAD_ROWS_PER_PAGE = 16, /* at least */
+    RUN_NODES_MIN = 32,      /* so many new nodes in a row are worth a page_tail */
+    ENTRIES_AHEAD = 8,       /* how early entries are fetched into the processor's cache */
+};
+
+static uint64_t smaller(uint64_t a, uint64_t b)
+{
+    return a < b ? a : b;
+}
+
+static const struct write_buffer *nodes_in(const struct write_buffer *table)
+{
+    return table == NULL || table->nodes == NULL || table->nodes->entries_count == 0 ? NULL : table->nodes;
+}
+
+static bool is_cleared(const struct write_buffer *table)
+{
+    return table != NULL && table->cleared;
+}
+
+static bool is_mark(const struct write_buffer_entry *entry)
+{
+    return map_node_get_number(entry->key) == 0;
+}
+
+/* The place after the last node of the tree whose mark is at this one. */
+static size_t skip_tree(const struct write_buffer_sorted *sorted, size_t count, size_t place)
+{
+    const uint8_t *const mark = sorted[place].entry->key;
+    while (place < count && map_node_is_same_tree(mark, sorted[place].entry->key)) {
+        place++;
+    }
+    return place;
+}
+
+/* ---- how much ---- */
+
+struct node_work {
+    uint64_t entries, deaths; /* of the tables */
+    uint64_t sweep_nodes, sweep_trees;
+};
+
+static struct node_work plan_work(const struct node_store *store, const struct write_buffer *const *tables)
+{
+    struct node_work work = {0};
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        const struct write_buffer *nodes = nodes_in(tables[i]);
+        work.entries += nodes == NULL ? 0 : nodes->entries_count;
+        work.deaths += (nodes == NULL ? 0 : nodes->dead_trees) + (is_cleared(tables[i]) ? 1 : 0);
+    }
+    work.deaths = store->leaves == 0 ? 0 : work.deaths;
+    work.sweep_nodes = SWEEP_NODES + 2 * work.entries;
+    work.sweep_trees =
+        smaller(1 + ((SWEEP_TREES + work.entries) >> store->sweep_shift), store->dead_count + work.deaths);
+    return work;
+}
+
+uint64_t node_checkpoint_copied_pages(const struct node_store *store,
+                                      const struct write_buffer *const *tables)
+{
+    if (store->leaves == 0 && store->dead_count == 0) {
+        return 0;
+    }
+    const struct node_work work = plan_work(store, tables);
+    const uint64_t leaves = smaller(work.entries + work.sweep_trees * SWEEP_PAGES_PER_TREE, store->leaves);
+    const uint64_t dead_leaves = work.deaths + work.sweep_trees / DEAD_ROWS_PER_PAGE + 1;
+    return leaves + smaller(leaves * store->levels, store->branch_pages) +
+           smaller(dead_leaves * SWEEP_PAGES_PER_TREE, store->dead_pages);
+}
+
+static uint64_t dead_bytes_of(const struct write_buffer *nodes)
+{
+    struct write_buffer_sorted *sorted = write_buffer_sort(nodes);
+    const uint8_t *dead = NULL; /* the last mark */
+    uint64_t bytes = 0;
+    for (size_t i = 0; i < nodes->entries_count; i++) {
+        const struct write_buffer_entry *entry = sorted[i].entry;
+        if (is_mark(entry)) {
+            dead = entry->deleted ? NULL : entry->key;
+        } else if (dead != NULL && map_node_is_same_tree(dead, entry->key)) {
+            bytes += write_buffer_page_bytes(nodes, entry->key_size, entry->value_size);
+        }
+    }
+    free(sorted);
+    return bytes;
+}
+
+uint64_t node_checkpoint_dead_bytes(const struct write_buffer *const *tables)
+{
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        const struct write_buffer *nodes = nodes_in(tables[i]);
+        bytes += nodes == NULL || nodes->dead_trees == 0 ? 0 : dead_bytes_of(nodes);
+    }
+    return bytes;
+}
+
+void node_checkpoint_note_room(struct node_store *store, bool was_enough)
+{
+    store->sweep_shift = !was_enough                             ? SWEEP_SHIFT_MAX
+                         : store->sweep_shift > SWEEP_SHIFT_STEP ? store->sweep_shift - SWEEP_SHIFT_STEP
+                                                                 : 0;
+}
+
+/* ---- parts that were cleared ---- */
+
+/* The last node of the part that has this one. Then the cursor stands there. */
+static int find_last_of_part(MDB_cursor *cursor, uint8_t part, MDB_val *key)
+{
+    const struct map_node_key next_part = {.bytes = {(uint8_t)(part + 1)}};
+    MDB_val value;
+    int result =
+        part == MAP_DATABASES - 1 ? MDB_NOTFOUND : node_store_seek(cursor, next_part.bytes, key, &value);
+    if (result == 0 || result == MDB_NOTFOUND) {
+        result = mdb_cursor_get(cursor, key, &value, result == 0 ? MDB_PREV : MDB_LAST);
+    }
+    const bool is_sound =
+        result == 0 && key->mv_size == MAP_NODE_KEY_BYTES && *(const uint8_t *)key->mv_data == part;
+    return is_sound ? MDB_SUCCESS : result == 0 || result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
+}
+
+/* All trees on the disk of the parts that were cleared are dead. *others: there are nodes of other parts. */
+static int kill_parts(const struct node_checkpoint *checkpoint, MDB_cursor *cursor, bool *others)
+{
+    int result = MDB_SUCCESS;
+    for (unsigned part = 0; part < MAP_DATABASES && result == 0; part++) {
+        struct map_node_key first = {.bytes = {(uint8_t)part}};
+        MDB_val key, value;
+        result = node_store_seek(cursor, first.bytes, &key, &value);
+        if (result != 0) {
+            break;
+        }
+        part = first.bytes[0] = *(const uint8_t *)key.mv_data;
+        if (!is_cleared(checkpoint->tables[part])) {
+            *others = true;
+        } else if ((result = find_last_of_part(cursor, first.bytes[0], &key)) == 0) {
+            const struct dead_trees trees = node_store_name_dead(first.bytes, key.mv_data);
+            result = node_store_put_dead(checkpoint->store, checkpoint->transaction, &trees);
+        }
+    }
+    return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
+}
+
+static int clear_parts(const struct node_checkpoint *checkpoint)
+{
+    MDB_cursor *cursor = NULL;
+    bool any = false, others = false;
+    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+        any = any || is_cleared(checkpoint->tables[i]);
+    }
+    if (!any || checkpoint->store->leaves == 0) {
+        return MDB_SUCCESS;
+    }
+    int result = mdb_cursor_open(checkpoint->transaction, checkpoint->store->nodes, &cursor);
+    if (result != 0) {
+        return result;
+    }
+    result = kill_parts(checkpoint, cursor, &others);
+    mdb_cursor_close(cursor);
+    if (result == 0 && !others) { /* this is faster than to sweep */
+        result = mdb_drop(checkpoint->transaction, checkpoint->store->nodes, 0);
+        result = result != 0 ? result : mdb_drop(checkpoint->transaction, checkpoint->store->dead, 0);
+    }
+    return result;
+}
+
+/* ---- the nodes of one part ---- */
+
+struct node_writer {
+    struct node_checkpoint *checkpoint;
+    MDB_cursor *cursor;
+    const struct write_buffer_sorted *sorted;
+    size_t count;
+    size_t run_end; /* up to here new nodes follow each other, with no old one between them */
+    struct page_tail tail;
+};
+
+/* A tree that has never come to the disk needs no row. */
+static int kill_tree(const struct node_writer *writer, const uint8_t *mark)
+{
+    const struct dead_trees trees = node_store_name_dead(mark, mark);
+    MDB_val key, value;
+    const int result = node_store_seek(writer->cursor, mark, &key, &value);
+    if (result != 0 || !map_node_is_same_tree(mark, key.mv_data)) {
+        return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
+    }
+    return node_store_put_dead(writer->checkpoint->store, writer->checkpoint->transaction, &trees);
+}
+
+/* For a new node; the cursor is at the next old one, `key`. If many new ones come before that, they are to fill
+ * their pages. */
+static int begin_run(struct node_writer *writer, size_t place, MDB_val key, MDB_val value)
+{
+    size_t end = place + 1;
+    while (end < writer->count && memcmp(writer->sorted[end].entry->key, key.mv_data, key.mv_size) < 0 &&
+           !map_node_is_same_tree(writer->sorted[end].entry->key, key.mv_data)) {
+        end++;
+    }
+    writer->run_end = end;
+    return end - place < RUN_NODES_MIN ? MDB_SUCCESS
+                                       : page_tail_set_aside(&writer->tail, writer->cursor, key, value,
+                                                             writer->checkpoint->page_bytes);
+}
+
+static int write_node(struct node_writer *writer, size_t place)
+{
+    struct node_checkpoint *checkpoint = writer->checkpoint;
+    const struct write_buffer_entry *entry = writer->sorted[place].entry;
+    MDB_val key, old = {0};
+    int result =
+        place < writer->run_end ? MDB_NOTFOUND : node_store_seek(writer->cursor, entry->key, &key, &old);
+    const bool is_there = result == 0 && memcmp(key.mv_data, entry->key, MAP_NODE_KEY_BYTES) == 0;
+    if (is_there && old.mv_size < MAP_NODE_HEAD_BYTES) {
+        return MDB_CORRUPTED;
+    }
+    if (is_there) {
+        read_ahead_note(&checkpoint->ahead, old.mv_data);
+    } else if (result == 0 && !entry->deleted) {
+        result = begin_run(writer, place, key, old);
+    }
+    if (result != 0 && result != MDB_NOTFOUND) {
+        return result;
+    }
+    scrub_progress_note_node(checkpoint->scrub, entry->key, is_there ? storage_get_u64(old.mv_data) : 0,
+                             entry->deleted ? 0 : entry->content_hash, checkpoint->changed);
+    if (entry->deleted) {
+        return is_there ? mdb_cursor_del(writer->cursor, 0) : MDB_SUCCESS;
+    }
+    const struct map_node node = write_buffer_node(entry);
+    MDB_val reserved = {MAP_NODE_HEAD_BYTES + node.size, NULL};
+    key = node_store_borrow(entry->key);
+    result = mdb_cursor_put(writer->cursor, &key, &reserved, MDB_RESERVE);
+    if (result == 0) {
+        map_node_encode(reserved.mv_data, &node);
+    }
+    return result;
+}
+
+static int write_entries(struct node_writer *writer)
+{
+    int result = MDB_SUCCESS;
+    for (size_t i = 0; i < writer->count && result == 0; i++) {
+        const struct write_buffer_entry *entry = writer->sorted[i].entry;
+        if (i + ENTRIES_AHEAD < writer->count) {
+            write_buffer_prefetch(writer->sorted[i + ENTRIES_AHEAD].entry);
+        }
+        if (i >= writer->run_end && (result = page_tail_put_back(&writer->tail, writer->cursor)) != 0) {
+            break;
+        }
+        if (!is_mark(entry)) {
+            result = write_node(writer, i);
+        } else if (!entry->deleted) {
+            result = kill_tree(writer, entry->key);
+            i = skip_tree(writer->sorted, writer->count, i) - 1;
+        }
+    }
+    return result != 0 ? result : page_tail_put_back(&writer->tail, writer->cursor);
+}
+
+static int write_part(struct node_checkpoint *checkpoint, const struct write_buffer *nodes)
+{
+    struct node_writer writer = {.checkpoint = checkpoint, .count = nodes->entries_count};
+    int result = mdb_cursor_open(checkpoint->transaction, checkpoint->store->nodes, &writer.cursor);
+    if (result != 0) {
+        return result;
+    }
+    struct write_buffer_sorted *sorted = write_buffer_sort(nodes);
+    writer.sorted = sorted;
+    result = write_entries(&writer);
+    mdb_cursor_close(writer.cursor);
+    page_tail_deinit(&writer.tail);
+    free(sorted);
+    return result;
+}
+
+/* ---- sweeping ---- */
+
+/* Removes at most *left of their nodes. MDB_NOTFOUND: they have no more. */
+static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, const struct dead_trees *trees,
+                       uint64_t *left)
+{
+    MDB_val key, value;
+    int result = node_store_seek(nodes, trees->first.bytes, &key, &value);
+    while (result == 0) {
+        if (key.mv_size != MAP_NODE_KEY_BYTES) {
+            return MDB_CORRUPTED;
+        }
+        if (memcmp(key.mv_data, trees->last.bytes, MAP_NODE_KEY_BYTES) > 0) {
+            return MDB_NOTFOUND;
+        }
+        if (*left == 0) {
+            break;
+        }
+        (*left)--;
+        read_ahead_note(&checkpoint->ahead, key.mv_data);
+        result = mdb_cursor_del(nodes, 0);
+        result = result != 0 ? result : node_store_seek(nodes, trees->first.bytes, &key, &value);
+    }
+    return result;
+}
+
+static int sweep(struct node_checkpoint *checkpoint, struct node_work work)
+{
+    MDB_cursor *dead = NULL, *nodes = NULL;
+    int result = mdb_cursor_open(checkpoint->transaction, checkpoint->store->dead, &dead);
+    result =
+        result != 0 ? result : mdb_cursor_open(checkpoint->transaction, checkpoint->store->nodes, &nodes);
+    for (uint64_t i = 0; i < work.sweep_trees && work.sweep_nodes > 0 && result == 0; i++) {
+        struct dead_trees trees;
+        MDB_val key, value;
+        result = mdb_cursor_get(dead, &key, &value, MDB_FIRST);
+        result = result != 0 ? result : node_store_decode_dead(&key, &value, &trees);
+        if (result == 0 &&
+            (result = sweep_trees(checkpoint, nodes, &trees, &work.sweep_nodes)) == MDB_NOTFOUND) {
+            result = mdb_cursor_del(dead, 0);
+        }
+    }
+    if (nodes != NULL) {
+        mdb_cursor_close(nodes);
+    }
+    if (dead != NULL) {
+        mdb_cursor_close(dead);
+    }
+    return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
+}
+
+int node_checkpoint_write(struct node_checkpoint *checkpoint)
+{
+    const struct node_work work = plan_work(checkpoint->store, checkpoint->tables);
+    int result = clear_parts(checkpoint);
+    for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
+        const struct write_buffer *nodes = nodes_in(checkpoint->tables[i]);
+        result = nodes == NULL ? MDB_SUCCESS : write_part(checkpoint, nodes);
+    }
+    return result != 0 || work.sweep_trees == 0 ? result : sweep(checkpoint, work);
+}
