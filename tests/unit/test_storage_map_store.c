@@ -172,11 +172,11 @@ static void the_tables_hold_what_the_readme_says(void **state)
     const struct {
         const char *name;
         size_t count;
-    } tables[] = {{"data", 2}, {"expiry", 2}, {"scan", 2}, {"meta", 1}};
+    } tables[] = {{"data", 2}, {"expiry", 2}, {"scan", 2}, {"meta", 1}, {"nodes", 0}, {"dead", 0}};
     MDB_stat statistics;
     assert_int_equal(mdb_env_stat(environment, &statistics), 0);
-    assert_int_equal(statistics.ms_entries, 3 * MAP_DATABASES + 1); /* there is no other table */
-    for (size_t i = 0; i < 4; i++) {
+    assert_int_equal(statistics.ms_entries, 3 * MAP_DATABASES + 3); /* there is no other table */
+    for (size_t i = 0; i < sizeof tables / sizeof tables[0]; i++) {
         MDB_dbi table;
         assert_int_equal(mdb_dbi_open(transaction, tables[i].name, 0, &table), 0);
         assert_int_equal(mdb_stat(transaction, table, &statistics), 0);

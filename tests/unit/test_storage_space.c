@@ -8,7 +8,7 @@
 #include "free_pages.h"
 #include "log_store_internal.h"
 #include "map_internal.h"
-#include "storage_testing.h"
+#include "storage_trees.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -25,7 +25,7 @@ static struct {
     uint64_t free_bytes;
     int error; /* of fallocate(); 0: none */
     uint64_t calls;
-    uint64_t writes_checked;
+    uint64_t writes_checked, written_bytes;
     bool written_beyond;
     uint64_t ahead_from,
         ahead_to; /* where zeros were written by the last of these calls; how many were there */
@@ -93,6 +93,7 @@ static void check_write(int descriptor, size_t size, off_t offset)
     const struct disk_file *file = disk_find(descriptor, false);
     if (file != NULL) {
         disk.writes_checked++;
+        disk.written_bytes += size;
         disk.written_beyond = disk.written_beyond || (uint64_t)offset + size > file->allocated_bytes;
     }
 }
@@ -118,6 +119,7 @@ ssize_t pwritev(int descriptor, const struct iovec *pieces, int count, off_t off
 {
     assert_int_equal(count, 1);
     check_write(descriptor, pieces[0].iov_len, offset);
+    disk.written_bytes -= pieces[0].iov_len; /* these are no pages */
     disk.ahead_writes++;
     disk.ahead_from = (uint64_t)offset;
     disk.ahead_to = (uint64_t)offset + pieces[0].iov_len;
@@ -504,6 +506,152 @@ static void pitfall_18_no_checkpoint_goes_where_the_file_has_no_blocks(void **st
     assert_true(full_count > 50);
 }
 
+/* ---- trees ---- */
+
+/* As a node does it. False: there was no room. */
+static bool try_checkpoint(struct map *map)
+{
+    struct storage_error error = {{0}};
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    const enum storage_status status = map_checkpoint_write(checkpoint, &error);
+    if (status == STORAGE_OK) {
+        map_checkpoint_finish(map, checkpoint);
+    } else {
+        assert_true(status == STORAGE_FULL && map_thaw(map, checkpoint));
+    }
+    return status == STORAGE_OK;
+}
+
+static void a_tree_that_has_no_room_can_be_removed(void **state)
+{
+    disk_reset(3 * MIB);
+    struct map *map = open_map(*state, MIB);
+    const struct testing_tree tree = testing_put_tree(map, 0, "key", 4000, 1000);
+    assert_false(try_checkpoint(map));
+    testing_delete_tree(map, &tree);
+    assert_true(try_checkpoint(map));
+    map_close(map);
+    assert_false(disk.written_beyond);
+}
+
+static void dead_trees_make_room_in_a_map_whose_disk_stays_full(void **state)
+{
+    const uint64_t counts[] = {4, 300};
+    for (size_t c = 0; c < sizeof counts / sizeof counts[0]; c++) {
+        char key[16];
+        snprintf(key, sizeof key, "%d", (int)c);
+        char *path = temp_directory_join(*state, key);
+        disk_reset(16 * MIB);
+        struct map *map = open_map(path, 2 * MIB);
+        int trees = 0;
+        while (!map_is_low(map)) {
+            for (uint64_t i = 0; i < 300 / counts[c]; i++) {
+                snprintf(key, sizeof key, "%06d", trees++);
+                (void)testing_put_tree(map, 0, key, counts[c], 500);
+            }
+            assert_true(try_checkpoint(map) && trees < 100000);
+            reserve_room(map);
+        }
+        int removed = 0;
+        for (int tries = 0; removed < trees / 2 || !map_is_clean(map) || map_has_dead_nodes(map); tries++) {
+            for (int left = map_is_clean(map) ? 200 : 0; left > 0 && removed < trees / 2; left--) {
+                snprintf(key, sizeof key, "%06d", 2 * removed++); /* all over the table */
+                assert_true(testing_delete(map, key));
+            }
+            (void)try_checkpoint(map);
+            assert_true(tries < 200);
+        }
+        reserve_room(map);
+        assert_false(map_is_low(map));
+        assert_int_equal(map_stored_nodes(map), (uint64_t)(trees - removed) * counts[c]);
+        testing_assert_counts(map);
+        map_close(map);
+        free(path);
+        assert_false(disk.written_beyond);
+    }
+}
+
+static void change_trees_at_random(struct map *map, struct testing_tree trees[20], uint64_t *random)
+{
+    static const char keys[] = "aaaaaaaaaaaaaaaaaaaa"; /* its ends */
+    for (uint64_t i = testing_random_below(random, 60); i > 0; i--) {
+        const size_t which = testing_random_below(random, 20);
+        const uint64_t kind = testing_random_below(random, 400);
+        const size_t size = testing_random_below(random, kind % 50 == 7 ? 60000 : 2100);
+        if (trees[which].key == NULL || kind < 10) {
+            trees[which] = testing_put_tree(map, which % 2, keys + which, testing_random_below(random, 200),
+                                            size % 2100 + 1);
+        } else {
+            testing_change_tree(map, &trees[which], 1 + testing_random_below(random, 200),
+                                kind % 3 == 0 ? 0 : size);
+        }
+    }
+    if (testing_random_below(random, 60) == 0) {
+        testing_clear(map);
+        for (size_t i = 0; i < 20; i += 2) {
+            trees[i].key = NULL;
+        }
+    }
+}
+
+/* Free pages inside the file are used first, so the pages that each checkpoint has written are counted. */
+static void no_checkpoint_of_nodes_writes_more_than_it_has_reserved(void **state)
+{
+    struct testing_tree trees[20] = {{0}};
+    uint64_t random = 1;
+    disk_reset(256 * MIB);
+    struct map *map = open_map(*state, 0);
+    for (int i = 0; i < 400; i++) {
+        change_trees_at_random(map, trees, &random);
+        struct map_checkpoint *checkpoint = map_freeze(map);
+        const uint64_t reserved = checkpoint->need.pages - SPACE_SMALL_PAGES / 2;
+        disk.written_bytes = 0;
+        assert_int_equal(write_checkpoint(map, checkpoint), STORAGE_OK);
+        assert_in_range(disk.written_bytes / PAGE, 1, reserved);
+    }
+    testing_assert_counts(map);
+    map_close(map);
+    assert_false(disk.written_beyond);
+}
+
+/* Makes it the map of a kvd that knew no trees, in a file that has room for so many more pages. */
+static void remove_tables_of_nodes(const char *directory, uint64_t pages)
+{
+    MDB_env *environment = NULL;
+    MDB_txn *transaction = NULL;
+    MDB_envinfo information;
+    struct node_store tables;
+    int file = -1;
+    assert_true(mdb_env_create(&environment) == 0 && mdb_env_set_maxdbs(environment, 2) == 0 &&
+                mdb_env_open(environment, directory, 0, 0600) == 0 &&
+                mdb_txn_begin(environment, NULL, 0, &transaction) == 0 &&
+                node_store_open(&tables, transaction, 0) == 0 &&
+                mdb_drop(transaction, tables.nodes, 1) == 0 && mdb_drop(transaction, tables.dead, 1) == 0 &&
+                mdb_txn_commit(transaction) == 0 && mdb_env_info(environment, &information) == 0 &&
+                mdb_env_get_fd(environment, &file) == 0);
+    const uint64_t size = (information.me_last_pgno + 1 + pages) * PAGE;
+    assert_int_equal(ftruncate(file, (off_t)size), 0);
+    disk_find(file, false)->allocated_bytes = size;
+    mdb_env_close(environment);
+}
+
+static void a_map_gets_its_tables_of_nodes_on_a_full_disk(void **state)
+{
+    disk_reset(8 * MIB);
+    struct map *map = open_map(*state, MIB);
+    testing_put_text(map, "key", "text", 0);
+    testing_checkpoint(map);
+    map_close(map);
+    remove_tables_of_nodes(*state, 32);
+    disk.free_bytes = 0;
+    map = open_map(*state, MIB);
+    assert_true(map_is_low(map));
+    testing_assert_text(map, "key", "text");
+    assert_int_equal(map_stored_nodes(map), 0);
+    map_close(map);
+    assert_false(disk.written_beyond);
+}
+
 /* ---- free pages ---- */
 
 static void pages_count_as_free_when_nobody_reads_them(void **state)
@@ -685,6 +833,10 @@ int main(void)
         testing_in_directory(pitfall_18_no_log_write_goes_where_the_file_has_no_blocks),
         testing_in_directory(pitfall_19_deletions_make_room_in_a_map_whose_disk_stays_full),
         testing_in_directory(pitfall_18_no_checkpoint_goes_where_the_file_has_no_blocks),
+        testing_in_directory(a_tree_that_has_no_room_can_be_removed),
+        testing_in_directory(dead_trees_make_room_in_a_map_whose_disk_stays_full),
+        testing_in_directory(no_checkpoint_of_nodes_writes_more_than_it_has_reserved),
+        testing_in_directory(a_map_gets_its_tables_of_nodes_on_a_full_disk),
         testing_in_directory(pages_count_as_free_when_nobody_reads_them),
         testing_in_directory(holes_are_filled_at_opening_or_it_is_refused),
         testing_in_directory(pitfall_17_a_disk_that_fails_to_extend_the_file_poisons_the_store),
