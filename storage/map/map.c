@@ -289,14 +289,14 @@ bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key
 }
 
 /* Takes a key out of the sums. */
-static void subtract(struct map *map, struct map_part *part, struct hash_cache_value replaced)
+static inline void subtract(struct map *map, struct map_part *part, struct hash_cache_value replaced)
 {
     assert((part->is.keys > 0 && part->expiring_keys >= replaced.expires) || map_error(map) != NULL);
     map_change_sums(map, part, (uint64_t)-1, (uint64_t) - (int64_t)replaced.expires, -replaced.content_hash);
 }
 
-static void add(struct map *map, struct map_part *part, struct hash_cache_key cache_key,
-                const struct map_value *stored, uint64_t content_hash)
+static inline void add(struct map *map, struct map_part *part, struct hash_cache_key cache_key,
+                       const struct map_value *stored, uint64_t content_hash)
 {
     const struct hash_cache_value value = {content_hash, stored->expiry_ms != 0};
     map->changes_since_freeze++;
@@ -426,15 +426,10 @@ static struct map_tree tree_of(const struct map_name *name, const struct map_val
     return map_root_read(name->bytes, name->size, stored).tree;
 }
 
-/* False: the key is not there. */
-static bool find_replaced(struct map *map, struct map_part *part, const struct map_name *name,
-                          struct hash_cache_key cache_key, struct replaced *replaced)
+static bool read_replaced(struct map *map, struct map_part *part, const struct map_name *name,
+                          struct replaced *replaced)
 {
     struct map_record record;
-    replaced->has_nodes = false;
-    if (hash_cache_find(&map->hash_cache, cache_key, &replaced->value)) {
-        return true;
-    }
     const struct write_buffer_entry *entry = map_find_entry(map, part, name);
     if (entry != NULL && !entry->deleted) {
         record = (struct map_record){write_buffer_value(entry), entry->content_hash};
@@ -451,6 +446,15 @@ static bool find_replaced(struct map *map, struct map_part *part, const struct m
         replaced->tree = tree_of(name, &record.value);
     }
     return true;
+}
+
+/* False: the key is not there. */
+static inline bool find_replaced(struct map *map, struct map_part *part, const struct map_name *name,
+                                 struct hash_cache_key cache_key, struct replaced *replaced)
+{
+    replaced->has_nodes = false;
+    return hash_cache_find(&map->hash_cache, cache_key, &replaced->value) ||
+           read_replaced(map, part, name, replaced);
 }
 
 /* A key gets this value, and one of the two has nodes. */
