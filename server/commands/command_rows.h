@@ -10,7 +10,6 @@
  *
  * Opcodes are on disk and travel between nodes: a number is never changed and never used again (the unit test
  * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 501.. cluster, 900.. kvd's own.
- * After adding a row, the unit test of the table prints its line for command_names.h.
  *
  * No include guard: it is included several times.
  */

@@ -1,12 +1,10 @@
 /* command_table.c: the rows of command_rows.h as a table, found by name and by opcode.
  *
- * Both ways are one look into a constant array: they are taken for every command on every node. NAME_INDEX is
- * a perfect hash over the first eight letters of a name and its length.
+ * Both ways are taken for every command on every node. Each is one look into an array, or nearly so.
  *
  * COMMAND, INFO and LATENCY list this table, which has them as rows: so these files call each other in a
  * circle.
  */
-#include "command_table.h"
 #include "command_functions.h"
 #include "command_text.h"
 
@@ -47,7 +45,7 @@ static const struct command TABLE[] = {
 #undef COMMAND_ROW
 };
 _Static_assert(sizeof TABLE / sizeof TABLE[0] == COMMAND_ROWS_COUNT, "a row of each");
-_Static_assert(COMMAND_ROWS_COUNT < UINT16_MAX, "rows + 1 fit into the indexes");
+_Static_assert(COMMAND_ROWS_COUNT < 1024, "the index of names stays nearly empty");
 
 static const struct command PURGE = {
     .name = "kvd.purge",
@@ -187,7 +185,7 @@ static const struct command *const INTERNAL[] = {
     &PURGE,       &CLOCK,           &TRANSACTION,     &READ_TRANSACTION, &ORIGIN,        &EFFECTS,
     &ADD_SCRIPTS, &REPLACE_SCRIPTS, &LED_TRANSACTION, &ADD_USERS,        &REPLACE_USERS, &LED_ACL};
 
-enum { OPCODES_END = 600 };
+enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 
 /* Row + 1; 0: no such opcode. */
 static const uint16_t OPCODE_INDEX[OPCODES_END] = {
@@ -196,12 +194,36 @@ static const uint16_t OPCODE_INDEX[OPCODES_END] = {
 #undef COMMAND_ROW
 };
 
-/* Row + 1 by command_name_hash(); 0: no command. */
-static const uint16_t NAME_INDEX[COMMAND_NAME_INDEX_SIZE] = {
-#define COMMAND_NAME(name, hash) [hash] = COMMAND_ROW_##name + 1,
-#include "command_names.h"
-#undef COMMAND_NAME
-};
+enum { NAME_PLACES_BITS = 12, NAME_PLACES = 1 << NAME_PLACES_BITS };
+
+/* Row + 1, at the first free place from place_of() on; 0: free. It does not change once main() runs. */
+static uint16_t name_index[NAME_PLACES];
+
+static uint8_t lower(uint8_t byte)
+{
+    return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
+}
+
+/* By the first eight letters, in any case, and the length. */
+static uint32_t place_of(const uint8_t *name, size_t size)
+{
+    uint64_t word = 0;
+    for (size_t i = 0; i < size && i < sizeof word; i++) {
+        word |= (uint64_t)lower(name[i]) << (8 * i);
+    }
+    return (uint32_t)((word + size) * UINT64_C(0xd784df9c4fc54ced) >> (64 - NAME_PLACES_BITS));
+}
+
+__attribute__((constructor)) static void index_names(void)
+{
+    for (uint32_t row = 0; row < COMMAND_ROWS_COUNT; row++) {
+        uint32_t place = place_of((const uint8_t *)TABLE[row].name, strlen(TABLE[row].name));
+        while (name_index[place] != 0) {
+            place = (place + 1) % NAME_PLACES;
+        }
+        name_index[place] = (uint16_t)(row + 1);
+    }
+}
 
 const struct command *command_table(uint32_t *count)
 {
@@ -236,7 +258,7 @@ const struct command *command_by_opcode(uint16_t opcode)
 static bool is_name_of(const struct command *command, const uint8_t *name, size_t size)
 {
     size_t i = 0;
-    while (i < size && command->name[i] != '\0' && (uint8_t)command->name[i] == command_name_lower(name[i])) {
+    while (i < size && command->name[i] != '\0' && (uint8_t)command->name[i] == lower(name[i])) {
         i++;
     }
     return i == size && command->name[i] == '\0';
@@ -244,11 +266,13 @@ static bool is_name_of(const struct command *command, const uint8_t *name, size_
 
 const struct command *command_find(const uint8_t *name, size_t size)
 {
-    if (size == 0 || size > COMMAND_NAME_BYTES_MAX) {
-        return NULL;
+    for (uint32_t place = place_of(name, size); name_index[place] != 0; place = (place + 1) % NAME_PLACES) {
+        const struct command *command = &TABLE[name_index[place] - 1];
+        if (is_name_of(command, name, size)) {
+            return command;
+        }
     }
-    const uint16_t row = NAME_INDEX[command_name_hash(COMMAND_NAME_HASH_MULTIPLIER, name, size)];
-    return row != 0 && is_name_of(&TABLE[row - 1], name, size) ? &TABLE[row - 1] : NULL;
+    return NULL;
 }
 
 const struct command_subcommand *command_find_subcommand(const struct command *command,

@@ -1,6 +1,6 @@
 /* test_commands_table.c: the table, and what holds for every command (command_table.c, command_run.c). */
 #include "command_functions.h"
-#include "command_table.h"
+#include "command_text.h"
 #include "commands_testing.h"
 
 #include <stdio.h>
@@ -68,7 +68,7 @@ static void rows_are_whole_and_sorted(void **state)
         assert_true(row->run != NULL || row->subcommands != NULL);
         assert_true(row->run != NULL ||
                     row->arity == -2); /* a container without a subcommand is an arity error */
-        assert_true(row->arity != 0 && strlen(row->name) <= COMMAND_NAME_BYTES_MAX);
+        assert_true(row->arity != 0 && strlen(row->name) < COMMAND_SPELLED_BYTES_MAX);
         assert_true((row->first_key == 0) == (row->key_flags == NULL));
         assert_true((row->first_key == 0) == (row->key_step == 0));
         assert_true((row->flags & COMMAND_NEEDS_VIEW) == 0 || kinds == COMMAND_LOCAL);
@@ -101,39 +101,6 @@ static void those_that_run_scripts_say_so(void **state)
     }
 }
 
-static uint16_t hash_of(uint64_t multiplier, const char *name)
-{
-    return command_name_hash(multiplier, (const uint8_t *)name, strlen(name));
-}
-
-static bool collides(uint64_t multiplier, const struct command *table, uint32_t count)
-{
-    bool taken[COMMAND_NAME_INDEX_SIZE] = {false};
-    for (uint32_t i = 0; i < count; i++) {
-        bool *place = &taken[hash_of(multiplier, table[i].name)];
-        if (*place)
-            return true;
-        *place = true;
-    }
-    return false;
-}
-
-/* What belongs into command_names.h: the lines that are missing, or all with a new multiplier. */
-static void print_names(const struct command *table, uint32_t count)
-{
-    uint64_t multiplier = COMMAND_NAME_HASH_MULTIPLIER;
-    while (collides(multiplier, table, count))
-        multiplier = (multiplier * UINT64_C(6364136223846793005) + UINT64_C(1442695040888963407)) | 1;
-    const bool is_new = multiplier != COMMAND_NAME_HASH_MULTIPLIER;
-    if (is_new)
-        printf("#define COMMAND_NAME_HASH_MULTIPLIER UINT64_C(0x%016llx)\n", (unsigned long long)multiplier);
-    for (uint32_t i = 0; i < count; i++) {
-        const char *name = table[i].name;
-        if (is_new || command_find((const uint8_t *)name, strlen(name)) != &table[i])
-            printf("COMMAND_NAME(%s, 0x%03x)\n", name, hash_of(multiplier, name));
-    }
-}
-
 static void every_command_is_found_by_its_name(void **state)
 {
     (void)state;
@@ -144,8 +111,6 @@ static void every_command_is_found_by_its_name(void **state)
         const uint8_t *name = (const uint8_t *)table[i].name;
         all = all && command_find(name, strlen(table[i].name)) == &table[i];
     }
-    if (!all)
-        print_names(table, count);
     assert_true(all);
 }
 
