@@ -55,7 +55,8 @@ OPTIMISE_package = $(shell for kind in CFLAGS CPPFLAGS LDFLAGS; do DEB_BUILD_MAI
 OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-recover=all
 # What sanitizers report names lines, not variables.
 DEBUG := $(if $(filter asan tsan fuzz clang,$(V)),-g1,-g)
-CFLAGS := -std=gnu11 $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread
+# Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
+CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread
 LDFLAGS := $(OPTIMISE_$(V)) -pthread
 
 # Commands are shown in short; VERBOSE=1 shows them whole.
@@ -93,7 +94,7 @@ INCLUDE_protocol := -Iserver/protocol
 INCLUDE_collections := -Iserver/collections $(INCLUDE_protocol) $(INCLUDE_format)
 INCLUDE_tls := -Iserver/tls $(INCLUDE_protocol)
 INCLUDE_view := -Iserver/view -Iserver/protocol
-INCLUDE_commands := -Iserver/commands $(INCLUDE_view) $(INCLUDE_storage)
+INCLUDE_commands := -Iserver/commands -Iserver/commands/types -Iserver/collections $(INCLUDE_view) $(INCLUDE_storage)
 INCLUDE_scripts := -Iserver/scripts $(INCLUDE_commands)
 INCLUDE_rights := -Iserver/rights $(INCLUDE_commands)
 INCLUDE_messages := -Iserver/messages -Iserver/protocol $(INCLUDE_format) -Iraft
@@ -124,6 +125,7 @@ DIRECTORY_collections := server/collections
 DIRECTORY_tls := server/tls
 DIRECTORY_view := server/view
 DIRECTORY_commands := server/commands
+SUBFOLDER_commands := server/commands/types
 DIRECTORY_scripts := server/scripts
 DIRECTORY_rights := server/rights
 DIRECTORY_messages := server/messages
@@ -165,7 +167,7 @@ programs: $(B)/kvd $(B)/kvcli
 
 # main.c of a program is not part of the library beside it.
 define library_rules
-SOURCES_$(1) := $$(filter-out %/main.c,$$(wildcard $$(DIRECTORY_$(1))/*.c))
+SOURCES_$(1) := $$(filter-out %/main.c,$$(wildcard $$(DIRECTORY_$(1))/*.c $$(SUBFOLDER_$(1):%=%/*.c)))
 OBJECTS_$(1) := $$(patsubst %.c,$$(B)/objects/%.o,$$(SOURCES_$(1)))
 $$(B)/lib$(1).a: $$(OBJECTS_$(1))
 	$$(call say,AR,$$@)
@@ -269,10 +271,10 @@ $(B)/objects/tests/unit/%.o: tests/unit/%.c
 LINK_OF = $(if $(filter test_raft%,$(1)),$(B)/libraft.a,\
 	$(if $(filter test_storage%,$(1)),$(STORAGE_LIBRARIES:%=$(B)/lib%.a),\
 	$(if $(filter test_protocol%,$(1)),$(B)/libprotocol.a,\
-	$(if $(filter test_commands%,$(1)),$(foreach l,commands view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
+	$(if $(filter test_commands%,$(1)),$(foreach l,commands collections view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
 	$(if $(filter test_collections%,$(1)),$(foreach l,collections protocol format,$(B)/lib$(l).a),\
-	$(if $(filter test_scripts%,$(1)),$(foreach l,scripts commands view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
-	$(if $(filter test_rights%,$(1)),$(foreach l,rights commands view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
+	$(if $(filter test_scripts%,$(1)),$(foreach l,scripts commands collections view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
+	$(if $(filter test_rights%,$(1)),$(foreach l,rights commands collections view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
 	$(if $(filter test_client%,$(1)),$(CLIENT_LIBRARIES),\
 	$(if $(filter test_load% test_latency%,$(1)),$(B)/libload.a $(B)/libprotocol.a,\
 	$(if $(filter $(NODE_LIBRARIES:%=test_%%),$(1)),$(foreach l,world $(NODE_LIBRARIES),$(B)/lib$(l).a),\

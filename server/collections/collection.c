@@ -16,7 +16,7 @@
 #include "tree_change.h"
 
 const struct tree_sizes COLLECTION_SIZES = {
-    .small_max = 1900,
+    .small_max = COLLECTION_SMALL_BYTES_MAX,
     .leaf_max = 512,
     .list_leaf_max = 1900,
     .inner_max = 1900,

@@ -30,7 +30,7 @@ enum collection_type {
     COLLECTION_SORTED_SET = 6,
 };
 
-enum { COLLECTION_ROOT_BYTES = 64 };
+enum { COLLECTION_ROOT_BYTES = 64, COLLECTION_SMALL_BYTES_MAX = 1900 };
 
 /* What collections have, but for tests. */
 extern const struct tree_sizes COLLECTION_SIZES;

@@ -53,6 +53,7 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
                     size_t size)
 {
     const struct tree_home *home = nodes->home;
+    nodes->is_damaged = nodes->is_damaged || home->is_read_only;
     if (nodes->is_damaged) {
         return;
     }
@@ -71,6 +72,7 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
 void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash)
 {
     const struct tree_home *home = nodes->home;
+    nodes->is_damaged = nodes->is_damaged || home->is_read_only;
     if (nodes->is_damaged) {
         return;
     }

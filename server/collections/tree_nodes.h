@@ -27,6 +27,7 @@ struct tree_home {
     unsigned database;
     uint64_t hash_seed;
     struct tree_sizes sizes;
+    bool is_read_only; /* the first change makes a collection damaged, and is not made */
 };
 
 enum tree_growth { TREE_GROWS_INSIDE, TREE_GROWS_LEFT, TREE_GROWS_RIGHT };

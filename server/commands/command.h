@@ -27,19 +27,20 @@ enum {
      * made for (server/members/versions.c). 2: address books remember. 3: nothing here; an earlier kvd may
      * keep files of its log's journal from then on. 4: cursors of SCAN that fit into a double; durations that
      * a clock set back does not make longer. 5: the commands and options that name it as what they need
-     * (command_rules_needed()). 6: users. 7: databases beside number 0. */
-    COMMAND_RULES_VERSION = 7,
+     * (command_rules_needed()). 6: users. 7: databases beside number 0. 8: collections. */
+    COMMAND_RULES_VERSION = 8,
     COMMAND_RULES_VERSION_OF_MEMORY = 2,
     COMMAND_RULES_VERSION_OF_SHORT_CURSORS = 4,
     COMMAND_RULES_VERSION_OF_DURATIONS = 4,
     COMMAND_RULES_VERSION_OF_CONDITIONS = 5, /* SET ... IFEQ and its like */
     COMMAND_RULES_VERSION_OF_USERS = 6,
     COMMAND_RULES_VERSION_OF_DATABASES = 7,
+    COMMAND_RULES_VERSION_OF_COLLECTIONS = 8,
     COMMAND_RULES_VERSION_MIN = 1, /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024,
-    COMMAND_REPLY_BYTES_MAX = 64 * 1024 * 1024,   /* of one MGET; others cannot reach it */
+    COMMAND_REPLY_BYTES_MAX = 64 * 1024 * 1024,   /* of one MGET, and of elements */
     COMMAND_SOURCES_BYTES_MAX = 64 * 1024 * 1024, /* of the values that one BITOP, PFCOUNT, PFMERGE reads */
     COMMAND_PURGE_KEYS_MAX = 256,                 /* keys that one purge removes */
     COMMAND_PATTERN_BYTES_MAX = 1024,             /* matching costs pattern * key at worst */
@@ -78,6 +79,12 @@ enum command_flag {
     /* The session runs it on the leader, and only what it did goes into the log: EVAL and its like, SCRIPT,
      * FUNCTION, and an EXEC or ACL that needs this */
     COMMAND_RUNS_SCRIPT = 1 << 22,
+    COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets or sorted sets (types/type_row.h) */
+    /* A write that may change many more elements than it names, if it has arguments behind its key. It is
+     * applied over several turns: LTRIM, SPOP, SUNIONSTORE, COPY. */
+    COMMAND_TAKES_TURNS = 1 << 24,
+    /* A write that often changes nothing, and then needs no entry in the log: SADD, HDEL. */
+    COMMAND_MAY_CHANGE_NOTHING = 1 << 25,
 };
 
 /* What RAFT ADD and its like ask of the leader. They only say so: the replica does it, on the leader, and
@@ -107,6 +114,11 @@ enum command_login {
     COMMAND_LOGIN_LATER,    /* the command runs again: nothing is written now */
 };
 
+/* What a command has done with collections: see types/item_limits.h. */
+struct command_items {
+    uint64_t looked_at, bytes, written, removed;
+};
+
 struct user_store;
 
 struct command_context {
@@ -128,13 +140,16 @@ struct command_context {
     /* out, reads that can wait: a key past its expiry by clock_ms but not by log_time_ms was met. The reply
      * is thrown away, and the read waits */
     bool met_due_key;
-    /* out: a key has a value of another type than the command is for. It changes nothing from there on, and
-     * its reply is an error: command_run() sees to it */
-    bool met_wrong_type;
+    /* out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
+     * changes nothing from there on. A key of another type is one cause, a limit another. */
+    const char *refusal;
+    struct command_items items;
+    /* A write with COMMAND_MAY_CHANGE_NOTHING that is run as a read. Out: it would have changed something, and
+     * its reply is thrown away. */
+    bool is_trial, would_change;
     /* The reply becomes a part of the map: it must be what earlier versions of kvd answer, to the byte. */
     bool keeps_reply;
-    /* Called between the steps of a transaction, which may be many: others have their turn. NULL: they have
-     * not */
+    /* Called between the steps of a long write: others have their turn. NULL: they have not */
     void (*maybe_pause)(void *pause_context);
     void *pause_context;
     /* out, what a script did: nothing was done, and whoever sent the request tries again */
@@ -228,7 +243,7 @@ static inline bool command_runs_script(const struct command *command)
     return (command->flags & COMMAND_RUNS_SCRIPT) != 0;
 }
 
-/* The table, sorted by name, without internal commands; for COMMAND and the documentation. */
+/* The table, without internal commands; for COMMAND and the documentation. */
 const struct command *command_table(uint32_t *count);
 /* By name as the client wrote it, any case; never an internal one. NULL: unknown. */
 const struct command *command_find(const uint8_t *name, size_t size);
@@ -274,7 +289,7 @@ bool command_lengthens(const struct command *command);
 void command_run(struct command_context *context);
 
 /* A number of its own for each command of the table, and each subcommand (or NULL). */
-enum { COMMAND_SUBCOMMANDS_MAX = 15, COMMAND_NUMBERS_MAX = 128 * (COMMAND_SUBCOMMANDS_MAX + 1) };
+enum { COMMAND_SUBCOMMANDS_MAX = 15, COMMAND_NUMBERS_MAX = 256 * (COMMAND_SUBCOMMANDS_MAX + 1) };
 uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand);
 
 /* Adds the line of CLIENT LIST. */

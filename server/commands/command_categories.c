@@ -34,7 +34,12 @@ static bool is_of_group(const struct command *command, const char *group)
 static uint32_t type_category(const struct command *command)
 {
     static const enum command_category TYPES[] = {COMMAND_CATEGORY_BITMAP, COMMAND_CATEGORY_HYPERLOGLOG,
-                                                  COMMAND_CATEGORY_STRING, COMMAND_CATEGORY_SCRIPTING};
+                                                  COMMAND_CATEGORY_STRING, COMMAND_CATEGORY_SCRIPTING,
+                                                  COMMAND_CATEGORY_HASH,   COMMAND_CATEGORY_LIST,
+                                                  COMMAND_CATEGORY_SET,    COMMAND_CATEGORY_GEO};
+    if (is_of_group(command, "sorted-set")) {
+        return 1u << COMMAND_CATEGORY_SORTEDSET;
+    }
     if (is_of_group(command, "transactions")) {
         return 1u << COMMAND_CATEGORY_TRANSACTION;
     }

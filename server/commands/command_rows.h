@@ -1,5 +1,5 @@
-/* command_rows.h: every command of kvd, one row each, sorted by name. Define COMMAND_ROW and include this
- * file.
+/* command_rows.h: every command of kvd, one row each, sorted by name; those of collections are in files of
+ * their own. Define COMMAND_ROW and include this file.
  *
  * COMMAND_ROW(name, opcode, arity, flags, first key, last key, key step, function, check, group, since,
  * complexity, summary, syntax, key flags, tips, subcommands)
@@ -9,7 +9,8 @@
  * of its options came later, `.rules_of = function` tells.
  *
  * Opcodes are on disk and travel between nodes: a number is never changed and never used again (the unit test
- * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 501.. cluster, 900.. kvd's own.
+ * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 501.. cluster, 601..
+ * collections, 900.. kvd's own.
  *
  * No include guard: it is included several times.
  */
@@ -62,8 +63,8 @@ COMMAND_ROW(config, 306, -2, COMMAND_TAKES_PASSWORDS | COMMAND_LOCAL | COMMAND_N
             0, 0, 0, NULL, NULL, "server", "2.0.0", "Depends on the subcommand.",
             "Tells what Redis tools ask a server's configuration for.", "", NULL, NULL,
             COMMAND_CONFIG_SUBCOMMANDS)
-COMMAND_ROW(copy, 219, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES, 1, 2, 1, command_copy,
-            command_check_copy, "generic", "6.2.0", "O(1); kvd copies the value",
+COMMAND_ROW(copy, 219, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, 1, 2, 1,
+            command_copy, command_check_copy, "generic", "6.2.0", "O(1); kvd copies the value",
             "Stores a key's value under another key as well.",
             "source destination [DB destination-db] [REPLACE]", "RO access", NULL, NULL,
             .other_key_flags = "OW update", .rules = 5, .rules_of = command_copy_rules)
@@ -205,8 +206,8 @@ COMMAND_ROW(monitor, 314, 1,
             COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_ADMIN, 0, 0, 0,
             command_monitor, NULL, "server", "1.0.0", "O(1)",
             "Shows from then on which commands this node carries out for its clients.", "", NULL, NULL, NULL)
-COMMAND_ROW(move, 226, 3, COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST, 1, 1, 1, command_move,
-            command_check_move, "generic", "1.0.0", "O(1); kvd copies the value",
+COMMAND_ROW(move, 226, 3, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST, 1, 1, 1,
+            command_move, command_check_move, "generic", "1.0.0", "O(1); kvd copies the value",
             "Moves a key to another database, if it is not there.", "key db", "RW access update", NULL, NULL,
             .rules = 7)
 COMMAND_ROW(mset, 104, -3, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS, 1, -1, 2, command_mset,
@@ -304,8 +305,9 @@ COMMAND_ROW(reset, 408, 1,
                 COMMAND_CONNECTION,
             0, 0, 0, command_reset, NULL, "connection", "6.2.0", "O(1)",
             "Makes the connection as it was when it was new.", "", NULL, NULL, NULL)
-COMMAND_ROW(restore, 225, -4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS, 1, 1, 1, command_restore,
-            command_check_restore, "generic", "2.6.0", "O(N) where N is the size of the value",
+COMMAND_ROW(restore, 225, -4, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS, 1, 1,
+            1, command_restore, command_check_restore, "generic", "2.6.0",
+            "O(N) where N is the size of the value",
             "Creates a key from what DUMP returned, here or in Redis.",
             "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]", "OW update",
             NULL, NULL, .value_bytes = command_restore_bytes, .rules = 5)
@@ -384,3 +386,12 @@ COMMAND_ROW(watch, 414, -2, COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | CO
             command_watch, NULL, "transactions", "2.2.0", "O(1) for every key",
             "The next EXEC does nothing if one of the keys has changed by then.", "key [key ...]", "RO", NULL,
             NULL)
+
+#include "type_row.h"
+
+#include "geo_rows.h"
+#include "hash_rows.h"
+#include "list_rows.h"
+#include "set_rows.h"
+#include "sort_rows.h"
+#include "sorted_set_rows.h"

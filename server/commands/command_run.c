@@ -217,11 +217,11 @@ void command_run(struct command_context *context)
     } else {
         command->run(context);
     }
-    if (context->met_wrong_type) {
+    if (context->refusal != NULL) {
         if (out != NULL) {
             out->end = out->start + begin;
         }
-        reply_error(context->reply, ERROR_WRONG_TYPE);
+        reply_error(context->reply, context->refusal);
     }
 }
 

@@ -7,6 +7,12 @@
  */
 #include "command_functions.h"
 #include "command_text.h"
+#include "geo_commands.h"
+#include "hash_commands.h"
+#include "list_commands.h"
+#include "set_commands.h"
+#include "sort_commands.h"
+#include "sorted_set_commands.h"
 
 #include <assert.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "open_key.h"
 
 static bool read_number(const struct argument *word, int64_t *number)
 {
@@ -90,10 +91,8 @@ void command_move(struct command_context *context)
     bool moves = key_find(context, key, &value);
     context->database = to;
     moves = moves && !key_find(context, key, &present);
-    if (moves) {
-        key_store_value(context, key, value);
-    }
     context->database = from;
+    moves = moves && open_key_copy(context, key, &value, to, key);
     if (moves) {
         key_delete(context, key);
     }

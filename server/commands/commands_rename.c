@@ -3,6 +3,7 @@
 #include "command_text.h"
 #include "commands_databases.h"
 #include "key_access.h"
+#include "open_key.h"
 
 #include <string.h>
 
@@ -22,8 +23,8 @@ static void rename_run(struct command_context *context, bool only_new)
     const bool is_same = keys_are_equal(from, to);
     const bool renames = !is_same && !(only_new && key_find(context, to, &present));
     if (renames) {
-        key_store_value(context, to, value);
-        key_delete(context, from);
+        (void)map_rename(context->map, context->database, from->bytes, from->size, to->bytes, to->size,
+                         context->version);
     }
     if (only_new) {
         reply_integer(context->reply, renames ? 1 : 0);
@@ -99,9 +100,7 @@ void command_copy(struct command_context *context)
     bool copies = key_find(context, from, &value);
     context->database = to_database;
     copies = copies && (!key_find(context, to, &present) || replaces);
-    if (copies) {
-        key_store_value(context, to, value);
-    }
     context->database = from_database;
+    copies = copies && open_key_copy(context, from, &value, to_database, to);
     reply_integer(context->reply, copies ? 1 : 0);
 }

@@ -14,16 +14,7 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
-#include "number_parse.h"
-
-#include <string.h>
-
-enum {
-    SCAN_COUNT_DEFAULT = 10,
-    /* Of one call, whatever COUNT says: the loop must not be held. */
-    SCAN_COUNT_MAX = 1000,
-    SCAN_WORK_BYTES_MAX = 2 * 1024 * 1024, /* in map_work_bytes(): 5 to 8 ms */
-};
+#include "scan_options.h"
 
 /* ---- cursors ---- */
 
@@ -51,71 +42,12 @@ static uint64_t scan_encode_cursor(uint64_t hash, bool is_short)
                : hash;
 }
 
-/* What Redis takes for a number here, which is what strtoul() does: signs, a minus that wraps round, nothing
- * at all; and what is behind a zero byte is not seen. */
-static bool scan_parse_cursor(const struct argument *argument, struct scan_cursor *cursor)
-{
-    const uint8_t *at = argument->bytes, *end = at + argument->size;
-    bool has_sign = at < end && (*at == '+' || *at == '-');
-    bool is_negative = has_sign && *at == '-';
-    at += has_sign ? 1 : 0;
-    const uint8_t *digits = at;
-    uint64_t number = 0;
-    for (; at < end && *at >= '0' && *at <= '9'; at++) {
-        if (__builtin_mul_overflow(number, 10, &number) ||
-            __builtin_add_overflow(number, (uint64_t)(*at - '0'), &number)) {
-            return false;
-        }
-    }
-    if ((at < end && *at != '\0') || (has_sign && at == digits)) {
-        return false;
-    }
-    *cursor = scan_decode_cursor(is_negative ? 0 - number : number);
-    return true;
-}
-
 /* ---- the command ---- */
-
-struct scan_options {
-    struct scan_cursor cursor;
-    size_t count;
-    const struct argument *pattern; /* NULL: all */
-    const struct argument *type;    /* NULL: all */
-};
 
 static const char *scan_parse(const struct argument *arguments, uint32_t count, struct scan_options *options)
 {
-    *options = (struct scan_options){.count = SCAN_COUNT_DEFAULT};
-    if (!scan_parse_cursor(&arguments[1], &options->cursor)) {
-        return "ERR invalid cursor";
-    }
-    for (uint32_t i = 2; i < count; i += 2) {
-        const struct argument *word = &arguments[i];
-        if (i + 1 == count) {
-            return ERROR_SYNTAX;
-        }
-        const struct argument *value = &arguments[i + 1];
-        if (command_word_is(word, "count")) {
-            int64_t number;
-            if (!number_parse_int64(value->bytes, value->size, &number)) {
-                return ERROR_NOT_AN_INTEGER;
-            }
-            if (number < 1) {
-                return ERROR_SYNTAX;
-            }
-            options->count = number > SCAN_COUNT_MAX ? SCAN_COUNT_MAX : (size_t)number;
-        } else if (command_word_is(word, "match")) {
-            if (value->size > COMMAND_PATTERN_BYTES_MAX) {
-                return ERROR_PATTERN_TOO_LONG;
-            }
-            options->pattern = value->size == 1 && value->bytes[0] == '*' ? NULL : value;
-        } else if (command_word_is(word, "type")) {
-            options->type = value;
-        } else {
-            return ERROR_SYNTAX;
-        }
-    }
-    return NULL;
+    const char *error = scan_options_read_cursor(options, &arguments[1]);
+    return error != NULL ? error : scan_options_read(options, arguments + 2, count - 2, true);
 }
 
 const char *command_check_scan(const struct command *command, const struct argument *arguments,
@@ -160,17 +92,12 @@ void command_scan(struct command_context *context)
         reply_error(context->reply, error);
         return;
     }
+    const struct scan_cursor cursor = scan_decode_cursor(options.cursor);
     struct scan_walk walk = {.context = context, .options = &options};
-    const uint64_t next = map_scan(context->map, context->database, options.cursor.hash, options.count,
+    const uint64_t next = map_scan(context->map, context->database, cursor.hash, options.count,
                                    SCAN_WORK_BYTES_MAX, scan_visit, &walk);
-    bool is_short = options.cursor.is_short ||
+    bool is_short = cursor.is_short ||
                     map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_SHORT_CURSORS;
-    char cursor[NUMBER_TEXT_BYTES_MAX];
-    reply_array(context->reply, 2);
-    reply_bulk(context->reply, cursor, number_write_uint64(cursor, scan_encode_cursor(next, is_short)));
-    reply_array(context->reply, walk.keys_count);
-    if (context->reply->out != NULL && walk.keys_count > 0) {
-        byte_buffer_append(context->reply->out, byte_buffer_front(&walk.keys), byte_buffer_size(&walk.keys));
-    }
+    scan_options_reply(context->reply, scan_encode_cursor(next, is_short), &walk.keys, walk.keys_count);
     byte_buffer_deinit(&walk.keys);
 }

@@ -294,7 +294,9 @@ void transaction_note_puts(const struct map *map, struct byte_buffer *list, uint
 
 /* ---- all of it ----------------------------------------------------------------------------------- */
 
-static void run_one(struct command_context *context, const struct transaction_walk *walk)
+/* `items`: the limits that it shares with others (types/item_limits.h); NULL: it has its own. */
+static void run_one(struct command_context *context, const struct transaction_walk *walk,
+                    struct command_items *items)
 {
     struct command_context inner = *context;
     if ((walk->call.command->flags & COMMAND_READ) != 0 && context->reply->out == NULL) {
@@ -305,11 +307,15 @@ static void run_one(struct command_context *context, const struct transaction_wa
     inner.arguments_count = walk->call.count;
     inner.database = walk->call.database;
     inner.keys_found = inner.keys_missed = inner.keys_expired = 0;
+    inner.items = items != NULL ? *items : (struct command_items){0};
     if (context->run_inside != NULL) {
         context->run_inside(&inner);
     } else if ((walk->call.command->flags & COMMAND_LOCAL) ==
                0) { /* such a one only matters to who waits for it */
         command_run(&inner);
+    }
+    if (items != NULL) {
+        *items = inner.items;
     }
     context->met_due_key = inner.met_due_key;
     context->keys_found += inner.keys_found;
@@ -326,19 +332,42 @@ static bool takes_long(const struct command *command)
            command->first_key == 0;
 }
 
-/* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
- * take as long as one KEYS. `work` is what those before have done, in map_work_bytes(). */
-static void run_without_keys(struct command_context *context, const struct transaction_walk *walk,
-                             uint64_t *work)
+/* What the commands before have done. */
+struct done {
+    uint64_t work_without_keys, work_of_elements; /* in map_work_bytes() */
+    struct command_items items;
+};
+
+/* For a read, whose reply may differ between nodes. `work` is what those of its kind before have done. */
+static void run_within(struct command_context *context, const struct transaction_walk *walk, uint64_t *work,
+                       uint64_t work_max)
 {
-    enum { WORK_BYTES_MAX = 64 * 1024 * 1024 };
     const uint64_t work_before = map_work_bytes(context->map);
-    if (*work > WORK_BYTES_MAX) {
+    if (*work > work_max) {
         reply_error(context->reply, "ERR the transaction has taken too long before this command");
     } else {
-        run_one(context, walk);
+        run_one(context, walk, NULL);
     }
     *work += map_work_bytes(context->map) - work_before;
+}
+
+/* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
+ * take as long as one KEYS. Reads of collections are limited by their work, too. What every node carries out
+ * shares the limits of one command. */
+static void run_limited(struct command_context *context, const struct transaction_walk *walk,
+                        struct done *done)
+{
+    enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 512 * 1024 * 1024 };
+    const uint32_t flags = walk->call.command->flags;
+    if (takes_long(walk->call.command)) {
+        run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
+    } else if ((flags & COMMAND_WRITE) != 0 || context->keeps_reply) {
+        run_one(context, walk, &done->items);
+    } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->run == command_dump) {
+        run_within(context, walk, &done->work_of_elements, WORK_OF_ELEMENTS_MAX);
+    } else {
+        run_one(context, walk, NULL);
+    }
 }
 
 static void carry_out(struct command_context *context)
@@ -346,14 +375,10 @@ static void carry_out(struct command_context *context)
     struct byte_buffer *out = context->reply->out;
     const size_t begin = out == NULL ? 0 : byte_buffer_size(out);
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
-    uint64_t work = 0;
+    struct done done = {0};
     reply_array(context->reply, walk.left);
     while (transaction_walk_next(&walk)) {
-        if (takes_long(walk.call.command)) {
-            run_without_keys(context, &walk, &work);
-        } else {
-            run_one(context, &walk);
-        }
+        run_limited(context, &walk, &done);
         if (context->met_due_key) {
             transaction_end_walk(&walk);
             break;
@@ -439,7 +464,7 @@ void command_effects(struct command_context *context)
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
     context->reply->out = NULL;
     while (transaction_walk_next(&walk)) {
-        run_one(context, &walk);
+        run_one(context, &walk, NULL);
     }
     context->reply->out = out;
     context->runs_again = context->arguments[1].size == 0;

@@ -1,6 +1,7 @@
 /* key_access.c: see key_access.h. */
 #include "key_access.h"
 
+#include "command_text.h"
 #include "glob.h"
 
 #include <assert.h>
@@ -30,7 +31,8 @@ bool key_is_visible(struct command_context *context, const struct map_value *val
         return false;
     }
     if (context->can_wait && is_past(context, value->expiry_ms, context->clock_ms)) {
-        assert((context->command->flags & COMMAND_WRITE) == 0); /* for writes the two times are one */
+        assert((context->command->flags & COMMAND_WRITE) == 0 ||
+               context->is_trial); /* else the times are one */
         context->met_due_key = true;
         return false;
     }
@@ -61,7 +63,7 @@ bool key_find_string(struct command_context *context, const struct argument *key
 {
     const bool found = key_find(context, key, value);
     const bool is_string = found && value->type == MAP_VALUE_STRING;
-    context->met_wrong_type = context->met_wrong_type || found != is_string;
+    context->refusal = found != is_string ? ERROR_WRONG_TYPE : context->refusal;
     return is_string;
 }
 
@@ -73,7 +75,7 @@ struct map_value key_read(struct command_context *context, const struct argument
 
 bool key_delete(struct command_context *context, const struct argument *key)
 {
-    return !context->met_wrong_type && map_delete(context->map, context->database, key->bytes, key->size);
+    return context->refusal == NULL && map_delete(context->map, context->database, key->bytes, key->size);
 }
 
 bool key_matches(struct command_context *context, const struct argument *pattern, const uint8_t *key,
@@ -90,7 +92,7 @@ void key_store_value(struct command_context *context, const struct argument *key
 {
     if (is_past(context, value.expiry_ms, context->log_time_ms)) {
         key_delete(context, key);
-    } else if (!context->met_wrong_type) {
+    } else if (context->refusal == NULL) {
         value.version = context->version;
         map_put(context->map, context->database, key->bytes, key->size, &value);
     }
@@ -108,7 +110,7 @@ void key_store_expiry(struct command_context *context, const struct argument *ke
 {
     if (is_past(context, expiry_ms, context->log_time_ms)) {
         key_delete(context, key);
-    } else if (!context->met_wrong_type) {
+    } else if (context->refusal == NULL) {
         map_put_expiry(context->map, context->database, key->bytes, key->size, context->version, expiry_ms);
     }
 }

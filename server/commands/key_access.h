@@ -20,7 +20,7 @@ bool key_find(struct command_context *context, const struct argument *key, struc
 /* The same for whoever needs no bytes of a large value, whatever the command is. */
 bool key_look(struct command_context *context, const struct argument *key, struct map_value *value);
 /* The same for commands that are for strings. A value of another type is as good as absent: the command's end
- * is an error, and it changes nothing (context->met_wrong_type). */
+ * is an error, and it changes nothing (context->refusal). */
 bool key_find_string(struct command_context *context, const struct argument *key, struct map_value *value);
 /* A string for whom an absent key is an empty one without an expiry. */
 struct map_value key_read(struct command_context *context, const struct argument *key);

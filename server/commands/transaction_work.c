@@ -5,6 +5,8 @@
  * a large value would cost the leader its role. So what is copied and read is added up before the transaction
  * goes into the log, or is read.
  *
+ * Collections are not copied. Their commands have limits of their own while they run (types/item_limits.h).
+ *
  * The sizes of the values are kept in a hash table, as they are in the middle of the transaction. It has
  * twice as many places as the transaction has arguments, so it is never full.
  */
@@ -135,6 +137,8 @@ bool transaction_works_too_long(struct map *map, const struct argument *argument
             const uint8_t first = sizes.databases[pair[0]];
             sizes.databases[pair[0]] = sizes.databases[pair[1]];
             sizes.databases[pair[1]] = first;
+        } else if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
+            continue;
         } else if ((walk.call.command->flags & COMMAND_WRITE) != 0) {
             work += work_of_write(&sizes, &walk.call);
         } else if ((walk.call.command->flags & COMMAND_LOOKS) == 0) {

@@ -16,6 +16,7 @@
 #include "report.h"
 #include "rules.h"
 #include "statistics.h"
+#include "transaction_walk.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -287,17 +288,31 @@ static void run_step(void *context)
     run_command(replica, &application->step.call, application->step.requester, application->step.number);
 }
 
-/* What a script did may be hundreds of thousands of commands, which take effect as one. It takes several
- * turns. */
+/* What a script did may be hundreds of thousands of commands, which take effect as one. One command may
+ * change as many elements. */
+static bool takes_turns(const struct replica *replica, const struct command_call *call)
+{
+    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
+    bool takes = (uint64_t)call->count * STEP_WORK_MAX > turn_work(replica) ||
+                 ((call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2);
+    if (!takes && transaction_is(call->command)) {
+        struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
+        while (transaction_walk_next(&walk)) {
+            const uint32_t kind = walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST);
+            takes = takes || kind == COMMAND_COLLECTION || takes_turns(replica, &walk.call);
+        }
+    }
+    return takes;
+}
+
 static void run_write(struct replica *replica, const struct command_call *call, struct requester requester,
                       uint32_t number)
 {
-    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
     struct application *application = replica->application;
     application->step.call = *call;
     application->step.requester = requester;
     application->step.number = number;
-    if ((uint64_t)call->count * STEP_WORK_MAX <= turn_work(replica)) {
+    if (!takes_turns(replica, call)) {
         run_step(replica);
         return;
     }

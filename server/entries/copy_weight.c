@@ -9,6 +9,8 @@
  * is applied or lost. They are counted in a small table, by the hash of the key. Two keys may share a place,
  * and then a small value may count as a large one, which only makes an entry smaller.
  *
+ * A change of an element copies a leaf, not its collection. Collections never make a transaction too heavy.
+ *
  * The loop never waits for the disk here. A value that is not in memory counts as one of middle size.
  */
 #include "copy_weight.h"
@@ -22,6 +24,7 @@
 
 enum {
     SMALL_VALUE_BYTES = 2048, /* larger ones have pages of their own */
+    ARGUMENT_OF_COLLECTION_BYTES = 512,
     UNKNOWN_VALUE_BYTES = WEIGHT_OF_ENTRY_MAX / 16,
 };
 
@@ -43,7 +46,7 @@ static uint8_t size_of(uint64_t bytes)
 /* Their values are not among the arguments. */
 static bool makes_values(const struct command *command)
 {
-    return command->value_bytes != NULL || (command->flags & COMMAND_COPIES) != 0;
+    return command->value_bytes != NULL || (command->flags & (COMMAND_COPIES | COMMAND_COLLECTION)) != 0;
 }
 
 static void note_one(struct replica *replica, struct byte_buffer *counted, const struct command_call *call,
@@ -117,6 +120,9 @@ static uint64_t weigh_one(const struct replica *replica, const struct command_ca
     if ((command->flags & COMMAND_COPIES) != 0) {
         return largest_of_keys(replica, call);
     }
+    if ((command->flags & COMMAND_COLLECTION) != 0) {
+        return (uint64_t)(call->count - 2) * ARGUMENT_OF_COLLECTION_BYTES;
+    }
     const struct argument *key = &call->arguments[command->first_key];
     uint64_t largest = largest_on_its_way(replica, key), bytes;
     if (command->value_bytes != NULL) {
@@ -139,13 +145,19 @@ uint64_t copy_weight_of_command(const struct replica *replica, const struct comm
     if (!transaction_is(call->command)) {
         return weigh_one(replica, call);
     }
-    uint64_t weight = 0;
+    uint64_t weight = 0, of_collections = 0;
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     while (transaction_walk_next(&walk)) {
         const uint64_t of_one = weigh_one(replica, &walk.call);
-        weight += of_one > SMALL_VALUE_BYTES ? of_one : 0;
+        if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
+            of_collections += of_one;
+        } else if (of_one > SMALL_VALUE_BYTES) {
+            weight +=
+                of_one < MAP_VALUE_BYTES_MAX ? of_one : MAP_VALUE_BYTES_MAX; /* it may be a collection */
+        }
     }
-    return weight;
+    of_collections = of_collections < WEIGHT_OF_ENTRY_MAX ? of_collections : WEIGHT_OF_ENTRY_MAX;
+    return weight > of_collections ? weight : of_collections;
 }
 
 void copy_weight_note_command(struct replica *replica, struct byte_buffer *counted,

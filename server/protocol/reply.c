@@ -160,6 +160,18 @@ void reply_set(struct reply *reply, size_t count)
     reply_number(reply, reply->protocol == 3 ? '~' : '*', (int64_t)count);
 }
 
+void reply_pairs(struct reply *reply, size_t pairs)
+{
+    reply_array(reply, reply->protocol == 3 ? pairs : 2 * pairs);
+}
+
+void reply_pair(struct reply *reply)
+{
+    if (reply->protocol == 3) {
+        reply_array(reply, 2);
+    }
+}
+
 void reply_double(struct reply *reply, double value)
 {
     char text[64];

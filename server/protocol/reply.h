@@ -32,6 +32,9 @@ void reply_null_array(struct reply *reply); /* *-1 or _ */
 void reply_array(struct reply *reply, size_t count);
 void reply_map(struct reply *reply, size_t pairs); /* an array of 2 * pairs in RESP2 */
 void reply_set(struct reply *reply, size_t count);
+/* So many pairs follow, each behind reply_pair(). In RESP3 each is an array; in RESP2 all are one. */
+void reply_pairs(struct reply *reply, size_t pairs);
+void reply_pair(struct reply *reply);
 void reply_double(struct reply *reply, double value);
 void reply_boolean(struct reply *reply, bool value); /* :1 / :0 in RESP2 */
 /* =txt: in RESP3, bulk in RESP2 */

@@ -42,6 +42,7 @@ struct slot {
     bool ends_watch;        /* an EXEC behind WATCH */
     bool has_order;         /* the log is to tell of it: see audit.h */
     bool selects;           /* an EXEC with SELECT inside */
+    bool needs_entry;       /* a write that changes something: see trials.c */
     uint32_t capitals;      /* in its name, as it was sent: see command_spell() */
     uint32_t judged;        /* its client's access.version when it was found to be allowed; 0: never */
     uint8_t *encoded;       /* as command_codec.h writes it, in `room` if it fits; NULL: none */

@@ -5,7 +5,7 @@
  * they wait for a read index, or take a place in a log entry.
  *
  * The order within a connection:
- * - A write waits while an earlier read waits for its read index.
+ * - A write waits while an earlier read waits for its read index. Later reads wait for the write's answer.
  * - A read takes a place in the log if its connection has writes under way, unless an earlier read waits.
  * - Nothing new is proposed while commands of another term are undecided. They might come back behind it.
  *
@@ -37,18 +37,17 @@
 #include "redirect.h"
 #include "replica_state.h"
 #include "returning_clients.h"
+#include "scripting.h"
 #include "statistics.h"
 #include "transaction_walk.h"
 #include "transaction_work.h"
+#include "trials.h"
 #include "versions.h"
 
 #include <stdlib.h>
 #include <string.h>
 
 enum {
-    /* Of one client, on their way to the leader. It runs them also if the client goes, and the scripts of
-     * others wait meanwhile. */
-    TRAVELLING_SCRIPTS_MAX = 100,
     SHARE_BYTES = 64 * 1024, /* that one client may begin before it is the turn of others */
 };
 
@@ -245,8 +244,14 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     if (replica->raft == NULL) {
         return WAIT_LEADER;
     }
-    if (client->reading_count > 0 || client_is_fenced(replica, client) ||
-        client_output_is_full(replica, client, false) || waits_for_values(request)) {
+    if (client_is_fenced(replica, client) || client_output_is_full(replica, client, false) ||
+        waits_for_values(request)) {
+        return WAIT_ORDER;
+    }
+    if (trials_are_worth_it(client, request->number, &request->call)) {
+        return client_output_is_full(replica, client, true) ? WAIT_ORDER : await_read_index(replica, request);
+    }
+    if (client->reading_count > 0 && request->number != client->first_slot) {
         return WAIT_ORDER;
     }
     if (!replica_leads(replica)) {
@@ -378,26 +383,6 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     return result;
 }
 
-/* Nothing but scripts is before it, and all may be in one round: none has left yet, or all travel. An EXEC
- * travels alone, for it may have to be tried again. */
-static bool follows_scripts(const struct replica *replica, const struct request *request)
-{
-    const struct replica_client *client = request->client;
-    if (request->number == client->first_slot || !command_runs_script(request->call.command)) {
-        return false;
-    }
-    const struct slot *before = client_slot(client, request->number - 1);
-    if (replica_leads(replica)) {
-        return before->state == SLOT_READING && command_runs_script(before->command);
-    }
-    if (before->state != SLOT_PROPOSED) { /* answered at once, it may have no command */
-        return false;
-    }
-    const bool may_change_rights = before->command->opcode == COMMAND_OPCODE_LED_ACL;
-    return client->script_travels && !transaction_is(before->command) && !may_change_rights &&
-           !transaction_is(request->call.command) && client->proposed_count < TRAVELLING_SCRIPTS_MAX;
-}
-
 /* It runs on the leader, after all earlier requests of its connection. */
 static enum begin_result begin_script(struct replica *replica, const struct request *request)
 {
@@ -407,7 +392,8 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     if (!replica_leads(replica) && !request->client->info.is_plain) {
         return redirect(replica, request);
     }
-    if (request->number != request->client->first_slot && !follows_scripts(replica, request)) {
+    if (request->number != request->client->first_slot &&
+        !scripting_follows_scripts(replica, request->client, request->number)) {
         return WAIT_ORDER;
     }
     if (!replica_leads(replica)) {
@@ -431,7 +417,7 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
 {
     struct replica_client *client = request->client;
     client->script_travels = client->script_travels && client->proposed_count > 0;
-    if ((client->script_travels && !follows_scripts(replica, request)) ||
+    if ((client->script_travels && !scripting_follows_scripts(replica, request->client, request->number)) ||
         !databases_are_known(client, request->number)) {
         return WAIT_ORDER;
     }

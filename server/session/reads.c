@@ -227,6 +227,18 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
     client_note_proposed(replica, client, number);
 }
 
+/* A write comes here as a trial (trials.c). */
+static void run_in_log(struct replica *replica, struct replica_client *client, uint64_t number,
+                       const struct command_context *context)
+{
+    if (context->is_trial) {
+        client_slot(client, number)->needs_entry = true;
+        client_requeue_slot(replica, client, number, NULL);
+    } else {
+        ride_after_expiry(replica, client, number, context);
+    }
+}
+
 /* The disk is too slow for all clients that want to read from it, or others' scripts take too long. */
 static bool has_waited_too_long(const struct replica *replica, struct reader reader)
 {
@@ -234,6 +246,17 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
     return (map_is_cold(replica->map) || command_runs_script(slot->command)) &&
            reader.client->origin.process_id == 0 && reader.slot == reader.client->first_slot &&
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
+}
+
+static void run_script(struct replica *replica, struct replica_client *client, uint64_t number)
+{
+    if (replica_leads(replica)) {
+        const uint64_t work_before = map_work_bytes(replica->map);
+        scripting_run(replica, client, number);
+        replica->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
+    } else {
+        client_requeue_slot(replica, client, number, NULL);
+    }
 }
 
 static void run(struct replica *replica, struct reader reader)
@@ -250,13 +273,7 @@ static void run(struct replica *replica, struct reader reader)
     struct slot *slot = client_slot(client, number);
     assert(slot->state == SLOT_READING && slot->encoded != NULL);
     if (command_runs_script(slot->command)) {
-        if (replica_leads(replica)) {
-            const uint64_t work_before = map_work_bytes(replica->map);
-            scripting_run(replica, client, number);
-            replica->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
-        } else {
-            client_requeue_slot(replica, client, number, NULL);
-        }
+        run_script(replica, client, number);
         return;
     }
     if (client_output_is_full(replica, client, true)) {
@@ -287,6 +304,7 @@ static void run(struct replica *replica, struct reader reader)
         .capitals = client_begin_run(client, number),
         .session = client,
         .knows_all_users = true,
+        .is_trial = (slot->command->flags & COMMAND_WRITE) != 0,
     };
     set_time(replica, reader, &context);
     if ((slot->command->flags & COMMAND_LOCAL) != 0) { /* about users: it asked for the newest */
@@ -295,9 +313,9 @@ static void run(struct replica *replica, struct reader reader)
     uint64_t work_before = map_work_bytes(replica->map);
     statistics_run(replica, &context, &client->info);
     replica->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
-    if (context.met_due_key) {
+    if (context.met_due_key || context.would_change) {
         out->end = out->start + out_bytes;
-        ride_after_expiry(replica, client, number, &context);
+        run_in_log(replica, client, number, &context);
         return;
     }
     client->info.selection = selection;

@@ -73,6 +73,28 @@ bool scripting_may_join(const struct replica *replica, const struct replica_clie
     return scripting->round.is_on && client->round == scripting->round.number && client->round_end == number;
 }
 
+bool scripting_follows_scripts(const struct replica *replica, const struct replica_client *client,
+                               uint64_t number)
+{
+    /* Of one client, on their way to the leader. It runs them also if the client goes, and the scripts of
+     * others wait meanwhile. */
+    enum { TRAVELLING_SCRIPTS_MAX = 100 };
+    const struct command *command = client_slot(client, number)->command;
+    if (number == client->first_slot || !command_runs_script(command)) {
+        return false;
+    }
+    const struct slot *before = client_slot(client, number - 1);
+    if (replica_leads(replica)) {
+        return before->state == SLOT_READING && command_runs_script(before->command);
+    }
+    if (before->state != SLOT_PROPOSED) { /* answered at once, it may have no command */
+        return false;
+    }
+    const bool may_change_rights = before->command->opcode == COMMAND_OPCODE_LED_ACL;
+    return client->script_travels && !transaction_is(before->command) && !may_change_rights &&
+           !transaction_is(command) && client->proposed_count < TRAVELLING_SCRIPTS_MAX;
+}
+
 bool script_rounds_enter(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;

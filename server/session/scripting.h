@@ -27,6 +27,10 @@ uint64_t scripting_deadline_ms(const struct replica *replica);
 /* All earlier requests of the client are in the entry of the present round: this one may run before they are
  * answered. */
 bool scripting_may_join(const struct replica *replica, const struct replica_client *client, uint64_t number);
+/* Nothing but scripts is before this request, and all may be in one round: none has left yet, or all travel.
+ * An EXEC travels alone, for it may have to be tried again. */
+bool scripting_follows_scripts(const struct replica *replica, const struct replica_client *client,
+                               uint64_t number);
 /* The client's request, whose read index is confirmed. Answers it, or proposes what the script wrote, now or
  * in a later turn. */
 void scripting_run(struct replica *replica, struct replica_client *client, uint64_t number);

@@ -104,7 +104,7 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         return 0;
     }
     const bool has_nodes = data[1] % 4 != 0;
-    const struct tree_home home = {&CALLS, &map, 0, 0, {64, 64, 64, 64}};
+    const struct tree_home home = {.calls = &CALLS, .map = &map, .sizes = {64, 64, 64, 64}};
     const struct collection_value value = {has_nodes, data + 2, has_nodes ? COLLECTION_ROOT_BYTES : size - 2};
     const uint8_t *at = data + 2 + COLLECTION_ROOT_BYTES, *const end = data + size;
     for (uint64_t i = 1; has_nodes && i < NODES && at < end; i++) {

@@ -278,7 +278,8 @@ static void run_one(enum collection_type type, const struct tree_sizes *sizes, u
     struct test *test = calloc(1, sizeof *test);
     assert_non_null(test);
     test->map = testing_map_create();
-    test->home = (struct tree_home){&TESTING_NODE_CALLS, test->map, 3, 99, *sizes};
+    test->home = (struct tree_home){
+        .calls = &TESTING_NODE_CALLS, .map = test->map, .database = 3, .hash_seed = 99, .sizes = *sizes};
     test->random = seed;
     collection_open(&test->it, &test->home, type, NULL);
     for (unsigned i = 0; i < ROUNDS; i++) {

@@ -95,7 +95,11 @@ static void damage(struct map *map, uint8_t *record, size_t record_size, uint64_
 static void damage_one(enum collection_type type, unsigned count, uint64_t *random)
 {
     struct map *map = testing_map_create();
-    const struct tree_home home = {&TESTING_NODE_CALLS, map, 3, 99, TESTING_TINY_SIZES};
+    const struct tree_home home = {.calls = &TESTING_NODE_CALLS,
+                                   .map = map,
+                                   .database = 3,
+                                   .hash_seed = 99,
+                                   .sizes = TESTING_TINY_SIZES};
     struct collection it;
     uint8_t *record = NULL;
     collection_open(&it, &home, type, NULL);
@@ -135,7 +139,11 @@ static void a_missing_node_is_damage(void **state)
     uint8_t bytes[16];
     struct item found;
     struct map *map = testing_map_create();
-    const struct tree_home home = {&TESTING_NODE_CALLS, map, 3, 99, TESTING_TINY_SIZES};
+    const struct tree_home home = {.calls = &TESTING_NODE_CALLS,
+                                   .map = map,
+                                   .database = 3,
+                                   .hash_seed = 99,
+                                   .sizes = TESTING_TINY_SIZES};
     struct collection it;
     collection_open(&it, &home, COLLECTION_SET, NULL);
     fill(&it, ITEMS);
@@ -150,7 +158,8 @@ static void a_missing_node_is_damage(void **state)
 static void a_record_that_is_cut_off_is_damage(void **state)
 {
     (void)state;
-    const struct tree_home home = {&TESTING_NODE_CALLS, NULL, 3, 99, COLLECTION_SIZES};
+    const struct tree_home home = {
+        .calls = &TESTING_NODE_CALLS, .map = NULL, .database = 3, .hash_seed = 99, .sizes = COLLECTION_SIZES};
     const uint8_t bytes[COLLECTION_ROOT_BYTES] = {0};
     for (size_t size = 0; size <= sizeof bytes; size++) {
         for (unsigned has_nodes = 0; has_nodes < 2; has_nodes++) {

@@ -19,7 +19,11 @@ struct place {
 static void begin(struct place *place, enum collection_type type)
 {
     place->map = testing_map_create();
-    place->home = (struct tree_home){&TESTING_NODE_CALLS, place->map, 3, 99, COLLECTION_SIZES};
+    place->home = (struct tree_home){.calls = &TESTING_NODE_CALLS,
+                                     .map = place->map,
+                                     .database = 3,
+                                     .hash_seed = 99,
+                                     .sizes = COLLECTION_SIZES};
     collection_open(&place->it, &place->home, type, NULL);
 }
 

@@ -105,7 +105,8 @@ static void run_history(const struct tree_sizes *sizes, uint64_t seed)
     struct test *test = calloc(1, sizeof *test);
     assert_non_null(test);
     test->map = testing_map_create();
-    test->home = (struct tree_home){&TESTING_NODE_CALLS, test->map, 3, 99, *sizes};
+    test->home = (struct tree_home){
+        .calls = &TESTING_NODE_CALLS, .map = test->map, .database = 3, .hash_seed = 99, .sizes = *sizes};
     test->random = seed;
     collection_open(&test->it, &test->home, COLLECTION_LIST, NULL);
     for (unsigned i = 0; i < ROUNDS; i++) {

@@ -10,28 +10,42 @@ static const struct {
     uint16_t opcode;
     const char *name;
 } OPCODES[] = {
-    {101, "get"},         {102, "set"},      {103, "mget"},        {104, "mset"},       {105, "incr"},
-    {106, "decr"},        {107, "incrby"},   {108, "decrby"},      {109, "append"},     {110, "strlen"},
-    {111, "setnx"},       {112, "setex"},    {113, "psetex"},      {114, "getset"},     {115, "getdel"},
-    {116, "getex"},       {117, "msetnx"},   {118, "getrange"},    {119, "setrange"},   {120, "substr"},
-    {121, "incrbyfloat"}, {122, "lcs"},      {123, "msetex"},      {124, "delex"},      {125, "digest"},
-    {126, "delifeq"},     {130, "setbit"},   {131, "getbit"},      {132, "bitcount"},   {133, "bitpos"},
-    {134, "bitop"},       {135, "bitfield"}, {136, "bitfield_ro"}, {140, "pfadd"},      {141, "pfcount"},
-    {142, "pfmerge"},     {143, "pfdebug"},  {144, "pfselftest"},  {201, "del"},        {202, "exists"},
-    {203, "expire"},      {204, "pexpire"},  {205, "ttl"},         {206, "pttl"},       {207, "persist"},
-    {208, "scan"},        {209, "expireat"}, {210, "pexpireat"},   {211, "expiretime"}, {212, "pexpiretime"},
-    {213, "type"},        {214, "unlink"},   {215, "touch"},       {216, "keys"},       {217, "rename"},
-    {218, "renamenx"},    {219, "copy"},     {220, "randomkey"},   {221, "object"},     {222, "once"},
-    {224, "dump"},        {225, "restore"},  {312, "role"},        {415, "wait"},       {226, "move"},
-    {315, "swapdb"},      {301, "dbsize"},   {302, "flushall"},    {303, "flushdb"},    {304, "info"},
-    {305, "command"},     {306, "config"},   {307, "time"},        {308, "raft"},       {309, "latency"},
-    {310, "memory"},      {311, "slowlog"},  {314, "monitor"},     {401, "ping"},       {313, "acl"},
-    {402, "echo"},        {403, "hello"},    {404, "auth"},        {405, "select"},     {406, "client"},
-    {407, "quit"},        {408, "reset"},    {410, "discard"},     {411, "exec"},       {412, "multi"},
-    {413, "unwatch"},     {414, "watch"},    {591, "eval"},        {592, "eval_ro"},    {593, "evalsha"},
-    {594, "evalsha_ro"},  {595, "script"},   {596, "function"},    {597, "fcall"},      {598, "fcall_ro"},
-    {501, "cluster"},     {502, "readonly"}, {503, "readwrite"},   {504, "asking"},     {900, "kvd.purge"},
-    {901, "kvd.clock"},   {902, "exec"},     {903, "exec"},        {904, "kvd.origin"}, {905, "eval"},
+    {101, "get"},         {102, "set"},         {103, "mget"},        {104, "mset"},
+    {105, "incr"},        {106, "decr"},        {107, "incrby"},      {108, "decrby"},
+    {109, "append"},      {110, "strlen"},      {111, "setnx"},       {112, "setex"},
+    {113, "psetex"},      {114, "getset"},      {115, "getdel"},      {116, "getex"},
+    {117, "msetnx"},      {118, "getrange"},    {119, "setrange"},    {120, "substr"},
+    {121, "incrbyfloat"}, {122, "lcs"},         {123, "msetex"},      {124, "delex"},
+    {125, "digest"},      {126, "delifeq"},     {130, "setbit"},      {131, "getbit"},
+    {132, "bitcount"},    {133, "bitpos"},      {134, "bitop"},       {135, "bitfield"},
+    {136, "bitfield_ro"}, {140, "pfadd"},       {141, "pfcount"},     {142, "pfmerge"},
+    {143, "pfdebug"},     {144, "pfselftest"},  {201, "del"},         {202, "exists"},
+    {203, "expire"},      {204, "pexpire"},     {205, "ttl"},         {206, "pttl"},
+    {207, "persist"},     {208, "scan"},        {209, "expireat"},    {210, "pexpireat"},
+    {211, "expiretime"},  {212, "pexpiretime"}, {213, "type"},        {214, "unlink"},
+    {215, "touch"},       {216, "keys"},        {217, "rename"},      {218, "renamenx"},
+    {219, "copy"},        {220, "randomkey"},   {221, "object"},      {222, "once"},
+    {224, "dump"},        {225, "restore"},     {312, "role"},        {415, "wait"},
+    {226, "move"},        {315, "swapdb"},      {301, "dbsize"},      {302, "flushall"},
+    {303, "flushdb"},     {304, "info"},        {305, "command"},     {306, "config"},
+    {307, "time"},        {308, "raft"},        {309, "latency"},     {310, "memory"},
+    {311, "slowlog"},     {314, "monitor"},     {401, "ping"},        {313, "acl"},
+    {402, "echo"},        {403, "hello"},       {404, "auth"},        {405, "select"},
+    {406, "client"},      {407, "quit"},        {408, "reset"},       {410, "discard"},
+    {411, "exec"},        {412, "multi"},       {413, "unwatch"},     {414, "watch"},
+    {591, "eval"},        {592, "eval_ro"},     {593, "evalsha"},     {594, "evalsha_ro"},
+    {595, "script"},      {596, "function"},    {597, "fcall"},       {598, "fcall_ro"},
+    {501, "cluster"},     {502, "readonly"},    {503, "readwrite"},   {504, "asking"},
+    {900, "kvd.purge"},   {901, "kvd.clock"},   {902, "exec"},        {903, "exec"},
+    {904, "kvd.origin"},  {905, "eval"},        {601, "hdel"},        {602, "hexists"},
+    {603, "hget"},        {604, "hgetall"},     {605, "hincrby"},     {606, "hincrbyfloat"},
+    {607, "hkeys"},       {608, "hlen"},        {609, "hmget"},       {610, "hmset"},
+    {611, "hrandfield"},  {612, "hscan"},       {613, "hset"},        {614, "hsetnx"},
+    {615, "hstrlen"},     {616, "hvals"},       {701, "sadd"},        {702, "scard"},
+    {703, "sdiff"},       {704, "sdiffstore"},  {705, "sinter"},      {706, "sintercard"},
+    {707, "sinterstore"}, {708, "sismember"},   {709, "smembers"},    {710, "smismember"},
+    {711, "smove"},       {712, "spop"},        {713, "srandmember"}, {714, "srem"},
+    {715, "sscan"},       {716, "sunion"},      {717, "sunionstore"},
 };
 
 static void opcodes_are_for_ever(void **state)
@@ -62,7 +76,9 @@ static void rows_are_whole_and_sorted(void **state)
     for (uint32_t i = 0; i < count; i++) {
         const struct command *row = &table[i];
         unsigned kinds = row->flags & (COMMAND_WRITE | COMMAND_READ | COMMAND_LOCAL);
-        assert_true(i == 0 || strcmp(table[i - 1].name, row->name) < 0);
+        const bool begins_file =
+            i == 0 || ((row->flags & COMMAND_COLLECTION) != 0 && strcmp(table[i - 1].group, row->group) != 0);
+        assert_true(begins_file || strcmp(table[i - 1].name, row->name) < 0);
         assert_true(kinds == COMMAND_WRITE || kinds == COMMAND_READ || kinds == COMMAND_LOCAL);
         assert_true(((row->flags & COMMAND_CONTAINER) != 0) == (row->subcommands != NULL));
         assert_true(row->run != NULL || row->subcommands != NULL);

@@ -1,0 +1,147 @@
+/* item_draw.c: see item_draw.h. */
+#include "item_draw.h"
+
+#include "command_text.h"
+#include "item_limits.h"
+#include "item_replies.h"
+#include "number_parse.h"
+#include "storage_hash.h"
+#include "storage_memory.h"
+
+#include <stdlib.h>
+
+struct draw {
+    uint64_t seed, number;
+};
+
+static struct draw begin_draw(const struct open_key *open)
+{
+    const struct command_context *context = open->context;
+    const bool is_own = (context->command->flags & COMMAND_WRITE) == 0 && !context->keeps_reply;
+    const uint64_t facts[] = {storage_hash_key(open->home.hash_seed, open->key->bytes, open->key->size),
+                              context->log_time_ms, open_key_count(open), open->it.items.bytes,
+                              is_own ? map_work_bytes(context->map) : 0};
+    return (struct draw){.seed = storage_hash_key(0, (const uint8_t *)facts, sizeof facts)};
+}
+
+/* Below `end`, which is below 2^32. */
+static uint64_t draw_below(struct draw *draw, uint64_t end)
+{
+    draw->number++;
+    return storage_hash_key(draw->seed, (const uint8_t *)&draw->number, sizeof draw->number) % end;
+}
+
+static bool read_item(struct open_key *open, uint64_t position, struct item *item)
+{
+    struct collection_walk walk;
+    collection_walk_begin(&walk, &open->it, position, false);
+    return collection_walk_next(&walk, item) && items_may_read(open->context, item->a.size + item->b.size);
+}
+
+/* A table of twice as many places as positions are taken; each holds a position + 1. False: it was there. */
+static bool take_position(uint32_t *taken, uint64_t places, uint64_t position)
+{
+    uint64_t place = position * UINT64_C(0x9e3779b97f4a7c15) >> 32;
+    for (place %= places; taken[place] != 0; place = (place + 1) % places) {
+        if (taken[place] == position + 1) {
+            return false;
+        }
+    }
+    taken[place] = (uint32_t)(position + 1);
+    return true;
+}
+
+/* Floyd's way to sample: each subset is as likely as any other, and each item takes one draw. */
+bool item_draw_different(struct open_key *open, uint64_t count, struct item_list *list)
+{
+    const uint64_t all = open_key_count(open);
+    struct draw draw = begin_draw(open);
+    struct item item;
+    assert(count <= all);
+    if (!items_may_look_up(open->context, count)) {
+        return false;
+    }
+    uint32_t *taken = storage_allocate_zero((2 * count + 1) * sizeof *taken);
+    for (uint64_t last = all - count; last < all; last++) {
+        uint64_t position = draw_below(&draw, last + 1);
+        if (!take_position(taken, 2 * count, position)) {
+            position = last;
+            (void)take_position(taken, 2 * count, position);
+        }
+        if (!read_item(open, position, &item)) {
+            break;
+        }
+        item_list_add(list, &item);
+    }
+    free(taken);
+    return open->context->refusal == NULL;
+}
+
+static void reply_different(struct open_key *open, enum item_form form, uint64_t count)
+{
+    struct item_list list = {0};
+    if (count >= open_key_count(open)) {
+        (void)item_reply_range(open, form, 0, open_key_count(open), false);
+    } else if (item_draw_different(open, count, &list)) {
+        item_reply_all(open->context->reply, form, item_list_finish(&list), list.count);
+    }
+    item_list_deinit(&list);
+}
+
+/* Without their head. An item may come several times. */
+static void reply_any(struct open_key *open, enum item_form form, uint64_t count)
+{
+    struct draw draw = begin_draw(open);
+    struct item item;
+    for (; count > 0 && read_item(open, draw_below(&draw, open_key_count(open)), &item); count--) {
+        item_reply(open->context->reply, form, &item);
+    }
+}
+
+static const char *read_options(const struct command_context *context, enum collection_type type,
+                                int64_t *count, enum item_form *form)
+{
+    const struct argument *arguments = context->arguments;
+    if (type == COLLECTION_SET && context->arguments_count > 3) {
+        return ERROR_SYNTAX;
+    }
+    if (!number_parse_int64(arguments[2].bytes, arguments[2].size, count)) {
+        return ERROR_NOT_AN_INTEGER;
+    }
+    if (*count == INT64_MIN) {
+        return "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
+    }
+    if (context->arguments_count == 3) {
+        return NULL;
+    }
+    const bool is_hash = type == COLLECTION_HASH;
+    if (context->arguments_count > 4 ||
+        !command_word_is(&arguments[3], is_hash ? "withvalues" : "withscores")) {
+        return ERROR_SYNTAX;
+    }
+    *form = is_hash ? ITEM_FORM_PAIRS : ITEM_FORM_SCORES;
+    return *count < -INT64_MAX / 2 || *count > INT64_MAX / 2 ? "ERR value is out of range" : NULL;
+}
+
+void item_draw_command(struct command_context *context, enum collection_type type)
+{
+    const bool has_count = context->arguments_count > 2;
+    enum item_form form = ITEM_FORM_NAMES;
+    int64_t count = 0;
+    struct open_key open;
+    context->refusal = has_count ? read_options(context, type, &count, &form) : NULL;
+    if (context->refusal != NULL || !open_key_begin(&open, context, &context->arguments[1], type)) {
+        return;
+    }
+    if (!has_count && open_key_count(&open) == 0) {
+        reply_null(context->reply);
+    } else if (!has_count) {
+        reply_any(&open, form, 1);
+    } else if (count >= 0 || open_key_count(&open) == 0) {
+        reply_different(&open, form, (uint64_t)count);
+    } else if (items_may_look_up(context, (uint64_t)-count)) {
+        item_reply_head(context->reply, form, (size_t)-count);
+        reply_any(&open, form, (uint64_t)-count);
+    }
+    open_key_end(&open);
+}

@@ -1,0 +1,52 @@
+/* item_limits.c: see item_limits.h. */
+#include "item_limits.h"
+
+enum { ITEM_WORK_BYTES = 24 }; /* in map_work_bytes() */
+
+static bool may_add(struct command_context *context, uint64_t *done, uint64_t more, uint64_t most,
+                    const char *refusal)
+{
+    if (context->refusal == NULL && more > most - *done) {
+        context->refusal = refusal;
+    }
+    *done += context->refusal == NULL ? more : 0;
+    return context->refusal == NULL;
+}
+
+bool items_may_look_at(struct command_context *context, uint64_t count)
+{
+    _Static_assert(ITEMS_LOOKED_AT_MAX == 1000000, "as the text says");
+    const bool may = may_add(context, &context->items.looked_at, count, ITEMS_LOOKED_AT_MAX,
+                             "ERR the command would look at more than 1000000 elements: "
+                             "use a smaller range, or HSCAN, SSCAN or ZSCAN");
+    map_add_work(context->map, may ? count * ITEM_WORK_BYTES : 0);
+    return may;
+}
+
+bool items_may_look_up(struct command_context *context, uint64_t count)
+{
+    return items_may_look_at(context, count > ITEMS_LOOKED_AT_MAX ? count : count * ITEM_LOOKUP_WEIGHT);
+}
+
+bool items_may_read(struct command_context *context, uint64_t bytes)
+{
+    _Static_assert(ITEMS_BYTES_MAX == 64 << 20, "as the text says");
+    return may_add(context, &context->items.bytes, bytes, ITEMS_BYTES_MAX,
+                   "ERR the command would read more than 64 MiB of elements: "
+                   "use a smaller range, or HSCAN, SSCAN or ZSCAN");
+}
+
+bool items_may_write(struct command_context *context, uint64_t count)
+{
+    _Static_assert(ITEMS_WRITTEN_MAX == 500000, "as the text says");
+    return may_add(context, &context->items.written, count, ITEMS_WRITTEN_MAX,
+                   "ERR the result would have more than 500000 elements: write it in parts");
+}
+
+bool items_may_remove(struct command_context *context, uint64_t count)
+{
+    _Static_assert(ITEMS_REMOVED_MAX == 250000 && ITEMS_OF_LIST_PER_REMOVED == 16, "as the text says");
+    return may_add(context, &context->items.removed, count, ITEMS_REMOVED_MAX,
+                   "ERR the command would remove more than 250000 elements, or 4000000 of a list: "
+                   "remove them in parts");
+}

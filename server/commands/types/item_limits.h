@@ -1,0 +1,36 @@
+/* item_limits.h: how much one command may do with collections.
+ *
+ * A node does nothing else meanwhile. So what a command does beyond the elements that it names has limits.
+ * They are part of the rules: all nodes count alike, whether anybody gets the reply or not. A command asks
+ * before it changes anything.
+ *
+ * Each call adds to what the command has done so far. The writes of a transaction share their limits.
+ * False: it is too much. The command ends at once. Its reply, whatever it has written, becomes an error that
+ * names the limit.
+ */
+#ifndef ITEM_LIMITS_H
+#define ITEM_LIMITS_H
+
+#include "command.h"
+
+enum {
+    ITEMS_LOOKED_AT_MAX = 1000000,
+    ITEM_LOOKUP_WEIGHT = 4, /* of one that is looked up by its name or position, and not passed in a walk */
+    ITEMS_BYTES_MAX = COMMAND_REPLY_BYTES_MAX,
+    ITEMS_WRITTEN_MAX = 500000,
+    ITEMS_REMOVED_MAX = 250000,
+    ITEMS_OF_LIST_PER_REMOVED = 16, /* neighbours in a list go together */
+};
+
+/* Elements that it walks over or answers. */
+bool items_may_look_at(struct command_context *context, uint64_t count);
+/* Elements that it looks up, other than those in its arguments. */
+bool items_may_look_up(struct command_context *context, uint64_t count);
+/* Bytes of elements that it walks over, answers or copies. */
+bool items_may_read(struct command_context *context, uint64_t bytes);
+/* Elements of a collection that it makes. */
+bool items_may_write(struct command_context *context, uint64_t count);
+/* Elements that it removes one by one, other than those in its arguments. */
+bool items_may_remove(struct command_context *context, uint64_t count);
+
+#endif

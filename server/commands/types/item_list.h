@@ -1,0 +1,19 @@
+/* item_list.h: items with copies of their bytes, so that they outlive changes of the map. {0} is an empty
+ * list. */
+#ifndef ITEM_LIST_H
+#define ITEM_LIST_H
+
+#include "node_bytes.h"
+
+struct item_list {
+    struct byte_buffer bytes, items;
+    size_t count;
+};
+
+void item_list_add(struct item_list *list, const struct item *item);
+/* All `count` of them, in their order; NULL if there are none. Once nothing more is added, the caller may
+ * sort or change them. Call it once for a list: it takes O(count). */
+struct item *item_list_finish(struct item_list *list);
+void item_list_deinit(struct item_list *list);
+
+#endif

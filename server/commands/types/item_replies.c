@@ -1,0 +1,78 @@
+/* item_replies.c: see item_replies.h. */
+#include "item_replies.h"
+
+#include "item_limits.h"
+
+void item_reply_head(struct reply *reply, enum item_form form, size_t count)
+{
+    switch (form) {
+    case ITEM_FORM_NAMES:
+    case ITEM_FORM_VALUES:
+        reply_array(reply, count);
+        break;
+    case ITEM_FORM_MEMBERS:
+        reply_set(reply, count);
+        break;
+    case ITEM_FORM_MAP:
+        reply_map(reply, count);
+        break;
+    case ITEM_FORM_PAIRS:
+    case ITEM_FORM_SCORES:
+        reply_pairs(reply, count);
+        break;
+    }
+}
+
+void item_reply(struct reply *reply, enum item_form form, const struct item *item)
+{
+    if (form == ITEM_FORM_PAIRS || form == ITEM_FORM_SCORES) {
+        reply_pair(reply);
+    }
+    if (form != ITEM_FORM_VALUES) {
+        reply_bulk(reply, item->a.bytes, item->a.size);
+    }
+    if (form == ITEM_FORM_SCORES) {
+        reply_double(reply, score_read(item->b.bytes));
+    } else if (form != ITEM_FORM_NAMES && form != ITEM_FORM_MEMBERS) {
+        reply_bulk(reply, item->b.bytes, item->b.size);
+    }
+}
+
+void item_reply_all(struct reply *reply, enum item_form form, const struct item *items, size_t count)
+{
+    item_reply_head(reply, form, count);
+    for (size_t i = 0; i < count; i++) {
+        item_reply(reply, form, &items[i]);
+    }
+}
+
+bool item_reply_range(struct open_key *open, enum item_form form, uint64_t first, uint64_t count,
+                      bool backwards)
+{
+    struct command_context *context = open->context;
+    struct collection_walk walk;
+    struct item item;
+    if (!items_may_look_at(context, count)) {
+        return false;
+    }
+    item_reply_head(context->reply, form, count);
+    if (count > 0) {
+        collection_walk_begin(&walk, &open->it, first, backwards);
+    }
+    for (; count > 0 && collection_walk_next(&walk, &item); count--) {
+        if (!items_may_read(context, item.a.size + item.b.size)) {
+            return false;
+        }
+        item_reply(context->reply, form, &item);
+    }
+    return true;
+}
+
+uint64_t item_range(int64_t start, int64_t stop, uint64_t all, uint64_t *first)
+{
+    const int64_t count = (int64_t)all;
+    start = start >= 0 ? start : start < -count ? 0 : start + count;
+    stop = stop < 0 ? stop + count : stop >= count ? count - 1 : stop;
+    *first = start > stop ? 0 : (uint64_t)start;
+    return start > stop ? 0 : (uint64_t)(stop - start + 1);
+}

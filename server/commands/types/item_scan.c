@@ -1,0 +1,73 @@
+/* item_scan.c: see item_scan.h.
+ *
+ * A cursor is the upper 53 bits of the hash at which collection_scan() goes on: many clients keep it as a
+ * floating-point number. So an item may come twice, which Redis allows, too.
+ */
+#include "item_scan.h"
+
+#include "key_access.h"
+#include "scan_options.h"
+
+enum { CURSOR_SHIFT = 64 - 53 };
+
+struct scan {
+    struct command_context *context;
+    enum collection_type type;
+    const struct argument *pattern;
+    struct reply found; /* their number comes first, and is not known yet */
+    size_t visited, replies;
+};
+
+static void visit(void *pointer, const struct item *item)
+{
+    struct scan *scan = pointer;
+    scan->visited++;
+    if (scan->pattern != NULL && !key_matches(scan->context, scan->pattern, item->a.bytes, item->a.size)) {
+        return;
+    }
+    reply_bulk(&scan->found, item->a.bytes, item->a.size);
+    if (scan->type == COLLECTION_HASH) {
+        reply_bulk(&scan->found, item->b.bytes, item->b.size);
+    } else if (scan->type == COLLECTION_SORTED_SET) {
+        reply_double(&scan->found, score_read(item->b.bytes));
+    }
+    scan->replies += scan->type == COLLECTION_SET ? 1 : 2;
+}
+
+/* Leaf by leaf. Returns the next cursor. An answer that ONCE keeps must not depend on the map's work. */
+static uint64_t scan_leaves(struct open_key *open, const struct scan_options *options, struct scan *scan)
+{
+    const struct command_context *context = open->context;
+    const uint64_t work_end = map_work_bytes(context->map) + SCAN_WORK_BYTES_MAX;
+    const uint64_t begin = options->cursor << CURSOR_SHIFT;
+    uint64_t hash = begin;
+    bool is_enough;
+    do {
+        hash = collection_scan(&open->it, hash, 0, visit, scan);
+        is_enough = scan->visited >= options->count || context->keeps_reply ||
+                    map_work_bytes(context->map) >= work_end;
+    } while (hash != 0 && (!is_enough || hash >> CURSOR_SHIFT == begin >> CURSOR_SHIFT));
+    return hash >> CURSOR_SHIFT;
+}
+
+void item_scan_command(struct command_context *context, enum collection_type type)
+{
+    struct scan_options options;
+    struct open_key open;
+    context->refusal = scan_options_read_cursor(&options, &context->arguments[2]);
+    if (context->refusal != NULL || !open_key_begin(&open, context, &context->arguments[1], type)) {
+        return;
+    }
+    struct byte_buffer found = {0};
+    struct scan scan = {.context = context, .type = type, .found = {.out = &found, .protocol = 2}};
+    uint64_t cursor = 0;
+    if (open_key_count(&open) > 0) { /* otherwise Redis does not look at the options */
+        context->refusal =
+            scan_options_read(&options, context->arguments + 3, context->arguments_count - 3, false);
+        scan.pattern = options.pattern;
+        cursor = context->refusal == NULL ? scan_leaves(&open, &options, &scan) : 0;
+    }
+    scan_options_reply(context->reply, cursor, &found, scan.replies);
+    byte_buffer_deinit(&found);
+    open_key_end(&open);
+}

@@ -1,0 +1,42 @@
+/* named_items.c: see named_items.h. */
+#include "named_items.h"
+
+const struct item *named_items_read(const struct command_context *context, enum collection_type type,
+                                    struct byte_buffer *room, size_t *count)
+{
+    const size_t step = type == COLLECTION_HASH ? 2 : 1;
+    const struct argument *argument = &context->arguments[2];
+    *count = (context->arguments_count - 2) / step;
+    struct item *items = (struct item *)(void *)byte_buffer_reserve(room, *count * sizeof *items);
+    for (size_t i = 0; i < *count; i++, argument += step) {
+        items[i] = (struct item){argument[0], step == 2 ? argument[1] : (struct argument){0}};
+    }
+    return items;
+}
+
+void named_items_remove(struct command_context *context, enum collection_type type)
+{
+    struct open_key open;
+    int64_t removed = 0;
+    if (!open_key_begin(&open, context, &context->arguments[1], type)) {
+        return;
+    }
+    for (uint32_t i = 2; i < context->arguments_count && open_key_count(&open) > 0; i++) {
+        removed += collection_remove(&open.it, context->arguments[i]) ? 1 : 0;
+        open_key_maybe_pause(&open);
+    }
+    if (removed > 0) {
+        open_key_save(&open);
+    }
+    reply_integer(context->reply, removed);
+    open_key_end(&open);
+}
+
+void named_items_count(struct command_context *context, enum collection_type type)
+{
+    struct open_key open;
+    if (open_key_begin(&open, context, &context->arguments[1], type)) {
+        reply_integer(context->reply, (int64_t)open_key_count(&open));
+        open_key_end(&open);
+    }
+}

@@ -1,0 +1,17 @@
+/* named_items.h: commands that add or remove the items in their arguments, behind their key. */
+#ifndef NAMED_ITEMS_H
+#define NAMED_ITEMS_H
+
+#include "open_key.h"
+
+/* The arguments behind the key as items: field and value for a hash, otherwise one for each. `room` is for
+ * them, and the caller releases it. */
+const struct item *named_items_read(const struct command_context *context, enum collection_type type,
+                                    struct byte_buffer *room, size_t *count);
+
+/* The whole of HDEL, SREM and ZREM. */
+void named_items_remove(struct command_context *context, enum collection_type type);
+/* The whole of HLEN, LLEN, SCARD and ZCARD. */
+void named_items_count(struct command_context *context, enum collection_type type);
+
+#endif

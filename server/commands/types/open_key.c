@@ -1,0 +1,324 @@
+/* open_key.c: see open_key.h. Sizes of pieces decide the form of trees, so they are part of the rules. */
+#include "open_key.h"
+
+#include "command_text.h"
+#include "item_limits.h"
+#include "key_access.h"
+#include "storage_hash.h"
+#include "storage_memory.h"
+
+#include <stdlib.h>
+
+_Static_assert((int)COLLECTION_HASH == MAP_VALUE_HASH && (int)COLLECTION_LIST == MAP_VALUE_LIST &&
+                   (int)COLLECTION_SET == MAP_VALUE_SET && (int)COLLECTION_SORTED_SET == MAP_VALUE_SORTED_SET,
+               "one number for a type");
+
+enum {
+    PIECE_ITEMS = 4096, /* between two pauses */
+    FEW_ITEMS = 4,      /* are put one by one */
+};
+
+/* ---- from and to the key's record ---- */
+
+static void begin(struct open_key *open, struct command_context *context, const struct argument *key,
+                  enum collection_type type, const struct collection_value *value)
+{
+    open->context = context;
+    open->key = key;
+    open->expiry_ms = 0;
+    open->home = (struct tree_home){
+        .calls = &MAP_NODE_CALLS,
+        .map = context->map,
+        .database = context->database,
+        .hash_seed = map_get_meta(context->map)->hash_seed,
+        .sizes = COLLECTION_SIZES,
+        .is_read_only = context->is_trial,
+    };
+    collection_open(&open->it, &open->home, type, value);
+    open->stored_tree = open->last_tree = open->it.nodes.id;
+}
+
+void open_key_begin_new(struct open_key *open, struct command_context *context, const struct argument *key,
+                        enum collection_type type)
+{
+    begin(open, context, key, type, NULL);
+}
+
+void open_key_begin_found(struct open_key *open, struct command_context *context, const struct argument *key,
+                          const struct map_value *value)
+{
+    struct collection_value found = {value->has_nodes, value->bytes, value->size};
+    assert(map_type_is_collection(value->type));
+    /* A write changes the map, which the leaf is borrowed from. One that is too large is damaged. */
+    if (!found.has_nodes && (context->command->flags & COMMAND_WRITE) != 0) {
+        found.size = found.size <= sizeof open->leaf ? found.size : 0;
+        found.bytes = memcpy(open->leaf, found.bytes, found.size);
+    }
+    begin(open, context, key, (enum collection_type)value->type, &found);
+    open->expiry_ms = value->expiry_ms;
+}
+
+bool open_key_begin(struct open_key *open, struct command_context *context, const struct argument *key,
+                    enum collection_type type)
+{
+    struct map_value value;
+    if (!key_find(context, key, &value)) {
+        open_key_begin_new(open, context, key, type);
+    } else if (value.type == (enum map_value_type)type) {
+        open_key_begin_found(open, context, key, &value);
+    } else {
+        context->refusal = ERROR_WRONG_TYPE;
+        return false;
+    }
+    return true;
+}
+
+static bool is_same_tree(struct map_tree left, struct map_tree right)
+{
+    return left.entry == right.entry && left.number == right.number;
+}
+
+/* The map sees that a tree has died when its record goes. This is for one that has never had a record. */
+static void follow_tree(struct open_key *open)
+{
+    const struct map_tree before = open->last_tree, none = {0};
+    open->last_tree = open->it.nodes.id;
+    if (!is_same_tree(before, open->last_tree) && !is_same_tree(before, open->stored_tree) &&
+        !is_same_tree(before, none)) {
+        map_drop_tree(open->home.map, open->home.database, before);
+    }
+}
+
+void open_key_save(struct open_key *open)
+{
+    struct command_context *context = open->context;
+    assert(context->refusal == NULL && context->database == open->home.database);
+    context->would_change = context->is_trial;
+    if (context->is_trial || collection_is_damaged(&open->it)) {
+        return;
+    }
+    follow_tree(open);
+    open->stored_tree = open->last_tree;
+    const struct collection_value value = collection_value(&open->it);
+    if (value.size == 0) {
+        (void)key_delete(context, open->key);
+        return;
+    }
+    const struct map_value record = {.type = (enum map_value_type)open->it.type,
+                                     .has_nodes = value.has_nodes,
+                                     .version = context->version,
+                                     .expiry_ms = open->expiry_ms,
+                                     .bytes = value.bytes,
+                                     .size = value.size};
+    map_put(context->map, context->database, open->key->bytes, open->key->size, &record);
+}
+
+void open_key_end(struct open_key *open)
+{
+    if (open->context->is_trial) {
+        open->context->would_change = open->context->would_change || collection_is_damaged(&open->it);
+    } else if (collection_is_damaged(&open->it)) {
+        map_report_damage(open->home.map, open->home.database, open->key->bytes, open->key->size);
+    } else {
+        assert(is_same_tree(open->it.nodes.id, open->stored_tree)); /* what was changed was saved */
+    }
+    collection_close(&open->it);
+}
+
+/* ---- long work ---- */
+
+void open_key_maybe_pause(struct open_key *open)
+{
+    follow_tree(open);
+    if (open->context->maybe_pause != NULL) {
+        open->context->maybe_pause(open->context->pause_context);
+    }
+}
+
+bool open_key_has_room(struct open_key *open, uint64_t count)
+{
+    if (count > UINT32_MAX - open_key_count(open)) {
+        open->context->refusal = "ERR the collection is full: 4294967295 elements are possible";
+    }
+    return open->context->refusal == NULL;
+}
+
+static size_t piece_of(uint64_t left)
+{
+    return left < PIECE_ITEMS ? (size_t)left : PIECE_ITEMS;
+}
+
+void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count)
+{
+    for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
+        collection_insert(&open->it, position + done, items + done, piece_of(count - done));
+        open_key_maybe_pause(open);
+    }
+}
+
+/* In groups by the first bits of their hashes, each in the order in which they came. Pieces of these change
+ * different leaves, so that no leaf is written again and again. The caller frees them. */
+static struct item *group_by_hash(const struct open_key *open, const struct item *items, size_t count)
+{
+    enum { BITS = 12 };
+    size_t begins[(1 << BITS) + 1] = {0};
+    uint16_t *groups = storage_allocate(count * sizeof *groups);
+    struct item *grouped = storage_allocate(count * sizeof *grouped);
+    for (size_t i = 0; i < count; i++) {
+        const uint64_t hash = storage_hash_key(open->home.hash_seed, items[i].a.bytes, items[i].a.size);
+        groups[i] = (uint16_t)(hash >> (64 - BITS));
+        begins[groups[i] + 1]++;
+    }
+    for (size_t group = 0; group < 1 << BITS; group++) {
+        begins[group + 1] += begins[group];
+    }
+    for (size_t i = 0; i < count; i++) {
+        grouped[begins[groups[i]]++] = items[i];
+    }
+    free(groups);
+    return grouped;
+}
+
+uint64_t open_key_add(struct open_key *open, const struct item *items, size_t count)
+{
+    uint64_t added = 0;
+    if (open->it.type == COLLECTION_LIST) {
+        open_key_insert(open, open_key_count(open), items, count);
+        return count;
+    }
+    if (count <= FEW_ITEMS) {
+        for (size_t i = 0; i < count; i++) {
+            added += collection_put(&open->it, &items[i]) ? 1 : 0;
+            follow_tree(open);
+        }
+        return added;
+    }
+    struct item *grouped = count > PIECE_ITEMS ? group_by_hash(open, items, count) : NULL;
+    for (size_t done = 0; done < count; done += PIECE_ITEMS) {
+        const struct item *piece = (grouped != NULL ? grouped : items) + done;
+        added += collection_put_many(&open->it, piece, piece_of(count - done));
+        open_key_maybe_pause(open);
+    }
+    free(grouped);
+    return added;
+}
+
+/* Adds the bytes of a range, until they are too many. */
+static void add_bytes(struct open_key *open, uint64_t first, uint64_t end, uint64_t *bytes)
+{
+    struct collection_walk walk;
+    struct item item;
+    collection_walk_begin(&walk, &open->it, first, false);
+    for (; first < end && *bytes <= ITEMS_BYTES_MAX && collection_walk_next(&walk, &item); first++) {
+        *bytes += item.a.size + item.b.size;
+    }
+}
+
+/* Is it less work to make the collection anew of what stays? *bytes: of that. */
+static bool is_made_anew(struct open_key *open, uint64_t first, uint64_t count, uint64_t *bytes)
+{
+    enum { STAYING_MAX = ITEMS_WRITTEN_MAX / 2 };
+    const uint64_t all = open_key_count(open), staying = all - count;
+    if (count <= staying || staying > STAYING_MAX) {
+        return false;
+    }
+    add_bytes(open, 0, first, bytes);
+    add_bytes(open, first + count, all, bytes);
+    return *bytes <= ITEMS_BYTES_MAX;
+}
+
+bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count)
+{
+    struct command_context *context = open->context;
+    uint64_t bytes = 0;
+    if (is_made_anew(open, first, count, &bytes)) {
+        if (!items_may_write(context, open_key_count(open) - count) || !items_may_read(context, bytes)) {
+            return false;
+        }
+        collection_remove_range(&open->it, first, count);
+        follow_tree(open);
+        return true;
+    }
+    const bool is_list = open->it.type == COLLECTION_LIST;
+    if (!items_may_remove(context, is_list ? count / ITEMS_OF_LIST_PER_REMOVED : count)) {
+        return false;
+    }
+    while (count > 0 && !collection_is_damaged(&open->it)) {
+        const uint64_t half = open_key_count(open) / 2; /* with more, it would be made anew */
+        const size_t piece = piece_of(count < half ? count : half);
+        collection_remove_range(&open->it, first, piece);
+        count -= piece;
+        open_key_maybe_pause(open);
+    }
+    return true;
+}
+
+bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool backwards,
+                     struct item_list *list)
+{
+    struct collection_walk walk;
+    struct item item;
+    if (count == 0 || !items_may_look_at(open->context, count)) {
+        return count == 0;
+    }
+    collection_walk_begin(&walk, &open->it, first, backwards);
+    for (; count > 0 && collection_walk_next(&walk, &item); count--) {
+        if (!items_may_read(open->context, item.a.size + item.b.size)) {
+            return false;
+        }
+        item_list_add(list, &item);
+    }
+    return true;
+}
+
+/* ---- whole keys ---- */
+
+bool open_key_replace(struct command_context *context, const struct argument *key, enum collection_type type,
+                      const struct item *items, size_t count, uint64_t *stored)
+{
+    struct open_key open;
+    if (!items_may_write(context, count)) {
+        return false;
+    }
+    open_key_begin_new(&open, context, key, type);
+    *stored = open_key_add(&open, items, count);
+    open_key_save(&open);
+    open_key_end(&open);
+    return true;
+}
+
+static bool copy_tree(struct command_context *context, const struct argument *from,
+                      const struct map_value *value, uint8_t database, const struct argument *to)
+{
+    struct open_key open;
+    struct item_list list = {0};
+    open_key_begin_found(&open, context, from, value);
+    const uint64_t count = open_key_count(&open);
+    const bool copies = items_may_write(context, count) && open_key_gather(&open, 0, count, false, &list);
+    open_key_end(&open);
+    if (copies) {
+        context->database = database;
+        open_key_begin_new(&open, context, to, (enum collection_type)value->type);
+        open.expiry_ms = value->expiry_ms;
+        (void)open_key_add(&open, item_list_finish(&list), list.count);
+        open_key_save(&open);
+        open_key_end(&open);
+    }
+    item_list_deinit(&list);
+    return copies;
+}
+
+bool open_key_copy(struct command_context *context, const struct argument *from,
+                   const struct map_value *value, uint8_t database, const struct argument *to)
+{
+    const uint8_t own_database = context->database;
+    bool copies = true;
+    if (value->has_nodes) {
+        copies = copy_tree(context, from, value, database, to);
+    } else {
+        context->database = database;
+        key_store_value(context, to, *value);
+    }
+    context->database = own_database;
+    return copies;
+}

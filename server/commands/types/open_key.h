@@ -1,0 +1,75 @@
+/* open_key.h: the collection that a key holds, while a command works on it.
+ *
+ * A command opens its key, reads or changes `it` (collection.h), saves it if it has changed it, and closes
+ * it. A key that is not there is an empty collection, and one that is saved empty is removed.
+ *
+ * Several keys may be open at once, but a key that is changed only once. Items that were read are borrowed
+ * until the next change or pause: item_list.h keeps them longer.
+ *
+ * Calls that return false have refused the command (context->refusal): nothing was changed, the command
+ * ends, and command_run() writes its reply.
+ */
+#ifndef OPEN_KEY_H
+#define OPEN_KEY_H
+
+#include "collection.h"
+#include "command.h"
+#include "item_list.h"
+
+struct open_key {
+    struct collection it;
+    struct command_context *context;
+    const struct argument *key;
+    uint64_t expiry_ms; /* that it is saved with */
+    struct tree_home home;
+    struct map_tree stored_tree, last_tree; /* of the key's record; the last one that `it` had */
+    uint8_t leaf[COLLECTION_SMALL_BYTES_MAX];
+};
+
+/* False: the key holds another type. It is not open then. `open` must not move while it is open. */
+bool open_key_begin(struct open_key *open, struct command_context *context, const struct argument *key,
+                    enum collection_type type);
+/* For a value that key_find() has found, of any type of collection. */
+void open_key_begin_found(struct open_key *open, struct command_context *context, const struct argument *key,
+                          const struct map_value *value);
+/* An empty collection without an expiry. When it is saved, it replaces whatever the key holds. */
+void open_key_begin_new(struct open_key *open, struct command_context *context, const struct argument *key,
+                        enum collection_type type);
+/* The key gets this command's version, so WATCH sees it. */
+void open_key_save(struct open_key *open);
+void open_key_end(struct open_key *open);
+
+static inline uint64_t open_key_count(const struct open_key *open)
+{
+    return collection_count(&open->it);
+}
+
+/* ---- long work ---- */
+
+/* Between two of many changes: the node may serve others. It does so for commands with hundreds of
+ * arguments, and for those with COMMAND_TAKES_TURNS. Nothing that was borrowed may be held over it. */
+void open_key_maybe_pause(struct open_key *open);
+
+/* Before so many items are added. False: the collection would be too large. */
+bool open_key_has_room(struct open_key *open, uint64_t count);
+/* Adds any number of items, with pauses; to a list at its end. Returns how many are new. */
+uint64_t open_key_add(struct open_key *open, const struct item *items, size_t count);
+/* The same for a list, before `position`. */
+void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count);
+/* Removes a range of positions, with pauses. False: it is beyond the limits (item_limits.h). */
+bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count);
+/* Adds the items from `first` on to the list, which the caller has to release in any case. False: it is
+ * beyond the limits. */
+bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool backwards,
+                     struct item_list *list);
+
+/* What *STORE commands end with: the key holds these items and has no expiry, whatever it held before.
+ * *stored: how many it has. False: they are too many. */
+bool open_key_replace(struct command_context *context, const struct argument *key, enum collection_type type,
+                      const struct item *items, size_t count, uint64_t *stored);
+/* Stores a value that key_find() has found under `from` as `to` of that database, with its expiry. It may be
+ * of any type. False: it is too large. */
+bool open_key_copy(struct command_context *context, const struct argument *from,
+                   const struct map_value *value, uint8_t database, const struct argument *to);
+
+#endif

@@ -1,0 +1,42 @@
+/* trials.c: writes that change nothing, as SADD of a member that is there.
+ *
+ * A *trial* runs a write on a map that it cannot change, and ends at the first change (context->is_trial).
+ * If there is none, the command was a read, and its reply is right wherever a read's would be.
+ *
+ * The first trial is made at once, on whatever the node has applied. It only chooses the way: so a write that
+ * does change something does not wait for a read index first. The second one, after the read index, decides.
+ * If that meets a change, the request goes back to its queue, and then into the log.
+ */
+#include "trials.h"
+
+#include "clocks.h"
+#include "map_preload.h"
+#include "replica_state.h"
+
+enum { ARGUMENTS_MAX = 64 }; /* nothing pauses a trial */
+
+bool trials_are_worth_it(struct replica_client *client, uint64_t number, const struct command_call *call)
+{
+    struct replica *replica = client->replica;
+    struct slot *slot = client_slot(client, number);
+    if ((call->command->flags & COMMAND_MAY_CHANGE_NOTHING) == 0 || slot->needs_entry ||
+        call->count > ARGUMENTS_MAX || client->proposed_count > 0 || client->origin.process_id != 0 ||
+        !(replica_leads(replica) || client->info.is_plain) || replica->is_within_command ||
+        map_is_cold(replica->map)) {
+        return false;
+    }
+    struct reply nobody = {.protocol = 2};
+    struct command_context context = {
+        .command = call->command,
+        .arguments = call->arguments,
+        .arguments_count = call->count,
+        .reply = &nobody,
+        .database = call->database,
+        .map = replica->map,
+        .log_time_ms = clocks_stamp_ms(replica),
+        .is_trial = true,
+    };
+    command_run(&context);
+    slot->needs_entry = context.would_change;
+    return !slot->needs_entry;
+}
