@@ -219,8 +219,12 @@ struct command {
     const struct command_subcommand *subcommands; /* containers: ends with a NULL name; else NULL */
     /* Of the keys after the first, where these have a key specification of their own; else NULL. */
     const char *other_key_flags;
-    /* Where the number of keys is an argument: its position, right before the first key; else 0. */
+    /* Where the number of keys is an argument: its position, right before these keys; else 0. `first_key`
+     * is the first of them, or one more key that stands before their number: ZUNIONSTORE. */
     int16_t keys_count_at;
+    /* Where an option names one more key, behind the others: STORE. Its position, for any arguments that fit
+     * the arity; 0: there is none. The command must store nowhere else. May be NULL. */
+    uint32_t (*stored_at)(const struct argument *arguments, uint32_t count);
     /* Where few bytes make a large value (SETRANGE, SETBIT); else NULL. */
     command_value_bytes value_bytes;
     /* Writes that older members do not know, which would have to apply them: */

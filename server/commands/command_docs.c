@@ -2,11 +2,12 @@
  * here that line becomes the tree of arguments that redis-cli and others want.
  *
  * The line:  sequence = { item },  item = name | TOKEN { name } | "[" choice "]" | "<" choice ">",
- * choice = sequence { "|" sequence } [ "..." ]. "[a b ...]" repeats the names before it: "key [key ...]";
- * other things are repeated themselves: "[GET offset ...]". [ ] may be left out, < > may not. Lines come from
- * our own table: a wrong one is caught by an assertion, in the unit test.
+ * choice = sequence { "|" sequence } [ "..." ]. "[a b ...]" repeats the names before it: "key [key ...]",
+ * "GET pattern [GET pattern ...]"; other things are repeated themselves: "[GET offset ...]". [ ] may be left
+ * out, < > may not. Lines come from our own table: a wrong one is caught by an assertion, in the unit test.
  */
 #include "command_functions.h"
+#include "command_key_use.h"
 #include "command_text.h"
 
 #include <assert.h>
@@ -14,7 +15,7 @@
 #include <stdio.h>
 #include <string.h>
 
-enum { DOCS_NODES_MAX = 32, DOCS_WORD_BYTES_MAX = 32, DOCS_NODE_NONE = -1 };
+enum { DOCS_NODES_MAX = 48, DOCS_WORD_BYTES_MAX = 32, DOCS_NODE_NONE = -1 };
 
 enum docs_type { DOCS_NAME, DOCS_TOKEN, DOCS_BLOCK, DOCS_ONEOF };
 
@@ -24,15 +25,16 @@ struct docs_node {
     char token[DOCS_WORD_BYTES_MAX]; /* "" none */
     bool optional;
     bool multiple;
+    bool has_one_token; /* before all repetitions */
     int first_child;
     int next;
 };
 
 struct docs_tree {
-    const char *at;           /* what is left of the line */
-    int specifications_count; /* of keys: with two, the first one is that of the first key */
+    const char *at; /* what is left of the line */
+    const struct command *command;
+    int specifications_count; /* of keys: one for each key of the line, and the last for all further ones */
     int keys_count;           /* that were written so far */
-    bool has_floats;          /* INCRBYFLOAT: its increment is no integer */
     int nodes_count;
     struct docs_node nodes[DOCS_NODES_MAX];
 };
@@ -136,7 +138,7 @@ static int docs_parse_token(struct docs_tree *tree)
 }
 
 /* "[key value ...]" after "key value": marks what it repeats, as one block if it is more than one name. */
-static void docs_mark_repeated(struct docs_tree *tree, int *first, int repeated_count)
+static void docs_mark_repeated(struct docs_tree *tree, int *first, int repeated_count, bool has_token)
 {
     int skipped = docs_count(tree, *first) - repeated_count;
     assert(skipped >= 0 && repeated_count > 0);
@@ -151,6 +153,7 @@ static void docs_mark_repeated(struct docs_tree *tree, int *first, int repeated_
         *link = block;
     }
     tree->nodes[*link].multiple = true;
+    tree->nodes[*link].has_one_token = !has_token;
 }
 
 static int docs_parse_sequence(struct docs_tree *tree);
@@ -183,13 +186,14 @@ static int docs_parse_choice(struct docs_tree *tree, const char *end)
     return node;
 }
 
-/* True, and taken, if what follows is "[name ... ...]": *count names. */
-static bool docs_take_repetition(struct docs_tree *tree, int *count)
+/* True, and taken, if what follows is "[name ... ...]": *count names. `token` may stand before them. */
+static bool docs_take_repetition(struct docs_tree *tree, const char *token, int *count, bool *has_token)
 {
     const char *start = tree->at;
     char word[DOCS_WORD_BYTES_MAX];
     *count = 0;
     if (docs_take(tree, "[")) {
+        *has_token = token[0] != '\0' && docs_take(tree, token);
         while (docs_at_name(tree)) {
             docs_take_word(tree, word);
             ++*count;
@@ -206,10 +210,12 @@ static int docs_parse_sequence(struct docs_tree *tree)
 {
     int first = DOCS_NODE_NONE;
     int repeated_count;
+    bool has_token;
+    const char *token = ""; /* of the item before */
     while (docs_peek(tree) > 0 && !docs_peek_is(tree, "]") && !docs_peek_is(tree, ">") &&
            !docs_peek_is(tree, "|") && !docs_peek_is(tree, "...")) {
-        if (docs_take_repetition(tree, &repeated_count)) {
-            docs_mark_repeated(tree, &first, repeated_count);
+        if (docs_take_repetition(tree, token, &repeated_count, &has_token)) {
+            docs_mark_repeated(tree, &first, repeated_count, has_token);
             continue;
         }
         int node;
@@ -224,6 +230,7 @@ static int docs_parse_sequence(struct docs_tree *tree)
             node = docs_parse_token(tree);
         }
         *docs_end(tree, &first) = node;
+        token = tree->nodes[node].type == DOCS_NAME ? tree->nodes[node].token : "";
     }
     return first;
 }
@@ -240,13 +247,26 @@ static bool docs_is_one_of(const char *name, const char *const *names, size_t co
     return false;
 }
 
+static bool docs_is_double(const struct command *command, const char *name)
+{
+    static const char *const DOUBLES[] = {"score",  "weight", "longitude", "latitude",
+                                          "radius", "width",  "height"};
+    if (strcmp(name, "increment") == 0) {
+        return strstr(command->name, "float") != NULL || strcmp(command->group, "sorted-set") == 0;
+    }
+    if (strcmp(name, "min") == 0 || strcmp(name, "max") == 0) {
+        return strstr(command->name, "score") != NULL || strcmp(command->name, "zcount") == 0;
+    }
+    return docs_is_one_of(name, DOUBLES, sizeof DOUBLES / sizeof DOUBLES[0]);
+}
+
 static const char *docs_type_name(const struct docs_tree *tree, const struct docs_node *node)
 {
     static const char *const KEYS[] = {"source", "destination", "key1", "key2"};
-    static const char *const INTEGERS[] = {"seconds",   "milliseconds",  "count",    "cursor", "increment",
-                                           "decrement", "index",         "protover", "slot",   "client-id",
-                                           "offset",    "start",         "end",      "bit",    "numkeys",
-                                           "len",       "destination-db"};
+    static const char *const INTEGERS[] = {
+        "seconds",  "milliseconds", "count",          "cursor", "increment", "decrement",   "index",
+        "protover", "slot",         "client-id",      "offset", "start",     "end",         "bit",
+        "numkeys",  "len",          "destination-db", "stop",   "rank",      "num-matches", "limit"};
     switch (node->type) {
     case DOCS_TOKEN:
         return "pure-token";
@@ -262,16 +282,25 @@ static const char *docs_type_name(const struct docs_tree *tree, const struct doc
         docs_is_one_of(node->name, KEYS, sizeof KEYS / sizeof KEYS[0])) {
         return "key";
     }
-    if (tree->has_floats && strcmp(node->name, "increment") == 0) {
+    if (docs_is_double(tree->command, node->name)) {
         return "double";
     }
-    if (strcmp(node->name, "pattern") == 0) {
-        return node->name;
+    if (size >= 7 && strcmp(node->name + size - 7, "pattern") == 0) {
+        return "pattern";
+    }
+    if (node->name[0] == 's' && strstr(tree->command->syntax, "BYLEX") != NULL) {
+        return "string"; /* start and stop of ZRANGE are ranks, scores or members */
     }
     if (strncmp(node->name, "unix-time", strlen("unix-time")) == 0) {
         return "unix-time";
     }
     return docs_is_one_of(node->name, INTEGERS, sizeof INTEGERS / sizeof INTEGERS[0]) ? "integer" : "string";
+}
+
+static int docs_next_specification(struct docs_tree *tree)
+{
+    const int key = tree->keys_count++, last = tree->specifications_count - 1;
+    return key == 0 || (key < last && !command_reads_keys_by_pattern(tree->command)) ? key : last;
 }
 
 static void docs_reply_nodes(struct reply *reply, struct docs_tree *tree, int first)
@@ -287,7 +316,7 @@ static void docs_reply_nodes(struct reply *reply, struct docs_tree *tree, int fi
         }
         bool has_token = node->token[0] != '\0';
         bool is_leaf = node->first_child == DOCS_NODE_NONE;
-        bool repeats_token = node->multiple && has_token;
+        bool repeats_token = node->multiple && has_token && !node->has_one_token;
         size_t flags_count =
             (node->optional ? 1u : 0u) + (node->multiple ? 1u : 0u) + (repeats_token ? 1u : 0u);
         reply_map(reply, 2u + (node->type == DOCS_NAME ? 1u : 0u) + (is_key ? 1u : 0u) +
@@ -302,7 +331,7 @@ static void docs_reply_nodes(struct reply *reply, struct docs_tree *tree, int fi
         }
         if (is_key) {
             reply_bulk_text(reply, "key_spec_index");
-            reply_integer(reply, tree->keys_count++ == 0 ? 0 : tree->specifications_count - 1);
+            reply_integer(reply, docs_next_specification(tree));
         }
         if (has_token) {
             reply_bulk_text(reply, "token");
@@ -332,10 +361,8 @@ static void docs_reply_arguments(struct reply *reply, const struct command *comm
 {
     struct docs_tree tree = {
         .at = syntax,
-        .specifications_count = command->first_key == 0            ? 0
-                                : command->other_key_flags == NULL ? 1
-                                                                   : 2,
-        .has_floats = strstr(command->name, "float") != NULL,
+        .command = command,
+        .specifications_count = (int)command_key_specifications_count(command),
     };
     int first = docs_parse_sequence(&tree);
     assert(*tree.at == '\0');

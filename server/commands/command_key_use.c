@@ -19,6 +19,22 @@ const struct command *command_with_named_keys(const struct command *command, str
     return room;
 }
 
+bool command_reads_keys_by_pattern(const struct command *command)
+{
+    return strstr(command->syntax, "[BY ") != NULL;
+}
+
+bool command_stores_distances(const struct command *command)
+{
+    return command->stored_at != NULL && strstr(command->syntax, "STOREDIST ") != NULL;
+}
+
+uint32_t command_key_specifications_count(const struct command *command)
+{
+    return (command->first_key != 0 ? 1u : 0u) + (command_reads_keys_by_pattern(command) ? 1u : 0u) +
+           (command->other_key_flags != NULL ? 1u : 0u) + (command_stores_distances(command) ? 1u : 0u);
+}
+
 static bool has_word(const struct argument *arguments, uint32_t first, uint32_t count, const char *word)
 {
     for (uint32_t i = first; i < count; i++) {

@@ -16,28 +16,51 @@ bool command_arity_fits(int arity, uint32_t count)
     return arity >= 0 ? count == (uint32_t)arity : count >= (uint32_t)-arity;
 }
 
-/* Key positions: first, and one past the last; false when the command has no keys, or says a wrong number. */
-static bool key_range(const struct command *command, const struct argument *arguments, uint32_t count,
-                      uint32_t *first, uint32_t *end)
+/* The keys that stand at even steps: first, and one past the last; false when the command has no keys, or
+ * says a wrong number. */
+static inline bool key_range(const struct command *command, const struct argument *arguments, uint32_t count,
+                             uint32_t *first, uint32_t *end)
 {
     if (command->first_key == 0 || (uint32_t)command->first_key >= count) {
         return false;
     }
-    *first = (uint32_t)command->first_key;
     if (command->keys_count_at != 0) {
         const struct argument *number = &arguments[command->keys_count_at];
         const uint32_t step = (uint32_t)command->key_step;
         int64_t keys_count;
-        if (!number_parse_int64(number->bytes, number->size, &keys_count) || keys_count < 1 ||
-            keys_count > (count - *first) / step) {
+        *first = (uint32_t)command->keys_count_at + 1;
+        if (*first >= count || !number_parse_int64(number->bytes, number->size, &keys_count) ||
+            keys_count < 1 || keys_count > (count - *first) / step) {
             return false;
         }
         *end = *first + (uint32_t)keys_count * step;
         return true;
     }
+    *first = (uint32_t)command->first_key;
     *end = command->last_key < 0 ? count + 1 - (uint32_t)-command->last_key : (uint32_t)command->last_key + 1;
     assert(*end <= count);
     return true;
+}
+
+/* The position of the first key that has more bytes; 0: there is none. */
+static uint32_t find_long_key(const struct command *command, const struct argument *arguments, uint32_t count,
+                              size_t bytes_max)
+{
+    uint32_t first, end;
+    if (!key_range(command, arguments, count, &first, &end)) {
+        return 0;
+    }
+    if (arguments[command->first_key].size > bytes_max) {
+        return (uint32_t)command->first_key;
+    }
+    const uint32_t step = (uint32_t)command->key_step;
+    for (uint32_t i = first; i < end; i += step) {
+        if (arguments[i].size > bytes_max) {
+            return i;
+        }
+    }
+    const uint32_t stored = command->stored_at == NULL ? 0 : command->stored_at(arguments, count);
+    return stored != 0 && arguments[stored].size > bytes_max ? stored : 0;
 }
 
 uint32_t command_first_key(const struct command *command, const struct argument *arguments, uint32_t count)
@@ -52,9 +75,15 @@ uint32_t command_next_key(const struct command *command, const struct argument *
     if (!command_arity_fits(command->arity, count) || !key_range(command, arguments, count, &first, &end)) {
         return 0;
     }
-    uint32_t step = (uint32_t)command->key_step;
-    uint32_t next = before < first ? first : before + step;
-    return next < end ? next : 0;
+    if (before == 0) {
+        return (uint32_t)command->first_key;
+    }
+    const uint32_t step = (uint32_t)command->key_step;
+    const uint32_t next = before < first ? first : before + step;
+    if (next < end) {
+        return next;
+    }
+    return command->stored_at != NULL && before < end ? command->stored_at(arguments, count) : 0;
 }
 
 /* What DUMP made of the largest value is longer than that. ONCE looks at the command inside by itself. */
@@ -68,16 +97,11 @@ static int argument_bytes_max(const struct command *command)
 static const char *check_sizes(const struct command *command, const struct argument *arguments,
                                uint32_t count, char *buffer, size_t buffer_bytes)
 {
-    uint32_t first, end;
-    if (key_range(command, arguments, count, &first, &end)) {
-        uint32_t step = (uint32_t)command->key_step;
-        for (uint32_t i = first; i < end; i += step) {
-            if (arguments[i].size > COMMAND_KEY_BYTES_MAX) {
-                snprintf(buffer, buffer_bytes, "ERR key is too long: %zu bytes, at most %d are possible",
-                         arguments[i].size, COMMAND_KEY_BYTES_MAX);
-                return buffer;
-            }
-        }
+    const uint32_t key = find_long_key(command, arguments, count, COMMAND_KEY_BYTES_MAX);
+    if (key != 0) {
+        snprintf(buffer, buffer_bytes, "ERR key is too long: %zu bytes, at most %d are possible",
+                 arguments[key].size, COMMAND_KEY_BYTES_MAX);
+        return buffer;
     }
     if ((command->flags & COMMAND_WRITE) != 0) {
         const int bytes_max = argument_bytes_max(command);
@@ -147,26 +171,13 @@ const char *command_validate(const struct command *command, const struct argumen
     return error == NULL ? NULL : buffer;
 }
 
-/* One that older members cannot store. */
-static bool has_long_key(const struct command *command, const struct argument *arguments, uint32_t count)
-{
-    uint32_t first, end;
-    if (key_range(command, arguments, count, &first, &end)) {
-        const uint32_t step = (uint32_t)command->key_step;
-        for (uint32_t i = first; i < end; i += step) {
-            if (arguments[i].size > MAP_SHORT_KEY_BYTES_MAX) {
-                return true;
-            }
-        }
-    }
-    return false;
-}
-
 uint32_t command_rules_needed(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     const uint32_t of_arguments = command->rules_of == NULL ? 0 : command->rules_of(arguments, count);
     const uint32_t rules = of_arguments > command->rules ? of_arguments : command->rules;
-    return rules < COMMAND_RULES_VERSION_OF_DATABASES && has_long_key(command, arguments, count)
+    /* Older members cannot store a long key. */
+    return rules < COMMAND_RULES_VERSION_OF_DATABASES &&
+                   find_long_key(command, arguments, count, MAP_SHORT_KEY_BYTES_MAX) != 0
                ? (uint32_t)COMMAND_RULES_VERSION_OF_DATABASES
                : rules;
 }

@@ -89,67 +89,101 @@ static void reply_split_set(struct reply *reply, const char *text, bool as_bulk)
     }
 }
 
-/* A specification up to the three fields that say which keys there are from `begin` on. */
-static void reply_key_search(struct reply *reply, const char *flags, int begin, const char *type)
+/* One half of a specification, up to its fields. */
+static void reply_key_search(struct reply *reply, const char *half, const char *type, size_t fields_count)
 {
-    reply_map(reply, 3);
-    reply_bulk_text(reply, "flags");
-    reply_split_set(reply, flags, false);
-    reply_bulk_text(reply, "begin_search");
-    reply_map(reply, 2);
-    reply_bulk_text(reply, "type");
-    reply_bulk_text(reply, "index");
-    reply_bulk_text(reply, "spec");
-    reply_map(reply, 1);
-    reply_bulk_text(reply, "index");
-    reply_integer(reply, begin);
-    reply_bulk_text(reply, "find_keys");
+    reply_bulk_text(reply, half);
     reply_map(reply, 2);
     reply_bulk_text(reply, "type");
     reply_bulk_text(reply, type);
     reply_bulk_text(reply, "spec");
+    reply_map(reply, fields_count);
+}
+
+static void reply_field(struct reply *reply, const char *name, int value)
+{
+    reply_bulk_text(reply, name);
+    reply_integer(reply, value);
+}
+
+/* A specification, up to the fields that say where its keys begin. */
+static void reply_key_begin(struct reply *reply, const char *flags, const char *type, size_t fields_count)
+{
     reply_map(reply, 3);
+    reply_bulk_text(reply, "flags");
+    reply_split_set(reply, flags, false);
+    reply_key_search(reply, "begin_search", type, fields_count);
+}
+
+/* `last` is counted from the first key, but from the end when negative. */
+static void reply_key_range(struct reply *reply, int last, int step)
+{
+    reply_key_search(reply, "find_keys", "range", 3);
+    reply_field(reply, "lastkey", last);
+    reply_field(reply, "keystep", step);
+    reply_field(reply, "limit", 0);
 }
 
 /* Their number is an argument. */
-static void reply_counted_keys(struct reply *reply, const struct command *command)
+static void reply_counted_keys(struct reply *reply, const char *flags, const struct command *command)
 {
-    reply_key_search(reply, command->key_flags, command->keys_count_at, "keynum");
-    reply_bulk_text(reply, "keynumidx");
-    reply_integer(reply, 0);
-    reply_bulk_text(reply, "firstkey");
-    reply_integer(reply, command->first_key - command->keys_count_at);
-    reply_bulk_text(reply, "keystep");
-    reply_integer(reply, command->key_step);
+    reply_key_begin(reply, flags, "index", 1);
+    reply_field(reply, "index", command->keys_count_at);
+    reply_key_search(reply, "find_keys", "keynum", 3);
+    reply_field(reply, "keynumidx", 0);
+    reply_field(reply, "firstkey", 1);
+    reply_field(reply, "keystep", command->key_step);
 }
 
 /* Keys from `first` on; `last` as in the command's row. */
-static void reply_key_specification(struct reply *reply, const char *flags, int first, int last, int step)
+static void reply_placed_keys(struct reply *reply, const char *flags, int first, int last, int step)
 {
-    reply_key_search(reply, flags, first, "range");
-    reply_bulk_text(reply, "lastkey"); /* counted from the first key, but from the end when negative */
-    reply_integer(reply, last < 0 ? last : last - first);
-    reply_bulk_text(reply, "keystep");
-    reply_integer(reply, step);
-    reply_bulk_text(reply, "limit");
-    reply_integer(reply, 0);
+    reply_key_begin(reply, flags, "index", 1);
+    reply_field(reply, "index", first);
+    reply_key_range(reply, last < 0 ? last : last - first, step);
 }
 
-static void reply_key_specifications(struct reply *reply, const struct command *command, bool has_keys)
+static void reply_key_behind(struct reply *reply, const char *word, const struct command *command)
+{
+    reply_key_begin(reply, command->other_key_flags, "keyword", 2);
+    reply_bulk_text(reply, "keyword");
+    reply_bulk_text(reply, word);
+    reply_field(reply, "startfrom", -command->arity);
+    reply_key_range(reply, 0, 1);
+}
+
+/* Clients have to ask COMMAND GETKEYS. */
+static void reply_unknown_keys(struct reply *reply, const char *flags)
+{
+    reply_key_begin(reply, flags, "unknown", 0);
+    reply_key_search(reply, "find_keys", "unknown", 0);
+}
+
+static void reply_key_specifications(struct reply *reply, const struct command *command)
 {
     const int first = command->first_key, last = command->last_key, step = command->key_step;
-    if (!has_keys) {
-        reply_set(reply, 0);
-    } else if (command->keys_count_at != 0) {
-        reply_set(reply, 1);
-        reply_counted_keys(reply, command);
-    } else if (command->other_key_flags == NULL) {
-        reply_set(reply, 1);
-        reply_key_specification(reply, command->key_flags, first, last, step);
+    const char *other_flags = command->other_key_flags;
+    reply_set(reply, command_key_specifications_count(command));
+    if (command->keys_count_at != 0 && command->keys_count_at < first) {
+        reply_counted_keys(reply, command->key_flags, command);
+        return;
+    }
+    reply_placed_keys(reply, command->key_flags, first, other_flags == NULL ? last : first, step);
+    if (command_reads_keys_by_pattern(command)) {
+        reply_unknown_keys(reply, "RO access");
+    }
+    if (other_flags == NULL) {
+        return;
+    }
+    if (command->keys_count_at != 0) {
+        reply_counted_keys(reply, other_flags, command);
+    } else if (command_stores_distances(command)) {
+        reply_key_behind(reply, "STORE", command);
+        reply_key_behind(reply, "STOREDIST", command);
+    } else if (command->stored_at != NULL) {
+        reply_unknown_keys(reply, other_flags);
     } else {
-        reply_set(reply, 2);
-        reply_key_specification(reply, command->key_flags, first, first, step);
-        reply_key_specification(reply, command->other_key_flags, first + step, last, step);
+        reply_placed_keys(reply, other_flags, first + step, last, step);
     }
 }
 
@@ -173,7 +207,10 @@ static void reply_description(struct reply *reply, const struct command *row,
     bool has_keys = command->first_key != 0 && (runs_with & (COMMAND_READ | COMMAND_WRITE)) != 0;
     write_full_name(name, command, subcommand);
     list_flags(bits, &flags);
-    add_word_if(&flags, command->keys_count_at != 0, "movablekeys");
+    add_word_if(&flags,
+                command->keys_count_at != 0 || command->stored_at != NULL ||
+                    command_reads_keys_by_pattern(command),
+                "movablekeys");
     if (command_runs_script(command) && command->subcommands == NULL) {
         add_word_if(&flags, true, "no_mandatory_keys");
         add_word_if(&flags, true, "skip_monitor");
@@ -181,7 +218,7 @@ static void reply_description(struct reply *reply, const struct command *row,
     if (is_of_group(command, "transactions")) { /* EXEC runs others, which show themselves */
         add_word_if(&flags, true, strcmp(command->name, "exec") == 0 ? "skip_slowlog" : "allow_busy");
     }
-    bool has_range = has_keys && command->keys_count_at == 0;
+    bool has_range = has_keys && (command->keys_count_at == 0 || command->keys_count_at > command->first_key);
     reply_bulk_text(reply, name);
     reply_integer(reply, subcommand == NULL ? command->arity : subcommand->arity);
     reply_word_set(reply, &flags);
@@ -190,7 +227,11 @@ static void reply_description(struct reply *reply, const struct command *row,
     reply_integer(reply, has_range ? command->key_step : 0);
     reply_categories(reply, command_categories(command, subcommand));
     reply_split_set(reply, subcommand == NULL ? command->tips : subcommand->tips, true);
-    reply_key_specifications(reply, command, has_keys);
+    if (has_keys) {
+        reply_key_specifications(reply, command);
+    } else {
+        reply_set(reply, 0);
+    }
 }
 
 static void reply_subcommand_entry(struct reply *reply, const struct command *command,
@@ -354,7 +395,9 @@ static void reply_keys(struct command_context *context, bool with_flags)
         keys_count++;
     }
     if (keys_count == 0 && !is_of_group(command, "scripting")) {
-        reply_error(context->reply, "ERR The command has no key arguments");
+        reply_error(context->reply, command->keys_count_at != 0
+                                        ? "ERR Invalid arguments specified for command"
+                                        : "ERR The command has no key arguments");
         return;
     }
     reply_array(context->reply, keys_count);

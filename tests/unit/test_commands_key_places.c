@@ -1,0 +1,87 @@
+/* test_commands_key_places.c: commands with keys at two places (command_run.c, command_key_use.c). */
+#include "command_key_use.h"
+#include "commands_testing.h"
+
+static const struct command COUNTED = {.name = "counted",
+                                       .arity = -4,
+                                       .flags = COMMAND_WRITE,
+                                       .first_key = 1,
+                                       .last_key = 1,
+                                       .key_step = 1,
+                                       .key_flags = "OW update",
+                                       .other_key_flags = "RO access",
+                                       .keys_count_at = 2};
+
+static uint32_t behind_third(const struct argument *arguments, uint32_t count)
+{
+    (void)arguments;
+    return count > 3 ? 3 : 0;
+}
+
+static const struct command STORING = {.name = "storing",
+                                       .arity = -2,
+                                       .flags = COMMAND_WRITE,
+                                       .first_key = 1,
+                                       .last_key = 1,
+                                       .key_step = 1,
+                                       .key_flags = "RO access",
+                                       .other_key_flags = "OW update",
+                                       .stored_at = behind_third};
+
+/* Each key's position, and whether it is read or written. */
+static void expect_keys(const struct command *command, const char *number, uint32_t count,
+                        const char *expected)
+{
+    const struct argument words[8] = {[2] = {(const uint8_t *)number, strlen(number)}};
+    char text[32] = "", *at = text;
+    for (uint32_t key = 0; at < text + 16 && (key = command_next_key(command, words, count, key)) != 0;) {
+        *at++ = (char)('0' + key);
+        *at++ = command_key_access(command, words, count, key) == COMMAND_KEY_READ ? 'r' : 'w';
+    }
+    assert_string_equal(text, expected);
+}
+
+static void a_destination_stands_before_counted_keys(void **state)
+{
+    (void)state;
+    expect_keys(&COUNTED, "1", 4, "1w3r");
+    expect_keys(&COUNTED, "2", 8, "1w3r4r");
+    expect_keys(&COUNTED, "3", 5, "");
+    expect_keys(&COUNTED, "0", 5, "");
+    expect_keys(&COUNTED, "1", 3, "");
+}
+
+static void a_destination_stands_behind_a_word(void **state)
+{
+    (void)state;
+    expect_keys(&STORING, "store", 3, "1r");
+    expect_keys(&STORING, "store", 4, "1r3w");
+    expect_keys(&STORING, "store", 8, "1r3w");
+}
+
+static void sizes_and_rules_are_for_keys_at_both_places(void **state)
+{
+    (void)state;
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    for (uint32_t i = 0; i < 6; i++) {
+        static const uint32_t PLACES[] = {1, 3, 4}; /* the last is no key */
+        const struct command *command = i < 3 ? &COUNTED : &STORING;
+        const uint32_t place = PLACES[i % 3];
+        struct argument words[5] = {[2] = {(const uint8_t *)"1", 1}};
+        words[place].size = COMMAND_KEY_BYTES_MAX + 1;
+        assert_int_equal(command_validate(command, words, 5, buffer, sizeof buffer) != NULL, place != 4);
+        words[place].size = MAP_SHORT_KEY_BYTES_MAX + 1;
+        assert_int_equal(command_rules_needed(command, words, 5),
+                         place != 4 ? COMMAND_RULES_VERSION_OF_DATABASES : 0);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_destination_stands_before_counted_keys),
+        cmocka_unit_test(a_destination_stands_behind_a_word),
+        cmocka_unit_test(sizes_and_rules_are_for_keys_at_both_places),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
