@@ -401,7 +401,7 @@ static void carry_out_once(struct command_context *context, const struct once *o
 {
     const uint64_t digest = map_digest(context->map);
     struct byte_buffer answer = {0};
-    struct reply kept = {.out = &answer, .protocol = 3}, *reply = context->reply;
+    struct reply kept = {.out = &answer, .protocol = REPLY_PROTOCOL_KEPT}, *reply = context->reply;
     context->reply = &kept;
     context->keeps_reply = true;
     carry_out(context);

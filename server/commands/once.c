@@ -6,8 +6,8 @@
  * In the log, ONCE is the first command of a transaction (transaction_walk.h) and covers all of it. One that
  * was sent with its command, without MULTI, has an empty argument behind the seconds.
  *
- * Answers are kept as RESP3, so that clients of both protocols get their form. They are part of the map: each
- * node must get the same, byte by byte. So what a write answers is a part of its rules.
+ * Answers are kept as REPLY_PROTOCOL_KEPT, so that clients of both protocols get their form. They are part of
+ * the map: each node must get the same, byte by byte. So what a write answers is a part of its rules.
  */
 #include "once.h"
 

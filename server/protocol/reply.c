@@ -4,6 +4,7 @@
  */
 #include "reply.h"
 
+#include "double_text.h"
 #include "number_parse.h"
 
 #include <assert.h>
@@ -133,7 +134,7 @@ void reply_bulk_text(struct reply *reply, const char *text)
 
 void reply_null(struct reply *reply)
 {
-    reply_literal(reply, reply->protocol == 3 ? "_\r\n" : "$-1\r\n");
+    reply_literal(reply, reply->protocol >= 3 ? "_\r\n" : "$-1\r\n");
 }
 
 void reply_null_array(struct reply *reply)
@@ -148,7 +149,7 @@ void reply_array(struct reply *reply, size_t count)
 
 void reply_map(struct reply *reply, size_t pairs)
 {
-    if (reply->protocol == 3) {
+    if (reply->protocol >= 3) {
         reply_number(reply, '%', (int64_t)pairs);
     } else {
         reply_number(reply, '*', (int64_t)(2 * pairs));
@@ -157,43 +158,57 @@ void reply_map(struct reply *reply, size_t pairs)
 
 void reply_set(struct reply *reply, size_t count)
 {
-    reply_number(reply, reply->protocol == 3 ? '~' : '*', (int64_t)count);
+    reply_number(reply, reply->protocol >= 3 ? '~' : '*', (int64_t)count);
 }
 
 void reply_pairs(struct reply *reply, size_t pairs)
 {
-    reply_array(reply, reply->protocol == 3 ? pairs : 2 * pairs);
+    if (reply->protocol == REPLY_PROTOCOL_KEPT) {
+        reply_number(reply, '&', (int64_t)pairs);
+    } else {
+        reply_array(reply, reply->protocol == 3 ? pairs : 2 * pairs);
+    }
 }
 
 void reply_pair(struct reply *reply)
 {
-    if (reply->protocol == 3) {
-        reply_array(reply, 2);
+    if (reply->protocol >= 3) {
+        reply_literal(reply, reply->protocol == 3 ? "*2\r\n" : "^\r\n");
+    }
+}
+
+void reply_double_text(struct reply *reply, const char *text, size_t size)
+{
+    if (reply->protocol >= 3) {
+        reply_line(reply, ',', text, size);
+    } else {
+        reply_bulk(reply, text, size);
     }
 }
 
 void reply_double(struct reply *reply, double value)
 {
-    char text[64];
-    int size;
-    if (isnan(value)) {
-        size = snprintf(text, sizeof text, "nan");
-    } else if (isinf(value)) {
-        size = snprintf(text, sizeof text, value > 0 ? "inf" : "-inf");
-    } else {
-        size = snprintf(text, sizeof text, "%.17g", value);
+    char text[DOUBLE_TEXT_BYTES_MAX];
+    if (reply->out != NULL) {
+        reply_double_text(reply, text, double_text_write(text, value));
     }
+}
+
+void reply_double_of_17_digits(struct reply *reply, double value)
+{
+    char text[DOUBLE_TEXT_BYTES_MAX];
+    if (!isfinite(value)) {
+        reply_double(reply, value);
+        return;
+    }
+    const int size = snprintf(text, sizeof text, "%.17g", value);
     assert(size > 0 && (size_t)size < sizeof text);
-    if (reply->protocol == 3) {
-        reply_line(reply, ',', text, (size_t)size);
-    } else {
-        reply_bulk(reply, text, (size_t)size);
-    }
+    reply_double_text(reply, text, (size_t)size);
 }
 
 void reply_boolean(struct reply *reply, bool value)
 {
-    if (reply->protocol == 3) {
+    if (reply->protocol >= 3) {
         reply_literal(reply, value ? "#t\r\n" : "#f\r\n");
     } else {
         reply_integer(reply, value ? 1 : 0);
@@ -202,7 +217,7 @@ void reply_boolean(struct reply *reply, bool value)
 
 void reply_verbatim_text(struct reply *reply, const char *text, size_t size)
 {
-    if (reply->protocol == 3) {
+    if (reply->protocol >= 3) {
         reply_number(reply, '=', (int64_t)(strlen("txt:") + size));
         reply_literal(reply, "txt:");
         reply_bytes(reply, text, size);
@@ -216,51 +231,74 @@ void reply_verbatim_text(struct reply *reply, const char *text, size_t size)
 
 enum { VERBATIM_HEAD_BYTES = 4 }; /* "txt:" */
 
-/* The line of RESP3 that begins at `line`, and the bytes behind it that it counts. Returns where they end;
- * NULL: this is no reply. */
-static const uint8_t *translate_line(struct reply *reply, const uint8_t *line, const uint8_t *end)
+/* A line, and the bytes behind it that it counts. */
+struct kept_part {
+    const uint8_t *begin, *end;
+    const uint8_t *text; /* of the line, behind its mark; of a bulk, the bytes behind the line */
+    size_t size;         /* of the text; of a map, a set or pairs, their number */
+};
+
+/* False: this is no reply. */
+static bool read_part(const uint8_t *line, const uint8_t *end, struct kept_part *part)
 {
-    const uint8_t *text = line + 1, *text_end = memchr(line, '\r', (size_t)(end - line));
+    const uint8_t *text_end = memchr(line, '\r', (size_t)(end - line));
     if (text_end == NULL || text_end == line || end - text_end < 2) {
-        return NULL;
+        return false;
     }
-    const uint8_t *next = text_end + 2;
-    const size_t size = (size_t)(text_end - text);
+    *part = (struct kept_part){line, text_end + 2, line + 1, (size_t)(text_end - line - 1)};
     const bool has_bytes = line[0] == '$' || line[0] == '=';
-    int64_t count = 0;
-    if ((has_bytes || line[0] == '%' || line[0] == '~') &&
-        (!number_parse_int64(text, size, &count) || count < 0 || count > end - next)) {
-        return NULL;
+    if (!has_bytes && line[0] != '%' && line[0] != '~' && line[0] != '&') {
+        return true;
     }
-    if (has_bytes && (end - next - count < 2 || (line[0] == '=' && count < VERBATIM_HEAD_BYTES))) {
-        return NULL;
+    int64_t count;
+    if (!number_parse_int64(part->text, part->size, &count) || count < 0 ||
+        count > end - part->end - (has_bytes ? 2 : 0) || (line[0] == '=' && count < VERBATIM_HEAD_BYTES)) {
+        return false;
     }
-    switch (line[0]) {
+    part->text = part->end;
+    part->size = (size_t)count;
+    part->end += has_bytes ? count + 2 : 0;
+    return true;
+}
+
+/* False: it is the same in RESP2. */
+static bool translate_to_resp2(struct reply *reply, const struct kept_part *part)
+{
+    switch (part->begin[0]) {
     case '_':
         reply_null(reply);
-        return next;
+        return true;
     case '#':
-        reply_boolean(reply, size > 0 && text[0] == 't');
-        return next;
+        reply_boolean(reply, part->size > 0 && part->text[0] == 't');
+        return true;
     case ',':
     case '(':
-        reply_bulk(reply, text, size);
-        return next;
+        reply_bulk(reply, part->text, part->size);
+        return true;
     case '%':
-        reply_map(reply, (size_t)count);
-        return next;
+        reply_map(reply, part->size);
+        return true;
     case '~':
-        reply_set(reply, (size_t)count);
-        return next;
+        reply_set(reply, part->size);
+        return true;
     case '=':
-        reply_bulk(reply, next + VERBATIM_HEAD_BYTES, (size_t)count - VERBATIM_HEAD_BYTES);
-        return next + count + 2;
-    case '$':
-        reply_bulk(reply, next, (size_t)count);
-        return next + count + 2;
+        reply_bulk(reply, part->text + VERBATIM_HEAD_BYTES, part->size - VERBATIM_HEAD_BYTES);
+        return true;
     default:
-        byte_buffer_append(reply->out, line, (size_t)(next - line));
-        return next;
+        return false;
+    }
+}
+
+static void translate_part(struct reply *reply, const struct kept_part *part)
+{
+    if (part->begin[0] == '&') {
+        reply_pairs(reply, part->size);
+    } else if (part->begin[0] == '^') {
+        reply_pair(reply);
+    } else if (part->begin[0] == '*' && part->text[0] == '-') {
+        reply_null_array(reply);
+    } else if (reply->protocol >= 3 || !translate_to_resp2(reply, part)) {
+        byte_buffer_append(reply->out, part->begin, (size_t)(part->end - part->begin));
     }
 }
 
@@ -269,16 +307,13 @@ void reply_translate(struct reply *reply, const uint8_t *bytes, size_t size)
     if (reply->out == NULL) {
         return;
     }
-    if (reply->protocol == 3) {
-        byte_buffer_append(reply->out, bytes, size);
-        return;
-    }
     const size_t begin = byte_buffer_size(reply->out);
     const uint8_t *end = bytes + size;
-    while (bytes != NULL && bytes < end) {
-        bytes = translate_line(reply, bytes, end);
+    struct kept_part part;
+    for (; bytes < end && read_part(bytes, end, &part); bytes = part.end) {
+        translate_part(reply, &part);
     }
-    if (bytes == NULL) {
+    if (bytes < end) {
         reply->out->end = reply->out->start + begin;
         reply_error(reply, "ERR the answer that was kept is damaged");
     }

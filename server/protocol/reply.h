@@ -16,9 +16,14 @@
 #include <stddef.h>
 #include <stdint.h>
 
+/* For answers that are kept, and later sent by reply_translate(). It is RESP3, but for what RESP2 cannot be
+ * told from: a null array is "*-1", reply_pairs() is "&" and their number, reply_pair() is "^". These bytes are
+ * on disk. */
+enum { REPLY_PROTOCOL_KEPT = 4 };
+
 struct reply {
     struct byte_buffer *out; /* NULL: nobody listens */
-    int protocol;            /* 2 or 3 */
+    int protocol;            /* 2, 3 or REPLY_PROTOCOL_KEPT */
 };
 
 void reply_simple(struct reply *reply, const char *text); /* +text */
@@ -35,11 +40,14 @@ void reply_set(struct reply *reply, size_t count);
 /* So many pairs follow, each behind reply_pair(). In RESP3 each is an array; in RESP2 all are one. */
 void reply_pairs(struct reply *reply, size_t pairs);
 void reply_pair(struct reply *reply);
-void reply_double(struct reply *reply, double value);
+void reply_double(struct reply *reply, double value); /* see double_text_write() */
+/* As "%.17g": for scripts, and the log of the ACL. */
+void reply_double_of_17_digits(struct reply *reply, double value);
+void reply_double_text(struct reply *reply, const char *text, size_t size);
 void reply_boolean(struct reply *reply, bool value); /* :1 / :0 in RESP2 */
 /* =txt: in RESP3, bulk in RESP2 */
 void reply_verbatim_text(struct reply *reply, const char *text, size_t size);
-/* Replies that were written in RESP3 before, one or several whole ones, in the client's protocol. */
+/* Replies that were written in RESP3 or REPLY_PROTOCOL_KEPT, one or several whole ones, in the client's protocol. */
 void reply_translate(struct reply *reply, const uint8_t *bytes, size_t size);
 
 #endif

@@ -165,7 +165,7 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
         reply_text(reply, "object", &entry->object);
         reply_text(reply, "username", &entry->user);
         reply_bulk_text(reply, "age-seconds");
-        reply_double(reply, (double)age_ms / 1000);
+        reply_double_of_17_digits(reply, (double)age_ms / 1000);
         reply_text(reply, "client-info", &entry->client);
     }
 }

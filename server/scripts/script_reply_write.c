@@ -57,7 +57,7 @@ static bool write_simple(lua_State *L, struct reply *reply)
 
 static bool write_double(lua_State *L, struct reply *reply)
 {
-    reply_double(reply, lua_tonumber(L, -1));
+    reply_double_of_17_digits(reply, lua_tonumber(L, -1));
     return true;
 }
 

@@ -54,6 +54,8 @@ static void richer_types_have_a_form_in_the_old_protocol(void **state)
     expect_both(reply_verbatim_text(reply, "abc", 3), "$3\r\nabc\r\n", "=7\r\ntxt:abc\r\n");
     expect_both(reply_verbatim_text(reply, "", 0), "$0\r\n\r\n", "=4\r\ntxt:\r\n");
     expect_both(reply_double(reply, 0.5), "$3\r\n0.5\r\n", ",0.5\r\n");
+    expect_both(reply_double_of_17_digits(reply, 0.1), "$19\r\n0.10000000000000001\r\n",
+                ",0.10000000000000001\r\n");
     expect_both(reply_double(reply, -INFINITY), "$4\r\n-inf\r\n", ",-inf\r\n");
     expect_both(reply_double(reply, (double)NAN), "$3\r\nnan\r\n", ",nan\r\n");
 }
@@ -105,7 +107,7 @@ static void a_reply_that_was_kept_suits_both_protocols(void **state)
 {
     (void)state;
     struct byte_buffer kept = {0};
-    struct reply writer = {.out = &kept, .protocol = 3};
+    struct reply writer = {.out = &kept, .protocol = REPLY_PROTOCOL_KEPT};
     reply_array(&writer, 12);
     reply_simple(&writer, "OK");
     reply_error(&writer, "ERR no");
@@ -121,10 +123,32 @@ static void a_reply_that_was_kept_suits_both_protocols(void **state)
     reply_verbatim_text(&writer, "a\r\nb", 4);
     static const char IN_RESP3[] = "*12\r\n+OK\r\n-ERR no\r\n:-7\r\n$4\r\na\r\n_\r\n$0\r\n\r\n_\r\n"
                                    "%1\r\n#t\r\n#f\r\n~1\r\n,0.5\r\n=8\r\ntxt:a\r\nb\r\n";
+    assert_memory_equal(byte_buffer_front(&kept), IN_RESP3, strlen(IN_RESP3));
     expect_both(reply_translate(reply, byte_buffer_front(&kept), byte_buffer_size(&kept)),
                 "*12\r\n+OK\r\n-ERR no\r\n:-7\r\n$4\r\na\r\n_\r\n$0\r\n\r\n$-1\r\n"
                 "*2\r\n:1\r\n:0\r\n*1\r\n$3\r\n0.5\r\n$4\r\na\r\nb\r\n",
                 IN_RESP3);
+    byte_buffer_deinit(&kept);
+}
+
+static void pairs_and_null_arrays_keep_their_forms(void **state)
+{
+    (void)state;
+    static const char KEPT[] = "*3\r\n&1\r\n^\r\n$1\r\n^\r\n,0.1\r\n*-1\r\n_\r\n"; /* on disk */
+    struct byte_buffer kept = {0};
+    struct reply writer = {.out = &kept, .protocol = REPLY_PROTOCOL_KEPT};
+    reply_array(&writer, 3);
+    reply_pairs(&writer, 1);
+    reply_pair(&writer);
+    reply_bulk_text(&writer, "^");
+    reply_double(&writer, 0.1);
+    reply_null_array(&writer);
+    reply_null(&writer);
+    assert_int_equal(byte_buffer_size(&kept), strlen(KEPT));
+    assert_memory_equal(byte_buffer_front(&kept), KEPT, strlen(KEPT));
+    expect_both(reply_translate(reply, byte_buffer_front(&kept), byte_buffer_size(&kept)),
+                "*3\r\n*2\r\n$1\r\n^\r\n$3\r\n0.1\r\n*-1\r\n$-1\r\n",
+                "*3\r\n*1\r\n*2\r\n$1\r\n^\r\n,0.1\r\n_\r\n_\r\n");
     byte_buffer_deinit(&kept);
 }
 
@@ -156,6 +180,7 @@ int main(void)
         cmocka_unit_test(both_protocols_share_the_simple_types),
         cmocka_unit_test(richer_types_have_a_form_in_the_old_protocol),
         cmocka_unit_test(a_reply_that_was_kept_suits_both_protocols),
+        cmocka_unit_test(pairs_and_null_arrays_keep_their_forms),
         cmocka_unit_test(what_is_no_reply_is_not_sent),
         cmocka_unit_test(an_error_is_one_line_whatever_is_in_it),
         cmocka_unit_test(a_long_error_is_cut),
