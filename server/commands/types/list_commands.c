@@ -1,0 +1,367 @@
+/* list_commands.c: elements of a list by their positions, and searches for them. An item is an element alone.
+ * What happens at the ends is in list_ends.c. */
+#include "list_commands.h"
+
+#include "command_text.h"
+#include "item_limits.h"
+#include "item_replies.h"
+#include "named_items.h"
+#include "number_parse.h"
+
+static bool open_list(struct open_key *open, struct command_context *context)
+{
+    return open_key_begin(open, context, &context->arguments[1], COLLECTION_LIST);
+}
+
+/* False: the command is refused. */
+static bool read_integer(struct command_context *context, uint32_t at, int64_t *number)
+{
+    if (!number_parse_int64(context->arguments[at].bytes, context->arguments[at].size, number)) {
+        context->refusal = ERROR_NOT_AN_INTEGER;
+    }
+    return context->refusal == NULL;
+}
+
+static uint64_t magnitude(int64_t number)
+{
+    return number < 0 ? 0 - (uint64_t)number : (uint64_t)number;
+}
+
+/* ---- one position ---- */
+
+void command_llen(struct command_context *context)
+{
+    named_items_count(context, COLLECTION_LIST);
+}
+
+/* Of the index behind the key. False: the list has no such position, or the command is refused. */
+static bool read_position(struct open_key *open, uint64_t *position)
+{
+    const uint64_t all = open_key_count(open);
+    int64_t index;
+    if (all == 0 || !read_integer(open->context, 2, &index)) {
+        return false;
+    }
+    *position = index < 0 ? all - magnitude(index) : (uint64_t)index; /* before the first is far behind */
+    return *position < all;
+}
+
+void command_lindex(struct command_context *context)
+{
+    struct open_key open;
+    struct collection_walk walk;
+    struct item item;
+    uint64_t position;
+    if (!open_list(&open, context)) {
+        return;
+    }
+    if (read_position(&open, &position)) {
+        collection_walk_begin(&walk, &open.it, position, false);
+        if (collection_walk_next(&walk, &item) && items_may_read(context, item.a.size)) {
+            item_reply(context->reply, ITEM_FORM_NAMES, &item);
+        }
+    } else {
+        reply_null(context->reply);
+    }
+    open_key_end(&open);
+}
+
+void command_lset(struct command_context *context)
+{
+    struct open_key open;
+    uint64_t position;
+    if (!open_list(&open, context)) {
+        return;
+    }
+    if (read_position(&open, &position)) {
+        collection_replace(&open.it, position, &(struct item){.a = context->arguments[3]});
+        open_key_save(&open);
+        reply_simple(context->reply, "OK");
+    } else {
+        reply_error(context->reply,
+                    open_key_count(&open) == 0 ? "ERR no such key" : "ERR index out of range");
+    }
+    open_key_end(&open);
+}
+
+/* ---- ranges ---- */
+
+struct range {
+    uint64_t first, count;
+};
+
+/* For "key start stop". False: the command is refused, and the key is not open. */
+static bool open_range(struct open_key *open, struct command_context *context, struct range *range)
+{
+    int64_t start, stop;
+    if (!read_integer(context, 2, &start) || !read_integer(context, 3, &stop) || !open_list(open, context)) {
+        return false;
+    }
+    range->count = item_range(start, stop, open_key_count(open), &range->first);
+    return true;
+}
+
+void command_lrange(struct command_context *context)
+{
+    struct open_key open;
+    struct range range;
+    if (open_range(&open, context, &range)) {
+        (void)item_reply_range(&open, ITEM_FORM_NAMES, range.first, range.count, false);
+        open_key_end(&open);
+    }
+}
+
+/* For one of several ranges. The caller has asked for the limits, since no refusal may follow a change. */
+static void remove_in_pieces(struct open_key *open, struct range range)
+{
+    enum { PIECE_ITEMS = 4096 };
+    while (range.count > 0 && !collection_is_damaged(&open->it)) {
+        const uint64_t half = open_key_count(open) / 2; /* with more, all that stays would be copied */
+        const uint64_t most = half == 0 ? 1 : half < PIECE_ITEMS ? half : PIECE_ITEMS;
+        const uint64_t piece = range.count < most ? range.count : most;
+        collection_remove_range(&open->it, range.first, piece);
+        range.count -= piece;
+        open_key_maybe_pause(open);
+    }
+}
+
+/* A new list of the range takes the key's place. */
+static void keep_copy(struct open_key *open, struct range kept)
+{
+    struct item_list list = {0};
+    if (items_may_write(open->context, kept.count) &&
+        open_key_gather(open, kept.first, kept.count, false, &list) && list.count == kept.count) {
+        struct open_key copy;
+        open_key_begin_new(&copy, open->context, open->key, COLLECTION_LIST);
+        copy.expiry_ms = open->expiry_ms;
+        (void)open_key_add(&copy, item_list_finish(&list), list.count);
+        open_key_save(&copy);
+        open_key_end(&copy);
+    }
+    item_list_deinit(&list);
+}
+
+static void trim(struct open_key *open, struct range kept)
+{
+    const uint64_t end = kept.first + kept.count, all = open_key_count(open), removed = all - kept.count;
+    if (kept.first == 0 || end == all) {
+        if (open_key_remove_range(open, kept.first == 0 ? end : 0, removed)) {
+            open_key_save(open);
+        }
+    } else if (removed / ITEMS_OF_LIST_PER_REMOVED > ITEMS_REMOVED_MAX && kept.count <= ITEMS_WRITTEN_MAX) {
+        keep_copy(open, kept);
+    } else if (items_may_remove(open->context, removed / ITEMS_OF_LIST_PER_REMOVED)) {
+        remove_in_pieces(open, (struct range){end, all - end});
+        remove_in_pieces(open, (struct range){0, kept.first});
+        open_key_save(open);
+    }
+}
+
+void command_ltrim(struct command_context *context)
+{
+    struct open_key open;
+    struct range kept;
+    if (!open_range(&open, context, &kept)) {
+        return;
+    }
+    if (open_key_count(&open) > 0) {
+        trim(&open, kept); /* also if all stays: WATCH sees that in Redis */
+    }
+    reply_simple(context->reply, "OK");
+    open_key_end(&open);
+}
+
+/* ---- searches ---- */
+
+/* Only the elements that it has passed count for the limits. */
+struct search {
+    struct open_key *open;
+    struct collection_walk walk;
+    struct argument element;
+    bool backwards;
+    uint64_t passed, passed_max;
+};
+
+static void search_begin(struct search *search, struct open_key *open, struct argument element,
+                         bool backwards)
+{
+    search->open = open;
+    search->element = element;
+    search->backwards = backwards;
+    search->passed = 0;
+    search->passed_max = open_key_count(open);
+    collection_walk_begin(&search->walk, &open->it, backwards ? open_key_count(open) - 1 : 0, backwards);
+}
+
+/* False: there are no more, or the command is refused. */
+static bool search_next(struct search *search, uint64_t *position)
+{
+    struct command_context *context = search->open->context;
+    struct item item;
+    while (search->passed < search->passed_max && collection_walk_next(&search->walk, &item) &&
+           items_may_look_at(context, 1) && items_may_read(context, item.a.size)) {
+        search->passed++;
+        if (item.a.size == search->element.size && argument_compare(item.a, search->element) == 0) {
+            *position =
+                search->backwards ? open_key_count(search->open) - search->passed : search->passed - 1;
+            return true;
+        }
+    }
+    return false;
+}
+
+void command_linsert(struct command_context *context)
+{
+    const bool is_after = command_word_is(&context->arguments[2], "after");
+    struct open_key open;
+    struct search search;
+    uint64_t position;
+    if (!is_after && !command_word_is(&context->arguments[2], "before")) {
+        context->refusal = ERROR_SYNTAX;
+        return;
+    }
+    if (!open_list(&open, context)) {
+        return;
+    }
+    search_begin(&search, &open, context->arguments[3], false);
+    if (search_next(&search, &position) && open_key_has_room(&open, 1)) {
+        open_key_insert(&open, position + (is_after ? 1 : 0), &(struct item){.a = context->arguments[4]}, 1);
+        open_key_save(&open);
+        reply_integer(context->reply, (int64_t)open_key_count(&open));
+    } else {
+        reply_integer(context->reply, open_key_count(&open) == 0 ? 0 : -1);
+    }
+    open_key_end(&open);
+}
+
+/* Adds the ranges of up to `wanted` matches, as the search meets them. Returns how many matches there are. */
+static uint64_t find_ranges(struct search *search, uint64_t wanted, struct byte_buffer *ranges)
+{
+    struct range range = {0};
+    uint64_t found = 0, position;
+    for (; found < wanted && search_next(search, &position); found++) {
+        if (range.count > 0 && position + 1 != range.first && position != range.first + range.count) {
+            byte_buffer_append(ranges, &range, sizeof range);
+            range.count = 0;
+        }
+        range.first = range.count == 0 || position < range.first ? position : range.first;
+        range.count++;
+    }
+    if (range.count > 0) {
+        byte_buffer_append(ranges, &range, sizeof range);
+    }
+    return found;
+}
+
+void command_lrem(struct command_context *context)
+{
+    struct open_key open;
+    struct search search;
+    struct byte_buffer room = {0};
+    int64_t wanted;
+    if (!read_integer(context, 2, &wanted) || !open_list(&open, context)) {
+        return;
+    }
+    search_begin(&search, &open, context->arguments[3], wanted < 0);
+    const uint64_t found = find_ranges(&search, wanted == 0 ? UINT64_MAX : magnitude(wanted), &room);
+    const struct range *ranges = (const struct range *)(const void *)byte_buffer_front(&room);
+    const size_t count = byte_buffer_size(&room) / sizeof *ranges;
+    if (count > 0 && items_may_remove(context, count + (found - count) / ITEMS_OF_LIST_PER_REMOVED)) {
+        for (size_t i = 0; i < count; i++) { /* the last one first, so that the others stay where they are */
+            remove_in_pieces(&open, ranges[search.backwards ? i : count - 1 - i]);
+        }
+        open_key_save(&open);
+    }
+    reply_integer(context->reply, (int64_t)found);
+    byte_buffer_deinit(&room);
+    open_key_end(&open);
+}
+
+/* ---- LPOS key element [RANK rank] [COUNT num-matches] [MAXLEN len] ---- */
+
+struct position_options {
+    int64_t rank;
+    int64_t count;      /* 0: all; -1: one, and no array */
+    int64_t passed_max; /* 0: all */
+};
+
+static const char *parse_rank(const struct argument *word, int64_t *rank)
+{
+    if (!number_parse_int64(word->bytes, word->size, rank)) {
+        return ERROR_NOT_AN_INTEGER;
+    }
+    if (*rank == INT64_MIN) {
+        return "ERR value is out of range, value must between -9223372036854775807 and 9223372036854775807";
+    }
+    return *rank != 0 ? NULL
+                      : "ERR RANK can't be zero: use 1 to start from the first match, 2 from the second ... "
+                        "or use negative to start from the end of the list";
+}
+
+static const char *parse_count(const struct argument *word, int64_t *count, const char *error)
+{
+    return number_parse_int64(word->bytes, word->size, count) && *count >= 0 ? NULL : error;
+}
+
+static const char *parse_position_options(const struct command_context *context,
+                                          struct position_options *options)
+{
+    const char *error = NULL;
+    *options = (struct position_options){.rank = 1, .count = -1};
+    for (uint32_t i = 3; i < context->arguments_count && error == NULL; i += 2) {
+        const struct argument *word = &context->arguments[i];
+        const bool has_value = i + 1 < context->arguments_count;
+        if (has_value && command_word_is(word, "rank")) {
+            error = parse_rank(word + 1, &options->rank);
+        } else if (has_value && command_word_is(word, "count")) {
+            error = parse_count(word + 1, &options->count, "ERR COUNT can't be negative");
+        } else if (has_value && command_word_is(word, "maxlen")) {
+            error = parse_count(word + 1, &options->passed_max, "ERR MAXLEN can't be negative");
+        } else {
+            error = ERROR_SYNTAX;
+        }
+    }
+    return error;
+}
+
+static void reply_positions(struct search *search, uint64_t wanted)
+{
+    struct reply *reply = search->open->context->reply;
+    struct byte_buffer room = {0};
+    uint64_t found = 0, position;
+    for (; found < wanted && search_next(search, &position); found++) {
+        byte_buffer_append(&room, &position, sizeof position);
+    }
+    reply_array(reply, found);
+    for (uint64_t i = 0; i < found; i++) {
+        memcpy(&position, byte_buffer_front(&room) + i * sizeof position, sizeof position);
+        reply_integer(reply, (int64_t)position);
+    }
+    byte_buffer_deinit(&room);
+}
+
+void command_lpos(struct command_context *context)
+{
+    struct position_options options;
+    struct open_key open;
+    struct search search;
+    uint64_t position;
+    context->refusal = parse_position_options(context, &options);
+    if (context->refusal != NULL || !open_list(&open, context)) {
+        return;
+    }
+    search_begin(&search, &open, context->arguments[2], options.rank < 0);
+    if (options.passed_max > 0 && (uint64_t)options.passed_max < search.passed_max) {
+        search.passed_max = (uint64_t)options.passed_max;
+    }
+    for (uint64_t rank = 1; rank < magnitude(options.rank) && search_next(&search, &position); rank++) {
+    }
+    if (options.count >= 0) {
+        reply_positions(&search, options.count == 0 ? UINT64_MAX : (uint64_t)options.count);
+    } else if (search_next(&search, &position)) {
+        reply_integer(context->reply, (int64_t)position);
+    } else {
+        reply_null(context->reply);
+    }
+    open_key_end(&open);
+}
