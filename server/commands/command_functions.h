@@ -154,6 +154,7 @@ COMMAND_CHECK(command_check_swapdb);
 void command_dump(struct command_context *context);
 void command_restore(struct command_context *context);
 uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count);
+uint32_t command_restore_rules(const struct argument *arguments, uint32_t count);
 COMMAND_CHECK(command_check_restore);
 
 /* commands_keys.c */

@@ -310,7 +310,7 @@ COMMAND_ROW(restore, 225, -4, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROW
             "O(N) where N is the size of the value",
             "Creates a key from what DUMP returned, here or in Redis.",
             "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]", "OW update",
-            NULL, NULL, .value_bytes = command_restore_bytes, .rules = 5)
+            NULL, NULL, .value_bytes = command_restore_bytes, .rules = 5, .rules_of = command_restore_rules)
 COMMAND_ROW(role, 312, 1,
             COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
                 COMMAND_FAST | COMMAND_ADMIN,

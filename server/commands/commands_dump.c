@@ -2,20 +2,64 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "dump_payload.h"
+#include "item_limits.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "open_key.h"
+#include "rdb_collection.h"
+
+/* It is refused unless RESTORE would take it. */
+static void dump_collection(struct open_key *open, struct byte_buffer *payload)
+{
+    enum { BYTES_MAX = MAP_VALUE_BYTES_MAX + DUMP_PAYLOAD_FRAME_BYTES - DUMP_PAYLOAD_TAIL_BYTES };
+    struct command_context *context = open->context;
+    const enum collection_type type = open->it.type;
+    struct collection_walk walk;
+    struct item item;
+    bool fits = open_key_count(open) <= ITEMS_WRITTEN_MAX;
+    rdb_collection_write_head(payload, type, open_key_count(open));
+    collection_walk_begin(&walk, &open->it, 0, false);
+    while (fits && collection_walk_next(&walk, &item) && items_may_look_at(context, 1) &&
+           items_may_read(context, item.a.size + item.b.size)) {
+        rdb_collection_write_item(payload, type, &item);
+        fits = byte_buffer_size(payload) <= BYTES_MAX;
+    }
+    _Static_assert(MAP_VALUE_BYTES_MAX == 8 << 20 && ITEMS_WRITTEN_MAX == 500000, "as the text says");
+    if (!fits) {
+        context->refusal =
+            "ERR the collection is too large for DUMP: 8 MiB and 500000 elements are possible. "
+            "Read it in parts, by HSCAN, SSCAN, ZSCAN or LRANGE";
+    } else if (context->refusal == NULL) {
+        dump_payload_seal(payload, 0,
+                          type == COLLECTION_SORTED_SET ? DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES
+                                                        : DUMP_PAYLOAD_VERSION_OLDEST);
+    }
+}
 
 void command_dump(struct command_context *context)
 {
+    const struct argument *key = &context->arguments[1];
     struct map_value value;
-    if (!key_find_string(context, &context->arguments[1], &value)) {
+    struct byte_buffer payload = {0};
+    if (!key_find(context, key, &value)) {
         reply_null(context->reply);
         return;
     }
-    struct byte_buffer payload = {0};
-    dump_payload_write(&payload, value.bytes, value.size,
-                       context->keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7 : DUMP_PAYLOAD_VERSION_OLDEST);
-    reply_bulk(context->reply, byte_buffer_front(&payload), byte_buffer_size(&payload));
+    if (map_type_is_collection(value.type)) {
+        struct open_key open;
+        open_key_begin_found(&open, context, key, &value);
+        dump_collection(&open, &payload);
+        open_key_end(&open);
+    } else if (value.type == MAP_VALUE_STRING) {
+        dump_payload_write(&payload, value.bytes, value.size,
+                           context->keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7
+                                                : DUMP_PAYLOAD_VERSION_OLDEST);
+    } else {
+        context->refusal = ERROR_WRONG_TYPE;
+    }
+    if (context->refusal == NULL) {
+        reply_bulk(context->reply, byte_buffer_front(&payload), byte_buffer_size(&payload));
+    }
     byte_buffer_deinit(&payload);
 }
 
@@ -78,6 +122,17 @@ uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count)
     return bytes < MAP_VALUE_BYTES_MAX ? bytes : MAP_VALUE_BYTES_MAX;
 }
 
+uint32_t command_restore_rules(const struct argument *arguments, uint32_t count)
+{
+    (void)count;
+    return dump_payload_has_other_type(arguments[3].bytes, arguments[3].size)
+               ? COMMAND_RULES_VERSION_OF_COLLECTIONS
+               : 0;
+}
+
+static const char BAD_FORMAT[] = "ERR Bad data format";
+static const char TOO_LONG[] = "ERR Bad data format: the value is too long";
+
 static const char *restore_error(enum dump_payload_result result)
 {
     switch (result) {
@@ -86,13 +141,13 @@ static const char *restore_error(enum dump_payload_result result)
     case DUMP_PAYLOAD_DAMAGED:
         return "ERR DUMP payload version or checksum are wrong";
     case DUMP_PAYLOAD_OTHER_TYPE:
-        return "ERR Bad data format: kvd holds only strings";
+        return "ERR Bad data format: kvd holds only strings"; /* by older rules */
     case DUMP_PAYLOAD_TOO_LONG:
-        return "ERR Bad data format: the value is too long";
+        return TOO_LONG;
     case DUMP_PAYLOAD_MALFORMED:
         break;
     }
-    return "ERR Bad data format";
+    return BAD_FORMAT;
 }
 
 /* 0: the key stays. */
@@ -111,12 +166,87 @@ static const char *restore_parse_expiry(const struct command_context *context, b
     return NULL;
 }
 
+static void store_collection(struct command_context *context, const struct rdb_collection *collection,
+                             uint64_t expiry_ms)
+{
+    struct open_key open;
+    if (expiry_ms > 0 && key_due_ms(context, expiry_ms) <= context->log_time_ms) {
+        (void)key_delete(context, &context->arguments[1]);
+        return;
+    }
+    open_key_begin_new(&open, context, &context->arguments[1], collection->type);
+    open.expiry_ms = expiry_ms;
+    (void)open_key_add(&open, collection->items, collection->list.count);
+    open_key_save(&open);
+    open_key_end(&open);
+}
+
+/* NULL, or the error. What was read counts for the limits, also if it is refused. */
+static const char *restore_collection(struct command_context *context, uint64_t expiry_ms)
+{
+    const struct argument *payload = &context->arguments[3];
+    const struct rdb_collection_limits limits = {
+        .items_max = ITEMS_WRITTEN_MAX - context->items.written,
+        .bytes_max = ITEMS_BYTES_MAX - context->items.bytes,
+        .element_bytes_max = MAP_VALUE_BYTES_MAX,
+        .hash_seed = map_get_meta(context->map)->hash_seed,
+    };
+    struct rdb_collection collection = {0};
+    const enum rdb_collection_result result = rdb_collection_read(
+        (struct argument){payload->bytes, payload->size - DUMP_PAYLOAD_TAIL_BYTES}, &limits, &collection);
+    const char *error = NULL;
+    (void)items_may_read(context, collection.bytes);
+    (void)items_may_write(context, collection.list.count);
+    switch (result) {
+    case RDB_COLLECTION_OK:
+        store_collection(context, &collection, expiry_ms);
+        break;
+    case RDB_COLLECTION_OTHER_TYPE:
+        error = "ERR Bad data format: kvd does not have this type of value";
+        break;
+    case RDB_COLLECTION_MALFORMED:
+        error = BAD_FORMAT;
+        break;
+    case RDB_COLLECTION_TOO_MANY_ITEMS:
+        (void)items_may_write(context, 1);
+        break;
+    case RDB_COLLECTION_TOO_MANY_BYTES:
+    case RDB_COLLECTION_ELEMENT_TOO_LONG:
+        error = TOO_LONG;
+        break;
+    }
+    item_list_deinit(&collection.list);
+    return error;
+}
+
+/* An entry that was refused by older rules has to be refused whenever it is applied. */
+static bool has_collections(const struct command_context *context)
+{
+    return map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_COLLECTIONS;
+}
+
+/* NULL, or the error. */
+static const char *restore_value(struct command_context *context, uint64_t expiry_ms)
+{
+    const struct argument *payload = &context->arguments[3];
+    struct byte_buffer value = {0};
+    const enum dump_payload_result result =
+        dump_payload_read(payload->bytes, payload->size, MAP_VALUE_BYTES_MAX, &value);
+    if (result == DUMP_PAYLOAD_OK) {
+        key_store(context, &context->arguments[1], byte_buffer_front(&value), byte_buffer_size(&value),
+                  expiry_ms);
+    }
+    byte_buffer_deinit(&value);
+    return result == DUMP_PAYLOAD_OTHER_TYPE && has_collections(context)
+               ? restore_collection(context, expiry_ms)
+               : restore_error(result);
+}
+
 void command_restore(struct command_context *context)
 {
-    const struct argument *key = &context->arguments[1], *payload = &context->arguments[3];
+    const struct argument *key = &context->arguments[1];
     struct restore_options options;
     struct map_value present;
-    struct byte_buffer value = {0};
     uint64_t expiry_ms;
     const char *error = restore_parse(context->arguments, context->arguments_count, &options);
     if (error == NULL && !options.replaces && key_find(context, key, &present)) {
@@ -126,13 +256,11 @@ void command_restore(struct command_context *context)
         error = restore_parse_expiry(context, options.is_absolute, &expiry_ms);
     }
     if (error == NULL) {
-        error = restore_error(dump_payload_read(payload->bytes, payload->size, MAP_VALUE_BYTES_MAX, &value));
+        error = restore_value(context, expiry_ms);
     }
     if (error == NULL) {
-        key_store(context, key, byte_buffer_front(&value), byte_buffer_size(&value), expiry_ms);
         reply_simple(context->reply, "OK");
     } else {
         reply_error(context->reply, error);
     }
-    byte_buffer_deinit(&value);
 }

@@ -5,36 +5,28 @@
 
 enum {
     TYPE_STRING = 0,
+    TYPE_MAX = 31,
     VERSION_BYTES = 2,
     CHECKSUM_BYTES = 8,
-    TAIL_BYTES = VERSION_BYTES + CHECKSUM_BYTES,
-    HEAD_BYTES_MAX = 1 + 9,
+    TAIL_BYTES = DUMP_PAYLOAD_TAIL_BYTES,
 };
 
-void dump_payload_write(struct byte_buffer *to, const uint8_t *value, size_t size,
-                        enum dump_payload_version version)
+void dump_payload_seal(struct byte_buffer *to, size_t begin, enum dump_payload_version version)
 {
-    uint8_t head[HEAD_BYTES_MAX] = {TYPE_STRING}, tail[CHECKSUM_BYTES];
-    size_t head_bytes = 1;
-    if (size < 1 << 6) {
-        head[head_bytes++] = (uint8_t)size;
-    } else if (size < 1 << 14) {
-        head[head_bytes++] = (uint8_t)(0x40 | size >> 8);
-        head[head_bytes++] = (uint8_t)size;
-    } else {
-        const bool is_huge = size > UINT32_MAX;
-        head[head_bytes++] = is_huge ? 0x81 : 0x80;
-        for (int shift = is_huge ? 56 : 24; shift >= 0; shift -= 8) {
-            head[head_bytes++] = (uint8_t)((uint64_t)size >> shift);
-        }
-    }
-    const size_t begin = byte_buffer_size(to);
-    byte_buffer_append(to, head, head_bytes);
-    byte_buffer_append(to, value, size);
+    uint8_t tail[CHECKSUM_BYTES];
     storage_put_u16(tail, (uint16_t)version);
     byte_buffer_append(to, tail, VERSION_BYTES);
     storage_put_u64(tail, rdb_checksum(byte_buffer_front(to) + begin, byte_buffer_size(to) - begin));
     byte_buffer_append(to, tail, CHECKSUM_BYTES);
+}
+
+void dump_payload_write(struct byte_buffer *to, const uint8_t *value, size_t size,
+                        enum dump_payload_version version)
+{
+    const size_t begin = byte_buffer_size(to);
+    byte_buffer_append(to, &(uint8_t){TYPE_STRING}, 1);
+    rdb_string_write(to, value, size);
+    dump_payload_seal(to, begin, version);
 }
 
 enum dump_payload_result dump_payload_read(const uint8_t *payload, size_t size, size_t bytes_max,
@@ -60,8 +52,16 @@ enum dump_payload_result dump_payload_read(const uint8_t *payload, size_t size, 
     return DUMP_PAYLOAD_MALFORMED;
 }
 
+bool dump_payload_has_other_type(const uint8_t *payload, size_t size)
+{
+    return size >= 1 + TAIL_BYTES && payload[0] != TYPE_STRING && payload[0] <= TYPE_MAX;
+}
+
 uint64_t dump_payload_value_bytes(const uint8_t *payload, size_t size)
 {
+    if (dump_payload_has_other_type(payload, size)) {
+        return size;
+    }
     return size < 1 + TAIL_BYTES ? 0
                                  : rdb_string_bytes(storage_reader_init(payload + 1, size - 1 - TAIL_BYTES));
 }

@@ -206,3 +206,33 @@ uint64_t rdb_string_bytes(struct storage_reader reader)
     }
     return 0;
 }
+
+bool rdb_length_read(struct storage_reader *reader, uint64_t *length)
+{
+    return read_length(reader, length) == FORM_PLAIN;
+}
+
+void rdb_length_write(struct byte_buffer *to, uint64_t length)
+{
+    uint8_t bytes[1 + sizeof length];
+    size_t count = 0;
+    if (length < 1 << 6) {
+        bytes[count++] = (uint8_t)length;
+    } else if (length < 1 << 14) {
+        bytes[count++] = (uint8_t)(0x40 | length >> 8);
+        bytes[count++] = (uint8_t)length;
+    } else {
+        const bool is_huge = length > UINT32_MAX;
+        bytes[count++] = is_huge ? 0x81 : 0x80;
+        for (int shift = is_huge ? 56 : 24; shift >= 0; shift -= 8) {
+            bytes[count++] = (uint8_t)(length >> shift);
+        }
+    }
+    byte_buffer_append(to, bytes, count);
+}
+
+void rdb_string_write(struct byte_buffer *to, const uint8_t *bytes, size_t size)
+{
+    rdb_length_write(to, size);
+    byte_buffer_append(to, bytes, size);
+}

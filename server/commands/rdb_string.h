@@ -22,6 +22,11 @@ enum rdb_string_result rdb_string_read(struct storage_reader *reader, size_t byt
                                        struct byte_buffer *value) __attribute__((warn_unused_result));
 /* How long the string that comes next says it is; 0: unknown. */
 uint64_t rdb_string_bytes(struct storage_reader reader);
+void rdb_string_write(struct byte_buffer *to, const uint8_t *bytes, size_t size);
+
+/* A length alone. False: something else comes next. */
+bool rdb_length_read(struct storage_reader *reader, uint64_t *length) __attribute__((warn_unused_result));
+void rdb_length_write(struct byte_buffer *to, uint64_t length);
 
 /* CRC-64 with the polynomial of Jones, reflected, from 0. */
 uint64_t rdb_checksum(const uint8_t *bytes, size_t size);

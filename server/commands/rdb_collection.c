@@ -1,0 +1,274 @@
+/* rdb_collection.c: see rdb_collection.h. Each form gives a row of strings, of which one or two are an item. */
+#include "rdb_collection.h"
+
+#include "rdb_packed.h"
+#include "rdb_string.h"
+#include "storage_hash.h"
+#include "storage_memory.h"
+
+#include <math.h>
+#include <stdlib.h>
+
+enum layout {
+    LAYOUT_PLAIN,
+    LAYOUT_TEXT_SCORES, /* plain, but a score is a length of one byte and digits */
+    LAYOUT_PACKED,      /* one string */
+    LAYOUT_NODES,       /* a length, and so many packed strings */
+    LAYOUT_KINDS,       /* the same, and a length before each tells whether it is packed, or one element */
+};
+
+static const struct form {
+    uint8_t number;
+    enum collection_type type;
+    enum layout layout;
+    enum rdb_packing packing;
+} FORMS[] = {
+    {.number = 1, .type = COLLECTION_LIST, .layout = LAYOUT_PLAIN},
+    {.number = 2, .type = COLLECTION_SET, .layout = LAYOUT_PLAIN},
+    {.number = 3, .type = COLLECTION_SORTED_SET, .layout = LAYOUT_TEXT_SCORES},
+    {.number = 4, .type = COLLECTION_HASH, .layout = LAYOUT_PLAIN},
+    {.number = 5, .type = COLLECTION_SORTED_SET, .layout = LAYOUT_PLAIN},
+    {10, COLLECTION_LIST, LAYOUT_PACKED, RDB_ZIPLIST},
+    {11, COLLECTION_SET, LAYOUT_PACKED, RDB_INTSET},
+    {12, COLLECTION_SORTED_SET, LAYOUT_PACKED, RDB_ZIPLIST},
+    {13, COLLECTION_HASH, LAYOUT_PACKED, RDB_ZIPLIST},
+    {14, COLLECTION_LIST, LAYOUT_NODES, RDB_ZIPLIST},
+    {16, COLLECTION_HASH, LAYOUT_PACKED, RDB_LISTPACK},
+    {17, COLLECTION_SORTED_SET, LAYOUT_PACKED, RDB_LISTPACK},
+    {18, COLLECTION_LIST, LAYOUT_KINDS, RDB_LISTPACK},
+    {20, COLLECTION_SET, LAYOUT_PACKED, RDB_LISTPACK},
+};
+enum { FORMS_COUNT = sizeof FORMS / sizeof FORMS[0] };
+
+/* ---- writing ---- */
+
+void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type, uint64_t count)
+{
+    const struct form *form = FORMS;
+    while (form->type != type || form->layout != LAYOUT_PLAIN) {
+        form++;
+    }
+    byte_buffer_append(to, &form->number, 1);
+    rdb_length_write(to, count);
+}
+
+void rdb_collection_write_item(struct byte_buffer *to, enum collection_type type, const struct item *item)
+{
+    rdb_string_write(to, item->a.bytes, item->a.size);
+    if (type == COLLECTION_HASH) {
+        rdb_string_write(to, item->b.bytes, item->b.size);
+    } else if (type == COLLECTION_SORTED_SET) {
+        const double score = score_read(item->b.bytes); /* little-endian, as kvd's machines are */
+        byte_buffer_append(to, &score, sizeof score);
+    }
+}
+
+/* ---- items ---- */
+
+struct reading {
+    const struct form *form;
+    const struct rdb_collection_limits *limits;
+    struct rdb_collection *collection;
+    struct storage_reader reader;
+    enum rdb_collection_result result; /* the first thing that is wrong ends it all */
+    struct byte_buffer string;         /* the last one */
+    struct byte_buffer name;           /* a field or member that waits for the rest of its item */
+    bool has_name;
+};
+
+static bool require(struct reading *reading, bool holds, enum rdb_collection_result otherwise)
+{
+    if (!holds && reading->result == RDB_COLLECTION_OK) {
+        reading->result = otherwise;
+    }
+    return reading->result == RDB_COLLECTION_OK;
+}
+
+static bool is_well(struct reading *reading, bool holds)
+{
+    return require(reading, holds, RDB_COLLECTION_MALFORMED);
+}
+
+static struct argument view(const struct byte_buffer *buffer)
+{
+    return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
+}
+
+static void add_item(struct reading *reading, struct argument a, struct argument b)
+{
+    const struct rdb_collection_limits *limits = reading->limits;
+    struct item_list *list = &reading->collection->list;
+    reading->has_name = false;
+    if (require(reading, list->count < limits->items_max, RDB_COLLECTION_TOO_MANY_ITEMS) &&
+        require(reading, a.size <= limits->element_bytes_max && b.size <= limits->element_bytes_max,
+                RDB_COLLECTION_ELEMENT_TOO_LONG)) {
+        item_list_add(list, &(struct item){a, b});
+    }
+}
+
+static void add_score(struct reading *reading, double score)
+{
+    uint8_t bytes[SCORE_BYTES];
+    if (is_well(reading, !isnan(score))) {
+        score_write(bytes, score);
+        add_item(reading, view(&reading->name), (struct argument){bytes, sizeof bytes});
+    }
+}
+
+static void add_score_text(struct reading *reading, struct argument digits)
+{
+    char text[UINT8_MAX + 1], *end;
+    if (is_well(reading, digits.bytes != NULL && digits.size > 0 && digits.size < sizeof text)) {
+        memcpy(text, digits.bytes, digits.size);
+        text[digits.size] = '\0';
+        const double score = strtod(text, &end);
+        add_score(reading, end == text + digits.size ? score : (double)NAN);
+    }
+}
+
+static void add_string(struct reading *reading, struct argument string)
+{
+    const enum collection_type type = reading->form->type;
+    if (type == COLLECTION_LIST || type == COLLECTION_SET) {
+        add_item(reading, string, (struct argument){0});
+    } else if (!reading->has_name) {
+        byte_buffer_consume(&reading->name, byte_buffer_size(&reading->name));
+        byte_buffer_append(&reading->name, string.bytes, string.size);
+        reading->has_name = true;
+    } else if (type == COLLECTION_HASH) {
+        add_item(reading, view(&reading->name), string);
+    } else {
+        add_score_text(reading, string);
+    }
+}
+
+static bool has_repeats(const struct item *items, size_t count, uint64_t seed)
+{
+    const size_t places_count = 2 * count;
+    uint32_t *places = storage_allocate_zero(places_count * sizeof *places); /* numbers of items, from 1 */
+    bool is_repeated = false;
+    for (size_t i = 0; i < count && !is_repeated; i++) {
+        size_t place = storage_hash_key(seed, items[i].a.bytes, items[i].a.size) % places_count;
+        while (places[place] != 0 && argument_compare(items[places[place] - 1].a, items[i].a) != 0) {
+            place = place + 1 == places_count ? 0 : place + 1;
+        }
+        is_repeated = places[place] != 0;
+        places[place] = (uint32_t)i + 1;
+    }
+    free(places);
+    return is_repeated;
+}
+
+/* ---- forms ---- */
+
+/* Into reading->string. */
+static bool read_string(struct reading *reading)
+{
+    uint64_t *bytes = &reading->collection->bytes;
+    const uint64_t left = reading->limits->bytes_max - *bytes;
+    byte_buffer_consume(&reading->string, byte_buffer_size(&reading->string));
+    const enum rdb_string_result result = rdb_string_read(&reading->reader, left, &reading->string);
+    const size_t size = byte_buffer_size(&reading->string);
+    *bytes += size < left ? size : left;
+    return is_well(reading, result != RDB_STRING_MALFORMED) &&
+           require(reading, result == RDB_STRING_OK && size <= left, RDB_COLLECTION_TOO_MANY_BYTES);
+}
+
+static void read_plain(struct reading *reading)
+{
+    if (read_string(reading)) {
+        add_string(reading, view(&reading->string));
+    }
+}
+
+static void read_packed(struct reading *reading)
+{
+    struct rdb_packed packed;
+    struct argument entry;
+    if (!read_string(reading)) {
+        return;
+    }
+    rdb_packed_begin(&packed, reading->form->packing, view(&reading->string));
+    while (reading->result == RDB_COLLECTION_OK && rdb_packed_next(&packed, &entry)) {
+        add_string(reading, entry);
+    }
+    (void)is_well(reading, rdb_packed_ended_well(&packed));
+}
+
+static void read_score(struct reading *reading)
+{
+    enum { NOT_A_NUMBER = 253, HIGHEST = 254 };
+    const bool is_text = reading->form->layout == LAYOUT_TEXT_SCORES;
+    double score;
+    const uint8_t *bytes = storage_read_bytes(&reading->reader, is_text ? 1 : sizeof score);
+    if (!is_well(reading, bytes != NULL) || bytes == NULL) {
+        return;
+    }
+    if (!is_text) {
+        memcpy(&score, bytes, sizeof score);
+        add_score(reading, score);
+    } else if (*bytes < NOT_A_NUMBER) {
+        add_score_text(reading, (struct argument){storage_read_bytes(&reading->reader, *bytes), *bytes});
+    } else {
+        add_score(reading, *bytes == NOT_A_NUMBER ? NAN : *bytes == HIGHEST ? INFINITY : -INFINITY);
+    }
+}
+
+/* One of those that the length at the beginning counts. */
+static void read_part(struct reading *reading)
+{
+    enum { KIND_PLAIN = 1, KIND_PACKED = 2 };
+    uint64_t kind = 0;
+    switch (reading->form->layout) {
+    case LAYOUT_PLAIN:
+    case LAYOUT_TEXT_SCORES:
+        read_plain(reading);
+        if (reading->has_name) {
+            (reading->form->type == COLLECTION_HASH ? read_plain : read_score)(reading);
+        }
+        break;
+    case LAYOUT_PACKED:
+    case LAYOUT_NODES:
+        read_packed(reading);
+        break;
+    case LAYOUT_KINDS:
+        if (is_well(reading, rdb_length_read(&reading->reader, &kind) &&
+                                 (kind == KIND_PLAIN || kind == KIND_PACKED))) {
+            (kind == KIND_PLAIN ? read_plain : read_packed)(reading);
+        }
+        break;
+    }
+}
+
+enum rdb_collection_result rdb_collection_read(struct argument bytes,
+                                               const struct rdb_collection_limits *limits,
+                                               struct rdb_collection *collection)
+{
+    const struct form *form = FORMS;
+    assert(bytes.size > 0 && limits->items_max < UINT32_MAX);
+    while (form < FORMS + FORMS_COUNT && form->number != bytes.bytes[0]) {
+        form++;
+    }
+    if (form == FORMS + FORMS_COUNT) {
+        return RDB_COLLECTION_OTHER_TYPE;
+    }
+    struct reading reading = {.form = form,
+                              .limits = limits,
+                              .collection = collection,
+                              .reader = storage_reader_init(bytes.bytes + 1, bytes.size - 1)};
+    uint64_t parts = 1;
+    (void)is_well(&reading, form->layout == LAYOUT_PACKED || rdb_length_read(&reading.reader, &parts));
+    for (; parts > 0 && reading.result == RDB_COLLECTION_OK; parts--) { /* each takes a byte at least */
+        read_part(&reading);
+    }
+    const size_t count = collection->list.count;
+    if (is_well(&reading, storage_reader_ended_well(&reading.reader) && !reading.has_name && count > 0)) {
+        collection->type = form->type;
+        collection->items = item_list_finish(&collection->list);
+        (void)is_well(&reading, form->type == COLLECTION_LIST ||
+                                    !has_repeats(collection->items, count, limits->hash_seed));
+    }
+    byte_buffer_deinit(&reading.name);
+    byte_buffer_deinit(&reading.string);
+    return reading.result;
+}

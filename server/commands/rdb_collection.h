@@ -1,0 +1,48 @@
+/* rdb_collection.h: hashes, lists, sets and sorted sets as Redis writes them into an RDB file. Pure: it knows
+ * no map and no client.
+ *
+ * The plain form is a length, and then strings (rdb_string.h): an element, a field and its value, or a member
+ * and its score of 8 bytes. kvd writes only that. It reads all forms that Redis 6 to 8 write, but for those of
+ * hashes whose fields expire.
+ */
+#ifndef RDB_COLLECTION_H
+#define RDB_COLLECTION_H
+
+#include "collection.h"
+#include "item_list.h"
+
+struct rdb_collection_limits {
+    uint64_t items_max;
+    uint64_t bytes_max; /* of all strings, when they are not compressed */
+    size_t element_bytes_max;
+    uint64_t hash_seed; /* for finding repeated members; a client cannot know it */
+};
+
+/* {0} before it is read. The caller releases `list`, whatever the result is. */
+struct rdb_collection {
+    enum collection_type type;
+    struct item_list list;
+    const struct item *items; /* those of `list`, if the result is RDB_COLLECTION_OK */
+    uint64_t bytes;           /* as bytes_max counts them */
+};
+
+enum rdb_collection_result {
+    RDB_COLLECTION_OK,
+    RDB_COLLECTION_OTHER_TYPE,
+    RDB_COLLECTION_MALFORMED, /* also if it is empty, has a member twice, or a score that is no number */
+    RDB_COLLECTION_TOO_MANY_ITEMS,
+    RDB_COLLECTION_TOO_MANY_BYTES,
+    RDB_COLLECTION_ELEMENT_TOO_LONG,
+};
+
+/* `bytes`: the type, and the value to its last byte. */
+enum rdb_collection_result rdb_collection_read(struct argument bytes,
+                                               const struct rdb_collection_limits *limits,
+                                               struct rdb_collection *collection)
+    __attribute__((warn_unused_result));
+
+/* The type, and what stands before so many items. */
+void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type, uint64_t count);
+void rdb_collection_write_item(struct byte_buffer *to, enum collection_type type, const struct item *item);
+
+#endif

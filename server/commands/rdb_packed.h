@@ -1,0 +1,38 @@
+/* rdb_packed.h: the forms in which Redis packs small collections into one string. Pure. The bytes come from
+ * outside: nothing in them is trusted.
+ *
+ *   intset    u32 bytes of each number | u32 how many | the numbers, rising
+ *   ziplist   u32 all bytes | u32 where the last entry is | u16 entries | entries | 255
+ *             an entry: size of the one before | form | value
+ *   listpack  u32 all bytes | u16 entries | entries | 255
+ *             an entry: form | value | size of these two, to be read backwards
+ *
+ * Numbers are little-endian, but for the lengths of a ziplist's strings. 65535 entries means: that or more.
+ */
+#ifndef RDB_PACKED_H
+#define RDB_PACKED_H
+
+#include "number_parse.h"
+#include "resp_parser.h"
+#include "storage_bytes.h"
+
+enum rdb_packing { RDB_INTSET, RDB_ZIPLIST, RDB_LISTPACK };
+
+struct rdb_packed {
+    enum rdb_packing packing;
+    struct storage_reader reader;
+    uint64_t entries_told, entries_read;
+    size_t last_told, last_at; /* ziplist: where the last entry begins */
+    size_t width;              /* intset: of its numbers */
+    int64_t number;            /* the last one */
+    char text[NUMBER_TEXT_BYTES_MAX];
+};
+
+/* The bytes are borrowed. */
+void rdb_packed_begin(struct rdb_packed *packed, enum rdb_packing packing, struct argument bytes);
+/* A number becomes its digits. *entry lives until the next call. False: the end, or it is malformed. */
+bool rdb_packed_next(struct rdb_packed *packed, struct argument *entry);
+/* After the last entry: all of it was well-formed. */
+bool rdb_packed_ended_well(const struct rdb_packed *packed);
+
+#endif
