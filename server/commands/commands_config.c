@@ -7,6 +7,7 @@
 #include "command_functions.h"
 #include "command_statistics.h"
 #include "command_text.h"
+#include "encoding_settings.h"
 #include "glob.h"
 #include "number_parse.h"
 
@@ -88,7 +89,20 @@ static void find_value(const struct node_view *node, size_t row, struct config_a
 
 /* ---- GET ---- */
 
-/* False: there are no more. The answer lives until the next call. */
+/* By its name of today. False: the node has no such setting. */
+static bool find_renamed(const struct node_view_settings *own, const struct renamed_setting *setting,
+                         struct config_answer *answer)
+{
+    for (uint32_t i = 0; own->get(own->context, i, &answer->name, &answer->value); i++) {
+        if (strcmp(answer->name, setting->name) == 0) {
+            answer->name = setting->old_name;
+            return true;
+        }
+    }
+    return false;
+}
+
+/* False: none has this number. The answer lives until the next call. */
 static bool find_answer(const struct node_view *node, size_t number, struct config_answer *answer)
 {
     const struct node_view_settings *own = &node->settings;
@@ -96,8 +110,14 @@ static bool find_answer(const struct node_view *node, size_t number, struct conf
         find_value(node, number, answer);
         return true;
     }
-    return own->get != NULL &&
-           own->get(own->context, (uint32_t)(number - ANSWERS_COUNT), &answer->name, &answer->value);
+    number -= ANSWERS_COUNT;
+    if (own->get == NULL) {
+        return false;
+    }
+    return number < RENAMED_SETTINGS_COUNT
+               ? find_renamed(own, &RENAMED_SETTINGS[number], answer)
+               : own->get(own->context, (uint32_t)(number - RENAMED_SETTINGS_COUNT), &answer->name,
+                          &answer->value);
 }
 
 static bool is_wanted(const struct command_context *context, const char *name)
@@ -117,8 +137,8 @@ static void config_get(struct command_context *context)
     bool wanted[ANSWERS_MAX] = {false};
     struct config_answer answer;
     size_t count = 0;
-    for (size_t i = 0; i < ANSWERS_MAX && find_answer(context->node, i, &answer); i++) {
-        wanted[i] = is_wanted(context, answer.name);
+    for (size_t i = 0; i < ANSWERS_MAX; i++) {
+        wanted[i] = find_answer(context->node, i, &answer) && is_wanted(context, answer.name);
         count += wanted[i] ? 1 : 0;
     }
     reply_map(context->reply, count);
@@ -154,12 +174,10 @@ static bool is_twice(const struct argument *pairs, uint32_t pair)
 static size_t find_name(const struct node_view *node, const struct argument *name,
                         struct config_answer *answer)
 {
-    size_t i = 0;
-    while (i < ANSWERS_MAX && find_answer(node, i, answer)) {
-        if (command_word_is(name, answer->name)) {
+    for (size_t i = 0; i < ANSWERS_MAX; i++) {
+        if (find_answer(node, i, answer) && command_word_is(name, answer->name)) {
             return i;
         }
-        i++;
     }
     return ANSWERS_MAX;
 }

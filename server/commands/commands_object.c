@@ -1,8 +1,11 @@
 /* commands_object.c: OBJECT, which tells how Redis would hold a value. Clients and tests ask for it; kvd
- * itself has one form for all strings. */
+ * itself has one form for all strings, and its own forms for collections. */
 #include "command_functions.h"
+#include "encoding_settings.h"
+#include "item_limits.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "open_key.h"
 
 #include <limits.h>
 
@@ -25,6 +28,58 @@ static bool is_integer(const struct map_value *value, int64_t *number)
     return value->type == MAP_VALUE_STRING && number_parse_int64(value->bytes, value->size, number);
 }
 
+/* Redis would pack it within these limits. */
+static bool fits(struct open_key *open, struct listpack_limits limits, bool only_integers)
+{
+    const bool has_values = open->it.type == COLLECTION_HASH;
+    struct collection_walk walk;
+    struct item item;
+    int64_t number;
+    bool all_fit = open_key_count(open) <= limits.entries;
+    collection_walk_begin(&walk, &open->it, 0, false);
+    while (all_fit && collection_walk_next(&walk, &item)) {
+        all_fit = items_may_look_at(open->context, 1) &&
+                  items_may_read(open->context, item.a.size + item.b.size) &&
+                  item.a.size <= limits.value_bytes && (!has_values || item.b.size <= limits.value_bytes) &&
+                  (!only_integers || number_parse_int64(item.a.bytes, item.a.size, &number));
+    }
+    return all_fit;
+}
+
+/* By what it holds now, while Redis never packs again what has been larger. */
+static const char *name_encoding(struct open_key *open, const struct encoding_settings *settings)
+{
+    switch (open->it.type) {
+    case COLLECTION_HASH:
+        return fits(open, settings->hash, false) ? "listpack" : "hashtable";
+    case COLLECTION_SET:
+        if (fits(open, (struct listpack_limits){settings->intset_entries, NUMBER_TEXT_BYTES_MAX}, true)) {
+            return "intset";
+        }
+        return fits(open, settings->set, false) ? "listpack" : "hashtable";
+    case COLLECTION_SORTED_SET:
+        return fits(open, settings->sorted_set, false) ? "listpack" : "skiplist";
+    case COLLECTION_LIST:
+        break;
+    }
+    return "quicklist";
+}
+
+static void reply_encoding_of_collection(struct command_context *context)
+{
+    const struct argument *key = &context->arguments[2];
+    const struct encoding_settings settings = ENCODING_SETTINGS_DEFAULT;
+    struct map_value value;
+    struct open_key open;
+    if (!map_get(context->map, context->database, key->bytes, key->size, &value)) { /* with its bytes */
+        reply_null(context->reply);
+        return;
+    }
+    open_key_begin_found(&open, context, key, &value);
+    reply_bulk_text(context->reply, name_encoding(&open, &settings));
+    open_key_end(&open);
+}
+
 static void object_encoding(struct command_context *context)
 {
     struct map_value value;
@@ -32,7 +87,9 @@ static void object_encoding(struct command_context *context)
     if (!find_or_null(context, &value)) {
         return;
     }
-    if (is_integer(&value, &number)) {
+    if (map_type_is_collection(value.type)) {
+        reply_encoding_of_collection(context);
+    } else if (is_integer(&value, &number)) {
         reply_bulk_text(context->reply, "int");
     } else {
         const bool is_embedded = value.type == MAP_VALUE_STRING && value.size <= EMBEDDED_BYTES_MAX;

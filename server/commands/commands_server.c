@@ -4,8 +4,24 @@
 #include "key_access.h"
 #include "map_record.h"
 #include "number_parse.h"
+#include "open_key.h"
 
 /* ---- MEMORY ---- */
+
+/* An estimate by the root alone: the items, in each order, and what full leaves take beside them. */
+static uint64_t bytes_of_nodes(struct command_context *context, const struct argument *key,
+                               const struct map_value *value)
+{
+    enum { BYTES_BESIDE_LEAF = 48 }; /* its name, its hash, its head, and its place in the node above */
+    struct open_key open;
+    open_key_begin_found(&open, context, key, value);
+    const uint64_t bytes = open.it.items.bytes * (open.it.type == COLLECTION_SORTED_SET ? 2 : 1);
+    const uint64_t leaf =
+        open.it.type == COLLECTION_LIST ? COLLECTION_SIZES.list_leaf_max : COLLECTION_SIZES.leaf_max;
+    const uint64_t leaves = bytes / leaf < open_key_count(&open) ? bytes / leaf + 1 : open_key_count(&open);
+    open_key_end(&open);
+    return bytes + leaves * BYTES_BESIDE_LEAF;
+}
 
 /* What the key takes of the data's file: its record, and its rows in the orders by hash and by expiry. What
  * is free on the pages around it is not in it, and nothing that only one node has: each answers the same. */
@@ -33,7 +49,8 @@ static void memory_usage(struct command_context *context)
     const size_t name = is_long ? MAP_LONG_KEY_NAME_BYTES : 1 + key->size, row = sizeof(uint64_t) + name;
     const size_t stored = value.size + (is_long ? MAP_LONG_KEY_HEAD_BYTES + key->size : 0);
     const size_t record = name + MAP_RECORD_HEAD_BYTES + stored;
-    reply_integer(context->reply, (int64_t)(record + row + (value.expiry_ms == 0 ? 0 : row)));
+    const uint64_t nodes = value.has_nodes ? bytes_of_nodes(context, key, &value) : 0;
+    reply_integer(context->reply, (int64_t)(record + nodes + row + (value.expiry_ms == 0 ? 0 : row)));
 }
 
 const struct command_subcommand COMMAND_MEMORY_SUBCOMMANDS[] = {

@@ -12,6 +12,7 @@
 #define CONFIG_H
 
 #include "bus_proof.h"
+#include "encoding_settings.h"
 #include "log_line.h"
 #include "log_store.h"
 #include "replica.h"
@@ -84,8 +85,10 @@ struct config {
     uint64_t protected_mode; /* 0 no, 1 yes */
     char *requirepass;       /* "#" and the hash of the password; "": there is none */
     uint64_t acl_log_entries, slow_command_us, slow_commands_max;
-    uint64_t log_level;  /* enum replica_log_level */
-    uint64_t log_format; /* enum log_format */
+    struct encoding_settings encodings;
+    uint64_t list_listpack_size, list_compress_depth; /* only told again */
+    uint64_t log_level;                               /* enum replica_log_level */
+    uint64_t log_format;                              /* enum log_format */
 
     /* What follows from them. */
     bool password_is_odd; /* of requirepass: see config_password_is_odd() */

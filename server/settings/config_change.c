@@ -30,7 +30,7 @@ static bool is_among(const char *const *names, size_t count, const char *name)
 bool config_is_changeable(const struct setting *setting)
 {
     return is_among(CHANGEABLE, sizeof CHANGEABLE / sizeof CHANGEABLE[0], setting->name) ||
-           config_is_of_tls(setting->name);
+           config_is_of_tls(setting->name) || strcmp(setting->group, CONFIG_GROUP_ENCODINGS) == 0;
 }
 
 /* Only texts that are changed are new ones: others may have been lent to somebody. */

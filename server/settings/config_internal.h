@@ -7,6 +7,7 @@
 enum setting_type {
     SETTING_NUMBER,
     SETTING_LIMIT,    /* a number, or -1 for none, stored as CONFIG_NO_LIMIT */
+    SETTING_SIGNED,   /* a number from -max to max, stored as its two's complement */
     SETTING_DURATION, /* stored in ms */
     SETTING_SIZE,     /* stored in bytes */
     SETTING_TEXT,
@@ -17,6 +18,8 @@ enum setting_type {
 };
 
 #define CONFIG_NO_LIMIT UINT64_MAX
+
+#define CONFIG_GROUP_ENCODINGS "Encodings" /* all of them can be changed while a node runs */
 
 struct setting {
     const char *group;
@@ -44,6 +47,7 @@ struct config_flag {
 extern const struct config_flag config_flags[];
 extern const size_t config_flags_count;
 
+/* Also by an old name (encoding_settings.h). */
 const struct setting *config_find_setting(const char *name);
 /* The setting whose name is nearest to `name`, or NULL if none is near. */
 const struct setting *config_nearest_setting(const char *name);

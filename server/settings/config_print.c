@@ -36,7 +36,8 @@ static void format_range(const struct setting *setting, char to[RANGE_BYTES_MAX]
     if (config_is_text(setting) || setting->type == SETTING_CHOICE) {
         return;
     }
-    config_format_value(setting, setting->type == SETTING_LIMIT ? CONFIG_NO_LIMIT : setting->min, low);
+    const uint64_t least = setting->type == SETTING_SIGNED ? 0 - setting->max : setting->min;
+    config_format_value(setting, setting->type == SETTING_LIMIT ? CONFIG_NO_LIMIT : least, low);
     config_format_value(setting, setting->max, high);
     if (setting->max == INT64_MAX) {
         (void)snprintf(to, RANGE_BYTES_MAX, "%s and up", low);

@@ -35,6 +35,7 @@ _Static_assert(LOG_FORMAT_TEXT == 0 && LOG_FORMAT_JSON == 1, "log_format_choices
 #define GROUP_TLS     "TLS"
 #define GROUP_TIMING  "Timing"
 #define GROUP_STORAGE "Storage"
+#define GROUP_FORMS   CONFIG_GROUP_ENCODINGS
 #define GROUP_LOG     "Messages"
 
 const struct setting config_settings[] = {
@@ -239,6 +240,28 @@ const struct setting config_settings[] = {
      "The most that the data's file may grow to. This takes addresses, not disk space. The same on all "
      "members. When the data takes a third of it, commands that need more room are refused."},
 
+    {GROUP_FORMS, "hash-max-listpack-entries", SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
+     INT64_MAX, NULL, "NUMBER",
+     "OBJECT ENCODING calls a hash with up to so many fields a listpack. No setting of this group changes "
+     "how data is stored."},
+    {GROUP_FORMS, "hash-max-listpack-value", SETTING_NUMBER, AT(encodings.hash.value_bytes), "64", 0,
+     INT64_MAX, NULL, "BYTES", "A hash with a longer field or value is no listpack."},
+    {GROUP_FORMS, "set-max-intset-entries", SETTING_NUMBER, AT(encodings.intset_entries), "512", 0, INT64_MAX,
+     NULL, "NUMBER", "OBJECT ENCODING calls a set of up to so many integers an intset."},
+    {GROUP_FORMS, "set-max-listpack-entries", SETTING_NUMBER, AT(encodings.set.entries), "0", 0, INT64_MAX,
+     NULL, "NUMBER",
+     "OBJECT ENCODING calls another set with up to so many members a listpack. Redis 7.0 has no such sets."},
+    {GROUP_FORMS, "set-max-listpack-value", SETTING_NUMBER, AT(encodings.set.value_bytes), "64", 0, INT64_MAX,
+     NULL, "BYTES", "A set with a longer member is no listpack."},
+    {GROUP_FORMS, "zset-max-listpack-entries", SETTING_NUMBER, AT(encodings.sorted_set.entries), "128", 0,
+     INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a sorted set with up to so many members a listpack."},
+    {GROUP_FORMS, "zset-max-listpack-value", SETTING_NUMBER, AT(encodings.sorted_set.value_bytes), "64", 0,
+     INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is no listpack."},
+    {GROUP_FORMS, "list-max-listpack-size", SETTING_SIGNED, AT(list_listpack_size), "-2", 0, INT32_MAX, NULL,
+     "NUMBER", "Has no effect: OBJECT ENCODING calls every list a quicklist, as Redis 7.0 does."},
+    {GROUP_FORMS, "list-compress-depth", SETTING_NUMBER, AT(list_compress_depth), "0", 0, INT32_MAX, NULL,
+     "NUMBER", "Has no effect."},
+
     {GROUP_LOG, "log-level", SETTING_CHOICE, AT(log_level), "info", 0, 0, log_level_choices,
      "debug|info|warning|error", "The least important messages that are written to standard error."},
     {GROUP_LOG, "log-format", SETTING_CHOICE, AT(log_format), "text", 0, 0, log_format_choices, "text|json",
@@ -249,6 +272,9 @@ const size_t config_settings_count = sizeof config_settings / sizeof *config_set
 
 const struct setting *config_find_setting(const char *name)
 {
+    for (size_t i = 0; i < RENAMED_SETTINGS_COUNT; i++) {
+        name = strcmp(RENAMED_SETTINGS[i].old_name, name) == 0 ? RENAMED_SETTINGS[i].name : name;
+    }
     for (size_t i = 0; i < config_settings_count; i++) {
         if (strcmp(config_settings[i].name, name) == 0) {
             return &config_settings[i];

@@ -180,6 +180,7 @@ void config_format_value(const struct setting *setting, uint64_t value, char to[
     switch (setting->type) {
     case SETTING_NUMBER:
     case SETTING_LIMIT:
+    case SETTING_SIGNED:
         if (value == 0 && setting->choices != NULL) {
             (void)snprintf(to, CONFIG_VALUE_BYTES_MAX, "%s", setting->choices[0]);
             return;
@@ -223,6 +224,21 @@ static bool set_choice(struct config *config, const struct setting *setting, con
     return false;
 }
 
+static bool set_signed(struct config *config, const struct setting *setting, const char *text, char *problem,
+                       size_t problem_bytes)
+{
+    const bool is_negative = text[0] == '-';
+    uint64_t value;
+
+    if (!config_parse_number(text + (is_negative ? 1 : 0), &value) || value > setting->max) {
+        (void)snprintf(problem, problem_bytes, "is not a whole number from -%" PRIu64 " to %" PRIu64,
+                       setting->max, setting->max);
+        return false;
+    }
+    *config_number(config, setting) = is_negative ? 0 - value : value;
+    return true;
+}
+
 bool config_set(struct config *config, const struct setting *setting, const char *text, char *problem,
                 size_t problem_bytes)
 {
@@ -239,6 +255,8 @@ bool config_set(struct config *config, const struct setting *setting, const char
         return true;
     case SETTING_CHOICE:
         return set_choice(config, setting, text, problem, problem_bytes);
+    case SETTING_SIGNED:
+        return set_signed(config, setting, text, problem, problem_bytes);
     case SETTING_NUMBER:
         if (setting->choices != NULL && strcasecmp(setting->choices[0], text) == 0) {
             *config_number(config, setting) = 0;

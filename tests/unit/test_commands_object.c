@@ -1,5 +1,8 @@
 /* test_commands_object.c */
-#include "commands_testing.h"
+#include "reply_words.h"
+#include "types_testing.h"
+
+#define BYTES_64 "1234567890123456789012345678901234567890123456789012345678901234"
 
 static void encodings_are_those_that_redis_chooses(void **state)
 {
@@ -36,10 +39,42 @@ static void what_is_not_counted_is_an_error(void **state)
     expect(*state, "OBJECT ENCODING", "-ERR wrong number of arguments for 'object|encoding' command\r\n");
 }
 
+static void collections_are_named_by_what_they_hold(void **state)
+{
+    types_run_many(*state, "HSET", "h", "f# v", 0, 512);
+    types_run_many(*state, "SADD", "s", "#", 0, 512);
+    expect_words(*state, "OBJECT ENCODING h", "listpack");
+    expect_words(*state, "OBJECT ENCODING s", "intset");
+    expect(*state, "HSET h more v", ":1\r\n");
+    expect(*state, "SADD s -1", ":1\r\n");
+    expect_words(*state, "OBJECT ENCODING h", "hashtable");
+    expect_words(*state, "OBJECT ENCODING s", "hashtable");
+    expect(*state, "SADD small 1 01", ":2\r\n");
+    expect_words(*state, "OBJECT ENCODING small", "hashtable");
+    types_run_many(*state, "HSET", "leaf", "f# v", 0, 200); /* of more than 1 KiB */
+    expect(*state, "HSET leaf f9 " BYTES_64, ":0\r\n");
+    expect_words(*state, "OBJECT ENCODING leaf", "listpack");
+    expect(*state, "HSET leaf f9 x" BYTES_64, ":0\r\n");
+    expect_words(*state, "OBJECT ENCODING leaf", "hashtable");
+    expect(*state, "RPUSH l 1", ":1\r\n");
+    expect_words(*state, "OBJECT ENCODING l", "quicklist");
+    expect(*state, "OBJECT REFCOUNT l", ":1\r\n");
+}
+
+static void memory_usage_counts_the_nodes(void **state)
+{
+    types_run_many(*state, "RPUSH", "l", BYTES_64, 0, 10);
+    assert_in_range(strtol(reply_words(*state, "MEMORY USAGE l"), NULL, 10), 640, 800);
+    types_run_many(*state, "RPUSH", "l", BYTES_64, 0, 9990);
+    assert_in_range(strtol(reply_words(*state, "MEMORY USAGE l SAMPLES 0"), NULL, 10), 640000, 720000);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         commands_test(encodings_are_those_that_redis_chooses),
+        commands_test(collections_are_named_by_what_they_hold),
+        commands_test(memory_usage_counts_the_nodes),
         commands_test(what_is_not_counted_is_an_error),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -76,6 +76,24 @@ static void config_set_changes_the_settings_of_the_node(void **state)
            "-ERR CONFIG SET failed (possibly related to argument 'id') - can't set immutable config\r\n");
 }
 
+static bool get_renamed(void *context, uint32_t number, const char **name, const char **value)
+{
+    (void)context;
+    *name = "zset-max-listpack-value";
+    *value = "64";
+    return number == 0;
+}
+
+static void config_knows_old_names(void **state)
+{
+    struct commands_testing *testing = *state;
+    testing->node.settings = (struct node_view_settings){.get = get_renamed};
+    expect(
+        testing, "CONFIG GET *list*",
+        "*4\r\n$22\r\nzset-max-ziplist-value\r\n$2\r\n64\r\n$23\r\nzset-max-listpack-value\r\n$2\r\n64\r\n");
+    expect(testing, "CONFIG SET zset-max-ziplist-value 64", "+OK\r\n");
+}
+
 static void config_set_takes_what_is_in_force_and_nothing_else(void **state)
 {
     static const char *const LINES[][2] = {
@@ -132,6 +150,7 @@ int main(void)
         commands_test(config_answers_what_redis_tools_ask),
         commands_test(config_tells_what_is_true_of_this_node),
         commands_test(config_set_changes_the_settings_of_the_node),
+        commands_test(config_knows_old_names),
         commands_test(config_set_takes_what_is_in_force_and_nothing_else),
         commands_test(memory_usage_is_what_a_key_takes_of_the_file),
         commands_test(time_is_seconds_and_microseconds),

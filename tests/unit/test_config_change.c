@@ -157,12 +157,30 @@ static void secrets_are_read_when_they_change(void **state)
     temp_directory_remove(directory);
 }
 
+static void settings_of_encodings_have_old_names_and_signs(void **state)
+{
+    struct config *config = *state;
+    const struct encoding_settings defaults = ENCODING_SETTINGS_DEFAULT;
+    const struct config_change changes[] = {{"zset-max-ziplist-value", "7"}, {"list-max-ziplist-size", "-5"}};
+    uint32_t wrong;
+    char problem[512], value[CONFIG_TEXT_BYTES_MAX];
+    assert_memory_equal(&config->encodings, &defaults, sizeof defaults);
+    assert_true(config_change(config, changes, 2, &wrong, problem, sizeof problem));
+    assert_int_equal(config->encodings.sorted_set.value_bytes, 7);
+    config_write_value(config, (uint32_t)(config_find_setting("list-max-listpack-size") - config_settings),
+                       value);
+    assert_string_equal(value, "-5");
+    expect_problem(config, &(struct config_change){"list-max-listpack-size", "-2147483648"}, 1, 0,
+                   "is not a whole number from -2147483647 to 2147483647");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test_setup_teardown(several_are_changed_at_once, setup, teardown),
         cmocka_unit_test_setup_teardown(minus_one_is_no_limit, setup, teardown),
         cmocka_unit_test_setup_teardown(all_are_right_or_none_is_changed, setup, teardown),
+        cmocka_unit_test_setup_teardown(settings_of_encodings_have_old_names_and_signs, setup, teardown),
         cmocka_unit_test_setup_teardown(a_secret_is_not_told, setup, teardown),
         cmocka_unit_test_setup_teardown(secrets_are_read_when_they_change, setup, teardown),
     };
