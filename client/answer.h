@@ -23,6 +23,7 @@ enum answer_type {
     ANSWER_BOOLEAN,    /* integer, 0 or 1 */
     ANSWER_ARRAY,      /* elements */
     ANSWER_MAP,        /* elements, an even number of them */
+    ANSWER_PAIRS,      /* the same, but a first one may come twice; made by answer_shape only */
     ANSWER_SET,        /* elements */
     ANSWER_PUSH,       /* elements; only at the top, unasked for */
 };

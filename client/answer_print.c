@@ -32,7 +32,7 @@ static void human_append_elements(struct byte_buffer *text, const struct answer 
                                   struct byte_buffer *indent)
 {
     bool map = answer->type == ANSWER_MAP;
-    size_t step = map ? 2 : 1;
+    size_t step = map || answer->type == ANSWER_PAIRS ? 2 : 1;
     size_t width = decimal_digits(answer->count / step);
     char mark = map ? '#' : answer->type == ANSWER_SET ? '~' : ')';
     size_t indent_size = byte_buffer_size(indent);
@@ -49,7 +49,7 @@ static void human_append_elements(struct byte_buffer *text, const struct answer 
         text_append_format(text, "%*zu%c ", (int)width, i / step + 1, mark);
         text_append_format(indent, "%*s", (int)width + 2, "");
         human_append(text, &answer->elements[i], indent);
-        if (map) {
+        if (step == 2) {
             assert(byte_buffer_size(text) > 0);
             text->end--; /* the line end behind the key */
             text_append(text, " => ");
@@ -93,6 +93,7 @@ static void human_append(struct byte_buffer *text, const struct answer *answer, 
         return;
     case ANSWER_ARRAY:
     case ANSWER_MAP:
+    case ANSWER_PAIRS:
     case ANSWER_SET:
     case ANSWER_PUSH:
         human_append_elements(text, answer, indent);
@@ -242,7 +243,9 @@ static cJSON *json_double(const struct answer *answer)
     }
     char text[40];
     snprintf(text, sizeof text, "%.17g", value);
-    for (int precision = 1; precision < 17; precision++) {
+    /* With fewer digits than it has before the point, 100 would be 1e+02. */
+    const size_t whole_digits = strchr(text, 'e') != NULL ? 1 : strspn(text + (text[0] == '-'), "0123456789");
+    for (int precision = (int)whole_digits; precision < 17; precision++) {
         char shorter[40];
         snprintf(shorter, sizeof shorter, "%.*g", precision, value);
         if (strtod(shorter, NULL) >= value && strtod(shorter, NULL) <= value) {
@@ -273,7 +276,7 @@ static cJSON *json_elements(const struct answer *answer)
         if (object) {
             cJSON_AddItemToObject(item, element->text, answer_print_json(element + 1));
             i++;
-        } else if (answer->type == ANSWER_MAP) {
+        } else if (answer->type == ANSWER_MAP || answer->type == ANSWER_PAIRS) {
             cJSON *pair = json_check(cJSON_CreateArray());
             cJSON_AddItemToArray(pair, answer_print_json(element));
             cJSON_AddItemToArray(pair, answer_print_json(element + 1));
@@ -314,6 +317,7 @@ cJSON *answer_print_json(const struct answer *answer)
         return json_check(cJSON_CreateBool(answer->integer != 0));
     case ANSWER_ARRAY:
     case ANSWER_MAP:
+    case ANSWER_PAIRS:
     case ANSWER_SET:
     case ANSWER_PUSH:
         return json_elements(answer);

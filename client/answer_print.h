@@ -3,7 +3,7 @@
  *
  * JSON (stable; docs/kvcli.md): strings as JSON strings, or as {"base64": "..."} when they are not text in
  * UTF-8 without zero bytes; integers and doubles as numbers (infinite ones and NaN as strings), nil as null,
- * maps with text keys as objects, other maps as arrays of [key, value].
+ * maps with text keys as objects, other maps and pairs as arrays of [key, value].
  */
 #ifndef ANSWER_PRINT_H
 #define ANSWER_PRINT_H

@@ -77,7 +77,7 @@ static void result_set_connection_error(struct cluster_result *result,
     result_set_error(result, "%s: %s", endpoint_format(&connection->peer, name), connection->error);
 }
 
-static void client_disconnect(struct cluster_client *client)
+void cluster_client_disconnect(struct cluster_client *client)
 {
     node_connection_close(&client->connection);
     client->ready = client->is_nobody = false;
@@ -110,7 +110,7 @@ static enum attempt_end execution_lose_node(struct execution *execution, enum no
         execution->lost = *peer;
     }
     execution->leader_refuses = execution->leader_refuses && cut_short;
-    client_disconnect(execution->client);
+    cluster_client_disconnect(execution->client);
     if (how == NODE_CONNECTION_CANCELLED) {
         return execution_finish(execution, CLUSTER_OUTCOME_CANCELLED);
     }
@@ -211,7 +211,7 @@ static enum node_connection_result client_connect(struct cluster_client *client,
     if (usable) {
         return NODE_CONNECTION_OK;
     }
-    client_disconnect(client);
+    cluster_client_disconnect(client);
     client->is_nobody = as_nobody;
     struct deadline attempt = client_attempt_deadline(client, deadline);
     enum node_connection_result result =
@@ -269,7 +269,7 @@ static enum attempt_end execution_take_denial(struct execution *execution, const
     execution->denial = *denial;
     execution->is_denied = true;
     execution->leader_refuses = false;
-    client_disconnect(client);
+    cluster_client_disconnect(client);
     return leads ? execution_finish_denied(execution) : ATTEMPT_NODE_LOST;
 }
 
@@ -289,7 +289,7 @@ static enum attempt_end execution_lose_answer(struct execution *execution, enum 
         "the command was sent to %s and then: %s; it may or may not have been executed, and was not sent "
         "again",
         endpoint_format(&client->connection.peer, name), client->connection.error);
-    client_disconnect(client);
+    cluster_client_disconnect(client);
     client->position = (client->position + 1) % client->nodes.count;
     return execution_finish(execution, CLUSTER_OUTCOME_UNKNOWN);
 }
@@ -465,7 +465,7 @@ static enum attempt_end execution_attempt(struct execution *execution)
     enum attempt_end end = execution_judge(execution);
     execution_note_time(execution, end, begun_ms);
     if (early) {
-        client_disconnect(client); /* half a request is in it */
+        cluster_client_disconnect(client); /* half a request is in it */
     }
     return end;
 }
@@ -530,7 +530,7 @@ static void client_remember_login(struct cluster_client *client, const struct co
     node_access_remember_login(client->options.access, arguments, count);
     client->is_nobody = false;
     if (client_introduce(client, deadline, &denial) != NODE_CONNECTION_OK) {
-        client_disconnect(client);
+        cluster_client_disconnect(client);
     }
     answer_deinit(&denial);
 }
@@ -584,7 +584,7 @@ bool cluster_client_learn_commands(struct cluster_client *client, uint64_t timeo
             answer_deinit(&answer);
             return true;
         }
-        client_disconnect(client);
+        cluster_client_disconnect(client);
         if (did == NODE_CONNECTION_CANCELLED || did == NODE_CONNECTION_DENIED) {
             return false;
         }

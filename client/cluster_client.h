@@ -80,6 +80,8 @@ void cluster_client_deinit(struct cluster_client *client);
 void cluster_client_execute(struct cluster_client *client, const struct command_argument *arguments,
                             size_t count, struct cluster_result *result);
 void cluster_result_deinit(struct cluster_result *result);
+/* The next command opens a new connection. */
+void cluster_client_disconnect(struct cluster_client *client);
 
 /* Fills client->commands with everything that a node says about its commands. False: nobody could be asked;
  * not grave. */

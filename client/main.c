@@ -191,6 +191,8 @@ static int run_action(const struct options *options, int argc, char **argv)
     case OPTIONS_CHANGE:
     case OPTIONS_PIPE:
     case OPTIONS_SCAN:
+    case OPTIONS_BIG_KEYS:
+    case OPTIONS_MEMORY_KEYS:
         return run_own(options);
     case OPTIONS_COMMAND:
         break;

@@ -50,8 +50,11 @@ const struct option_row OPTION_ROWS[] = {
      "commands from standard input, one per line or in RESP, sent without waiting for each reply: for many "
      "of them"},
     {OPTION_SCAN, "scan", NULL, "print all keys"},
-    {OPTION_PATTERN, "pattern", "PATTERN", "--scan: only keys that match, as 'user:*'"},
-    {OPTION_COUNT, "count", "NUMBER", "--scan: how many keys one step looks at, default 1000"},
+    {OPTION_BIG_KEYS, "bigkeys", NULL, "print the keys of each type that have the most elements"},
+    {OPTION_MEMORY_KEYS, "memkeys", NULL, "print the keys of each type that have the most bytes"},
+    {OPTION_PATTERN, "pattern", "PATTERN", "--scan, --bigkeys, --memkeys: only keys that match, as 'user:*'"},
+    {OPTION_COUNT, "count", "NUMBER",
+     "--scan, --bigkeys, --memkeys: how many keys one step looks at, default 1000"},
     {OPTION_HELP, "help", NULL, "print this text"},
     {OPTION_VERSION, "version", NULL, "print the version"},
     {OPTION_PRINT_TABLES, "print-tables", NULL, NULL},

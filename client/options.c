@@ -26,7 +26,7 @@ void options_append_help(struct byte_buffer *text)
                 "       kvcli [options] backup FILE [--from HOST:PORT] [--stale]\n"
                 "       kvcli verify FILE\n"
                 "       kvcli [options] --pipe < COMMANDS\n"
-                "       kvcli [options] --scan [--pattern 'user:*'] [--count N]\n"
+                "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
                 "       kvcli [options] help [command]\n"
                 "\n"
                 "A client of kvd. It finds the leader from any node, follows redirects, and goes on to\n"
@@ -223,6 +223,12 @@ static bool options_choose_action(struct options *options, int option)
     case OPTION_SCAN:
         options->action = OPTIONS_SCAN;
         return true;
+    case OPTION_BIG_KEYS:
+        options->action = OPTIONS_BIG_KEYS;
+        return true;
+    case OPTION_MEMORY_KEYS:
+        options->action = OPTIONS_MEMORY_KEYS;
+        return true;
     case OPTION_HELP:
         options->action = OPTIONS_HELP;
         return true;
@@ -390,9 +396,19 @@ bool options_only_print(const struct options *options)
            options->action == OPTIONS_PRINT_TABLES;
 }
 
+/* The option that has chosen to go through all keys; NULL: none. */
+static const char *options_scanning_option(const struct options *options)
+{
+    return options->action == OPTIONS_SCAN          ? "--scan"
+           : options->action == OPTIONS_BIG_KEYS    ? "--bigkeys"
+           : options->action == OPTIONS_MEMORY_KEYS ? "--memkeys"
+                                                    : NULL;
+}
+
 /* Options that are for one word only. */
 static bool options_check_place(const struct options *options, char *error, size_t error_bytes)
 {
+    const bool scans = options_scanning_option(options) != NULL;
     const struct {
         bool given;
         enum options_action action;
@@ -402,8 +418,10 @@ static bool options_check_place(const struct options *options, char *error, size
         {options->from_given, OPTIONS_BACKUP, "--from is for 'kvcli backup'"},
         {options->stale, OPTIONS_BACKUP, "--stale is for 'kvcli backup'"},
         {options->no_wait, OPTIONS_CHANGE, "--no-wait is for changes of the members, as 'kvcli add'"},
-        {options->pattern != NULL, OPTIONS_SCAN, "--pattern is for 'kvcli --scan'"},
-        {options->scan_count != NULL, OPTIONS_SCAN, "--count is for 'kvcli --scan'"},
+        {options->pattern != NULL && !scans, OPTIONS_SCAN,
+         "--pattern is for 'kvcli --scan', --bigkeys and --memkeys"},
+        {options->scan_count != NULL && !scans, OPTIONS_SCAN,
+         "--count is for 'kvcli --scan', --bigkeys and --memkeys"},
     };
     bool asks = options_only_print(options);
     for (size_t i = 0; !asks && i < sizeof places / sizeof places[0]; i++) {
@@ -477,9 +495,9 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
         !options_set_node(options, error, error_bytes)) {
         return false;
     }
-    if ((options->action == OPTIONS_PIPE || options->action == OPTIONS_SCAN) && optind < argc) {
-        snprintf(error, error_bytes, "%s takes no command, but got '%.80s'",
-                 options->action == OPTIONS_PIPE ? "--pipe" : "--scan", argv[optind]);
+    const char *alone = options->action == OPTIONS_PIPE ? "--pipe" : options_scanning_option(options);
+    if (alone != NULL && optind < argc) {
+        snprintf(error, error_bytes, "%s takes no command, but got '%.80s'", alone, argv[optind]);
         return false;
     }
     if (options->last_argument_from_stdin && (own || (!asks && options->first_argument >= argc))) {

@@ -27,8 +27,10 @@ enum options_action {
     OPTIONS_CHANGE, /* word and arguments are a change of the members, or of who leads */
     OPTIONS_BACKUP,
     OPTIONS_VERIFY,
-    OPTIONS_PIPE, /* commands from standard input, without waiting for each reply */
-    OPTIONS_SCAN, /* all keys */
+    OPTIONS_PIPE,        /* commands from standard input, without waiting for each reply */
+    OPTIONS_SCAN,        /* all keys */
+    OPTIONS_BIG_KEYS,    /* the largest keys, by their lengths */
+    OPTIONS_MEMORY_KEYS, /* the same by their bytes */
     OPTIONS_HELP,
     OPTIONS_VERSION,
     OPTIONS_PRINT_TABLES, /* for the manual and the shells' completion */

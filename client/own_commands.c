@@ -2,6 +2,7 @@
 #include "own_commands.h"
 
 #include "backup_command.h"
+#include "big_keys_command.h"
 #include "member_command.h"
 #include "pipe_command.h"
 #include "scan_command.h"
@@ -12,7 +13,8 @@
 bool own_commands_are(enum options_action action)
 {
     return action == OPTIONS_BACKUP || action == OPTIONS_VERIFY || action == OPTIONS_CHANGE ||
-           action == OPTIONS_PIPE || action == OPTIONS_SCAN;
+           action == OPTIONS_PIPE || action == OPTIONS_SCAN || action == OPTIONS_BIG_KEYS ||
+           action == OPTIONS_MEMORY_KEYS;
 }
 
 int own_commands_run(const struct options *options, int cancel_fd, FILE *out, FILE *errors)
@@ -29,6 +31,9 @@ int own_commands_run(const struct options *options, int cancel_fd, FILE *out, FI
     }
     if (options->action == OPTIONS_SCAN) {
         return scan_command_run(options, cancel_fd, out, errors);
+    }
+    if (options->action == OPTIONS_BIG_KEYS || options->action == OPTIONS_MEMORY_KEYS) {
+        return big_keys_command_run(options, cancel_fd, out, errors);
     }
     return member_command_run(options, cancel_fd, out, errors);
 }

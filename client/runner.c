@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "answer_print.h"
+#include "answer_shape.h"
 #include "command_line.h"
 #include "json.h"
 #include "suggestion.h"
@@ -204,6 +205,7 @@ int runner_execute(const struct runner *runner, const struct command_argument *a
     uint64_t start_ms = deadline_clock_ms();
     cluster_client_execute(runner->client, arguments, count, &result);
     uint64_t took_ms = deadline_clock_ms() - start_ms;
+    answer_shape(&result.answer, arguments, count);
     bool talks = runner->interactive && runner->form == OUTPUT_HUMAN;
     if (talks && result.redirects > 0 && result.outcome == CLUSTER_OUTCOME_ANSWERED) {
         char name[ENDPOINT_TEXT_BYTES_MAX];

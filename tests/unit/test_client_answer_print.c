@@ -120,6 +120,8 @@ static void doubles_are_numbers_in_json_where_it_has_them(void **state)
     assert_prints(",1.5\r\n", JSON, "1.5");
     assert_prints(",+.5\r\n", JSON, "0.5");
     assert_prints(",0.1\r\n", JSON, "0.1");
+    assert_prints(",-100\r\n", JSON, "-100");
+    assert_prints(",1e+20\r\n", JSON, "1e+20");
     assert_prints(",1e400\r\n", JSON, "\"1e400\"");
     assert_prints(",inf\r\n", JSON, "\"inf\"");
     assert_prints(",nan\r\n", JSON, "\"nan\"");

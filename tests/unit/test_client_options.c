@@ -268,6 +268,8 @@ static void scans_and_pipes_take_no_command(void **state)
     assert_int_equal(parse(NULL, "--pipe").options.action, OPTIONS_PIPE);
     assert_false(parse(NULL, "--pipe get a").valid);
     assert_false(parse(NULL, "--scan get a").valid);
+    assert_false(parse(NULL, "--bigkeys get a").valid);
+    assert_true(parse(NULL, "--memkeys --pattern user:* --count 10").valid);
     assert_false(parse(NULL, "--pattern a get a").valid);
 }
 
