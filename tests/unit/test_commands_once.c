@@ -42,6 +42,19 @@ static const char *apply(struct commands_testing *testing, const char *const *li
 #define expect_applied(testing, reply, ...)                                                                  \
     assert_string_equal(apply(testing, (const char *const[]){__VA_ARGS__, NULL}), reply)
 
+static void pairs_and_null_arrays_suit_both_protocols(void **state)
+{
+    struct commands_testing *testing = *state;
+    expect(testing, "ZADD z 1 a 2 b", ":2\r\n");
+    for (int pass = 0; pass < 2; pass++) {
+        expect_applied(testing, "*2\r\n$1\r\na\r\n$1\r\n1\r\n", "ONCE t 60 ", "ZPOPMIN z 1");
+        expect_applied(testing, "*-1\r\n", "ONCE u 60 ", "ZMPOP 1 none MIN");
+    }
+    testing->client.protocol = 3;
+    expect_applied(testing, "*1\r\n*2\r\n$1\r\na\r\n,1\r\n", "ONCE t 60 ", "ZPOPMIN z 1");
+    expect_applied(testing, "_\r\n", "ONCE u 60 ", "ZMPOP 1 none MIN");
+}
+
 static void a_command_runs_once_for_each_token(void **state)
 {
     expect_applied(*state, ":1\r\n", "ONCE t 60 ", "INCR a");
@@ -180,6 +193,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         commands_test(a_command_runs_once_for_each_token),
+        commands_test(pairs_and_null_arrays_suit_both_protocols),
         commands_test(an_answer_lives_as_long_as_its_key),
         commands_test(a_transaction_runs_as_a_whole_or_not_at_all),
         commands_test(what_failed_runs_again),
