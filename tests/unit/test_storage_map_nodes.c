@@ -173,10 +173,11 @@ static void a_cleared_database_loses_its_trees_and_no_other_does(void **state)
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     const struct testing_tree before = testing_put_tree(map, 6, "key", 10, 500);
     (void)testing_put_tree(map, 7, "large", MANY_NODES, 8);
-    (void)testing_put_tree(map, 7, "small", 10, 8);
+    const struct testing_tree small = testing_put_tree(map, 7, "small", 10, 8);
     (void)testing_put_tree(map, 255, "key", 10, 8);
     testing_checkpoint(map);
     clear_database(map, 7);
+    testing_assert_node(map, 7, small.root.tree, 1, 0);
     clear_database(map, 255);
     (void)testing_put_tree(map, 7, "second", 20, 8);
     testing_checkpoint(map);
@@ -282,6 +283,12 @@ static void a_tree_that_grows_before_another_one_fills_its_pages(void **state)
     testing_sweep(map);
     assert_in_range(map->store->nodes.leaves * map->store->page_bytes, 5000 * 200, 5000 * 300);
     testing_assert_tree(map, &second, 3, 200);
+    for (uint64_t number = 5001; number <= 5100; number++) {
+        testing_change_tree(map, &first, number, 200);
+    }
+    testing_delete_tree(map, &second); /* its nodes are found, although they are in the way */
+    testing_sweep(map);
+    assert_int_equal(map_stored_nodes(map), 5100);
     map_close(map);
 }
 
