@@ -1,6 +1,7 @@
 /* rdb_collection.c: see rdb_collection.h. Each form gives a row of strings, of which one or two are an item. */
 #include "rdb_collection.h"
 
+#include "double_text.h"
 #include "rdb_packed.h"
 #include "rdb_string.h"
 #include "storage_hash.h"
@@ -117,12 +118,9 @@ static void add_score(struct reading *reading, double score)
 
 static void add_score_text(struct reading *reading, struct argument digits)
 {
-    char text[UINT8_MAX + 1], *end;
-    if (is_well(reading, digits.bytes != NULL && digits.size > 0 && digits.size < sizeof text)) {
-        memcpy(text, digits.bytes, digits.size);
-        text[digits.size] = '\0';
-        const double score = strtod(text, &end);
-        add_score(reading, end == text + digits.size ? score : (double)NAN);
+    double score = 0;
+    if (is_well(reading, digits.bytes != NULL && double_text_read(digits.bytes, digits.size, &score))) {
+        add_score(reading, score);
     }
 }
 

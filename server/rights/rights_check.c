@@ -4,6 +4,7 @@
 #include "command_key_use.h"
 #include "command_text.h"
 #include "once.h"
+#include "sort_commands.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -15,13 +16,25 @@ struct question {
     const struct argument *arguments;
     uint32_t count;
     uint64_t *steps;
-    uint32_t key; /* out: the position of the first key that is refused */
+    uint32_t key;    /* out: the position of the first key that is refused */
+    bool is_pattern; /* out: ... it is a pattern of SORT */
 };
 
 static bool has_keys(const struct question *question)
 {
     const struct command_subcommand *subcommand = question->subcommand;
     return subcommand == NULL || (subcommand->flags & (COMMAND_READ | COMMAND_WRITE)) != 0;
+}
+
+static bool reads_all_keys(const struct user_selector *selector)
+{
+    for (uint32_t i = 0; i < selector->keys.count; i++) {
+        const struct pattern *pattern = &selector->keys.items[i];
+        if (pattern->size == 1 && pattern->bytes[0] == '*') {
+            return (pattern->access & COMMAND_KEY_READ) != 0;
+        }
+    }
+    return false;
 }
 
 static bool allows_keys(const struct user_selector *selector, struct question *question)
@@ -33,10 +46,14 @@ static bool allows_keys(const struct user_selector *selector, struct question *q
         const uint32_t access = command_key_access(command, arguments, question->count, key);
         if (!pattern_list_matches(&selector->keys, &arguments[key], (uint8_t)access, question->steps)) {
             question->key = key;
+            question->is_pattern = false;
             return false;
         }
     }
-    return true;
+    const uint32_t option = command_reads_unnamed_keys(command, arguments, question->count);
+    question->key = option + 1;
+    question->is_pattern = true;
+    return option == 0 || reads_all_keys(selector);
 }
 
 /* Of several selectors that refuse, the one counts that comes furthest: a key stands before the command,
@@ -45,6 +62,7 @@ static bool is_allowed(const struct user *user, struct question *question, struc
 {
     const bool is_open = (question->command->flags & COMMAND_NO_AUTH) != 0;
     uint32_t refused_key = 0;
+    bool is_pattern = false;
     for (uint32_t i = 0; i < user->selectors_count; i++) {
         const struct user_selector *selector = &user->selectors[i];
         if (!is_open && !command_rights_allow(&selector->commands, question->command, question->subcommand,
@@ -54,7 +72,10 @@ static bool is_allowed(const struct user *user, struct question *question, struc
         if (selector->all_keys || !has_keys(question) || allows_keys(selector, question)) {
             return true;
         }
-        refused_key = question->key > refused_key ? question->key : refused_key;
+        if (question->key > refused_key) {
+            refused_key = question->key;
+            is_pattern = question->is_pattern;
+        }
     }
     *denial = (struct rights_denial){
         .reason = refused_key == 0 ? RIGHTS_COMMAND : RIGHTS_KEY,
@@ -62,6 +83,9 @@ static bool is_allowed(const struct user *user, struct question *question, struc
         .subcommand = question->subcommand,
         .object = refused_key == 0 ? (struct argument){0} : question->arguments[refused_key],
     };
+    if (is_pattern) {
+        denial->option = command_word_is(&question->arguments[refused_key - 1], "by") ? "BY" : "GET";
+    }
     return false;
 }
 
@@ -131,6 +155,11 @@ void rights_write_error(const struct rights_denial *denial, enum rights_place pl
         [RIGHTS_CHANNEL] = "can't publish to the channel mentioned in the command",
     };
     char name[RIGHTS_NAME_BYTES_MAX];
+    if (denial->option != NULL) {
+        command_text_append(to, "ERR %s option of SORT denied due to insufficient ACL permissions.",
+                            denial->option);
+        return;
+    }
     switch (place) {
     case RIGHTS_AT_COMMAND:
         if (denial->reason == RIGHTS_COMMAND) {

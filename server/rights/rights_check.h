@@ -21,6 +21,7 @@ struct rights_denial {
     const struct command *command;
     const struct command_subcommand *subcommand; /* or NULL */
     struct argument object;                      /* the key or the channel */
+    const char *option; /* "BY", "GET": the object is its pattern, for which every key has to be readable */
 };
 
 /* Everything is allowed. */

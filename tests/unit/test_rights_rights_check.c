@@ -182,6 +182,31 @@ static void matching_has_a_limit_for_a_request(void **state)
     user_destroy(user);
 }
 
+static void patterns_of_sort_need_every_key(void **state)
+{
+    (void)state;
+    expect_answers("+@all/~a*/%R~r", {"sort/a/by/none/store/a2", "yes"}, {"sort/r/store/r", "key r"},
+                   {"sort/a/store/a2/store/b", "key b"}, {"sort/a/by/a*", "key a*"},
+                   {"sort_ro/a/limit/0/1/get/#", "key #"}, {"once/a1/60/sort/a/get/a*", "key a*"});
+    expect_answers("+@all/~a/%W~*", {"sort/a/by/w*", "key w*"});
+    expect_answers("+@all/%R~*", {"sort/a/by/w*/get/v*", "yes"}, {"sort/a/by/w*/store/b", "key b"});
+    expect_answers("+sort/~a/(+get ~*)", {"sort/a/by/w*", "key w*"});
+
+    struct user *user = rights_user("+@all/~a");
+    const struct rights_words words = rights_split("sort/a/GET/x");
+    struct rights_denial denial;
+    struct byte_buffer text = {0};
+    uint64_t steps = 0;
+    assert_false(rights_check(user, command_find(words.items[0].bytes, words.items[0].size), words.items,
+                              words.count, &steps, &denial));
+    rights_write_error(&denial, RIGHTS_AT_COMMAND, &text);
+    byte_buffer_append(&text, "", 1);
+    assert_string_equal((const char *)byte_buffer_front(&text),
+                        "ERR GET option of SORT denied due to insufficient ACL permissions.");
+    byte_buffer_deinit(&text);
+    user_destroy(user);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -193,6 +218,7 @@ int main(void)
         cmocka_unit_test(keys_of_scripts_count),
         cmocka_unit_test(what_once_carries_out_is_looked_at),
         cmocka_unit_test(one_selector_allows_it_all),
+        cmocka_unit_test(patterns_of_sort_need_every_key),
         cmocka_unit_test(channels_have_patterns),
         cmocka_unit_test(matching_has_a_limit_for_a_request),
         cmocka_unit_test(errors_are_worded_as_in_redis),
