@@ -36,12 +36,14 @@ void collection_reset(struct collection *it)
     tree_nodes_reset(&it->nodes);
     tree_reset(&it->items);
     it->members = (struct tree){.nodes = &it->nodes, .order = TREE_BY_HASH};
+    it->due_count = 0;
 }
 
 static bool read_root(struct collection *it, const uint8_t *root, size_t size)
 {
     struct tree_nodes *nodes = &it->nodes;
-    if (size != COLLECTION_ROOT_BYTES) {
+    const bool has_times = it->type == COLLECTION_HASH && size == COLLECTION_ROOT_WITH_TIMES_BYTES;
+    if (size != COLLECTION_ROOT_BYTES && !has_times) {
         return false;
     }
     nodes->has_id = true;
@@ -54,10 +56,11 @@ static bool read_root(struct collection *it, const uint8_t *root, size_t size)
     nodes->next = storage_get_u64(root + 40);
     it->items.top = storage_get_u64(root + 48);
     it->members.top = storage_get_u64(root + 56);
-    const bool has_members = it->type == COLLECTION_SORTED_SET;
+    const bool has_members = it->type == COLLECTION_SORTED_SET || has_times;
     return it->items.levels > 0 && it->items.levels <= TREE_LEVELS_MAX && it->items.top > 0 &&
            it->items.count > 0 && it->items.count <= UINT32_MAX && (it->members.levels > 0) == has_members &&
-           it->members.levels <= TREE_LEVELS_MAX && (it->members.top > 0) == has_members;
+           it->members.levels <= TREE_LEVELS_MAX && (it->members.top > 0) == has_members &&
+           (!has_times || field_times_open(it, root));
 }
 
 static void write_root(struct collection *it)
@@ -105,14 +108,18 @@ void collection_open(struct collection *it, const struct tree_home *home, enum c
 
 struct collection_value collection_value(struct collection *it)
 {
-    if (it->items.count == 0) {
+    if (collection_count(it) == 0) {
         return (struct collection_value){0};
     }
     if (!it->nodes.has_id) {
         return (struct collection_value){.bytes = it->nodes.small.bytes, .size = it->nodes.small.size};
     }
     write_root(it);
-    return (struct collection_value){.has_nodes = true, .bytes = it->root, .size = COLLECTION_ROOT_BYTES};
+    if (!collection_has_times(it)) {
+        return (struct collection_value){.has_nodes = true, .bytes = it->root, .size = COLLECTION_ROOT_BYTES};
+    }
+    field_times_finish_root(it);
+    return (struct collection_value){.has_nodes = true, .bytes = it->root, .size = sizeof it->root};
 }
 
 void collection_close(struct collection *it)
@@ -165,14 +172,15 @@ bool collection_find(struct collection *it, struct argument member, struct item 
     if (is_sorted_set && it->members.levels == 0) {
         return find_scored(it, member, found);
     }
-    if (!tree_find(is_sorted_set ? &it->members : &it->items, member, &path, &place) || !place.is_there) {
+    if (field_times_is_due(it, member) ||
+        !tree_find(is_sorted_set ? &it->members : &it->items, member, &path, &place) || !place.is_there) {
         return false;
     }
     *found = place.item;
     return !is_sorted_set || found->b.size == SCORE_BYTES || tree_nodes_damaged(&it->nodes);
 }
 
-static bool put(struct tree *tree, const struct item *item)
+bool collection_put_in(struct tree *tree, const struct item *item)
 {
     struct tree_path path;
     struct tree_place place;
@@ -217,12 +225,12 @@ static bool put_scored(struct collection *it, const struct item *item)
         take_out_scored(it, &old);
     }
     const struct item scored = collection_scored_item(it, item);
-    (void)put(&it->items, &scored);
+    (void)collection_put_in(&it->items, &scored);
     if (is_there && is_large) {
         take_out_scored(it, &old);
     }
     if (is_large) {
-        (void)put(&it->members, item);
+        (void)collection_put_in(&it->members, item);
     } else if (it->nodes.has_id) {
         collection_add_members(it);
     }
@@ -232,7 +240,10 @@ static bool put_scored(struct collection *it, const struct item *item)
 bool collection_put(struct collection *it, const struct item *item)
 {
     assert(it->type != COLLECTION_LIST);
-    return it->type == COLLECTION_SORTED_SET ? put_scored(it, item) : put(&it->items, item);
+    if (field_times_is_due(it, item->a)) {
+        field_times_clear(it, item->a);
+    }
+    return it->type == COLLECTION_SORTED_SET ? put_scored(it, item) : collection_put_in(&it->items, item);
 }
 
 bool collection_remove(struct collection *it, struct argument member)
@@ -242,6 +253,7 @@ bool collection_remove(struct collection *it, struct argument member)
         return false;
     }
     if (it->type != COLLECTION_SORTED_SET) {
+        field_times_clear(it, member);
         (void)collection_take_out(&it->items, member);
     } else {
         take_out_scored(it, &old);
@@ -249,7 +261,7 @@ bool collection_remove(struct collection *it, struct argument member)
             (void)collection_take_out(&it->members, member);
         }
     }
-    if (it->items.count == 0) {
+    if (collection_count(it) == 0) {
         collection_reset(it);
     }
     return true;
@@ -276,6 +288,9 @@ void collection_walk_begin(struct collection_walk *walk, struct collection *it, 
 
 bool collection_walk_next(struct collection_walk *walk, struct item *item)
 {
-    return tree_walk_next(&walk->walk, item) &&
-           (walk->it->type != COLLECTION_SORTED_SET || collection_show_item(walk->it, item));
+    bool is_there;
+    do {
+        is_there = tree_walk_next(&walk->walk, item);
+    } while (is_there && field_times_is_due(walk->it, item->a));
+    return is_there && (walk->it->type != COLLECTION_SORTED_SET || collection_show_item(walk->it, item));
 }

@@ -30,7 +30,7 @@ enum collection_type {
     COLLECTION_SORTED_SET = 6,
 };
 
-enum { COLLECTION_ROOT_BYTES = 64, COLLECTION_SMALL_BYTES_MAX = 1900 };
+enum { COLLECTION_ROOT_BYTES = 64, COLLECTION_ROOT_WITH_TIMES_BYTES = 96, COLLECTION_SMALL_BYTES_MAX = 1900 };
 
 /* What collections have, but for tests. */
 extern const struct tree_sizes COLLECTION_SIZES;
@@ -45,9 +45,10 @@ struct collection {
     enum collection_type type;
     struct tree_nodes nodes;
     struct tree items;      /* in the order in which they are walked */
-    struct tree members;    /* of a large sorted set, by hash; levels 0: there is none */
+    struct tree members;    /* of a large sorted set, by hash; of a hash, field_times.h; levels 0: none */
+    uint64_t due_count;     /* fields that have expired, and are still among the items */
     struct byte_buffer key; /* score and member */
-    uint8_t root[COLLECTION_ROOT_BYTES];
+    uint8_t root[COLLECTION_ROOT_WITH_TIMES_BYTES];
 };
 
 /* `value` is borrowed; NULL: an empty collection. `home` is borrowed, too. */
@@ -63,7 +64,11 @@ static inline bool collection_is_damaged(const struct collection *it)
 }
 static inline uint64_t collection_count(const struct collection *it)
 {
-    return it->items.count;
+    return it->items.count - it->due_count;
+}
+static inline bool collection_has_times(const struct collection *it)
+{
+    return it->type == COLLECTION_HASH && it->members.levels > 0;
 }
 
 /* ---- hashes, sets, sorted sets ---- */

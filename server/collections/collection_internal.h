@@ -19,6 +19,15 @@ bool collection_show_item(struct collection *it, struct item *item);
 /* The other way round. The result is borrowed until the next call. */
 struct item collection_scored_item(struct collection *it, const struct item *item);
 
+/* These four are in field_times.c. False: the root is damaged. */
+bool field_times_open(struct collection *it, const uint8_t *root);
+void field_times_finish_root(struct collection *it);
+bool field_times_is_due(struct collection *it, struct argument field);
+/* Its time goes, and the field too if that has come. */
+void field_times_clear(struct collection *it, struct argument field);
+
+/* True: it is new. */
+bool collection_put_in(struct tree *tree, const struct item *item);
 /* False: it was not there. */
 bool collection_take_out(struct tree *tree, struct argument a);
 

@@ -133,14 +133,19 @@ static void put_many_scored(struct collection *it, const struct item *items, siz
 
 uint64_t collection_put_many(struct collection *it, const struct item *items, size_t count)
 {
-    const uint64_t before = it->items.count;
+    const uint64_t before = collection_count(it);
     assert(it->type != COLLECTION_LIST);
+    for (size_t i = 0; i < count && it->due_count > 0; i++) {
+        if (field_times_is_due(it, items[i].a)) {
+            field_times_clear(it, items[i].a);
+        }
+    }
     if (it->type == COLLECTION_SORTED_SET) {
         put_many_scored(it, items, count);
     } else {
         merge(&it->items, items, count);
     }
-    return it->nodes.is_damaged ? 0 : it->items.count - before;
+    return it->nodes.is_damaged ? 0 : collection_count(it) - before;
 }
 
 /* ---- lists ---- */
@@ -231,7 +236,7 @@ static void build_without(struct collection *it, uint64_t first, uint64_t count)
 
 void collection_remove_range(struct collection *it, uint64_t first, uint64_t count)
 {
-    assert(first <= it->items.count && count <= it->items.count - first);
+    assert(first <= it->items.count && count <= it->items.count - first && !collection_has_times(it));
     if (it->nodes.has_id && count > it->items.count - count) {
         build_without(it, first, count);
         return;

@@ -31,7 +31,8 @@ static void scan_leaf(struct collection *it, const struct map_node *leaf, uint64
             return;
         }
         const struct argument a = read.item.a;
-        if (storage_hash_key(it->nodes.home->hash_seed, a.bytes, a.size) >= cursor) {
+        if (storage_hash_key(it->nodes.home->hash_seed, a.bytes, a.size) >= cursor &&
+            !field_times_is_due(it, a)) {
             visit->call(visit->context, &read.item);
             visit->count++;
         }

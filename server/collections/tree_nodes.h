@@ -27,6 +27,7 @@ struct tree_home {
     unsigned database;
     uint64_t hash_seed;
     struct tree_sizes sizes;
+    uint64_t now_ms;   /* for fields that expire: field_times.h */
     bool is_read_only; /* the first change makes a collection damaged, and is not made */
 };
 

@@ -7,6 +7,7 @@
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "purge.h"
 
 #include <stdio.h>
 
@@ -118,7 +119,7 @@ static void expire_run(struct command_context *context, bool is_relative)
     if (is_past) {
         key_delete(context, key);
     } else {
-        key_store_expiry(context, key, expiry_ms);
+        key_store_expiry(context, key, value, expiry_ms);
     }
     reply_integer(context->reply, 1);
 }
@@ -206,7 +207,7 @@ void command_persist(struct command_context *context)
     struct map_value value;
     bool changes = key_find(context, key, &value) && value.expiry_ms != 0;
     if (changes) {
-        key_store_expiry(context, key, 0);
+        key_store_expiry(context, key, value, 0);
     }
     reply_integer(context->reply, changes ? 1 : 0);
 }
@@ -243,7 +244,7 @@ void command_clock(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    if (map_purge(context->map, context->log_time_ms, COMMAND_PURGE_KEYS_MAX) == COMMAND_PURGE_KEYS_MAX) {
+    if (!purge_until(context, context->log_time_ms)) {
         reply_error(context->reply, "BUSY keys that have expired are still being removed");
         return;
     }

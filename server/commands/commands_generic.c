@@ -2,6 +2,7 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "purge.h"
 
 #include <assert.h>
 #include <string.h>
@@ -133,6 +134,6 @@ void command_purge(struct command_context *context)
     if (until_ms > context->log_time_ms) {
         until_ms = context->log_time_ms;
     }
-    context->keys_expired = (uint32_t)map_purge(context->map, until_ms, COMMAND_PURGE_KEYS_MAX);
+    (void)purge_until(context, until_ms);
     reply_integer(context->reply, context->keys_expired);
 }

@@ -284,7 +284,7 @@ void command_getex(struct command_context *context)
     }
     reply_bulk(context->reply, value.bytes, value.size);
     if (options.expiry != EXPIRY_NONE || (options.persist && value.expiry_ms != 0)) {
-        key_store_expiry(context, key, expiry_ms);
+        key_store_expiry(context, key, value, expiry_ms);
     }
 }
 

@@ -2,6 +2,7 @@
 #include "key_access.h"
 
 #include "command_text.h"
+#include "field_times.h"
 #include "glob.h"
 
 #include <assert.h>
@@ -25,9 +26,29 @@ static bool is_past(const struct command_context *context, uint64_t expiry_ms, u
     return expiry_ms > 0 && key_due_ms(context, expiry_ms) <= now_ms;
 }
 
+static bool has_field_times(const struct map_value *value)
+{
+    return field_times_are_in(value->has_nodes, value->size);
+}
+
+uint64_t key_own_expiry(const struct map_value *value)
+{
+    return has_field_times(value) ? field_times_read_root(value->bytes).key_ms : value->expiry_ms;
+}
+
+/* The record of a hash expires with its first field, and the key with its last one. */
+static uint64_t end_of(const struct map_value *value)
+{
+    if (!has_field_times(value)) {
+        return value->expiry_ms;
+    }
+    const struct field_times_root times = field_times_read_root(value->bytes);
+    return field_times_end_ms(&times);
+}
+
 bool key_is_visible(struct command_context *context, const struct map_value *value)
 {
-    if (is_past(context, value->expiry_ms, context->log_time_ms)) {
+    if (is_past(context, end_of(value), context->log_time_ms)) {
         return false;
     }
     if (context->can_wait && is_past(context, value->expiry_ms, context->clock_ms)) {
@@ -46,6 +67,9 @@ static bool find(struct command_context *context, const struct argument *key, bo
                                      : map_get(context->map, context->database, key->bytes, key->size, value);
     const bool found = is_there && key_is_visible(context, value);
     *(found ? &context->keys_found : &context->keys_missed) += 1;
+    if (found) {
+        value->expiry_ms = key_own_expiry(value);
+    }
     return found;
 }
 
@@ -92,7 +116,17 @@ void key_store_value(struct command_context *context, const struct argument *key
 {
     if (is_past(context, value.expiry_ms, context->log_time_ms)) {
         key_delete(context, key);
-    } else if (context->refusal == NULL) {
+        return;
+    }
+    uint8_t root[COLLECTION_ROOT_WITH_TIMES_BYTES];
+    if (has_field_times(&value)) {
+        struct field_times_root times = field_times_read_root(value.bytes);
+        times.key_ms = value.expiry_ms == 0 ? 0 : key_due_ms(context, value.expiry_ms);
+        value.bytes = memcpy(root, value.bytes, sizeof root);
+        value.expiry_ms = field_times_next_ms(&times);
+        field_times_write_root(root, &times);
+    }
+    if (context->refusal == NULL) {
         value.version = context->version;
         map_put(context->map, context->database, key->bytes, key->size, &value);
     }
@@ -106,10 +140,12 @@ void key_store(struct command_context *context, const struct argument *key, cons
         (struct map_value){.type = MAP_VALUE_STRING, .expiry_ms = expiry_ms, .bytes = bytes, .size = size});
 }
 
-void key_store_expiry(struct command_context *context, const struct argument *key, uint64_t expiry_ms)
+void key_store_expiry(struct command_context *context, const struct argument *key, struct map_value found,
+                      uint64_t expiry_ms)
 {
-    if (is_past(context, expiry_ms, context->log_time_ms)) {
-        key_delete(context, key);
+    if (is_past(context, expiry_ms, context->log_time_ms) || has_field_times(&found)) {
+        found.expiry_ms = expiry_ms;
+        key_store_value(context, key, found);
     } else if (context->refusal == NULL) {
         map_put_expiry(context->map, context->database, key->bytes, key->size, context->version, expiry_ms);
     }

@@ -24,6 +24,8 @@ bool key_look(struct command_context *context, const struct argument *key, struc
 bool key_find_string(struct command_context *context, const struct argument *key, struct map_value *value);
 /* A string for whom an absent key is an empty one without an expiry. */
 struct map_value key_read(struct command_context *context, const struct argument *key);
+/* The record of a hash may expire earlier, with a field. Values that were found have this as their expiry. */
+uint64_t key_own_expiry(const struct map_value *value);
 /* Whether it is there, for a value that map_scan() shows. */
 bool key_is_visible(struct command_context *context, const struct map_value *value);
 /* For commands that look at many keys: the work counts as the map's (map_work_bytes()). */
@@ -36,8 +38,9 @@ void key_store(struct command_context *context, const struct argument *key, cons
                uint64_t expiry_ms);
 /* True: it was there, expired or not. */
 bool key_delete(struct command_context *context, const struct argument *key);
-/* Sets the expiry of a present key (0: none); one that has passed removes the key. */
-void key_store_expiry(struct command_context *context, const struct argument *key, uint64_t expiry_ms);
+/* Sets the expiry of a key that was found (0: none); one that has passed removes the key. */
+void key_store_expiry(struct command_context *context, const struct argument *key, struct map_value found,
+                      uint64_t expiry_ms);
 
 /* A copy of the value's bytes to change and store, to be freed: `size` long, at least as much as the value,
  * with zeros behind it. */

@@ -52,7 +52,7 @@ struct map_root map_root_read(const uint8_t *name, size_t name_size, const struc
     struct map_value value = *stored;
     struct map_key key;
     const bool is_sound = map_name_get_key(name, name_size, &value, &key);
-    assert(is_sound && value.has_nodes && value.size == MAP_ROOT_BYTES);
+    assert(is_sound && value.has_nodes && map_root_fits(value.size));
     return (struct map_root){
         .tree = {storage_get_u64(value.bytes), storage_get_u32(value.bytes + 8)},
         .items_bytes = storage_get_u64(value.bytes + 16),

@@ -22,7 +22,13 @@ enum {
     MAP_NODE_KEY_BYTES = 21,
     MAP_NODE_HEAD_BYTES = 8,
     MAP_ROOT_BYTES = 64,
+    MAP_ROOT_BYTES_MAX = 128, /* with what a type keeps behind it */
 };
+
+static inline bool map_root_fits(size_t size)
+{
+    return size >= MAP_ROOT_BYTES && size <= MAP_ROOT_BYTES_MAX;
+}
 
 struct map_node_key {
     uint8_t bytes[MAP_NODE_KEY_BYTES];

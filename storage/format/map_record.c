@@ -49,8 +49,7 @@ uint64_t map_record_hash(const uint8_t *key, size_t key_size, const struct map_v
 
 bool map_record_get_key(const uint8_t *name, size_t name_size, struct map_value *value, struct map_key *key)
 {
-    return map_name_get_key(name, name_size, value, key) &&
-           (!value->has_nodes || value->size == MAP_ROOT_BYTES);
+    return map_name_get_key(name, name_size, value, key) && (!value->has_nodes || map_root_fits(value->size));
 }
 
 bool map_record_is_sound(const uint8_t *name, size_t name_size, const struct map_record *record)

@@ -498,7 +498,7 @@ void map_put(struct map *map, unsigned database, const uint8_t *key, size_t key_
     struct map_value stored = *value;
     assert(map->in_entry || map->is_drafting);
     assert(value->size <= MAP_VALUE_BYTES_MAX);
-    assert(!value->has_nodes || (map_type_is_collection(value->type) && value->size == MAP_ROOT_BYTES));
+    assert(!value->has_nodes || (map_type_is_collection(value->type) && map_root_fits(value->size)));
     count_work(map, key_size, value->size);
     uint8_t *joined = map_name_is_long(name.bytes) ? join_key(key, key_size, &stored) : NULL;
     if (map->is_drafting) {

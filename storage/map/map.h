@@ -99,9 +99,13 @@ void map_set_clock_offset(struct map *map, int64_t offset_ms); /* of the wall cl
 /* Both: a row has at most MAP_ROW_BYTES_MAX. */
 void map_append_row(struct map *map, enum map_row_kind kind, const uint8_t *bytes, size_t size);
 void map_replace_row(struct map *map, enum map_row_kind kind, const uint8_t *bytes, size_t size);
-/* Deletes at most `keys_max` keys that have expired at this log time, the earliest first, and returns how
- * many. They are the same on every node. */
-size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max);
+/* Asked before a key with a tree is purged. True: only a part of it was due, and the key was put again. Key and
+ * value are borrowed until then. */
+typedef bool map_spare(void *context, unsigned database, const uint8_t *key, size_t key_size,
+                       const struct map_value *value);
+/* Deletes or spares at most `keys_max` keys that have expired at this log time, the earliest first, and returns how
+ * many. They are the same on every node. `spare` may be NULL. */
+size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare *spare, void *context);
 
 /* ---- trees ---- */
 

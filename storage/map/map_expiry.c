@@ -141,7 +141,7 @@ bool map_has_wall_clock_expiry(struct map *map)
     return map_expiry_first_of(map, MAP_EXPIRY_WALL_CLOCK, &moment);
 }
 
-size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max)
+size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare *spare, void *context)
 {
     assert(map->in_entry);
     size_t purged = 0;
@@ -154,8 +154,12 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max)
             map_break_index(map, "expiry");
             break;
         }
-        bool removed = map_remove(map, first.part, &name);
-        assert(removed);
+        struct map_key key;
+        const bool is_spared = spare != NULL && record.value.has_nodes &&
+                               map_record_get_key(name.bytes, name.size, &record.value, &key) &&
+                               spare(context, first.part->is.number, key.bytes, key.size, &record.value);
+        const bool is_done = is_spared || map_remove(map, first.part, &name);
+        assert(is_done);
         purged++;
     }
     return purged;

@@ -183,7 +183,7 @@ const struct map_node_calls MAP_NODE_CALLS = {
 bool map_rename(struct map *map, unsigned database, const uint8_t *from, size_t from_size, const uint8_t *to,
                 size_t to_size, struct map_version version)
 {
-    uint8_t root[MAP_ROOT_BYTES];
+    uint8_t root[MAP_ROOT_BYTES_MAX];
     struct map_value value;
     if (!map_get(map, database, from, from_size, &value)) {
         return false;
@@ -193,7 +193,7 @@ bool map_rename(struct map *map, unsigned database, const uint8_t *from, size_t 
     }
     value.version = version;
     if (value.has_nodes) { /* the tree dies with the old key, and lives again with the new one */
-        value.bytes = memcpy(root, value.bytes, sizeof root);
+        value.bytes = memcpy(root, value.bytes, value.size);
         (void)map_delete(map, database, from, from_size);
         map_put(map, database, to, to_size, &value);
     } else {

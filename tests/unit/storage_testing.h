@@ -149,7 +149,7 @@ static inline void testing_clear(struct map *map)
 static inline size_t testing_purge(struct map *map, uint64_t until_ms, size_t keys_max)
 {
     testing_begin(map);
-    size_t purged = map_purge(map, until_ms, keys_max);
+    size_t purged = map_purge(map, until_ms, keys_max, NULL, NULL);
     map_end_entry(map, 1);
     return purged;
 }

@@ -45,7 +45,10 @@ static const struct {
     {703, "sdiff"},       {704, "sdiffstore"},  {705, "sinter"},      {706, "sintercard"},
     {707, "sinterstore"}, {708, "sismember"},   {709, "smembers"},    {710, "smismember"},
     {711, "smove"},       {712, "spop"},        {713, "srandmember"}, {714, "srem"},
-    {715, "sscan"},       {716, "sunion"},      {717, "sunionstore"},
+    {715, "sscan"},       {716, "sunion"},      {717, "sunionstore"}, {617, "hexpire"},
+    {618, "hexpireat"},   {619, "hexpiretime"}, {620, "hgetdel"},     {621, "hgetex"},
+    {622, "hpersist"},    {623, "hpexpire"},    {624, "hpexpireat"},  {625, "hpexpiretime"},
+    {626, "hpttl"},       {627, "hsetex"},      {628, "httl"},
 };
 
 static void opcodes_are_for_ever(void **state)

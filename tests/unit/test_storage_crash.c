@@ -64,7 +64,7 @@ static void apply(struct map *map, uint64_t index)
     map_put(map, 0, (const uint8_t *)key, strlen(key), &value);
     snprintf(key, sizeof key, "key:%d", (int)((index * 3) % 300));
     map_delete(map, 0, (const uint8_t *)key, strlen(key));
-    map_purge(map, index, 2);
+    map_purge(map, index, 2, NULL, NULL);
     if (index % 997 == 0) {
         map_clear(map, 0);
     }

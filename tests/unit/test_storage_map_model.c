@@ -469,7 +469,7 @@ static void node_run(struct node *node, const struct keys *keys, const struct en
             exchange(node->databases, command);
             break;
         case OPERATION_PURGE:
-            map_purge(node->map, command->expiry_ms, command->size);
+            map_purge(node->map, command->expiry_ms, command->size, NULL, NULL);
             break;
         case OPERATION_CLOCK:
             map_set_clock_offset(node->map, command->offset_ms);

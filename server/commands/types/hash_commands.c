@@ -3,6 +3,7 @@
 
 #include "command_text.h"
 #include "extended_float.h"
+#include "field_times.h"
 #include "item_draw.h"
 #include "item_limits.h"
 #include "item_replies.h"
@@ -127,6 +128,10 @@ static bool set_fields(struct command_context *context, uint64_t *added)
     }
     const struct item *items = named_items_read(context, COLLECTION_HASH, &room, &count);
     if (open_key_has_room(&open, count)) {
+        for (size_t i = 0; i < count && collection_has_times(&open.it); i++) {
+            field_times_set(&open.it, items[i].a, 0);
+            open_key_maybe_pause(&open);
+        }
         *added = open_key_add(&open, items, count);
         open_key_save(&open);
     }

@@ -22,4 +22,18 @@ void command_hsetnx(struct command_context *context);
 void command_hstrlen(struct command_context *context);
 void command_hvals(struct command_context *context);
 
+/* hash_times.c */
+void command_hexpire(struct command_context *context);
+void command_hexpireat(struct command_context *context);
+void command_hexpiretime(struct command_context *context);
+void command_hgetdel(struct command_context *context);
+void command_hgetex(struct command_context *context);
+void command_hpersist(struct command_context *context);
+void command_hpexpire(struct command_context *context);
+void command_hpexpireat(struct command_context *context);
+void command_hpexpiretime(struct command_context *context);
+void command_hpttl(struct command_context *context);
+void command_hsetex(struct command_context *context);
+void command_httl(struct command_context *context);
+
 #endif

@@ -123,11 +123,39 @@ static const char *read_options(const struct command_context *context, enum coll
     return *count < -INT64_MAX / 2 || *count > INT64_MAX / 2 ? "ERR value is out of range" : NULL;
 }
 
+/* Fields have expired that are still there, and have positions. Until they are removed, the others are taken
+ * in their order, from a random one on. */
+static void reply_among_due(struct open_key *open, enum item_form form, int64_t count, bool has_count)
+{
+    struct command_context *context = open->context;
+    const uint64_t all = open_key_count(open);
+    const uint64_t wanted = count < 0 ? (uint64_t)-count : (uint64_t)count < all ? (uint64_t)count : all;
+    struct draw draw = begin_draw(open);
+    struct collection_walk walk;
+    struct item item;
+    if (!open_key_may_walk(open, wanted)) {
+        return;
+    }
+    if (has_count) {
+        item_reply_head(context->reply, form, wanted);
+    }
+    collection_walk_begin(&walk, &open->it, draw_below(&draw, open->it.items.count), false);
+    for (uint64_t done = 0; done < wanted && !collection_is_damaged(&open->it) && context->refusal == NULL;) {
+        if (!collection_walk_next(&walk, &item)) {
+            collection_walk_begin(&walk, &open->it, 0, false);
+            (void)open_key_may_walk(open, 1);
+        } else if (items_may_read(context, item.a.size + item.b.size)) {
+            item_reply(context->reply, form, &item);
+            done++;
+        }
+    }
+}
+
 void item_draw_command(struct command_context *context, enum collection_type type)
 {
     const bool has_count = context->arguments_count > 2;
     enum item_form form = ITEM_FORM_NAMES;
-    int64_t count = 0;
+    int64_t count = 1;
     struct open_key open;
     context->refusal = has_count ? read_options(context, type, &count, &form) : NULL;
     if (context->refusal != NULL || !open_key_begin(&open, context, &context->arguments[1], type)) {
@@ -135,6 +163,8 @@ void item_draw_command(struct command_context *context, enum collection_type typ
     }
     if (!has_count && open_key_count(&open) == 0) {
         reply_null(context->reply);
+    } else if (open.it.due_count > 0) {
+        reply_among_due(&open, form, count, has_count);
     } else if (!has_count) {
         reply_any(&open, form, 1);
     } else if (count >= 0 || open_key_count(&open) == 0) {

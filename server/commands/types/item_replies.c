@@ -52,7 +52,7 @@ bool item_reply_range(struct open_key *open, enum item_form form, uint64_t first
     struct command_context *context = open->context;
     struct collection_walk walk;
     struct item item;
-    if (!items_may_look_at(context, count)) {
+    if (!open_key_may_walk(open, count)) {
         return false;
     }
     item_reply_head(context->reply, form, count);

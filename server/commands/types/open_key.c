@@ -2,6 +2,7 @@
 #include "open_key.h"
 
 #include "command_text.h"
+#include "field_times.h"
 #include "item_limits.h"
 #include "key_access.h"
 #include "storage_hash.h"
@@ -32,6 +33,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .database = context->database,
         .hash_seed = map_get_meta(context->map)->hash_seed,
         .sizes = COLLECTION_SIZES,
+        .now_ms = context->log_time_ms,
         .is_read_only = context->is_trial,
     };
     collection_open(&open->it, &open->home, type, value);
@@ -55,7 +57,7 @@ void open_key_begin_found(struct open_key *open, struct command_context *context
         found.bytes = memcpy(open->leaf, found.bytes, found.size);
     }
     begin(open, context, key, (enum collection_type)value->type, &found);
-    open->expiry_ms = value->expiry_ms;
+    open->expiry_ms = key_own_expiry(value);
 }
 
 bool open_key_begin(struct open_key *open, struct command_context *context, const struct argument *key,
@@ -104,13 +106,12 @@ void open_key_save(struct open_key *open)
         (void)key_delete(context, open->key);
         return;
     }
-    const struct map_value record = {.type = (enum map_value_type)open->it.type,
-                                     .has_nodes = value.has_nodes,
-                                     .version = context->version,
-                                     .expiry_ms = open->expiry_ms,
-                                     .bytes = value.bytes,
-                                     .size = value.size};
-    map_put(context->map, context->database, open->key->bytes, open->key->size, &record);
+    key_store_value(context, open->key,
+                    (struct map_value){.type = (enum map_value_type)open->it.type,
+                                       .has_nodes = value.has_nodes,
+                                       .expiry_ms = open->expiry_ms,
+                                       .bytes = value.bytes,
+                                       .size = value.size});
 }
 
 void open_key_end(struct open_key *open)
@@ -253,12 +254,17 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
     return true;
 }
 
+bool open_key_may_walk(struct open_key *open, uint64_t count)
+{
+    return items_may_look_at(open->context, count + open->it.due_count);
+}
+
 bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool backwards,
                      struct item_list *list)
 {
     struct collection_walk walk;
     struct item item;
-    if (count == 0 || !items_may_look_at(open->context, count)) {
+    if (count == 0 || !open_key_may_walk(open, count)) {
         return count == 0;
     }
     collection_walk_begin(&walk, &open->it, first, backwards);
@@ -290,20 +296,25 @@ bool open_key_replace(struct command_context *context, const struct argument *ke
 static bool copy_tree(struct command_context *context, const struct argument *from,
                       const struct map_value *value, uint8_t database, const struct argument *to)
 {
-    struct open_key open;
+    struct open_key source, copy;
     struct item_list list = {0};
-    open_key_begin_found(&open, context, from, value);
-    const uint64_t count = open_key_count(&open);
-    const bool copies = items_may_write(context, count) && open_key_gather(&open, 0, count, false, &list);
-    open_key_end(&open);
+    open_key_begin_found(&source, context, from, value);
+    const uint64_t count = open_key_count(&source);
+    const bool copies = items_may_write(context, count) && open_key_gather(&source, 0, count, false, &list);
     if (copies) {
+        const struct item *items = item_list_finish(&list);
         context->database = database;
-        open_key_begin_new(&open, context, to, (enum collection_type)value->type);
-        open.expiry_ms = value->expiry_ms;
-        (void)open_key_add(&open, item_list_finish(&list), list.count);
-        open_key_save(&open);
-        open_key_end(&open);
+        open_key_begin_new(&copy, context, to, source.it.type);
+        copy.expiry_ms = source.expiry_ms;
+        (void)open_key_add(&copy, items, list.count);
+        for (size_t i = 0; i < list.count && collection_has_times(&source.it); i++) {
+            field_times_set(&copy.it, items[i].a, field_times_get(&source.it, items[i].a));
+            open_key_maybe_pause(&copy);
+        }
+        open_key_save(&copy);
+        open_key_end(&copy);
     }
+    open_key_end(&source);
     item_list_deinit(&list);
     return copies;
 }

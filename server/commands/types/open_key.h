@@ -58,6 +58,8 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
 void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count);
 /* Removes a range of positions, with pauses. False: it is beyond the limits (item_limits.h). */
 bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count);
+/* Before a walk over so many items, which passes fields that have expired, too. False: beyond the limits. */
+bool open_key_may_walk(struct open_key *open, uint64_t count);
 /* Adds the items from `first` on to the list, which the caller has to release in any case. False: it is
  * beyond the limits. */
 bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool backwards,

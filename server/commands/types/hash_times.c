@@ -1,0 +1,384 @@
+/* hash_times.c: the commands for fields that expire: HEXPIRE and its family, HGETDEL, HGETEX, HSETEX. */
+#include "hash_commands.h"
+
+#include "command_text.h"
+#include "field_times.h"
+#include "item_limits.h"
+#include "number_parse.h"
+#include "open_key.h"
+
+#define MOMENT_MS_MAX ((INT64_C(1) << 48) - 1) /* as in Redis */
+
+enum { MS_PER_SECOND = 1000, NO_FIELD = -2, NO_TIME = -1 };
+
+struct time_form {
+    const char *word;
+    int64_t unit_ms;
+    bool is_moment;
+};
+enum { EX, PX, EXAT, PXAT, TIME_FORMS_COUNT };
+static const struct time_form TIME_FORMS[] = {
+    {"ex", MS_PER_SECOND, false}, {"px", 1, false}, {"exat", MS_PER_SECOND, true}, {"pxat", 1, true}};
+
+enum condition { NX, XX, GT, LT, ALWAYS };
+
+struct request {
+    struct open_key open;
+    const struct time_form *form;
+    enum condition condition;
+    uint64_t due_ms;  /* log time; 0: never */
+    bool sets_time;   /* otherwise fields keep theirs */
+    uint32_t first;   /* position of the first field */
+    bool has_changed; /* the hash has to be saved */
+};
+
+/* ---- words. False: the error has been answered ---- */
+
+static bool refuse(const struct request *request, const char *error)
+{
+    reply_error(request->open.context->reply, error);
+    return false;
+}
+
+static bool read_time(struct request *request, const struct argument *word)
+{
+    struct command_context *context = request->open.context;
+    const int64_t offset_ms = map_get_meta(context->map)->clock_offset_ms;
+    const int64_t base_ms = request->form->is_moment ? 0 : (int64_t)context->log_time_ms + offset_ms;
+    int64_t number;
+    if (!number_parse_int64(word->bytes, word->size, &number)) {
+        return refuse(request, ERROR_NOT_AN_INTEGER);
+    }
+    if (number < 0) {
+        return refuse(request, "ERR invalid expire time, must be >= 0");
+    }
+    if (number > (MOMENT_MS_MAX - base_ms) / request->form->unit_ms) {
+        reply_error_format(context->reply, "ERR invalid expire time in '%s' command", context->command->name);
+        return false;
+    }
+    const int64_t due_ms = base_ms + number * request->form->unit_ms - offset_ms;
+    request->due_ms = due_ms > 0 ? (uint64_t)due_ms : 1;
+    request->sets_time = true;
+    return true;
+}
+
+/* FIELDS, their number, and `step` arguments for each, up to the end. */
+static bool read_fields(struct request *request, uint32_t at, uint32_t step, const char *bad_number)
+{
+    const struct argument *arguments = request->open.context->arguments;
+    const uint32_t count = request->open.context->arguments_count;
+    int64_t number;
+    if (at + 1 >= count || !command_word_is(&arguments[at], "fields")) {
+        return refuse(request, "ERR Mandatory argument FIELDS is missing or not at the right position");
+    }
+    if (!number_parse_int64(arguments[at + 1].bytes, arguments[at + 1].size, &number) || number < 1) {
+        return refuse(request, bad_number);
+    }
+    request->first = at + 2;
+    return (number <= count && number * step == count - request->first) ||
+           refuse(request, step == 1 ? "ERR The `numfields` parameter must match the number of arguments"
+                                     : "ERR wrong number of arguments");
+}
+
+static bool read_only_fields(struct request *request, uint32_t at)
+{
+    return read_fields(request, at, 1, "ERR Number of fields must be a positive integer");
+}
+
+static const struct time_form *find_time_form(const struct argument *word)
+{
+    for (size_t i = 0; i < TIME_FORMS_COUNT; i++) {
+        if (command_word_is(word, TIME_FORMS[i].word)) {
+            return &TIME_FORMS[i];
+        }
+    }
+    return NULL;
+}
+
+/* ---- what all share ---- */
+
+static bool begin(struct request *request, struct command_context *context, const struct time_form *form)
+{
+    request->form = form;
+    request->condition = ALWAYS;
+    request->due_ms = 0;
+    request->sets_time = request->has_changed = false;
+    return open_key_begin(&request->open, context, &context->arguments[1], COLLECTION_HASH);
+}
+
+static void end(struct request *request)
+{
+    if (request->has_changed) {
+        open_key_save(&request->open);
+    }
+    open_key_end(&request->open);
+}
+
+/* Of a field that is there. True: the time has passed, and the field is gone. */
+static bool set_time(struct request *request, struct argument field)
+{
+    struct collection *it = &request->open.it;
+    const bool has_passed = request->due_ms != 0 && request->due_ms <= request->open.context->log_time_ms;
+    if (has_passed) {
+        (void)collection_remove(it, field);
+    } else if (field_times_get(it, field) != request->due_ms) {
+        field_times_set(it, field, request->due_ms);
+    } else if (request->due_ms == 0) {
+        return false;
+    }
+    request->has_changed = true;
+    open_key_maybe_pause(&request->open);
+    return has_passed;
+}
+
+/* Answers a number for each field. `tell` gets those that are there, with their time. */
+static void answer_each(struct request *request,
+                        int64_t (*tell)(struct request *request, struct argument field, uint64_t due_ms))
+{
+    const struct command_context *context = request->open.context;
+    struct item item;
+    reply_array(context->reply, context->arguments_count - request->first);
+    for (uint32_t i = request->first; i < context->arguments_count; i++) {
+        const struct argument field = context->arguments[i];
+        const bool is_there = collection_find(&request->open.it, field, &item);
+        reply_integer(context->reply,
+                      is_there ? tell(request, field, field_times_get(&request->open.it, field)) : NO_FIELD);
+    }
+}
+
+/* ---- HEXPIRE, HPERSIST ---- */
+
+/* A field without a time expires after all others. */
+static int64_t expire_field(struct request *request, struct argument field, uint64_t due_ms)
+{
+    const bool applies[] = {
+        [NX] = due_ms == 0,
+        [XX] = due_ms != 0,
+        [GT] = due_ms != 0 && request->due_ms > due_ms,
+        [LT] = due_ms == 0 || request->due_ms < due_ms,
+        [ALWAYS] = true,
+    };
+    return !applies[request->condition] ? 0 : set_time(request, field) ? 2 : 1;
+}
+
+static void expire(struct command_context *context, const struct time_form *form)
+{
+    static const char *const CONDITIONS[] = {[NX] = "nx", [XX] = "xx", [GT] = "gt", [LT] = "lt"};
+    struct request request;
+    if (!begin(&request, context, form)) {
+        return;
+    }
+    for (int i = NX; i < ALWAYS; i++) {
+        request.condition =
+            command_word_is(&context->arguments[3], CONDITIONS[i]) ? (enum condition)i : request.condition;
+    }
+    if (read_time(&request, &context->arguments[2]) &&
+        read_fields(&request, request.condition == ALWAYS ? 3 : 4, 1,
+                    "ERR Parameter `numFields` should be greater than 0")) {
+        answer_each(&request, expire_field);
+    }
+    end(&request);
+}
+
+void command_hexpire(struct command_context *context)
+{
+    expire(context, &TIME_FORMS[EX]);
+}
+
+void command_hpexpire(struct command_context *context)
+{
+    expire(context, &TIME_FORMS[PX]);
+}
+
+void command_hexpireat(struct command_context *context)
+{
+    expire(context, &TIME_FORMS[EXAT]);
+}
+
+void command_hpexpireat(struct command_context *context)
+{
+    expire(context, &TIME_FORMS[PXAT]);
+}
+
+static int64_t persist_field(struct request *request, struct argument field, uint64_t due_ms)
+{
+    (void)set_time(request, field);
+    return due_ms == 0 ? NO_TIME : 1;
+}
+
+/* For commands that have nothing but fields behind their key. */
+static void run_for_each(struct command_context *context, const struct time_form *form,
+                         int64_t (*tell)(struct request *request, struct argument field, uint64_t due_ms))
+{
+    struct request request;
+    if (begin(&request, context, form)) {
+        if (read_only_fields(&request, 2)) {
+            answer_each(&request, tell);
+        }
+        end(&request);
+    }
+}
+
+void command_hpersist(struct command_context *context)
+{
+    run_for_each(context, NULL, persist_field);
+}
+
+/* ---- HTTL. Seconds are rounded up ---- */
+
+static int64_t tell_time(struct request *request, struct argument field, uint64_t due_ms)
+{
+    const struct command_context *context = request->open.context;
+    const int64_t base_ms = request->form->is_moment     ? -map_get_meta(context->map)->clock_offset_ms
+                            : context->clock_ms < due_ms ? (int64_t)context->clock_ms
+                                                         : (int64_t)due_ms;
+    (void)field;
+    return due_ms == 0 ? NO_TIME
+                       : ((int64_t)due_ms - base_ms + request->form->unit_ms - 1) / request->form->unit_ms;
+}
+
+void command_httl(struct command_context *context)
+{
+    run_for_each(context, &TIME_FORMS[EX], tell_time);
+}
+
+void command_hpttl(struct command_context *context)
+{
+    run_for_each(context, &TIME_FORMS[PX], tell_time);
+}
+
+void command_hexpiretime(struct command_context *context)
+{
+    run_for_each(context, &TIME_FORMS[EXAT], tell_time);
+}
+
+void command_hpexpiretime(struct command_context *context)
+{
+    run_for_each(context, &TIME_FORMS[PXAT], tell_time);
+}
+
+/* ---- HGETDEL, HGETEX ---- */
+
+/* The values are weighed first: a command that is refused has changed nothing. */
+static void get_fields(struct request *request)
+{
+    struct command_context *context = request->open.context;
+    struct item item;
+    for (uint32_t i = request->first; i < context->arguments_count; i++) {
+        if (collection_find(&request->open.it, context->arguments[i], &item) &&
+            !items_may_read(context, item.b.size)) {
+            return;
+        }
+        open_key_maybe_pause(&request->open);
+    }
+    reply_array(context->reply, context->arguments_count - request->first);
+    for (uint32_t i = request->first; i < context->arguments_count; i++) {
+        if (!collection_find(&request->open.it, context->arguments[i], &item)) {
+            reply_null(context->reply);
+            continue;
+        }
+        reply_bulk(context->reply, item.b.bytes, item.b.size);
+        if (request->sets_time) {
+            (void)set_time(request, context->arguments[i]);
+        }
+    }
+}
+
+void command_hgetdel(struct command_context *context)
+{
+    struct request request;
+    if (!begin(&request, context, NULL)) {
+        return;
+    }
+    request.sets_time = true;
+    request.due_ms = 1; /* long ago */
+    if (read_only_fields(&request, 2)) {
+        get_fields(&request);
+    }
+    end(&request);
+}
+
+void command_hgetex(struct command_context *context)
+{
+    struct request request;
+    if (!begin(&request, context, find_time_form(&context->arguments[2]))) {
+        return;
+    }
+    request.sets_time = command_word_is(&context->arguments[2], "persist");
+    const uint32_t at = request.form != NULL ? 4 : request.sets_time ? 3 : 2;
+    if ((request.form == NULL || read_time(&request, &context->arguments[3])) &&
+        read_only_fields(&request, at)) {
+        get_fields(&request);
+    }
+    end(&request);
+}
+
+/* ---- HSETEX ---- */
+
+static bool read_setex(struct request *request)
+{
+    const struct command_context *context = request->open.context;
+    const struct argument *arguments = context->arguments;
+    bool has_time = false;
+    uint32_t at = 2;
+    request->sets_time = true;
+    for (; at + 1 < context->arguments_count && !command_word_is(&arguments[at], "fields"); at++) {
+        const struct argument *word = &arguments[at];
+        request->form = find_time_form(word);
+        if (command_word_is(word, "fnx") || command_word_is(word, "fxx")) {
+            if (request->condition != ALWAYS) {
+                return refuse(request, "ERR Only one of FXX or FNX arguments can be specified");
+            }
+            request->condition = command_word_is(word, "fnx") ? NX : XX;
+        } else if (request->form == NULL && !command_word_is(word, "keepttl")) {
+            reply_error_format(context->reply, "ERR unknown argument: %.*s",
+                               word->size < 128 ? (int)word->size : 128, (const char *)word->bytes);
+            return false;
+        } else if (has_time) {
+            return refuse(request,
+                          "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
+        } else {
+            has_time = true;
+            request->sets_time = false;
+            if (request->form != NULL && !read_time(request, &arguments[++at])) {
+                return false;
+            }
+        }
+    }
+    return read_fields(request, at, 2, "ERR invalid number of fields");
+}
+
+/* False: the condition does not hold for all fields. */
+static bool set_fields(struct request *request)
+{
+    const struct command_context *context = request->open.context;
+    struct item item;
+    for (uint32_t i = request->first; i < context->arguments_count && request->condition != ALWAYS; i += 2) {
+        if (collection_find(&request->open.it, context->arguments[i], &item) != (request->condition == XX)) {
+            return false;
+        }
+        open_key_maybe_pause(&request->open);
+    }
+    for (uint32_t i = request->first; i < context->arguments_count; i += 2) {
+        (void)collection_put(&request->open.it,
+                             &(struct item){context->arguments[i], context->arguments[i + 1]});
+        open_key_maybe_pause(&request->open);
+        if (request->sets_time) {
+            (void)set_time(request, context->arguments[i]);
+        }
+    }
+    request->has_changed = true;
+    return true;
+}
+
+void command_hsetex(struct command_context *context)
+{
+    struct request request;
+    if (!begin(&request, context, NULL)) {
+        return;
+    }
+    if (read_setex(&request) && open_key_has_room(&request.open, context->arguments_count / 2)) {
+        reply_integer(context->reply, set_fields(&request) ? 1 : 0);
+    }
+    end(&request);
+}
