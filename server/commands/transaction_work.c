@@ -58,8 +58,8 @@ static uint64_t size_of(const struct sizes *sizes, uint8_t database, const struc
     uint32_t *place = place_of(sizes, database, key);
     uint64_t present = 0;
     if (*place == 0) {
-        (void)map_value_size(sizes->map, sizes->databases[database], key->bytes, key->size,
-                             !map_is_cold(sizes->map), &present);
+        (void)map_record_size(sizes->map, sizes->databases[database], key->bytes, key->size,
+                              !map_is_cold(sizes->map), &present);
         *place = (uint32_t)present + 1;
     }
     return *place - 1;

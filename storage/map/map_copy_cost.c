@@ -51,3 +51,11 @@ bool map_value_size(struct map *map, unsigned database, const uint8_t *key, size
     const struct map_name name = map_name_key(map, name_bytes, key, key_size);
     return find_size(map, map_part_of(map, database), &name, may_wait, true, bytes);
 }
+
+bool map_record_size(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
+                     uint64_t *bytes)
+{
+    uint8_t name_bytes[MAP_NAME_BYTES_MAX];
+    const struct map_name name = map_name_key(map, name_bytes, key, key_size);
+    return find_size(map, map_part_of(map, database), &name, may_wait, false, bytes);
+}

@@ -21,5 +21,8 @@ bool map_copy_cost(struct map *map, unsigned database, const uint8_t *key, size_
  * above. */
 bool map_value_size(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
                     uint64_t *bytes);
+/* The same without the elements of a tree: what a command reads or copies that is not for collections. */
+bool map_record_size(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
+                     uint64_t *bytes);
 
 #endif
