@@ -126,7 +126,7 @@ static int docs_parse_token(struct docs_tree *tree)
         *docs_end(tree, &first) = name;
     }
     int node = first;
-    if (docs_count(tree, first) != 1) {
+    if (first == DOCS_NODE_NONE || tree->nodes[first].next != DOCS_NODE_NONE) {
         node = docs_add(tree, first == DOCS_NODE_NONE ? DOCS_TOKEN : DOCS_BLOCK);
         tree->nodes[node].first_child = first;
         for (size_t i = 0; i < sizeof token; i++) {
