@@ -151,13 +151,25 @@ struct item collection_scored_item(struct collection *it, const struct item *ite
 
 /* ---- one item ---- */
 
+/* In a small sorted set. Members often begin alike, so their last bytes are compared first. */
 static bool find_scored(struct collection *it, struct argument member, struct item *found)
 {
-    struct tree_walk walk;
-    tree_walk_begin(&walk, &it->items, 0, false);
-    while (tree_walk_next(&walk, found) && collection_show_item(it, found)) {
-        if (argument_compare(found->a, member) == 0) {
-            return true;
+    const size_t size = SCORE_BYTES + member.size;
+    struct map_node leaf;
+    if (!tree_nodes_get(&it->nodes, 0, 0, &leaf)) {
+        return false;
+    }
+    struct node_item read = {.end = leaf.bytes + NODE_HEAD_BYTES};
+    for (uint32_t left = node_entries(leaf.bytes); left > 0; left--) {
+        if (!node_read_item(read.end, leaf.bytes + leaf.size, &read) || read.item.a.size < SCORE_BYTES) {
+            return tree_nodes_damaged(&it->nodes);
+        }
+        const uint8_t *bytes = read.item.a.bytes;
+        if (read.item.a.size == size &&
+            (member.size == 0 || (bytes[size - 1] == member.bytes[member.size - 1] &&
+                                  memcmp(bytes + SCORE_BYTES, member.bytes, member.size) == 0))) {
+            *found = read.item;
+            return collection_show_item(it, found);
         }
     }
     return false;
@@ -208,17 +220,17 @@ static void take_out_scored(struct collection *it, const struct item *item)
     (void)collection_take_out(&it->items, collection_scored_item(it, item).a);
 }
 
-static bool put_scored(struct collection *it, const struct item *item)
+void collection_put_scored(struct collection *it, const struct item *item, const struct item *found)
 {
     uint8_t score[SCORE_BYTES];
-    struct item old;
-    const bool is_there = collection_find(it, item->a, &old), is_large = it->members.levels > 0;
+    const struct item old = {item->a, {score, SCORE_BYTES}};
+    const bool is_there = found != NULL, is_large = it->members.levels > 0;
+    assert(it->type == COLLECTION_SORTED_SET);
     if (is_there) {
-        if (argument_compare(old.b, item->b) == 0) {
-            return false;
+        if (argument_compare(found->b, item->b) == 0) {
+            return;
         }
-        memcpy(score, old.b.bytes, SCORE_BYTES);
-        old = (struct item){item->a, {score, SCORE_BYTES}};
+        memcpy(score, found->b.bytes, SCORE_BYTES);
     }
     /* A small one must not grow for a moment, and a large one must not be empty for a moment. */
     if (is_there && !is_large) {
@@ -234,6 +246,13 @@ static bool put_scored(struct collection *it, const struct item *item)
     } else if (it->nodes.has_id) {
         collection_add_members(it);
     }
+}
+
+static bool put_scored(struct collection *it, const struct item *item)
+{
+    struct item found;
+    const bool is_there = collection_find(it, item->a, &found);
+    collection_put_scored(it, item, is_there ? &found : NULL);
     return !is_there;
 }
 

@@ -117,7 +117,7 @@ static void put_many_scored(struct collection *it, const struct item *items, siz
     struct item found;
     for (size_t i = 0; i < count; i++) {
         if (is_large && collection_find(it, items[i].a, &found)) {
-            (void)collection_put(it, &items[i]);
+            collection_put_scored(it, &items[i], &found);
         } else {
             add_copy(&all, &items[i]);
         }

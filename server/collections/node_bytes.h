@@ -96,14 +96,24 @@ static inline bool node_read_child(const uint8_t *at, const uint8_t *end, struct
 void node_append_item(struct byte_buffer *to, const struct item *item);
 void node_append_child(struct byte_buffer *to, uint64_t number, uint64_t items, struct argument least);
 
-/* As memcmp, and the shorter first. Most keys differ in their first byte. */
+/* As memcmp, and the shorter first. Keys of inner nodes have few bytes, and most others differ in their first
+ * eight: a hash, or a score. */
 static inline int argument_compare(struct argument left, struct argument right)
 {
     const size_t common = left.size < right.size ? left.size : right.size;
     int order = 0;
-    if (common > 0) {
-        order = left.bytes[0] - right.bytes[0];
-        order = order != 0 ? order : memcmp(left.bytes, right.bytes, common);
+    if (common < sizeof(uint64_t)) {
+        for (size_t i = 0; i < common; i++) {
+            if (left.bytes[i] != right.bytes[i]) {
+                return left.bytes[i] - right.bytes[i];
+            }
+        }
+    } else {
+        const uint64_t one = storage_get_u64_big(left.bytes), other = storage_get_u64_big(right.bytes);
+        if (one != other) {
+            return one < other ? -1 : 1;
+        }
+        order = memcmp(left.bytes, right.bytes, common);
     }
     return order != 0 ? order : (left.size > right.size) - (left.size < right.size);
 }

@@ -36,25 +36,29 @@ static bool choose_child(const struct map_node *node, const struct target *targe
 {
     const uint8_t *const end = node->bytes + node->size;
     const uint32_t entries = node_entries(node->bytes);
-    struct node_child next;
+    struct node_child chosen, next; /* these and the counts are local, so that they stay in registers */
+    uint64_t before = path->before;
+    uint32_t index = 0;
     const uint8_t *at = node->bytes + NODE_HEAD_BYTES;
-    if (!node_read_child(at, end, child)) {
+    if (!node_read_child(at, end, &chosen)) {
         return false;
     }
-    while (step->child + 1 < entries) {
-        if (!node_read_child(child->end, end, &next)) {
+    for (; index + 1 < entries; index++) {
+        if (!node_read_child(chosen.end, end, &next)) {
             return false;
         }
-        if (is_behind(target, &next, path->before + child->items)) {
+        if (is_behind(target, &next, before + chosen.items)) {
             path->is_last = false;
             path->bound = next.least;
             break;
         }
-        path->before += child->items;
-        step->child++;
-        at = child->end;
-        *child = next;
+        before += chosen.items;
+        at = chosen.end;
+        chosen = next;
     }
+    *child = chosen;
+    path->before = before;
+    step->child = index;
     step->at = (size_t)(at - node->bytes);
     return true;
 }

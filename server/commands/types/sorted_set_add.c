@@ -40,11 +40,11 @@ static bool changes(struct adding *adding, double score)
     return is_other;
 }
 
-static void put(struct adding *adding, struct argument member)
+static void put(struct adding *adding, struct argument member, const struct item *found)
 {
     uint8_t score[SCORE_BYTES];
     score_write(score, adding->score);
-    (void)collection_put(&adding->open.it, &(struct item){member, {score, SCORE_BYTES}});
+    collection_put_scored(&adding->open.it, &(struct item){member, {score, SCORE_BYTES}}, found);
 }
 
 static void add_one(struct adding *adding, struct scored scored)
@@ -53,12 +53,12 @@ static void add_one(struct adding *adding, struct scored scored)
     adding->score = scored.score;
     if (collection_find(&adding->open.it, scored.member, &found)) {
         if (changes(adding, score_read(found.b.bytes))) {
-            put(adding, scored.member);
+            put(adding, scored.member, &found);
         }
     } else if ((adding->options & SORTED_SET_ADD_XX) != 0) {
         return;
     } else if (adding->collected.members == NULL) {
-        put(adding, scored.member);
+        put(adding, scored.member, NULL);
         adding->added++;
         adding->has_score = true;
     } else {
