@@ -14,6 +14,8 @@
 
 #include "collection.h"
 
+#define FIELD_TIMES_MOMENT_MS_MAX ((INT64_C(1) << 48) - 1) /* by the wall clock, as in Redis */
+
 /* Of a field that is there. */
 uint64_t field_times_get(struct collection *it, struct argument field);
 /* A time after now for a field that is there, or 0 for any field. collection_put() keeps a time. */

@@ -2,14 +2,21 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "dump_payload.h"
+#include "field_times.h"
 #include "item_limits.h"
 #include "key_access.h"
 #include "number_parse.h"
 #include "open_key.h"
 #include "rdb_collection.h"
 
+/* Payloads have moments of the wall clock. */
+static uint64_t moment_of(const struct command_context *context, uint64_t due_ms)
+{
+    return due_ms == 0 ? 0 : due_ms + (uint64_t)map_get_meta(context->map)->clock_offset_ms;
+}
+
 /* It is refused unless RESTORE would take it. */
-static void dump_collection(struct open_key *open, struct byte_buffer *payload)
+static void dump_collection(struct open_key *open, const struct map_value *value, struct byte_buffer *payload)
 {
     enum { BYTES_MAX = MAP_VALUE_BYTES_MAX + DUMP_PAYLOAD_FRAME_BYTES - DUMP_PAYLOAD_TAIL_BYTES };
     struct command_context *context = open->context;
@@ -17,10 +24,21 @@ static void dump_collection(struct open_key *open, struct byte_buffer *payload)
     struct collection_walk walk;
     struct item item;
     bool fits = open_key_count(open) <= ITEMS_WRITTEN_MAX;
-    rdb_collection_write_head(payload, type, open_key_count(open));
+    const bool has_times = collection_has_times(&open->it);
+    const uint64_t first_ms =
+        has_times ? moment_of(context, field_times_read_root(value->bytes).first_ms) : 0;
+    if (has_times) {
+        rdb_collection_write_timed_head(payload, first_ms, open_key_count(open));
+    } else {
+        rdb_collection_write_head(payload, type, open_key_count(open));
+    }
     collection_walk_begin(&walk, &open->it, 0, false);
     while (fits && collection_walk_next(&walk, &item) && items_may_look_at(context, 1) &&
            items_may_read(context, item.a.size + item.b.size)) {
+        if (has_times) {
+            rdb_collection_write_moment(payload, first_ms,
+                                        moment_of(context, field_times_get(&open->it, item.a)));
+        }
         rdb_collection_write_item(payload, type, &item);
         fits = byte_buffer_size(payload) <= BYTES_MAX;
     }
@@ -31,8 +49,9 @@ static void dump_collection(struct open_key *open, struct byte_buffer *payload)
             "Read it in parts, by HSCAN, SSCAN, ZSCAN or LRANGE";
     } else if (context->refusal == NULL) {
         dump_payload_seal(payload, 0,
-                          type == COLLECTION_SORTED_SET ? DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES
-                                                        : DUMP_PAYLOAD_VERSION_OLDEST);
+                          has_times                       ? DUMP_PAYLOAD_VERSION_OF_FIELD_TIMES
+                          : type == COLLECTION_SORTED_SET ? DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES
+                                                          : DUMP_PAYLOAD_VERSION_OLDEST);
     }
 }
 
@@ -48,7 +67,7 @@ void command_dump(struct command_context *context)
     if (map_type_is_collection(value.type)) {
         struct open_key open;
         open_key_begin_found(&open, context, key, &value);
-        dump_collection(&open, &payload);
+        dump_collection(&open, &value, &payload);
         open_key_end(&open);
     } else if (value.type == MAP_VALUE_STRING) {
         dump_payload_write(&payload, value.bytes, value.size,
@@ -166,6 +185,20 @@ static const char *restore_parse_expiry(const struct command_context *context, b
     return NULL;
 }
 
+static void store_moments(struct open_key *open, const struct rdb_collection *collection)
+{
+    const uint64_t *moments = (const uint64_t *)(const void *)collection->moments.bytes;
+    for (size_t i = 0; moments != NULL && i < collection->list.count; i++) {
+        const uint64_t due_ms = key_due_ms(open->context, key_expiry_at(open->context, moments[i]));
+        if (moments[i] != 0 && due_ms > open->context->log_time_ms) {
+            field_times_set(&open->it, collection->items[i].a, due_ms);
+        } else if (moments[i] != 0) {
+            (void)collection_remove(&open->it, collection->items[i].a);
+        }
+        open_key_maybe_pause(open);
+    }
+}
+
 static void store_collection(struct command_context *context, const struct rdb_collection *collection,
                              uint64_t expiry_ms)
 {
@@ -177,6 +210,7 @@ static void store_collection(struct command_context *context, const struct rdb_c
     open_key_begin_new(&open, context, &context->arguments[1], collection->type);
     open.expiry_ms = expiry_ms;
     (void)open_key_add(&open, collection->items, collection->list.count);
+    store_moments(&open, collection);
     open_key_save(&open);
     open_key_end(&open);
 }
@@ -215,7 +249,7 @@ static const char *restore_collection(struct command_context *context, uint64_t 
         error = TOO_LONG;
         break;
     }
-    item_list_deinit(&collection.list);
+    rdb_collection_deinit(&collection);
     return error;
 }
 

@@ -23,6 +23,7 @@ enum dump_payload_version {
     DUMP_PAYLOAD_VERSION_OLDEST = 6,           /* of Redis 2.6 */
     DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES = 8, /* of Redis 4.0 */
     DUMP_PAYLOAD_VERSION_OF_REDIS_7 = 10,
+    DUMP_PAYLOAD_VERSION_OF_FIELD_TIMES = 12, /* of Redis 7.4 */
 };
 
 /* Of a string. */

@@ -2,6 +2,7 @@
 #include "rdb_collection.h"
 
 #include "double_text.h"
+#include "field_times.h"
 #include "rdb_packed.h"
 #include "rdb_string.h"
 #include "storage_hash.h"
@@ -17,6 +18,8 @@ enum layout {
     LAYOUT_NODES,       /* a length, and so many packed strings */
     LAYOUT_KINDS,       /* the same, and a length before each tells whether it is packed, or one element */
 };
+
+enum { FORM_TIMED_HASH = 24, FORM_TIMED_PACKED_HASH = 25 };
 
 static const struct form {
     uint8_t number;
@@ -38,6 +41,8 @@ static const struct form {
     {17, COLLECTION_SORTED_SET, LAYOUT_PACKED, RDB_LISTPACK},
     {18, COLLECTION_LIST, LAYOUT_KINDS, RDB_LISTPACK},
     {20, COLLECTION_SET, LAYOUT_PACKED, RDB_LISTPACK},
+    {.number = FORM_TIMED_HASH, .type = COLLECTION_HASH, .layout = LAYOUT_PLAIN},
+    {FORM_TIMED_PACKED_HASH, COLLECTION_HASH, LAYOUT_PACKED, RDB_LISTPACK},
 };
 enum { FORMS_COUNT = sizeof FORMS / sizeof FORMS[0] };
 
@@ -64,6 +69,19 @@ void rdb_collection_write_item(struct byte_buffer *to, enum collection_type type
     }
 }
 
+void rdb_collection_write_timed_head(struct byte_buffer *to, uint64_t first_ms, uint64_t count)
+{
+    uint8_t head[1 + sizeof first_ms] = {FORM_TIMED_HASH};
+    storage_put_u64(head + 1, first_ms);
+    byte_buffer_append(to, head, sizeof head);
+    rdb_length_write(to, count);
+}
+
+void rdb_collection_write_moment(struct byte_buffer *to, uint64_t first_ms, uint64_t moment_ms)
+{
+    rdb_length_write(to, moment_ms == 0 ? 0 : moment_ms - first_ms + 1);
+}
+
 /* ---- items ---- */
 
 struct reading {
@@ -75,6 +93,8 @@ struct reading {
     struct byte_buffer string;         /* the last one */
     struct byte_buffer name;           /* a field or member that waits for the rest of its item */
     bool has_name;
+    bool lacks_moment; /* of the last field of a packed hash */
+    uint64_t first_ms;
 };
 
 static bool require(struct reading *reading, bool holds, enum rdb_collection_result otherwise)
@@ -124,17 +144,30 @@ static void add_score_text(struct reading *reading, struct argument digits)
     }
 }
 
+static void add_moment(struct reading *reading, uint64_t moment_ms)
+{
+    reading->lacks_moment = false;
+    if (is_well(reading, moment_ms <= FIELD_TIMES_MOMENT_MS_MAX)) {
+        byte_buffer_append(&reading->collection->moments, &moment_ms, sizeof moment_ms);
+    }
+}
+
 static void add_string(struct reading *reading, struct argument string)
 {
     const enum collection_type type = reading->form->type;
     if (type == COLLECTION_LIST || type == COLLECTION_SET) {
         add_item(reading, string, (struct argument){0});
+    } else if (reading->lacks_moment) {
+        uint64_t moment_ms;
+        add_moment(reading,
+                   number_parse_uint64(string.bytes, string.size, &moment_ms) ? moment_ms : UINT64_MAX);
     } else if (!reading->has_name) {
         byte_buffer_consume(&reading->name, byte_buffer_size(&reading->name));
         byte_buffer_append(&reading->name, string.bytes, string.size);
         reading->has_name = true;
     } else if (type == COLLECTION_HASH) {
         add_item(reading, view(&reading->name), string);
+        reading->lacks_moment = reading->form->number == FORM_TIMED_PACKED_HASH;
     } else {
         add_score_text(reading, string);
     }
@@ -212,6 +245,15 @@ static void read_score(struct reading *reading)
     }
 }
 
+static void read_moment(struct reading *reading)
+{
+    uint64_t after_ms = 0;
+    if (is_well(reading,
+                rdb_length_read(&reading->reader, &after_ms) && after_ms <= FIELD_TIMES_MOMENT_MS_MAX)) {
+        add_moment(reading, after_ms == 0 ? 0 : reading->first_ms + after_ms - 1);
+    }
+}
+
 /* One of those that the length at the beginning counts. */
 static void read_part(struct reading *reading)
 {
@@ -220,6 +262,9 @@ static void read_part(struct reading *reading)
     switch (reading->form->layout) {
     case LAYOUT_PLAIN:
     case LAYOUT_TEXT_SCORES:
+        if (reading->form->number == FORM_TIMED_HASH) {
+            read_moment(reading);
+        }
         read_plain(reading);
         if (reading->has_name) {
             (reading->form->type == COLLECTION_HASH ? read_plain : read_score)(reading);
@@ -255,12 +300,16 @@ enum rdb_collection_result rdb_collection_read(struct argument bytes,
                               .collection = collection,
                               .reader = storage_reader_init(bytes.bytes + 1, bytes.size - 1)};
     uint64_t parts = 1;
+    if (form->number == FORM_TIMED_HASH || form->number == FORM_TIMED_PACKED_HASH) {
+        reading.first_ms = storage_read_u64(&reading.reader);
+    }
     (void)is_well(&reading, form->layout == LAYOUT_PACKED || rdb_length_read(&reading.reader, &parts));
     for (; parts > 0 && reading.result == RDB_COLLECTION_OK; parts--) { /* each takes a byte at least */
         read_part(&reading);
     }
     const size_t count = collection->list.count;
-    if (is_well(&reading, storage_reader_ended_well(&reading.reader) && !reading.has_name && count > 0)) {
+    if (is_well(&reading, storage_reader_ended_well(&reading.reader) && !reading.has_name &&
+                              !reading.lacks_moment && count > 0)) {
         collection->type = form->type;
         collection->items = item_list_finish(&collection->list);
         (void)is_well(&reading, form->type == COLLECTION_LIST ||
@@ -269,4 +318,10 @@ enum rdb_collection_result rdb_collection_read(struct argument bytes,
     byte_buffer_deinit(&reading.name);
     byte_buffer_deinit(&reading.string);
     return reading.result;
+}
+
+void rdb_collection_deinit(struct rdb_collection *collection)
+{
+    item_list_deinit(&collection->list);
+    byte_buffer_deinit(&collection->moments);
 }

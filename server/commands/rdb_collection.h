@@ -2,8 +2,10 @@
  * no map and no client.
  *
  * The plain form is a length, and then strings (rdb_string.h): an element, a field and its value, or a member
- * and its score of 8 bytes. kvd writes only that. It reads all forms that Redis 6 to 8 write, but for those of
- * hashes whose fields expire.
+ * and its score of 8 bytes. kvd writes only that, and reads all forms that Redis 6 to 8 write.
+ *
+ * A hash whose fields expire begins with the earliest moment (8 bytes). Before each field stands a length: 0,
+ * or one more than its moment is after that one. Packed, a field's moment follows its value.
  */
 #ifndef RDB_COLLECTION_H
 #define RDB_COLLECTION_H
@@ -18,12 +20,13 @@ struct rdb_collection_limits {
     uint64_t hash_seed; /* for finding repeated members; a client cannot know it */
 };
 
-/* {0} before it is read. The caller releases `list`, whatever the result is. */
+/* {0} before it is read. The caller releases it, whatever the result is. */
 struct rdb_collection {
     enum collection_type type;
     struct item_list list;
-    const struct item *items; /* those of `list`, if the result is RDB_COLLECTION_OK */
-    uint64_t bytes;           /* as bytes_max counts them */
+    const struct item *items;   /* those of `list`, if the result is RDB_COLLECTION_OK */
+    struct byte_buffer moments; /* empty, or a uint64_t for each field: when it expires; 0: never */
+    uint64_t bytes;             /* as bytes_max counts them */
 };
 
 enum rdb_collection_result {
@@ -41,8 +44,13 @@ enum rdb_collection_result rdb_collection_read(struct argument bytes,
                                                struct rdb_collection *collection)
     __attribute__((warn_unused_result));
 
+void rdb_collection_deinit(struct rdb_collection *collection);
+
 /* The type, and what stands before so many items. */
 void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type, uint64_t count);
 void rdb_collection_write_item(struct byte_buffer *to, enum collection_type type, const struct item *item);
+/* For a hash whose fields expire: its head, and what stands before each item. */
+void rdb_collection_write_timed_head(struct byte_buffer *to, uint64_t first_ms, uint64_t count);
+void rdb_collection_write_moment(struct byte_buffer *to, uint64_t first_ms, uint64_t moment_ms);
 
 #endif

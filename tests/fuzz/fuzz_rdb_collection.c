@@ -39,7 +39,7 @@ static void travel(const struct rdb_collection *read)
         check(argument_compare(again.items[i].a, read->items[i].a) == 0);
         check(argument_compare(again.items[i].b, read->items[i].b) == 0);
     }
-    item_list_deinit(&again.list);
+    rdb_collection_deinit(&again);
     byte_buffer_deinit(&plain);
 }
 
@@ -50,7 +50,7 @@ static void try_value(const uint8_t *bytes, size_t size)
         travel(&read);
     }
     check(read.list.count <= LIMITS.items_max && read.bytes <= LIMITS.bytes_max);
-    item_list_deinit(&read.list);
+    rdb_collection_deinit(&read);
 }
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)

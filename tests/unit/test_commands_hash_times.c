@@ -99,6 +99,29 @@ static void a_read_waits_for_the_log_when_a_field_is_due_by_the_clock(void **sta
     assert_true(testing->met_due_key);
 }
 
+static void times_travel_with_a_dump(void **state)
+{
+    struct commands_testing *testing = *state;
+    uint8_t payload[128];
+    map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
+    map_set_rules_version(testing->map, COMMAND_RULES_VERSION_OF_COLLECTIONS);
+    map_end_entry(testing->map, 0);
+    expect(testing, "HSET h a 1 b 2 c 3", ":3\r\n");
+    expect(testing, "HPEXPIRE h 10 FIELDS 1 a", "*1\r\n:1\r\n");
+    expect(testing, "HPEXPIRE h 1000 FIELDS 1 b", "*1\r\n:1\r\n");
+    const char *reply = commands_run(testing, "DUMP h");
+    const size_t size = strtoul(reply + 1, NULL, 10);
+    assert_in_range(size, 1, sizeof payload);
+    memcpy(payload, strchr(reply, '\n') + 1, size);
+    const struct argument arguments[] = {{(const uint8_t *)"RESTORE", 7},
+                                         {(const uint8_t *)"r", 1},
+                                         {(const uint8_t *)"0", 1},
+                                         {payload, size}};
+    testing->log_time_ms += 10;
+    assert_string_equal(commands_run_arguments(testing, arguments, 4), "+OK\r\n");
+    expect(testing, "HPTTL r FIELDS 3 a b c", "*3\r\n:-2\r\n:990\r\n:-1\r\n");
+}
+
 enum { FIELDS = 400, ABSENT = 0, FOREVER = -1 };
 
 static uint32_t draw(uint64_t *random, uint32_t end)
@@ -180,6 +203,7 @@ int main(void)
         commands_test(fields_are_set_and_read_with_their_times),
         commands_test(the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field),
         commands_test(a_read_waits_for_the_log_when_a_field_is_due_by_the_clock),
+        commands_test(times_travel_with_a_dump),
         commands_test(random_changes_agree_with_a_model_whenever_the_purge_comes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -7,8 +7,6 @@
 #include "number_parse.h"
 #include "open_key.h"
 
-#define MOMENT_MS_MAX ((INT64_C(1) << 48) - 1) /* as in Redis */
-
 enum { MS_PER_SECOND = 1000, NO_FIELD = -2, NO_TIME = -1 };
 
 struct time_form {
@@ -52,7 +50,7 @@ static bool read_time(struct request *request, const struct argument *word)
     if (number < 0) {
         return refuse(request, "ERR invalid expire time, must be >= 0");
     }
-    if (number > (MOMENT_MS_MAX - base_ms) / request->form->unit_ms) {
+    if (number > (FIELD_TIMES_MOMENT_MS_MAX - base_ms) / request->form->unit_ms) {
         reply_error_format(context->reply, "ERR invalid expire time in '%s' command", context->command->name);
         return false;
     }
