@@ -197,7 +197,8 @@ $(B)/kvcli: $(B)/objects/client/main.o $(CLIENT_LIBRARIES)
 # Servers that pretend to be the version before this one, and the one after it, for tests of upgrades
 # (server/members/versions.c): they differ in the objects that say what a server knows.
 PRETEND_older := -DKVD_TEST_RULES_VERSION=1 -DKVD_TEST_BUS_VERSION=3 -DKVD_TEST_BOOK_VERSION=1
-PRETEND_newer := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)'
+PRETEND_newer := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
+	'-DKVD_TEST_NEW_COMMAND="swapdb"'
 PRETENDING := members/rules members/versions messages/members
 define pretend_rules
 $$(B)/objects/$(1)/%.o: server/%.c

@@ -27,6 +27,7 @@ void command_read_transaction(struct command_context *context);
 void command_effects(struct command_context *context);
 void command_script_elsewhere(struct command_context *context);
 uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t count);
+uint32_t command_rules_of_led_transaction(const struct argument *arguments, uint32_t count);
 
 /* commands_scripting.c */
 void command_add_scripts(struct command_context *context);

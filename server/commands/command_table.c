@@ -153,7 +153,7 @@ static const struct command LED_TRANSACTION = {
     .run = command_script_elsewhere,
     .group = "transactions",
     .rules = 5,
-    .rules_of = command_rules_of_transaction,
+    .rules_of = command_rules_of_led_transaction,
 };
 
 static const struct command ADD_USERS = {

@@ -64,12 +64,14 @@ const char *command_read_copy(const struct argument *arguments, uint32_t count, 
     return NULL;
 }
 
+/* Older members fail at the first other database, whatever follows it. */
 uint32_t command_copy_rules(const struct argument *arguments, uint32_t count)
 {
-    uint8_t database = 0;
-    bool replaces;
-    const char *error = command_read_copy(arguments, count, &replaces, &database);
-    return error == NULL && database != 0 ? COMMAND_RULES_VERSION_OF_DATABASES : 0;
+    uint32_t rules = 0;
+    for (uint32_t i = 3; rules == 0 && i + 1 < count; i++) {
+        rules = command_word_is(&arguments[i], "db") ? command_rules_of_database(&arguments[i + 1]) : 0;
+    }
+    return rules;
 }
 
 const char *command_check_copy(const struct command *command, const struct argument *arguments,

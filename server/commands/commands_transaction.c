@@ -56,14 +56,16 @@ struct argument *transaction_arguments(const struct command *transaction, struct
     return arguments;
 }
 
-/* What of it members have to know. A SELECT inside only matters to who waits for it. */
+/* What of it members have to know. A SELECT inside only matters to who waits for it. But older members stop
+ * reading at any command that has a database. */
 uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t count)
 {
     uint32_t rules = 0;
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     while (transaction_walk_next(&walk)) {
         const bool is_local = (walk.call.command->flags & COMMAND_LOCAL) != 0;
-        const uint32_t needed = is_local ? 0 : command_call_rules(&walk.call);
+        const uint32_t of_database = walk.call.database != 0 ? COMMAND_RULES_VERSION_OF_DATABASES : 0;
+        const uint32_t needed = is_local ? of_database : command_call_rules(&walk.call);
         rules = needed > rules ? needed : rules;
     }
     return rules;
@@ -101,15 +103,15 @@ static uint8_t *write_version(uint8_t *to, struct map_version version)
 }
 
 /* The one that begins at *at, which goes on to the next. False: there is none. */
-static bool read_watched(const struct byte_buffer *watched, size_t *at, struct watched_key *found)
+static bool read_watched_in(struct argument list, size_t *at, struct watched_key *found)
 {
-    const uint8_t *bytes = byte_buffer_front(watched) + *at;
-    const size_t left = byte_buffer_size(watched) - *at;
+    const size_t left = list.size - *at;
     uint32_t head, command;
     uint64_t index;
     if (left < WATCHED_FIXED_BYTES) {
         return false;
     }
+    const uint8_t *bytes = list.bytes + *at;
     memcpy(&head, bytes, sizeof head);
     const uint32_t size = le32toh(head) & UINT16_MAX;
     if (size > left - WATCHED_FIXED_BYTES) {
@@ -122,6 +124,27 @@ static bool read_watched(const struct byte_buffer *watched, size_t *at, struct w
     found->version = (struct map_version){.index = le64toh(index), .command = le32toh(command)};
     *at += WATCHED_FIXED_BYTES + size;
     return true;
+}
+
+static bool read_watched(const struct byte_buffer *watched, size_t *at, struct watched_key *found)
+{
+    const struct argument list = {.bytes = byte_buffer_front(watched), .size = byte_buffer_size(watched)};
+    return read_watched_in(list, at, found);
+}
+
+/* On its way to the leader it has the watched keys, which the leader has to be able to look up. */
+uint32_t command_rules_of_led_transaction(const struct argument *arguments, uint32_t count)
+{
+    const uint32_t rules = command_rules_of_transaction(arguments, count);
+    struct watched_key watched;
+    size_t at = 0;
+    while (rules < COMMAND_RULES_VERSION_OF_DATABASES && count > 1 &&
+           read_watched_in(arguments[1], &at, &watched)) {
+        if (watched.database != 0 || watched.key.size > MAP_SHORT_KEY_BYTES_MAX) {
+            return COMMAND_RULES_VERSION_OF_DATABASES;
+        }
+    }
+    return rules;
 }
 
 static struct map_version version_now(struct command_context *context, const struct argument *key)
@@ -159,7 +182,7 @@ static void append_watched(struct byte_buffer *list, const struct watched_key *w
 }
 
 /* The keys that one EXEC writes to several databases have the same version. So SWAPDB does not show by the
- * version. */
+ * version. Until the rules for it are in force, the leader may be one that does not know such an entry. */
 static void watch_database(struct command_context *context)
 {
     const bool has_others = map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_DATABASES;
@@ -254,9 +277,12 @@ bool transaction_is_unchanged(struct command_context *context)
     const uint8_t database = context->database;
     struct watched_key watched;
     size_t at = 0;
-    bool all_are = true;
+    bool all_are = true, is_early = true;
     while (all_are && read_watched(context->watched, &at, &watched)) {
-        all_are = is_unchanged(context, &watched);
+        /* Keys in front of all databases were watched before the first SWAPDB: see watch_database(). */
+        is_early = is_early && watched.version.command != IS_DATABASE;
+        all_are = is_unchanged(context, &watched) &&
+                  !(is_early && map_was_swapped_since(context->map, watched.database, 0));
     }
     context->database = database;
     return all_are && at == byte_buffer_size(context->watched);

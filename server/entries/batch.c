@@ -364,7 +364,7 @@ void batch_seal(struct replica *replica)
            (replica->map == NULL || !map_is_full(replica->map))) {
         struct batch *batch = replica->batches->unsealed.first;
         const bool had_room = batch_has_room(replica);
-        const uint32_t rules = versions_agreed(replica);
+        const uint32_t rules = versions_of_entry(replica, batch->rules_needed);
         if (rules < batch->rules_needed) { /* a member has left since: begin_write() looks again */
             if (has_forwarded(&replica->batches->unsealed)) {
                 (void)raft_transfer_leadership(replica->raft, RAFT_NODE_NONE); /* whose term gets them anew */

@@ -10,6 +10,12 @@
  * in the map's meta, and so in snapshots. They never go back: a new leader that has not applied the raise yet
  * may still write the older number, but the newer rules apply.
  *
+ * When. Rules up to RULES_RISING_UNASKED rise with the next entry. Later ones only add commands and forms, so
+ * they wait for an entry that needs them, and may be agreed but not in force for a long time. So whatever an
+ * older member would refuse or do differently must say so: also a read within a transaction, and what travels
+ * to the leader. A new cluster has no way back to keep open, and takes the newest rules at once: afterwards
+ * it could not while a member is away.
+ *
  * Commands. What older members do not know must not get into the log before: the command table says what a
  * command needs (command_rules_needed()). It is refused as long as that is not agreed, and an entry that has
  * it leaves only if it still is. But a member that has just joined has not said yet what it knows, so the
@@ -28,6 +34,9 @@
 
 #include <inttypes.h>
 #include <stdio.h>
+#include <string.h>
+
+enum { RULES_RISING_UNASKED = COMMAND_RULES_VERSION_OF_USERS };
 
 /* Tests of upgrades build servers that pretend to be older or newer (kvd-older and kvd-newer in the
  * Makefile). */
@@ -78,6 +87,15 @@ uint32_t versions_agreed(const struct replica *replica)
     return least > in_force ? least : in_force;
 }
 
+uint32_t versions_of_entry(const struct replica *replica, uint32_t rules_needed)
+{
+    const uint32_t in_force = rules_in_force(replica), agreed = versions_agreed(replica);
+    const uint32_t unasked = in_force > RULES_RISING_UNASKED ? in_force : RULES_RISING_UNASKED;
+    /* Also if it has written before all members were heard: every release knows more than the first rules. */
+    const bool is_new = in_force == COMMAND_RULES_VERSION_MIN;
+    return is_new || rules_needed > unasked || agreed < unasked ? agreed : unasked;
+}
+
 /* ---- commands ------------------------------------------------------------------------------------ */
 
 /* Whoever keeps these rules from being agreed, as the end of a sentence. */
@@ -108,11 +126,30 @@ static void tell_obstacle(const struct replica *replica, uint32_t rules, char *b
 uint32_t versions_needed(const struct replica *replica, const struct command_call *call)
 {
     const uint32_t in_force = rules_in_force(replica);
-    if (in_force >= COMMAND_RULES_VERSION) { /* nearly always */
+#ifdef KVD_TEST_NEW_COMMAND /* kvd-newer pretends that its rules bring this one */
+    if (strcmp(call->command->name, KVD_TEST_NEW_COMMAND) == 0 && in_force < rules_known(replica)) {
+        return rules_known(replica);
+    }
+#endif
+    if (in_force >= COMMAND_RULES_VERSION) {
         return 0;
     }
     const uint32_t rules = command_call_rules(call);
     return rules > in_force ? rules : 0;
+}
+
+_Static_assert(MAP_SHORT_KEY_BYTES_MAX == 510, "the error says so");
+
+/* What makes a command need more than its name does. */
+static const char *tell_novelty(const struct command_call *call, uint32_t rules)
+{
+    if (call->command->rules >= rules) {
+        return "";
+    }
+    if (rules == COMMAND_RULES_VERSION_OF_DATABASES) {
+        return " with another database than 0 or a key over 510 bytes";
+    }
+    return " with these options";
 }
 
 const char *versions_refuse_command(const struct replica *replica, const struct command_call *call,
@@ -124,8 +161,7 @@ const char *versions_refuse_command(const struct replica *replica, const struct 
     }
     char subject[96] = "this node does not lead, and sending commands to the leader", obstacle[128];
     if (call->command->opcode != COMMAND_OPCODE_ORIGIN) {
-        (void)snprintf(subject, sizeof subject, "'%s'%s", call->command->name,
-                       call->command->rules < rules ? " with these options" : "");
+        (void)snprintf(subject, sizeof subject, "'%s'%s", call->command->name, tell_novelty(call, rules));
     }
     tell_obstacle(replica, rules, obstacle, sizeof obstacle);
     (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR %s needs rules version %" PRIu32 ", %s", subject,
@@ -133,11 +169,12 @@ const char *versions_refuse_command(const struct replica *replica, const struct 
     return buffer;
 }
 
-bool versions_are_awaited(const struct replica *replica)
+bool versions_are_awaited(const struct replica *replica, const struct command_call *call)
 {
-    const uint32_t in_force = rules_in_force(replica);
+    const uint32_t of_call = versions_needed(replica, call);
+    const uint32_t rules = of_call != 0 ? of_call : command_by_opcode(COMMAND_OPCODE_ORIGIN)->rules;
     bool are_awaited = replica->raft == NULL || !membership_is_settled(replica);
-    if (in_force >= rules_known(replica)) {
+    if (rules <= rules_in_force(replica) || rules > rules_known(replica)) {
         return false;
     }
     for (uint32_t i = 0; i < replica->membership->members.count; i++) {
@@ -148,7 +185,7 @@ bool versions_are_awaited(const struct replica *replica)
         }
         if (!has_announced(replica, peer)) {
             are_awaited = true;
-        } else if (peer->hello.rules_version <= in_force) {
+        } else if (peer->hello.rules_version < rules) {
             return false; /* it has to be upgraded first */
         }
     }
@@ -206,7 +243,7 @@ enum storage_status versions_check_start(const struct replica *replica, struct s
     (void)snprintf(
         error->text, sizeof error->text,
         "the data goes by rules of version %" PRIu32 ", and this kvd knows them up to version %" PRIu32
-        ": start this node with a newer kvd. All members had been upgraded; from there no way leads back",
+        ": start this node with a newer kvd. The newer rules are in use; from there no way leads back",
         used, rules_known(replica));
     return STORAGE_INCOMPATIBLE;
 }

@@ -13,18 +13,20 @@
 struct replica;
 
 uint16_t versions_bus(void); /* the newest bus version that this node speaks */
-/* For the leader: the rules to write into the next entry. The newest that all members know, or those in
- * force. */
+/* The newest rules that all members know, or those in force. */
 uint32_t versions_agreed(const struct replica *replica);
+/* Leader: the rules to write into the next entry, whose commands need these. Less than they need: not all
+ * members know them. */
+uint32_t versions_of_entry(const struct replica *replica, uint32_t rules_needed);
 /* The rules that this command needs; 0: those that are in force. */
 uint32_t versions_needed(const struct replica *replica, const struct command_call *call);
 /* Leader: NULL, or why this command may not go into the log: it needs rules that not all members know. The
  * error names the member; it lives in `buffer`. */
 const char *versions_refuse_command(const struct replica *replica, const struct command_call *call,
                                     char buffer[COMMAND_ERROR_BYTES_MAX]);
-/* Members may agree on newer rules in a moment: one that has just joined has not said yet what it knows, or
- * the members are changing. So a command that was refused for its rules may wait for that. */
-bool versions_are_awaited(const struct replica *replica);
+/* Members may agree in a moment on the rules that this command needs, or needs to travel to the leader: one
+ * that has just joined has not said yet what it knows, or the members are changing. So it may wait. */
+bool versions_are_awaited(const struct replica *replica, const struct command_call *call);
 void versions_fill_hello(const struct replica *replica, struct bus_hello *hello);
 bool versions_check_bus(const struct bus_hello *hello, struct bus_message *refused);
 bool versions_check_rules(const struct replica *replica, const struct bus_hello *hello,

@@ -79,7 +79,8 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
 /* The refusal is answered, or waits while it is not known yet which rules all members know. */
 static enum begin_result refuse(struct replica *replica, const struct request *request, const char *refusal)
 {
-    if (versions_are_awaited(replica) && !patience_with_leader_is_over(replica, request->client)) {
+    if (versions_are_awaited(replica, &request->call) &&
+        !patience_with_leader_is_over(replica, request->client)) {
         return WAIT_LEADER;
     }
     client_answer_error(replica, request->client, request->number, refusal);

@@ -26,7 +26,8 @@ bool map_knows_puts_since(const struct map *map, uint64_t moment)
 
 bool map_was_swapped_since(const struct map *map, unsigned database, uint64_t moment)
 {
-    return 2 * map_part_of(map, database)->is.swapped_index > moment;
+    const struct map_part *part = map_part_of(map, database);
+    return 2 * part->is.swapped_index > moment || part->is.number != database; /* ... or in the draft */
 }
 
 bool map_was_put_since(const struct map *map, unsigned database, const uint8_t *key, size_t key_size,

@@ -20,6 +20,8 @@ from test_snapshot import SHORT_LOG, leave_behind
 from workload import WriterLoad, Workload, describe_times
 
 OLDER_RULES = 1  # of kvd-older
+UNASKED_RULES = 6  # up to these they rise with any write; later ones when they are needed
+LONG_KEY = "k" * 511
 
 
 def pretender(name):
@@ -88,8 +90,8 @@ def tell_gaps(capsys, what, load, moments):
 @pytest.mark.seconds(200)
 def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
     """From the version before to this one, and on to the next. While they are mixed members change, and the older ones
-    can read what the newer ones write; one goes back, and up again. Then the new rules are on, by themselves, and there
-    is no way back."""
+    can read what the newer ones write; one goes back, and up again. The next version's rules wait for the command that
+    they bring, which kvd-newer takes SWAPDB for. Then there is no way back."""
     older, newer = pretender("kvd-older"), pretender("kvd-newer")
     with Growing(4, 3, {"checkpoint-idle": "200ms"}) as cluster:
         with start_rolling(cluster, older) as load:
@@ -114,7 +116,16 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
             this_rules = cluster.node(1).status()["rules_known"]
             assert this_rules > OLDER_RULES
             wait_for_rules(cluster, this_rules)
-            moments += roll(cluster, load, newer)
+
+            def expect_refused(upgraded):
+                cluster.tell("TRANSFER", upgraded.id)
+                wait_until(lambda: cluster.leader() is upgraded, 40, "the upgraded one leads")
+                assert "needs rules version %d" % (this_rules + 1) in upgraded.command("SWAPDB", 0, 0)
+
+            moments += roll(cluster, load, newer, expect_refused)
+            load.wait_for_success(time.monotonic(), wait_until)
+            assert rules(cluster) == [this_rules] * 3
+            assert cluster.leader().command("SWAPDB", 0, 0) == "OK"
             wait_for_rules(cluster, this_rules + 1)
             load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
@@ -170,7 +181,7 @@ def test_scans_expiries_and_snapshots_go_over_an_upgrade():
                 wait_until(lambda: cluster.leader() is first, 40, "the upgraded one leads")
         for command in (("RENAME", "moment", "other"), ("SCRIPT", "LOAD", "return 1"), ("FUNCTION", "LOAD", "#!lua name=a"),
                         ("SELECT", 1), ("MOVE", "moment", 1), ("SWAPDB", 0, 1)):
-            assert re.search(r"'%s'(?: with these options)? needs rules version \d+, which member [%d%d] does not know yet"
+            assert re.search(r"'%s'(?: with .*)? needs rules version \d+, which member [%d%d] does not know yet"
                              % (command[0].lower(), second.id, leader.id), first.command(*command))
         for node in (second, leader):
             restart_with(cluster, node, kvd_binary())
@@ -200,7 +211,7 @@ class PlainLoad(Workload):
     def _work(self, node):
         while not self.stopping:
             try:
-                with Connection("%s:%d" % (node.host, node.plain_port), 20) as client:
+                with plain(node) as client:
                     while not self.stopping:
                         self._round(client, node.id)
             except (ConnectionLost, ReplyTimeout):
@@ -219,35 +230,94 @@ class PlainLoad(Workload):
         self.counts[name] += 1
 
 
+def plain(node):
+    return Connection("%s:%d" % (node.host, node.plain_port), 20)
+
+
+def expect_no_way_back(cluster, node, released):
+    """The release does not start on the node's data, and leaves it whole."""
+    wait_until(lambda: (status := node.status()) and status["map_durable_index"] == status["applied_index"], 40,
+               "a checkpoint")
+    end_cleanly(node)
+    node.binary = released
+    node.start()
+    assert node.wait_exit() == EXIT_START
+    assert re.search(r"the data goes by rules of version \d+, and this kvd knows them up to version 6: start this node with a "
+                     r"newer kvd", node.last_log())
+    node.binary = kvd_binary()
+    node.start()
+    wait_until_caught_up(cluster, node)
+
+
 @pytest.mark.seconds(300)
-def test_members_are_upgraded_from_the_last_release(capsys):
+def test_members_are_upgraded_from_the_last_release_and_go_back_until_something_new_is_used(capsys):
     """Under load, at all kinds of listeners."""
     released = earlier.released(earlier.LAST_RELEASE)
-    with Growing(3, 3, plain=True) as cluster:
-        with start_rolling(cluster, released) as load, PlainLoad(cluster) as plain:
+    with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
+        with start_rolling(cluster, released) as load, PlainLoad(cluster) as plain_load:
             load.wait_for_success(0, wait_until)
             before = cluster.node(1).status()["rules_known"]
             wait_for_rules(cluster, before)  # a new cluster begins with the first rules
-            build = b"kvd_build:released"
-            assert build in cluster.node(1).command("INFO", "server")
+            moments = []
 
             def all_go_on(_=None):
-                plain.check()
-                counts = dict(plain.counts)
-                wait_until(lambda: all(plain.counts[name] > count + 3 for name, count in counts.items()), 40,
+                plain_load.check()
+                counts = dict(plain_load.counts)
+                wait_until(lambda: all(plain_load.counts[name] > count + 3 for name, count in counts.items()), 40,
                            "transactions and scripts at each node")
-
-            def is_mixed(_):
                 assert rules(cluster) == [before] * 3
-                all_go_on()
 
-            moments = roll(cluster, load, kvd_binary(), is_mixed)
+            for binary in (kvd_binary(), released, kvd_binary()):
+                moments += roll(cluster, load, binary, all_go_on)
+                load.wait_for_success(time.monotonic(), wait_until)
+                all_go_on()
+                for node in cluster.nodes:
+                    assert (b"kvd_build:released" in node.command("INFO", "server")) == (binary == released)
+                    durable = node.status()["applied_index"]  # the next version finds a checkpoint of this one
+                    wait_until(lambda: node.status()["map_durable_index"] >= durable, 40, "a checkpoint")
+            with plain(cluster.followers()[0]) as client:
+                assert client.pipeline([("SELECT", 1), ("SET", "k", "v")]) == ["OK", "OK"]
             wait_for_rules(cluster, cluster.node(1).status()["rules_known"])
             load.wait_for_success(time.monotonic(), wait_until)
-            all_go_on()
         check_all(cluster, load)
-        assert build not in cluster.node(1).command("INFO", "server")
-        tell_gaps(capsys, "3 restarts", load, moments)
+        tell_gaps(capsys, "9 restarts", load, moments)
+        expect_no_way_back(cluster, cluster.followers()[0], released)
+
+
+@pytest.mark.seconds(300)
+def test_nothing_new_reaches_the_last_release_and_a_long_key_ends_the_way_back():
+    """It would stop, or skip a write that the others carry out."""
+    released = earlier.released(earlier.LAST_RELEASE)
+    with Growing(3, 3, {"checkpoint-idle": "60m"}, plain=True) as cluster:
+        old, new = cluster.node(3), cluster.node(1)
+        old.binary = released
+        cluster.start()
+        assert cluster.leader().command("SET", "a", 1) == "OK"
+        for leader in (new, old):
+            cluster.tell("TRANSFER", leader.id)
+            wait_until(lambda: cluster.leader() is leader, 40, "another leader")
+            for commands in ([("MULTI",), ("SELECT", 1), ("SELECT", 0), ("INCR", "a"), ("EXEC",)],
+                             [("COPY", "a", "b", "DB", 1, "DB", 0)],
+                             [("SET", LONG_KEY, 1)]):
+                with plain(new) as client:
+                    assert "which member 3 does not know yet" in client.pipeline(commands)[-1], commands
+        with plain(new) as client:
+            exec_ = [("MULTI",), ("INCR", "a"), ("EXEC",)]
+            assert "which member 3 does not know yet" in client.pipeline([("WATCH", LONG_KEY), *exec_])[-1]
+            assert client.pipeline([("WATCH", "a"), *exec_])[-1] == [2]
+        cluster.wait_until_equal()
+        restart_with(cluster, old, kvd_binary())
+        assert cluster.leader().command("SET", LONG_KEY, 1) == "OK"
+        cluster.wait_until_equal()
+        end_cleanly(old)  # before a checkpoint: only its log has the new rules
+        old.binary = released
+        old.start()
+        wait_until(lambda: re.search(r"start it with a newer kvd|newer rules; upgrade this node", old.last_log()), 40, "a refusal")
+        old.kill9()
+        old.binary = kvd_binary()
+        old.start()
+        wait_until_caught_up(cluster, old)
+        assert old.read("GET", LONG_KEY) == b"1"
 
 
 def value_for_the_way_back(number):
@@ -307,6 +377,7 @@ def test_there_are_users_as_soon_as_no_member_is_of_the_first_release():
             load.wait_for_success(0, wait_until)
             roll(cluster, load, kvd_binary(), expect_refused)
             wait_until(lambda: cluster.leader().command(*order) == "OK", 40, "users")
+            wait_for_rules(cluster, UNASKED_RULES)
             for node in cluster.nodes:
                 with node.connect() as bob:
                     assert bob.command("AUTH", "bob", "pw") == "OK"

@@ -185,6 +185,32 @@ static void test_commands_that_come_back_keep_their_database(void **state)
     }
 }
 
+/* The script and the EXEC share an entry, so the SWAPDB is only in the draft when the keys are compared. */
+static void test_a_watched_key_changes_with_the_swap_of_a_script_just_before(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *clients[] = {cluster_connect(leader, CLUSTER_PLAIN_LISTENER),
+                                        cluster_connect(leader, CLUSTER_PLAIN_LISTENER)};
+    int aborted = 0;
+    for (int i = 0; i < 2; i++) { /* either may be read first */
+        struct cluster_client *watcher = clients[i], *swapper = clients[1 - i];
+        cluster_send_lines(watcher, (const char *const[]){"MULTI", "SELECT 1", "SET k 10", "SELECT 0",
+                                                          "SET k 0", "EXEC", "WATCH k", NULL});
+        cluster_run(cluster, 100);
+        cluster_forget_received(watcher);
+        cluster_send(swapper, "EVAL \"return redis.call('SWAPDB', 0, 1)\" 0");
+        cluster_send_lines(watcher, (const char *const[]){"MULTI", "INCR k", "EXEC", NULL});
+        cluster_run(cluster, 100);
+        assert_null(strstr(cluster_received(watcher), ":11"));
+        aborted += strstr(cluster_received(watcher), "*-1") != NULL;
+        cluster_forget_received(swapper);
+    }
+    assert_true(aborted > 0);
+    cluster_destroy(cluster);
+}
+
 /* ---- while not all members know databases -------------------------------------------------------- */
 
 static struct cluster *create_old(void)
@@ -200,8 +226,8 @@ static struct cluster *create_old(void)
 }
 
 static const char REFUSED[] =
-    "-ERR 'select' with these options needs rules version 7, which member 3 does not "
-    "know yet: upgrade it\r\n";
+    "-ERR 'select' with another database than 0 or a key over 510 bytes needs rules version 7, which "
+    "member 3 does not know yet: upgrade it\r\n";
 
 /* redis-cli -n 1 and others go on after the error. */
 static void test_without_databases_flushdb_leaves_database_0_alone(void **state)
@@ -249,7 +275,7 @@ static void test_a_client_leaves_a_database_that_a_member_knows_no_more(void **s
     assert_true(cluster_start_node(other));
     cluster_run(cluster, 1000);
     cluster_send(client, "SET a 1");
-    cluster_expect_prefix(client, "-ERR 'set' with these options needs rules version 7");
+    cluster_expect_prefix(client, "-ERR 'set' with another database than 0 or a key over 510 bytes needs");
     cluster_send_lines(client, (const char *const[]){"PING", "SELECT 0", "SET a 1", NULL});
     cluster_expect(client, "+PONG\r\n+OK\r\n+OK\r\n");
     cluster_destroy(cluster);
@@ -329,6 +355,7 @@ int main(void)
         cmocka_unit_test(test_keys_travel_between_databases),
         cmocka_unit_test(test_a_transaction_that_runs_again_begins_where_it_did),
         cmocka_unit_test(test_commands_that_come_back_keep_their_database),
+        cmocka_unit_test(test_a_watched_key_changes_with_the_swap_of_a_script_just_before),
         cmocka_unit_test(test_without_databases_flushdb_leaves_database_0_alone),
         cmocka_unit_test(test_a_client_leaves_a_database_that_a_member_knows_no_more),
         cmocka_unit_test(test_without_databases_a_script_takes_database_0_for_no_other_one),

@@ -1,0 +1,195 @@
+/* test_members_way_back.c: rules that only add things come into force with the first entry that needs them,
+ * and nothing that needs them gets into the log without saying so. */
+#include "command.h"
+#include "replica_cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { BEFORE = COMMAND_RULES_VERSION_OF_USERS, NEWEST = COMMAND_RULES_VERSION, LINES_MAX = 8 };
+
+#define X64      "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
+#define LONG_KEY X64 X64 X64 X64 X64 X64 X64 X64
+
+static void restart(struct cluster_node *node, uint32_t rules)
+{
+    cluster_crash(node);
+    node->cluster->defaults.rules_version_max = rules;
+    assert_true(cluster_start_node(node));
+    (void)cluster_await_leader(node->cluster);
+    cluster_run(node->cluster, 1000);
+}
+
+/* It has key `a` and goes by these rules; all its members know the newest. */
+static struct cluster *create_upgraded(uint32_t rules)
+{
+    struct cluster *cluster = cluster_create(3, 30);
+    cluster->defaults.rules_version_max = rules;
+    cluster_start_all(cluster);
+    (void)cluster_await_leader(cluster);
+    cluster_run(cluster, 1000);
+    cluster_tell_leader(cluster, "SET a 1", "+OK");
+    for (uint64_t id = 1; id <= 3; id++) {
+        restart(cluster_node(cluster, id), NEWEST);
+    }
+    return cluster;
+}
+
+static uint32_t rules_of(struct cluster *cluster)
+{
+    cluster_assert_equal(cluster);
+    return cluster_meta(cluster_await_leader(cluster))->rules_version;
+}
+
+/* Whether the replies to these lines contain the text. */
+static bool answers(struct cluster_node *node, const char *const *lines, const char *text)
+{
+    struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    cluster_send_lines(client, lines);
+    cluster_run(node->cluster, 200);
+    const bool has_it = strstr(cluster_received(client), text) != NULL;
+    cluster_disconnect(client);
+    return has_it;
+}
+
+static void test_what_was_there_before_leaves_the_way_back_open(void **state)
+{
+    (void)state;
+    static const char *const uses[][LINES_MAX] = {
+        {"SET b 1 PX 10", "COPY a c DB 0", "FLUSHDB", "FLUSHALL", "SET a 1", "ACL SETUSER bob on"},
+        {"WATCH a", "MULTI", "SELECT 0", "INCR a", "SELECT 1", "EXEC"},
+        {"ONCE token 60 INCR a", "EVAL \"redis.call('SELECT', 1) return redis.call('GET', 'a')\" 0"},
+        {"SELECT 1", "GET a", "DBSIZE", "SELECT 0", "SET a 1", "GET " LONG_KEY},
+        {"WATCH " LONG_KEY, "MULTI", "INCR a", "EXEC"},
+    };
+    struct cluster *cluster = create_upgraded(COMMAND_RULES_VERSION_OF_DURATIONS - 1);
+    cluster_tell_leader(cluster, "COPY a b", ":1"); /* it needs newer rules, but not the newest */
+    for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
+        assert_false(answers(cluster_find_leader(cluster), uses[i], "-E"));
+        assert_false(answers(cluster_follower(cluster, 0), uses[i], "-E"));
+        assert_int_equal(rules_of(cluster), BEFORE);
+    }
+    for (uint64_t id = 1; id <= 3; id++) {
+        restart(cluster_node(cluster, id), BEFORE);
+    }
+    cluster_tell_leader(cluster, "INCR a", ":4");
+    cluster_destroy(cluster);
+}
+
+static const char *const NEW_USES[][LINES_MAX] = {
+    {"SWAPDB 0 0"},
+    {"MOVE a 1"},
+    {"COPY a b DB 1"},
+    {"COPY a b DB 1 DB 0"},
+    {"MSET b 1 " LONG_KEY " 1"},
+    {"ONCE " LONG_KEY " 60 INCR a"},
+    {"ONCE token 60 SET " LONG_KEY " 1"},
+    {"MULTI", "SELECT 1", "SET a 1", "EXEC"},
+    {"MULTI", "SELECT 1", "SELECT 0", "INCR a", "EXEC"},
+    {"MULTI", "GET " LONG_KEY, "INCR a", "EXEC"},
+    {"EVAL \"redis.call('SELECT', 1) redis.call('SET', 'a', 1)\" 0"},
+    {"MULTI", "EVAL \"redis.call('DEL', 'b') redis.call('DEL', ARGV[1])\" 0 " LONG_KEY, "EXEC"},
+};
+enum { NEW_USES_COUNT = sizeof NEW_USES / sizeof NEW_USES[0] };
+
+static void test_the_first_use_of_something_new_brings_the_newest_rules(void **state)
+{
+    (void)state;
+    for (size_t i = 0; i < NEW_USES_COUNT; i++) {
+        struct cluster *cluster = create_upgraded(BEFORE);
+        struct cluster_node *node = i % 2 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
+        assert_false(answers(node, NEW_USES[i], "-E"));
+        if (rules_of(cluster) != NEWEST) {
+            fail_msg("use %zu has not brought the rules", i);
+        }
+        cluster_destroy(cluster);
+    }
+}
+
+static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
+{
+    (void)state;
+    static const char *const watches[] = {"WATCH " LONG_KEY, "MULTI", "INCR a", "EXEC", NULL};
+    struct cluster *cluster = create_upgraded(BEFORE);
+    restart(cluster_follower(cluster, 1), BEFORE);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    assert_true(answers(follower, watches, "needs rules version 7")); /* the leader might be the older one */
+    for (size_t i = 0; i < NEW_USES_COUNT; i++) {
+        if (!answers(leader, NEW_USES[i], "needs rules version 7") ||
+            !answers(follower, NEW_USES[i], "needs rules version 7")) {
+            fail_msg("use %zu was not refused", i);
+        }
+    }
+    assert_int_equal(rules_of(cluster), BEFORE);
+    cluster_destroy(cluster);
+}
+
+/* Other refusals do not wait for that member. */
+static void test_the_first_use_needs_all_members(void **state)
+{
+    (void)state;
+    static const char *const sets[] = {"SET a 1", NULL};
+    struct cluster *cluster = create_upgraded(BEFORE);
+    struct cluster_node *leader = cluster_find_leader(cluster), *away = cluster_follower(cluster, 0);
+    cluster_crash(away);
+    cluster_run(cluster, 1000);
+    assert_non_null(strstr(cluster_ask(leader, "SWAPDB 0 0"), "is not connected to say that it knows them"));
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_node(cluster, id)->room = CLUSTER_DISK_LOW;
+    }
+    (void)answers(leader, sets, ""); /* so the nodes notice it */
+    cluster_run(cluster, 2000);
+    assert_true(answers(cluster_await_leader(cluster), sets, "-OOM"));
+    cluster_destroy(cluster);
+}
+
+/* Also if its first write came before all were there. */
+static void test_a_new_cluster_can_use_everything_while_a_member_is_dead(void **state)
+{
+    (void)state;
+    for (uint32_t first = 0; first < 2; first++) {
+        struct cluster *cluster =
+            first == 0 ? cluster_create_led(3, 31) : create_upgraded(COMMAND_RULES_VERSION_MIN);
+        cluster_run(cluster, 1000);
+        cluster_tell_leader(cluster, "SET a 1", "+OK");
+        cluster_crash(cluster_follower(cluster, 0));
+        cluster_run(cluster, 1000);
+        cluster_tell_leader(cluster, "MOVE a 1", ":1");
+        cluster_destroy(cluster);
+    }
+}
+
+/* In between, the client could read another database's key. */
+static void test_a_watch_from_before_the_rules_sees_databases_change_places(void **state)
+{
+    (void)state;
+    for (int i = 0; i < 2; i++) {
+        struct cluster *cluster = create_upgraded(BEFORE);
+        struct cluster_node *node = i == 0 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
+        struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        cluster_send(client, "WATCH a");
+        cluster_expect(client, "+OK\r\n");
+        cluster_tell_leader(cluster, "SWAPDB 0 1", "+OK");
+        cluster_tell_leader(cluster, "SWAPDB 0 1", "+OK");
+        cluster_send_lines(client, (const char *const[]){"WATCH b", "MULTI", "INCR a", "EXEC", NULL});
+        cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
+        cluster_destroy(cluster);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_what_was_there_before_leaves_the_way_back_open),
+        cmocka_unit_test(test_the_first_use_of_something_new_brings_the_newest_rules),
+        cmocka_unit_test(test_nothing_new_is_taken_while_a_member_has_gone_back),
+        cmocka_unit_test(test_the_first_use_needs_all_members),
+        cmocka_unit_test(test_a_new_cluster_can_use_everything_while_a_member_is_dead),
+        cmocka_unit_test(test_a_watch_from_before_the_rules_sees_databases_change_places),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
