@@ -27,6 +27,7 @@ sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster"))
 import catch_up  # noqa: E402
 import charts  # noqa: E402
 import checkpoints  # noqa: E402
+import databases  # noqa: E402
 import elections  # noqa: E402
 import encryption  # noqa: E402
 import failover  # noqa: E402
@@ -50,7 +51,7 @@ TITLES = {"set": "SET", "get": "GET", "mix": "90/10"}
 SPECIAL_PARTS = {"promise": promise, "sizes": sizes, "restart": start, "checkpoints": checkpoints, "failover": failover,
                  "catch-up": catch_up, "memory": little_memory, "clients": many_clients, "open-loop": open_loop,
                  "transactions": transactions, "io-threads": io_threads, "tls": encryption, "http": scraping,
-                 "elections": elections}
+                 "databases": databases, "elections": elections}
 
 
 class Bench:

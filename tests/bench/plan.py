@@ -46,17 +46,19 @@ class Level:
     clients: int             # of the part with very many
     rates: tuple             # of the open loop, shares of what the closed loop reached
     election_seconds: float  # of full load in which nobody may campaign
+    database_keys: int       # of the database that is emptied
+    long_keys: int           # that patterns are matched against
 
 
 QUICK = Level(rounds=1, seconds=0.4, is_full=False, sizes=(1000, 10000), sustained_rounds=1, sustained_checkpoints=1,
               checkpoint_bytes=1 << 20, mixed_rounds=1, mixed_checkpoint_bytes=4 << 20, faults=2, starts=1, restarts=1,
               restart_load_seconds=(0.5, 1), restart_keys=10000, away_seconds=1, memory_mib=128, memory_times=1.3,
-              memory_seconds=1, clients=2000, rates=(0.5,), election_seconds=3)
+              memory_seconds=1, clients=2000, rates=(0.5,), election_seconds=3, database_keys=100000, long_keys=20)
 DEFAULT = Level(rounds=5, seconds=1.5, is_full=False, sizes=(10 ** 4, 10 ** 6, 10 ** 7), sustained_rounds=5,
                 sustained_checkpoints=1, checkpoint_bytes=1 << 30, mixed_rounds=5, mixed_checkpoint_bytes=64 << 20,
                 faults=50, starts=5, restarts=10, restart_load_seconds=(10, 20),
                 restart_keys=3500000, away_seconds=8, memory_mib=256, memory_times=3, memory_seconds=5, clients=10000,
-                rates=(0.25, 0.5, 0.75, 0.9), election_seconds=60)
+                rates=(0.25, 0.5, 0.75, 0.9), election_seconds=60, database_keys=10 ** 7, long_keys=500)
 FULL = dataclasses.replace(DEFAULT, seconds=3.0, is_full=True, sustained_checkpoints=5, mixed_checkpoint_bytes=256 << 20,
                            away_seconds=30, memory_mib=512, memory_seconds=20, election_seconds=3600)
 

@@ -5,6 +5,7 @@ Ratios are medians of the ratios within each round. A target that was not measur
 import dataclasses
 import statistics
 
+import databases
 import encryption
 import plan
 import promise
@@ -109,6 +110,24 @@ def scraping_targets(book):
     return rows
 
 
+def database_targets(book):
+    def values(what):
+        return book.values(databases.PART, what)
+
+    beside_patterns = values(databases.BESIDE_PATTERNS)
+    return [
+        Target("FLUSHDB of many keys: so much longer", "SET, median", 1, False, "ms",
+               [flush - write for flush, write in zip(values(databases.FLUSHDB), values(databases.SET))]),
+        Target("FLUSHDB of many keys: longest request of others", "-", 50, False, "ms", values(databases.BESIDE_FLUSHDB)),
+        Target("data's file after FLUSHDB and as many new keys", "before FLUSHDB", 1.25, False, "x",
+               book.event_ratios(databases.PART, databases.FILE_AFTER, databases.FILE_BEFORE)),
+        Target("SCAN of ten keys beside a database of many", "alone", 1.1, False, "x",
+               book.event_ratios(databases.PART, databases.SCAN_BESIDE, databases.SCAN_ALONE)),
+        Target("SCAN MATCH over long keys: longest request of others", "-", 50, False, "ms", beside_patterns,
+               max(beside_patterns, default=None)),
+    ]
+
+
 def time_targets(book):
     starts = book.values("start", "most keys, killed: acknowledges")
     restarts = book.values("restart", "first write")
@@ -129,4 +148,4 @@ def time_targets(book):
 
 def all_targets(book):
     return [*speed_targets(book), *promise_targets(book), *checkpoint_targets(book), *transaction_targets(book),
-            *encryption_targets(book), *scraping_targets(book), *time_targets(book)]
+            *encryption_targets(book), *scraping_targets(book), *database_targets(book), *time_targets(book)]
