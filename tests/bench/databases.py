@@ -2,7 +2,7 @@
 
 One cluster has a database of ten keys and one of very many; a second one has only the ten. Other clients read and write database 0
 at fixed rates, and their time runs from the moment a request was due. LMDB's file never shrinks, so the room of a database that
-was emptied shows when as many keys are written to another one: the file would be twice as large without it.
+was emptied shows when another one is filled: the file grows by much less than the new values have.
 """
 import contextlib
 import os
@@ -12,6 +12,7 @@ from typing import Any, Iterator
 
 import resources
 from loads import BenchError, Load, OwnLoadRunning
+from measurements import MIB
 from resp import Connection, ErrorReply
 from systems import Kvd, running, wait_until
 
@@ -20,11 +21,12 @@ SCAN_ALONE, SCAN_BESIDE = "SCAN of ten keys, alone", "SCAN of ten keys, beside m
 SET, FLUSHDB = "SET before FLUSHDB, median", "FLUSHDB"
 CALM = "longest request of others, before FLUSHDB"
 BESIDE_FLUSHDB = "longest request of others, from FLUSHDB until its checkpoint has ended"
-FILE_BEFORE, FILE_AFTER = "data's file before FLUSHDB", "data's file after as many new keys"
+NEW_VALUES, FILE_GROWTH = "new values after FLUSHDB", "growth of the data's file with them"
 BESIDE_PATTERNS = "longest request of others, SCAN MATCH over long keys"
 
 SMALL, LARGE, LONG = 1, 2, 3  # databases
 VALUE_BYTES = 16
+NEW_VALUE_BYTES, NEW_SHARE = 1000, 0.6  # of the file: with their keys they take about the room that was freed
 DISK_BYTES_PER_KEY = 1500  # of three nodes, with their logs, and to spare
 SCAN_ROUNDS, SCANS = 5, 100
 OTHERS_RATE = 200  # requests a second, of readers and of writers
@@ -89,13 +91,14 @@ def all_are_written(kvd: Kvd, or_being_written: bool = False) -> bool:
                for node in kvd.cluster.nodes)
 
 
-def fill(bench: Any, kvd: Kvd) -> float:
+def fill(bench: Any, kvd: Kvd, keys: int, value_bytes: int) -> float:
     """Database 0. Returns the MiB of the data's file then, on average over the nodes."""
     begun = time.monotonic()
-    kvd.fill(bench.level.database_keys, VALUE_BYTES)
-    wait_until("checkpoints", PATIENCE_S, lambda: all_are_written(kvd))
-    bench.say("%d keys are on the disks after %.0f s" % (bench.level.database_keys, time.monotonic() - begun))
-    return statistics.mean(int(kvd.info(node)["map_file_bytes"]) for node in kvd.cluster.nodes) / (1 << 20)
+    kvd.fill(keys, value_bytes)
+    bench.say("%d keys are written after %.0f s" % (keys, time.monotonic() - begun))
+    wait_until("checkpoints", PATIENCE_S, lambda: all_are_written(kvd), interval=0.25)
+    bench.say("they are in the data's files after %.0f s" % (time.monotonic() - begun))
+    return statistics.mean(int(kvd.info(node)["map_file_bytes"]) for node in kvd.cluster.nodes) / MIB
 
 
 # ---- what is measured -------------------------------------------------------------------------------
@@ -172,11 +175,14 @@ def run(bench: Any) -> None:
         for system in (alone, kvd):
             with connect(system, SMALL) as client:
                 ask(client, "MSET", *(word for number in range(10) for word in (number, "v")))
-        note(bench, FILE_BEFORE, fill(bench, kvd), "MiB")
+        file_mib = fill(bench, kvd, keys, VALUE_BYTES)
+        note(bench, "data's file before FLUSHDB", file_mib, "MiB")
         kvd.fill(keys // 50, VALUE_BYTES)  # so SCAN and FLUSHDB meet keys in memory too
         with connect(kvd, 0) as client:
             ask(client, "SWAPDB", 0, LARGE)
         measure_scans(bench, alone, kvd)
         measure_flush(bench, kvd)
-        note(bench, FILE_AFTER, fill(bench, kvd), "MiB")
+        new_keys = int(NEW_SHARE * file_mib * MIB / NEW_VALUE_BYTES)
+        note(bench, NEW_VALUES, new_keys * NEW_VALUE_BYTES / MIB, "MiB")
+        note(bench, FILE_GROWTH, fill(bench, kvd, new_keys, NEW_VALUE_BYTES) - file_mib, "MiB")
         measure_patterns(bench, alone)
