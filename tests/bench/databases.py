@@ -26,7 +26,7 @@ BESIDE_PATTERNS = "longest request of others, SCAN MATCH over long keys"
 
 SMALL, LARGE, LONG = 1, 2, 3  # databases
 VALUE_BYTES = 16
-NEW_VALUE_BYTES, NEW_SHARE = 1000, 0.6  # of the file: with their keys they take about the room that was freed
+NEW_VALUE_BYTES, NEW_SHARE = 1000, 0.4  # of the file: with their keys they take about the room that was freed
 DISK_BYTES_PER_KEY = 1500  # of three nodes, with their logs, and to spare
 SCAN_ROUNDS, SCANS = 5, 100
 OTHERS_RATE = 200  # requests a second, of readers and of writers
