@@ -253,10 +253,12 @@ static const char *restore_collection(struct command_context *context, uint64_t 
     return error;
 }
 
-/* An entry that was refused by older rules has to be refused whenever it is applied. */
+/* An entry that was refused by older rules has to be refused whenever it is applied. What a script does
+ * in the draft brings the rules with it. */
 static bool has_collections(const struct command_context *context)
 {
-    return map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_COLLECTIONS;
+    return map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_COLLECTIONS ||
+           map_draft_is_on(context->map);
 }
 
 /* NULL, or the error. */

@@ -319,6 +319,11 @@ void map_draft_on(struct map *map)
     map->has_draft = map->is_drafting = true;
 }
 
+bool map_draft_is_on(const struct map *map)
+{
+    return map->is_drafting;
+}
+
 void map_draft_off(struct map *map)
 {
     assert(map->is_drafting);

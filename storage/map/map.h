@@ -180,6 +180,7 @@ void map_tell_before_forgetting(struct map *map, map_forgetting *tell, void *con
 void map_draft_on(struct map *map);  /* the one that was kept, or an empty one */
 void map_draft_off(struct map *map); /* keeps it */
 void map_draft_drop(struct map *map);
+bool map_draft_is_on(const struct map *map);
 
 /* ---- checkpoints ---- */
 

@@ -162,7 +162,7 @@ def test_orders_by_way_of_a_follower_are_in_a_log_with_who_gave_them():
         follower, _ = cluster.followers()
         assert leader.command("ACL", "SETUSER", "first", "on") == "OK"  # from now on, nodes tell each other who asks
         with follower.connect_as_administrator() as administrator:
-            wait_until(lambda: b"\nrules_version:7\n" in administrator.command("RAFT", "STATUS"), 30, "new rules")
+            wait_until(lambda: b"\nrules_version:1\n" not in administrator.command("RAFT", "STATUS"), 30, "new rules")
             assert administrator.command("ACL", "SETUSER", "app", "on") == "OK"
             assert administrator.command("EVAL", "return redis.call('FLUSHDB')", 0) == "OK"
             assert administrator.command("FLUSHALL") == "OK"

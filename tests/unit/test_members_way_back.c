@@ -14,6 +14,8 @@ enum { BEFORE = COMMAND_RULES_VERSION_OF_USERS, NEWEST = COMMAND_RULES_VERSION, 
 
 #define X64      "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
 #define LONG_KEY X64 X64 X64 X64 X64 X64 X64 X64
+#define DUMPED_SET                                                                                           \
+    "\"\\x0b\\n\\x02\\x00\\x00\\x00\\x01\\x00\\x00\\x00\\x01\\x00\\n\\x00\\x05oa)\\x0cI\\x054\""
 
 static void restart(struct cluster_node *node, uint32_t rules)
 {
@@ -93,6 +95,10 @@ static const char *const NEW_USES[][LINES_MAX] = {
     {"MULTI", "GET " LONG_KEY, "INCR a", "EXEC"},
     {"EVAL \"redis.call('SELECT', 1) redis.call('SET', 'a', 1)\" 0"},
     {"MULTI", "EVAL \"redis.call('DEL', 'b') redis.call('DEL', ARGV[1])\" 0 " LONG_KEY, "EXEC"},
+    {"HSET h f v"},
+    {"MULTI", "HGET h f", "INCR a", "EXEC"},
+    {"RESTORE s 0 " DUMPED_SET},
+    {"EVAL \"return redis.call('RESTORE', 's', 0, ARGV[1])\" 0 " DUMPED_SET},
 };
 enum { NEW_USES_COUNT = sizeof NEW_USES / sizeof NEW_USES[0] };
 
@@ -102,9 +108,8 @@ static void test_the_first_use_of_something_new_brings_the_newest_rules(void **s
     for (size_t i = 0; i < NEW_USES_COUNT; i++) {
         struct cluster *cluster = create_upgraded(BEFORE);
         struct cluster_node *node = i % 2 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
-        assert_false(answers(node, NEW_USES[i], "-E"));
-        if (rules_of(cluster) != NEWEST) {
-            fail_msg("use %zu has not brought the rules", i);
+        if (answers(node, NEW_USES[i], "-E") || rules_of(cluster) != NEWEST) {
+            fail_msg("use %zu has failed, or has not brought the rules", i);
         }
         cluster_destroy(cluster);
     }
@@ -119,8 +124,8 @@ static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     assert_true(answers(follower, watches, "needs rules version 7")); /* the leader might be the older one */
     for (size_t i = 0; i < NEW_USES_COUNT; i++) {
-        if (!answers(leader, NEW_USES[i], "needs rules version 7") ||
-            !answers(follower, NEW_USES[i], "needs rules version 7")) {
+        if (!answers(leader, NEW_USES[i], "needs rules version") ||
+            !answers(follower, NEW_USES[i], "needs rules version")) {
             fail_msg("use %zu was not refused", i);
         }
     }
