@@ -162,7 +162,8 @@ static bool find_scored(struct collection *it, struct argument member, struct it
     struct node_item read = {.end = leaf.bytes + NODE_HEAD_BYTES};
     for (uint32_t left = node_entries(leaf.bytes); left > 0; left--) {
         if (!node_read_item(read.end, leaf.bytes + leaf.size, &read) || read.item.a.size < SCORE_BYTES) {
-            return tree_nodes_damaged(&it->nodes);
+            (void)tree_nodes_damaged(&it->nodes);
+            return false;
         }
         const uint8_t *bytes = read.item.a.bytes;
         if (read.item.a.size == size &&
