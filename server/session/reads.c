@@ -10,7 +10,8 @@
  * again. So a read waits until all earlier requests are answered.
  *
  * Copying large values takes time. So reads have a budget for each turn, counted in work of the map. A single
- * command may exceed it by far. Then the next turns have less.
+ * command may exceed it by far. Then the next turns have less. Reads that are not O(1) or O(log n), as SCAN
+ * and HGETALL, have a budget of their own. So a GET passes them, however many of them wait.
  */
 #include "reads.h"
 #include "access.h"
@@ -160,7 +161,9 @@ static bool waits_for_entries(const struct replica *replica, const struct read_r
 void reads_expire(struct replica *replica)
 {
     uint64_t *work = &replica->reads->waiting_turn.work;
+    uint64_t *slow_work = &replica->reads->slow_work;
     *work -= *work < READS_WORK_PER_TURN ? *work : READS_WORK_PER_TURN;
+    *slow_work -= *slow_work < READS_SLOW_WORK_PER_TURN ? *slow_work : READS_SLOW_WORK_PER_TURN;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
         struct read_round *round = &replica->reads->rounds[i];
         if (waits_for_entries(replica, round) &&
@@ -248,6 +251,16 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 
+static bool is_slow(const struct command *command)
+{
+    return (command->flags & (COMMAND_READ | COMMAND_FAST)) == COMMAND_READ;
+}
+
+static bool slow_share_is_used_up(const struct replica *replica)
+{
+    return replica->reads->slow_work >= READS_SLOW_WORK_PER_TURN;
+}
+
 static void run_script(struct replica *replica, struct replica_client *client, uint64_t number)
 {
     if (replica_leads(replica)) {
@@ -311,8 +324,9 @@ static void run(struct replica *replica, struct reader reader)
         local_command_fill(client, &context);
     }
     uint64_t work_before = map_work_bytes(replica->map);
+    uint64_t *work = is_slow(slot->command) ? &replica->reads->slow_work : &replica->reads->waiting_turn.work;
     statistics_run(replica, &context, &client->info);
-    replica->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
+    *work += map_work_bytes(replica->map) - work_before;
     if (context.met_due_key || context.would_change) {
         out->end = out->start + out_bytes;
         run_in_log(replica, client, number, &context);
@@ -325,15 +339,16 @@ static void run(struct replica *replica, struct reader reader)
     client_finish_slot(replica, client, number);
 }
 
-/* An earlier request of its client is unanswered, or its script waits for the log. Scripts of other nodes run
- * in the order in which they came, so they also wait until this node leads again or is known not to. */
+/* An earlier request of its client is unanswered, slow reads have had their share, or its script waits for the log. Scripts of other nodes run in the order in which they came, so they also wait until this node leads again or is known not to. */
 static bool waits_for_turn(struct replica *replica, struct reader reader)
 {
     if (!client_takes_replies(reader.client)) {
         return false;
     }
-    if (!command_runs_script(client_slot(reader.client, reader.slot)->command)) {
-        return reader.slot != reader.client->first_slot;
+    const struct command *command = client_slot(reader.client, reader.slot)->command;
+    if (!command_runs_script(command)) {
+        return reader.slot != reader.client->first_slot ||
+               (is_slow(command) && slow_share_is_used_up(replica));
     }
     if (reader.client->origin.process_id != 0 && !replica_leads(replica)) {
         return true;
@@ -496,6 +511,9 @@ void reads_serve(struct replica *replica)
 
 bool reads_are_left(const struct replica *replica)
 {
+    if (slow_share_is_used_up(replica) && replica->reads->waiting_turn.count > 0) {
+        return true;
+    }
     return share_is_used_up(replica) && (replica->reads->waiting_turn.count > 0 ||
                                          replica->reads->stale.count > 0 || find_served_round(replica) >= 0);
 }

@@ -12,8 +12,9 @@ struct replica;
 struct replica_client;
 
 enum {
-    READ_ROUNDS_MAX = 4,           /* rounds without an answer */
-    READS_WORK_PER_TURN = 4 << 20, /* in map_work_bytes(): the budget of a turn */
+    READ_ROUNDS_MAX = 4,                /* rounds without an answer */
+    READS_WORK_PER_TURN = 4 << 20,      /* in map_work_bytes(): the budget of a turn */
+    READS_SLOW_WORK_PER_TURN = 2 << 20, /* ... for reads that are not O(1) or O(log n) */
 };
 
 struct reader {
@@ -40,6 +41,7 @@ struct read_round {
 };
 
 struct reads {
+    uint64_t slow_work;              /* that counts against READS_SLOW_WORK_PER_TURN */
     struct reader_list gathering;    /* for the next round */
     struct reader_list stale;        /* that need no round, while data is cold */
     struct reader_list waiting_turn; /* for earlier requests, the budget, or the log; no round any more */

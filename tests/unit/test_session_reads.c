@@ -562,6 +562,31 @@ static void test_large_reads_are_spread_over_turns(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_quick_read_passes_slow_ones_of_other_clients(void **state)
+{
+    (void)state;
+    enum { CLIENTS = 12 };
+    static const struct argument slow[] = {{(const uint8_t *)"BITCOUNT", 8}, {(const uint8_t *)"big", 3}};
+    static const struct argument quick[] = {{(const uint8_t *)"GET", 3}, {(const uint8_t *)"none", 4}};
+    struct cluster *cluster = cluster_create_led(1, 14);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *clients[CLIENTS], *other = cluster_connect(node, 0);
+    cluster_send_set(other, "big", 8 << 20);
+    cluster_expect(other, "+OK\r\n");
+    for (int i = 0; i < CLIENTS; i++) {
+        clients[i] = cluster_connect(node, 0);
+        replica_client_request(node->replica, clients[i]->client, slow, 2);
+    }
+    for (int turn = 0; byte_buffer_size(&clients[CLIENTS - 1]->received) == 0; turn++) {
+        assert_true(turn == 0 || (turn < 100 && replica_is_busy(node->replica)));
+        replica_client_request(node->replica, other->client, quick, 2);
+        replica_end_turn(node->replica);
+        assert_string_equal(cluster_received(other), "$-1\r\n");
+        cluster_forget_received(other);
+    }
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -585,6 +610,7 @@ int main(void)
         cmocka_unit_test(test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_next_one),
         cmocka_unit_test(test_pitfall_06_a_read_does_not_ride_past_one_that_waits),
         cmocka_unit_test(test_large_reads_are_spread_over_turns),
+        cmocka_unit_test(test_a_quick_read_passes_slow_ones_of_other_clients),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
