@@ -285,7 +285,9 @@ def test_members_are_upgraded_from_the_last_release_and_go_back_until_something_
 
 
 @pytest.mark.seconds(300)
-def test_nothing_new_reaches_the_last_release_and_a_long_key_ends_the_way_back():
+@pytest.mark.parametrize("write, read", [(("SETNX", LONG_KEY, 1), ("GET", LONG_KEY)), (("HSET", "h", "f", 1), ("HGET", "h", "f"))],
+                         ids=["long key", "collection"])
+def test_nothing_new_reaches_the_last_release_and_its_first_use_ends_the_way_back(write, read):
     """It would stop, or skip a write that the others carry out."""
     released = earlier.released(earlier.LAST_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "60m"}, plain=True) as cluster:
@@ -298,7 +300,8 @@ def test_nothing_new_reaches_the_last_release_and_a_long_key_ends_the_way_back()
             wait_until(lambda: cluster.leader() is leader, 40, "another leader")
             for commands in ([("MULTI",), ("SELECT", 1), ("SELECT", 0), ("INCR", "a"), ("EXEC",)],
                              [("COPY", "a", "b", "DB", 1, "DB", 0)],
-                             [("SET", LONG_KEY, 1)]):
+                             [("MULTI",), read, ("INCR", "a"), ("EXEC",)],
+                             [write]):
                 with plain(new) as client:
                     assert "which member 3 does not know yet" in client.pipeline(commands)[-1], commands
         with plain(new) as client:
@@ -307,7 +310,8 @@ def test_nothing_new_reaches_the_last_release_and_a_long_key_ends_the_way_back()
             assert client.pipeline([("WATCH", "a"), *exec_])[-1] == [2]
         cluster.wait_until_equal()
         restart_with(cluster, old, kvd_binary())
-        assert cluster.leader().command("SET", LONG_KEY, 1) == "OK"
+        assert cluster.leader().command(*read) is None and rules(cluster) == [UNASKED_RULES] * 3
+        assert cluster.leader().command(*write) == 1
         cluster.wait_until_equal()
         end_cleanly(old)  # before a checkpoint: only its log has the new rules
         old.binary = released
@@ -317,7 +321,7 @@ def test_nothing_new_reaches_the_last_release_and_a_long_key_ends_the_way_back()
         old.binary = kvd_binary()
         old.start()
         wait_until_caught_up(cluster, old)
-        assert old.read("GET", LONG_KEY) == b"1"
+        assert old.read(*read) == b"1"
 
 
 def value_for_the_way_back(number):
