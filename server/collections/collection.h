@@ -35,6 +35,12 @@ enum { COLLECTION_ROOT_BYTES = 64, COLLECTION_ROOT_WITH_TIMES_BYTES = 96, COLLEC
 /* What collections have, but for tests. */
 extern const struct tree_sizes COLLECTION_SIZES;
 
+/* For tests all nodes have so many bytes, unless that is 0. */
+static inline struct tree_sizes collection_sizes(uint32_t bytes)
+{
+    return bytes == 0 ? COLLECTION_SIZES : (struct tree_sizes){bytes, bytes, bytes, bytes};
+}
+
 struct collection_value {
     bool has_nodes; /* the bytes are a root */
     const uint8_t *bytes;

@@ -84,6 +84,7 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     opened->buffer_bytes_max = options->buffer_bytes_max;
     opened->paces_syncs = options->paces_syncs;
     opened->preloads = options->preloads;
+    opened->node_bytes = options->node_bytes;
     *map = opened;
     return STORAGE_OK;
 }

@@ -55,6 +55,7 @@ struct map_options {
     uint64_t reserve_bytes;  /* disk space for what must go on when the disk is full (space_reserve.h) */
     bool paces_syncs;        /* large checkpoints pause: map_checkpoint_set_part_due() */
     enum map_preloads preloads;
+    uint32_t node_bytes; /* for tests only: map_node_bytes() */
 };
 
 enum storage_status map_open(const struct map_options *options, struct map **map,
@@ -112,6 +113,8 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare 
 /* All but get() are for applying, or for a draft. Ids of trees are the same on all nodes; those of a draft are
  * others. */
 extern const struct map_node_calls MAP_NODE_CALLS;
+/* Not 0: a test wants nodes of this size, so that a few items are a tree. The map only keeps the number. */
+uint32_t map_node_bytes(const struct map *map);
 /* No key has this tree: it dies. It need not have nodes. */
 void map_drop_tree(struct map *map, unsigned database, struct map_tree tree);
 /* Breaks the map, because this key's collection cannot be read. */

@@ -77,6 +77,7 @@ struct map {
     } puts;
     bool in_entry; /* between map_begin_entry() and map_end_entry() */
     uint64_t entry_term;
+    uint32_t node_bytes;        /* of struct map_options */
     uint32_t entry_trees_count; /* that this entry has made */
     uint64_t draft_trees_count; /* that all drafts have */
 };

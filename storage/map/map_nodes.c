@@ -102,6 +102,11 @@ bool map_has_dead_nodes(const struct map *map)
 
 /* ---- nodes ---- */
 
+uint32_t map_node_bytes(const struct map *map)
+{
+    return map->node_bytes;
+}
+
 static struct map_tree new_tree(struct map *map)
 {
     if (map->is_drafting) {

@@ -32,7 +32,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .map = context->map,
         .database = context->database,
         .hash_seed = map_get_meta(context->map)->hash_seed,
-        .sizes = COLLECTION_SIZES,
+        .sizes = collection_sizes(map_node_bytes(context->map)),
         .now_ms = context->log_time_ms,
         .is_read_only = context->is_trial,
     };
