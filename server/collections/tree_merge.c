@@ -51,7 +51,9 @@ size_t tree_sort_items(const struct tree *tree, struct tree_new_item *items, siz
     }
     for (size_t i = 0; i < count; i++) {
         if (kept > 0 && compare_keys(&items[kept - 1], &items[i]) == 0) {
-            items[kept - 1].item = items[i].item;
+            struct tree_new_item *first = &items[kept - 1];
+            first->is_stored = first->is_stored && argument_compare(first->item.b, items[i].item.b) == 0;
+            first->item = items[i].item;
         } else {
             items[kept++] = items[i];
         }
@@ -68,7 +70,7 @@ static bool read_leaf(struct tree *tree, const struct map_node *leaf, struct tre
         if (!node_read_item(read.end, end, &read)) {
             return tree_nodes_damaged(tree->nodes);
         }
-        items[i] = (struct tree_new_item){.item = read.item, .arrival = i};
+        items[i] = (struct tree_new_item){.item = read.item, .arrival = i, .is_stored = true};
     }
     return true;
 }
@@ -84,6 +86,15 @@ static void make_run(struct tree *tree, const struct tree_new_item *items, size_
     run->items = count;
 }
 
+static bool are_all_stored(const struct tree_new_item *items, size_t count)
+{
+    while (count > 0 && items[count - 1].is_stored) {
+        count--;
+    }
+    return count == 0;
+}
+
+/* A leaf that gets nothing new is not written: it might join its neighbour. */
 static void merge_into_leaf(struct tree *tree, struct tree_path *path, const struct tree_new_item *items,
                             size_t count)
 {
@@ -106,7 +117,9 @@ static void merge_into_leaf(struct tree *tree, struct tree_path *path, const str
             qsort(all, kept, sizeof *all, compare_arrivals);
             make_run(tree, all, kept);
         }
-        tree_replace_leaf(tree, path);
+        if (!are_all_stored(all, kept)) {
+            tree_replace_leaf(tree, path);
+        }
     }
     free(all);
 }

@@ -9,6 +9,7 @@ struct tree_new_item {
     struct item item;
     uint64_t hash;    /* of a, in a tree by hash */
     uint64_t arrival; /* items of one leaf may stand as they came */
+    bool is_stored;   /* its leaf has it as it is */
 };
 
 /* Sorts items as the tree does. Of equal ones the last stays, in the place of the first. Returns how many

@@ -135,6 +135,32 @@ static void an_item_that_is_there_changes_nothing(void **state)
     end(&place);
 }
 
+/* Also in a leaf that is so small that it would join its neighbour: SADD does not store the root then. */
+static void many_items_that_are_there_change_nothing(void **state)
+{
+    (void)state;
+    enum { COUNT = 1000, STAYING = 10 };
+    uint8_t bytes[COUNT][SCORE_BYTES];
+    struct place place;
+    struct item *items = make_items(COUNT, bytes, false);
+    begin(&place, COLLECTION_SET);
+    assert_int_equal(collection_put_many(&place.it, items, COUNT), COUNT);
+    while (collection_count(&place.it) > STAYING) {
+        struct collection_walk walk;
+        struct item first;
+        uint8_t member[SCORE_BYTES];
+        collection_remove_range(&place.it, STAYING, 1);
+        collection_walk_begin(&walk, &place.it, 0, false);
+        assert_true(collection_walk_next(&walk, &first));
+        first = (struct item){.a = {memcpy(member, first.a.bytes, sizeof member), sizeof member}};
+        const uint64_t hash = testing_collection_hash(&place.it);
+        assert_int_equal(collection_put_many(&place.it, &first, 1), 0);
+        assert_int_equal(testing_collection_hash(&place.it), hash);
+    }
+    free(items);
+    end(&place);
+}
+
 static void a_tree_is_made_anew_if_less_stays_than_goes(void **state)
 {
     (void)state;
@@ -213,6 +239,7 @@ int main(void)
         cmocka_unit_test(a_tree_is_made_anew_if_less_stays_than_goes),
         cmocka_unit_test(scores_sort_as_bytes),
         cmocka_unit_test(a_history_always_makes_the_same_bytes),
+        cmocka_unit_test(many_items_that_are_there_change_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
