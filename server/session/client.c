@@ -176,6 +176,10 @@ struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t 
 
 static void drop_front_slot(struct replica_client *client)
 {
+    /* However it went. Not when it is answered: an earlier EXEC may still have to compare its keys. */
+    if (client_slot(client, client->first_slot)->ends_watch) {
+        byte_buffer_deinit(&client->transaction.watched);
+    }
     client->first_slot++;
     if (client->next_slot < client->first_slot) {
         client->next_slot = client->first_slot;
@@ -200,9 +204,6 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     }
     slot->state = SLOT_DONE;
     drop_encoded(slot);
-    if (slot->ends_watch) { /* however it went */
-        byte_buffer_deinit(&client->transaction.watched);
-    }
     if (slot->is_silent) {
         byte_buffer_deinit(&slot->reply);
     }

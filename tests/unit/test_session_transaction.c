@@ -86,6 +86,21 @@ static void test_an_exec_that_is_refused_takes_no_watched_keys_from_others(void 
     cluster_destroy(cluster);
 }
 
+/* The second one is sent to the leader while the first one waits for its read index. */
+static void test_an_exec_that_is_answered_early_leaves_the_watched_keys_of_an_earlier_one(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 24);
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), 0);
+    cluster_send_lines(client, (const char *const[]){"READONLY", "WATCH a", NULL});
+    cluster_expect(client, "+OK\r\n+OK\r\n");
+    cluster_tell_leader(cluster, "SET a 1", "+OK");
+    cluster_send_lines(
+        client, (const char *const[]){"MULTI", "GET a", "EXEC", "WATCH b", "MULTI", "SET b 1", "EXEC", NULL});
+    cluster_expect_prefix(client, "+OK\r\n+QUEUED\r\n*-1\r\n");
+    cluster_destroy(cluster);
+}
+
 static void test_reset_and_quit_end_what_multi_began(void **state)
 {
     (void)state;
@@ -539,6 +554,7 @@ int main(void)
         cmocka_unit_test(test_a_change_ahead_of_the_transaction_counts),
         cmocka_unit_test(test_a_transaction_that_only_the_leader_refuses_is_answered),
         cmocka_unit_test(test_an_exec_that_is_refused_does_not_unwatch_for_the_one_before),
+        cmocka_unit_test(test_an_exec_that_is_answered_early_leaves_the_watched_keys_of_an_earlier_one),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
