@@ -140,6 +140,8 @@ struct command_context {
     /* out, reads that can wait: a key past its expiry by clock_ms but not by log_time_ms was met. The reply
      * is thrown away, and the read waits */
     bool met_due_key;
+    bool
+        is_ahead_of_map; /* out: a key was met that has expired by log_time_ms, and not by the map's log time */
     /* out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
      * changes nothing from there on. A key of another type is one cause, a limit another. */
     const char *refusal;

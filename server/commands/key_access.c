@@ -48,6 +48,10 @@ static uint64_t end_of(const struct map_value *value)
 
 bool key_is_visible(struct command_context *context, const struct map_value *value)
 {
+    if (is_past(context, value->expiry_ms, context->log_time_ms) &&
+        !is_past(context, value->expiry_ms, map_get_meta(context->map)->log_time_ms)) {
+        context->is_ahead_of_map = true;
+    }
     if (is_past(context, end_of(value), context->log_time_ms)) {
         return false;
     }

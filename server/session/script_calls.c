@@ -178,6 +178,7 @@ static void run_call(void *context, const struct script_call *asked)
     }
     run.capitals = command_capitals(&call.arguments[0]);
     run_counted(scripting, &run);
+    scripting->job.saw_draft = scripting->job.saw_draft || run.is_ahead_of_map;
     if (!scripting->job.was_counted) {
         monitors_tell_call(scripting->replica, &call);
     }

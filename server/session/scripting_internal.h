@@ -43,7 +43,7 @@ struct script_job {
     struct byte_buffer answer;
     struct reply reply;
     struct user_account *account; /* of its client; NULL: it has none */
-    bool saw_draft;               /* of others */
+    bool saw_draft;               /* of others; or a time that the log has not reached */
     bool is_exec;                 /* one that is to be carried out */
     uint64_t term;                /* in which this node leads */
     /* Its time: */

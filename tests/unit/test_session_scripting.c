@@ -316,6 +316,26 @@ static void test_many_scripts_wait_for_each_other_as_long_as_it_takes(void **sta
     cluster_destroy(cluster);
 }
 
+/* Else the key could come back: on a follower, or with the next leader, whose clock may be behind. */
+static void test_a_script_finds_no_key_gone_before_log_time_says_so(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 1);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(node, 0);
+    node->held[DISK_QUEUE_LOG] = true;
+    cluster_send(cluster_connect(node, 0), "SET k v PX 20");
+    cluster_run(cluster, 10);
+    cluster_send(client, "EVAL \"return redis.call('GET', 'k')\" 0");
+    cluster_run(cluster, 40);
+    assert_true(
+        cluster_run_job(node, DISK_QUEUE_LOG, STORAGE_OK)); /* the script runs, then the purge leaves */
+    cluster_expect_nothing(client, 20);
+    node->held[DISK_QUEUE_LOG] = false;
+    cluster_expect(client, "$-1\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -335,6 +355,7 @@ int main(void)
         cmocka_unit_test(test_a_node_may_end_in_the_middle_of_a_script),
         cmocka_unit_test(test_scripts_wait_for_each_other_as_long_as_it_takes),
         cmocka_unit_test(test_many_scripts_wait_for_each_other_as_long_as_it_takes),
+        cmocka_unit_test(test_a_script_finds_no_key_gone_before_log_time_says_so),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
