@@ -6,17 +6,23 @@
  */
 #include "client_history.h"
 
+#include "client_history_text.h"
+
+#include "answer_reader.h"
 #include "command.h"
 #include "command_codec.h"
 #include "entry_codec.h"
+#include "storage_bytes.h"
+#include "transaction_walk.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { SHOWN_BYTES_MAX = 60, TEXT_BYTES = 300 };
+enum { TEXT_BYTES = 300 };
 
 enum outcome { OUTCOME_NOTHING, OUTCOME_ANSWERED, OUTCOME_UNKNOWN };
 
@@ -25,7 +31,7 @@ struct asked {
     struct client_history_moment before, after; /* when it was asked, and when it was answered */
     uint8_t *encoded;                           /* as in the log */
     size_t size;
-    bool is_write;
+    bool is_write; /* it has to stand in the log */
     enum outcome outcome;
     struct answer answer;
     struct sim_place place;
@@ -47,6 +53,7 @@ struct client_history {
     size_t writes_count, next_write;
     size_t unknown_from; /* before it there are none of unknown outcome any more */
     struct argument_list arguments;
+    struct argument_list steps[CLIENT_HISTORY_STEPS_MAX];
     char reason[CLIENT_HISTORY_REASON_BYTES];
 };
 
@@ -76,18 +83,26 @@ void client_history_destroy(struct client_history *history)
     }
     data_model_deinit(&history->model);
     argument_list_deinit(&history->arguments);
+    for (size_t i = 0; i < CLIENT_HISTORY_STEPS_MAX; i++) {
+        argument_list_deinit(&history->steps[i]);
+    }
     free(history->asked);
     free(history->queues);
     free(history->writes);
     free(history);
 }
 
+static const struct command *command_of(const uint8_t *encoded)
+{
+    return command_by_opcode(storage_get_u16(encoded + sizeof(uint32_t)));
+}
+
 /* ---- what clients see ---------------------------------------------------------------------------- */
 
-size_t client_history_ask(struct client_history *history, uint64_t client, uint64_t connection,
-                          const struct argument *arguments, uint32_t count, struct client_history_moment now)
+static size_t ask(struct client_history *history, uint64_t client, uint64_t connection,
+                  const struct command *command, const struct argument *arguments, uint32_t count,
+                  struct client_history_moment now)
 {
-    const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
     const size_t size = command_codec_size(arguments + 1, count - 1);
     if (history->asked_count >= history->asked_capacity) {
         history->asked_capacity = history->asked_count * 2;
@@ -100,9 +115,41 @@ size_t client_history_ask(struct client_history *history, uint64_t client, uint6
                             .after = {UINT64_MAX, UINT64_MAX},
                             .encoded = resize(NULL, size, 1),
                             .size = size,
-                            .is_write = (command->flags & COMMAND_WRITE) != 0};
+                            .is_write = (command->flags & COMMAND_WRITE) != 0 && !transaction_is(command)};
     command_codec_write(asked->encoded, command->opcode, arguments + 1, count - 1);
     return history->asked_count++;
+}
+
+size_t client_history_ask(struct client_history *history, uint64_t client, uint64_t connection,
+                          const struct argument *arguments, uint32_t count, struct client_history_moment now)
+{
+    return ask(history, client, connection, command_find(arguments[0].bytes, arguments[0].size), arguments,
+               count, now);
+}
+
+size_t client_history_ask_steps(struct client_history *history, uint64_t client, uint64_t connection,
+                                bool is_script, struct client_history_moment now)
+{
+    const struct argument none[TRANSACTION_FIRST_COMMAND] = {{0}};
+    return ask(history, client, connection,
+               command_by_opcode(is_script ? COMMAND_OPCODE_EFFECTS : COMMAND_OPCODE_TRANSACTION), none,
+               TRANSACTION_FIRST_COMMAND, now);
+}
+
+void client_history_add_step(struct client_history *history, size_t command, const struct argument *arguments,
+                             uint32_t count)
+{
+    struct asked *asked = &history->asked[command];
+    const struct command_call call = {command_find(arguments[0].bytes, arguments[0].size), arguments, count,
+                                      command_codec_database(asked->encoded)};
+    uint8_t *bytes = resize(NULL, command_call_size(&call), 1);
+    const struct argument step = {bytes, command_call_size(&call)};
+    command_call_write(bytes, &call);
+    asked->size += command_codec_argument_size(&step);
+    asked->encoded = resize(asked->encoded, asked->size, 1);
+    command_codec_add_argument(asked->encoded, &step);
+    asked->is_write = asked->is_write || (call.command->flags & COMMAND_WRITE) != 0;
+    free(bytes);
 }
 
 void client_history_select(struct client_history *history, size_t command, uint8_t database)
@@ -134,6 +181,10 @@ void client_history_answer(struct client_history *history, size_t command, const
     asked->after = now;
     asked->answer = copy_answer(answer);
     asked->place = place;
+    if (place.index == 0) { /* then it must have changed nothing */
+        const struct argument name = command_name_argument(command_of(asked->encoded));
+        asked->is_write = asked->is_write && !data_model_is_of_collections(&name);
+    }
 }
 
 void client_history_unknown(struct client_history *history, size_t command)
@@ -153,54 +204,46 @@ void client_history_alter(struct client_history *history)
     }
 }
 
-/* ---- what people read ---------------------------------------------------------------------------- */
+/* ---- commands as bytes --------------------------------------------------------------------------- */
 
-static size_t show_bytes(const void *bytes, size_t size, char *text, size_t text_bytes)
+static void decode_into(struct argument_list *arguments, const uint8_t *encoded, size_t size)
 {
-    const uint8_t *from = bytes;
-    size_t used = 0;
-    for (; used < size && used < SHOWN_BYTES_MAX && used + 4 < text_bytes; used++) {
-        text[used] = (char)(from[used] < ' ' || from[used] > '~' ? '?' : from[used]);
-    }
-    return used + (size_t)snprintf(text + used, text_bytes - used, "%s", used < size ? "..." : "");
-}
-
-static size_t show_answer(const struct answer *answer, char *text, size_t text_bytes)
-{
-    size_t used = 0;
-    if (answer->type == ANSWER_INTEGER) {
-        return (size_t)snprintf(text, text_bytes, "%" PRId64, answer->integer);
-    }
-    if (answer->type != ANSWER_ARRAY) {
-        return answer->text == NULL ? (size_t)snprintf(text, text_bytes, "nil")
-                                    : show_bytes(answer->text, answer->size, text, text_bytes);
-    }
-    for (size_t i = 0; i < answer->count && used + SHOWN_BYTES_MAX + 8 < text_bytes; i++) {
-        used += (size_t)snprintf(text + used, text_bytes - used, i == 0 ? "" : ", ");
-        used += show_answer(&answer->elements[i], text + used, text_bytes - used);
-    }
-    return used;
-}
-
-/* Of the command that was decoded last. */
-static void show_command(const struct argument_list *arguments, char *text, size_t text_bytes)
-{
-    size_t used = 0;
-    for (uint32_t i = 0; i < arguments->count && used + SHOWN_BYTES_MAX + 8 < text_bytes; i++) {
-        used += (size_t)snprintf(text + used, text_bytes - used, i == 0 ? "" : " ");
-        used +=
-            show_bytes(arguments->items[i].bytes, arguments->items[i].size, text + used, text_bytes - used);
-    }
+    uint16_t opcode;
+    arguments->count = 0;
+    (void)command_codec_read(encoded, size, &opcode, arguments);
+    arguments->items[0] = command_name_argument(command_by_opcode(opcode));
 }
 
 static void decode(struct client_history *history, const uint8_t *encoded, size_t size)
 {
-    uint16_t opcode;
-    history->arguments.count = 0;
-    (void)command_codec_read(encoded, size, &opcode, &history->arguments);
-    history->arguments.items[0] = command_name_argument(command_by_opcode(opcode));
+    decode_into(&history->arguments, encoded, size);
     history->model.database = command_codec_database(encoded);
 }
+
+/* The commands of a transaction or a script; one that is neither is its own only step. Their answers are those
+ * in `answer`; NULL if there are none, or not as many. Returns how many they are. */
+static size_t decode_steps(struct client_history *history, const struct asked *asked,
+                           const struct answer *answer, struct data_step steps[CLIENT_HISTORY_STEPS_MAX])
+{
+    const struct argument_list *outer = &history->arguments;
+    decode(history, asked->encoded, asked->size);
+    if (!transaction_is(command_of(asked->encoded))) {
+        steps[0] = (struct data_step){outer->items, outer->count, answer};
+        return 1;
+    }
+    const size_t count = outer->count - TRANSACTION_FIRST_COMMAND;
+    const bool has_each = answer != NULL && answer->type == ANSWER_ARRAY && answer->count == count;
+    assert(count > 0 && count <= CLIENT_HISTORY_STEPS_MAX);
+    for (size_t i = 0; i < count; i++) {
+        const struct argument *step = &outer->items[TRANSACTION_FIRST_COMMAND + i];
+        struct argument_list *inner = &history->steps[i];
+        decode_into(inner, step->bytes, step->size);
+        steps[i] = (struct data_step){inner->items, inner->count, has_each ? &answer->elements[i] : NULL};
+    }
+    return count;
+}
+
+/* ---- what people read ---------------------------------------------------------------------------- */
 
 static const char *blame(struct client_history *history, const struct asked *asked, const char *format, ...)
     __attribute__((format(printf, 3, 4)));
@@ -208,9 +251,8 @@ static const char *blame(struct client_history *history, const struct asked *ask
 static const char *blame(struct client_history *history, const struct asked *asked, const char *format, ...)
 {
     char command[TEXT_BYTES], answer[TEXT_BYTES];
-    decode(history, asked->encoded, asked->size);
-    show_command(&history->arguments, command, sizeof command);
-    (void)show_answer(&asked->answer, answer, sizeof answer);
+    (void)client_history_show_command(asked->encoded, command, sizeof command);
+    (void)client_history_show_answer(&asked->answer, answer, sizeof answer);
     int used = snprintf(history->reason, sizeof history->reason,
                         "client %" PRIu64 " asked %s at %.6f s, after entry %" PRIu64
                         ", and was told %s at %.6f s, after entry %" PRIu64 ": ",
@@ -230,6 +272,17 @@ static void leave_queue(struct client_history *history, const struct asked *aske
     history->queues[asked->connection].first = asked->next;
 }
 
+static bool is_explained(struct client_history *history, const struct asked *asked)
+{
+    const struct data_asker asker = {asked->before.time_us, asked->after.time_us};
+    struct data_step steps[CLIENT_HISTORY_STEPS_MAX];
+    const size_t count = decode_steps(history, asked, &asked->answer, steps);
+    if (transaction_is(command_of(asked->encoded))) {
+        return steps[0].answer != NULL && data_model_explains_all(&history->model, steps, count, asker);
+    }
+    return data_model_explains(&history->model, steps[0].arguments, steps[0].count, asker, &asked->answer);
+}
+
 /* Those reads leave their queues that may have seen what the model has now. All entries up to `whole` are
  * carried out. */
 static void take_reads(struct client_history *history, uint64_t whole)
@@ -237,13 +290,7 @@ static void take_reads(struct client_history *history, uint64_t whole)
     for (size_t i = 0; i < history->queues_count; i++) {
         while (history->queues[i].first != 0) {
             const struct asked *asked = &history->asked[history->queues[i].first];
-            if (asked->is_write || asked->before.committed > whole) {
-                break;
-            }
-            decode(history, asked->encoded, asked->size);
-            if (!data_model_explains(&history->model, history->arguments.items, history->arguments.count,
-                                     (struct data_asker){asked->before.time_us, asked->after.time_us},
-                                     &asked->answer)) {
+            if (asked->is_write || asked->before.committed > whole || !is_explained(history, asked)) {
                 break;
             }
             leave_queue(history, asked);
@@ -276,8 +323,44 @@ static int compare_writes(const void *a, const void *b)
     return compare_places(&(*(struct asked *const *)a)->place, &(*(struct asked *const *)b)->place);
 }
 
+/* The next step that a client may have asked, and that the log must have: of a script only the writes. */
+static const struct argument *next_step(struct transaction_walk *walk, bool is_script)
+{
+    while (transaction_walk_next(walk)) {
+        const struct command *command = walk->call.command;
+        if (command->opcode < COMMAND_OPCODE_PURGE && (!is_script || (command->flags & COMMAND_WRITE) != 0)) {
+            return walk->next - 1;
+        }
+    }
+    return NULL;
+}
+
+static bool has_same_steps(const struct asked *asked, const uint8_t *encoded, size_t size)
+{
+    const bool is_script = command_of(encoded)->opcode == COMMAND_OPCODE_EFFECTS;
+    struct argument_list ours = {0}, theirs = {0};
+    decode_into(&ours, asked->encoded, asked->size);
+    decode_into(&theirs, encoded, size);
+    struct transaction_walk our_walk = transaction_begin_walk(ours.items, ours.count);
+    struct transaction_walk their_walk = transaction_begin_walk(theirs.items, theirs.count);
+    const struct argument *our, *their;
+    do {
+        our = next_step(&our_walk, is_script);
+        their = next_step(&their_walk, false);
+    } while (our != NULL && their != NULL && our->size == their->size &&
+             memcmp(our->bytes, their->bytes, our->size) == 0);
+    transaction_end_walk(&our_walk);
+    transaction_end_walk(&their_walk);
+    argument_list_deinit(&ours);
+    argument_list_deinit(&theirs);
+    return our == NULL && their == NULL;
+}
+
 static bool is_encoded_as(const struct asked *asked, const uint8_t *encoded, size_t size)
 {
+    if (transaction_is(command_of(encoded))) {
+        return command_of(asked->encoded) == command_of(encoded) && has_same_steps(asked, encoded, size);
+    }
     return asked->size == size && memcmp(asked->encoded, encoded, size) == 0;
 }
 
@@ -327,6 +410,48 @@ static const char *check_place(struct client_history *history, const struct aske
     return NULL;
 }
 
+/* The log has the reply of a script. */
+static struct answer read_reply(const struct argument *reply)
+{
+    struct answer_reader reader;
+    struct answer answer = {0};
+    answer_reader_init(&reader, &ANSWER_LIMITS_DEFAULT);
+    byte_buffer_append(&reader.input, reply->bytes, reply->size);
+    const bool is_whole = answer_reader_next(&reader, &answer) == ANSWER_READER_ANSWER;
+    answer_reader_deinit(&reader);
+    return is_whole ? answer : (struct answer){0};
+}
+
+/* Carries it out on the model. `unheard`: the reply of a script that its client did not get, or nil. It may be
+ * of a script with the same writes and other reads, so only its beginning counts. */
+static const char *run_steps(struct client_history *history, const struct asked *asked, bool is_answered,
+                             const struct answer *unheard, uint64_t index)
+{
+    const struct data_asker asker = {asked->before.time_us, asked->after.time_us};
+    struct data_step steps[CLIENT_HISTORY_STEPS_MAX];
+    const size_t count = decode_steps(history, asked, is_answered ? &asked->answer : NULL, steps);
+    for (size_t i = 0; i < count; i++) {
+        char text[TEXT_BYTES];
+        struct answer answer;
+        history->model.told = i == 0 && unheard->count > 0 ? &unheard->elements[0] : steps[i].answer;
+        const bool is_same =
+            data_model_write(&history->model, steps[i].arguments, steps[i].count, asker, &answer) &&
+            (!is_answered || (steps[i].answer != NULL && data_model_is_same(&answer, steps[i].answer)));
+        history->model.told = NULL;
+        if (!is_same) {
+            (void)client_history_show_answer(&answer, text, sizeof text);
+        }
+        answer_deinit(&answer);
+        if (!is_same) {
+            return count == 1 ? blame(history, asked, "in its place in entry %" PRIu64 " the answer is %s",
+                                      index, text)
+                              : blame(history, asked, "in its place in entry %" PRIu64 " answer %zu is %s",
+                                      index, i + 1, text);
+        }
+    }
+    return NULL;
+}
+
 static const char *carry_out(struct client_history *history, struct sim_place place, const uint8_t *encoded,
                              size_t size)
 {
@@ -343,9 +468,8 @@ static const char *carry_out(struct client_history *history, struct sim_place pl
     } else {
         asked = take_unknown(history, place.index, encoded, size);
     }
-    decode(history, encoded, size);
     if (asked == NULL) {
-        show_command(&history->arguments, text, sizeof text);
+        (void)client_history_show_command(encoded, text, sizeof text);
         (void)snprintf(history->reason, sizeof history->reason,
                        "entry %" PRIu64
                        " has %s: nobody asked this, or it was carried out before, or its client "
@@ -353,16 +477,14 @@ static const char *carry_out(struct client_history *history, struct sim_place pl
                        place.index, text);
         return history->reason;
     }
-    struct answer answer;
-    const bool is_known =
-        data_model_write(&history->model, history->arguments.items, history->arguments.count,
-                         (struct data_asker){asked->before.time_us, asked->after.time_us}, &answer);
-    const bool is_same = is_known && (!is_answered || data_model_is_same(&answer, &asked->answer));
-    (void)show_answer(&answer, text, sizeof text);
-    answer_deinit(&answer);
-    return is_same ? NULL
-                   : blame(history, asked, "in its place in entry %" PRIu64 " the answer is %s", place.index,
-                           text);
+    struct answer unheard = {0};
+    if (!is_answered && command_of(encoded)->opcode == COMMAND_OPCODE_EFFECTS) {
+        decode(history, encoded, size);
+        unheard = read_reply(&history->arguments.items[1]);
+    }
+    const char *reason = run_steps(history, asked, is_answered, &unheard, place.index);
+    answer_deinit(&unheard);
+    return reason;
 }
 
 /* ---- the log ------------------------------------------------------------------------------------- */
@@ -405,11 +527,22 @@ static void set_time(struct data_model *model, uint64_t clock_ms)
     model->log_time_ms = log_time_ms > model->log_time_ms ? log_time_ms : model->log_time_ms;
 }
 
-/* Keys of sim_ledger (t0) and of sim_users (u1x1:n), who look after them. */
-static bool is_of_others(const struct argument_list *arguments)
+/* Whether a client of this history may have asked it. Keys of sim_ledger (t0) and of sim_users (u1x1:n) are
+ * theirs to look after. */
+static bool is_ours(const struct command *command, const struct argument *arguments, uint32_t count)
 {
-    const struct argument *key = &arguments->items[1];
-    return arguments->count > 1 && key->size > 0 && (key->bytes[0] == 't' || key->bytes[0] == 'u');
+    if (!transaction_is(command)) {
+        return command->opcode < COMMAND_OPCODE_PURGE &&
+               (count == 1 || arguments[1].size == 0 ||
+                (arguments[1].bytes[0] != 't' && arguments[1].bytes[0] != 'u'));
+    }
+    struct transaction_walk walk = transaction_begin_walk(arguments, count);
+    bool has_ours = false;
+    while (transaction_walk_next(&walk)) {
+        has_ours = has_ours || ((walk.call.command->flags & COMMAND_WRITE) != 0 &&
+                                is_ours(walk.call.command, walk.call.arguments, walk.call.count));
+    }
+    return has_ours;
 }
 
 const char *client_history_commit(struct client_history *history, uint64_t index, const uint8_t *payload,
@@ -436,7 +569,7 @@ const char *client_history_commit(struct client_history *history, uint64_t index
             uint64_t until_ms;
             memcpy(&until_ms, history->arguments.items[1].bytes, sizeof until_ms);
             data_model_purge(model, until_ms);
-        } else if (opcode < COMMAND_OPCODE_PURGE && !is_of_others(&history->arguments)) { /* a client's */
+        } else if (is_ours(command_by_opcode(opcode), history->arguments.items, history->arguments.count)) {
             reason = carry_out(history, (struct sim_place){index, i}, payload + at, bytes);
             take_reads(history, index - 1);
         }

@@ -8,6 +8,9 @@
  *     there.
  *   - A read has seen what the model has at one place: after all that was committed when it was asked, and
  *     before what was not when it was answered. All its keys are seen at once.
+ *   - A write of a collection that was answered and stands nowhere in the log is a read: at its place the
+ *     model gives that answer, and changes nothing.
+ *   - The commands of a transaction or a script have one place together. Of a script the log has the writes.
  *   - What was asked on one connection happened in that order.
  * So there is an order of all commands that explains them, each between its call and its answer
  * (linearizability: Herlihy and Wing 1990), and nothing has to be searched for.
@@ -28,7 +31,7 @@ struct client_history_moment {
     uint64_t time_us, committed;
 };
 
-enum { CLIENT_HISTORY_REASON_BYTES = 1000 };
+enum { CLIENT_HISTORY_REASON_BYTES = 1000, CLIENT_HISTORY_STEPS_MAX = 4 };
 
 struct client_history *client_history_create(data_window_function *window, const void *context);
 void client_history_destroy(struct client_history *history);
@@ -39,8 +42,14 @@ void client_history_destroy(struct client_history *history);
  * numbers. */
 size_t client_history_ask(struct client_history *history, uint64_t client, uint64_t connection,
                           const struct argument *arguments, uint32_t count, struct client_history_moment now);
-/* For this database, and not for number 0. */
+/* The same for a transaction or a script whose answer is an array with those of its steps. */
+size_t client_history_ask_steps(struct client_history *history, uint64_t client, uint64_t connection,
+                                bool is_script, struct client_history_moment now);
+/* For this database, and not for number 0. Before any step is added. */
 void client_history_select(struct client_history *history, size_t command, uint8_t database);
+/* A write, or a read of a collection. */
+void client_history_add_step(struct client_history *history, size_t command, const struct argument *arguments,
+                             uint32_t count);
 /* `place`: of a write, where to look for it. */
 void client_history_answer(struct client_history *history, size_t command, const struct answer *answer,
                            struct sim_place place, struct client_history_moment now);

@@ -66,6 +66,13 @@ struct sim_counts {
         values, snapshots, changes, sent_away;
 };
 
+/* What a tree held at one version of its key (sim_check_trees.c). */
+struct sim_seen_tree {
+    uint64_t name, hash_sum;
+};
+
+enum { SIM_SEEN_TREES = 256 };
+
 struct sim {
     uint64_t seed;
     struct sim_knobs knobs;
@@ -99,6 +106,7 @@ struct sim {
     bool faults_may_begin;
     uint32_t unlucky_leaders; /* sim_faults.c */
     uint64_t large_values;    /* that are still to be written */
+    struct sim_seen_tree seen_trees[SIM_SEEN_TREES];
 };
 
 struct sim_options {

@@ -28,7 +28,7 @@ void sim_check_killed(struct sim_node *node);
 void sim_check_start(struct sim_node *node);
 /* Everything there is to compare between the running nodes. */
 void sim_check_all(struct sim *sim);
-/* Key count, digest, scan order and expiry of the map, worked out anew from its content. */
+/* Key count, digest, scan order, expiry and trees of the map, worked out anew from its content. */
 void sim_check_content(struct sim_node *node);
 
 /* The largest log time that any node has applied. */

@@ -1,6 +1,7 @@
 /* sim_check_content.c: see sim_check.h. What a map says of its content is true of its content. */
 #include "sim_check.h"
 
+#include "sim_check_trees.h"
 #include "sim_promise.h"
 
 #include "command_codec.h"
@@ -15,6 +16,8 @@ struct walk {
     struct sim_node *node;
     uint64_t keys, earliest_ms;
     int64_t clock_offset_ms;
+    unsigned database;
+    bool checks_trees;
 };
 
 /* One of its arguments is the key, or one of those of the commands inside. */
@@ -69,6 +72,9 @@ static void visit(void *context, const uint8_t *key, size_t key_size, const stru
 {
     struct walk *walk = context;
     check_version(walk->node, key, key_size, value->version);
+    if (walk->checks_trees && map_type_is_collection(value->type)) {
+        sim_check_trees_of_key(walk->node, walk->database, key, key_size, value);
+    }
     walk->keys++;
     if (value->expiry_ms != 0) {
         uint64_t due_ms = map_expiry_due_ms(value->expiry_ms, walk->clock_offset_ms);
@@ -90,12 +96,16 @@ void sim_check_content(struct sim_node *node)
                  node->id, key_count, digest, meta->key_count, meta->digest);
     }
     struct walk walk = {.node = node, .earliest_ms = UINT64_MAX, .clock_offset_ms = meta->clock_offset_ms};
-    for (unsigned database = 0; database < node->sim->knobs.databases; database++) {
+    walk.checks_trees = node->sim->knobs.collections_percent > 0 && !map_is_in_entry(map);
+    for (; walk.database < node->sim->knobs.databases; walk.database++) {
         uint64_t cursor = 0;
         do {
-            cursor = map_scan(map, database, cursor, 1 + sim_random_below(&node->sim->random, 20), UINT64_MAX,
-                              visit, &walk);
+            cursor = map_scan(map, walk.database, cursor, 1 + sim_random_below(&node->sim->random, 20),
+                              UINT64_MAX, visit, &walk);
         } while (cursor != 0);
+    }
+    if (walk.checks_trees) {
+        sim_check_trees_of_map(node);
     }
     uint64_t next_ms = UINT64_MAX;
     bool any = map_next_expiry(map, &next_ms);

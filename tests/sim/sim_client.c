@@ -141,11 +141,14 @@ static void trace_answer(const struct sim_client *client, const struct sim_comma
 }
 
 /* A read is answered by a node that has applied all that was committed before it was sent: by a read index
- * that was asked for after it arrived, or from its place in an entry that was sealed after that. */
-static void check_is_fresh(struct sim_client *client, const struct sim_command *command)
+ * that was asked for after it arrived, or from its place in an entry that was sealed after that. So is a
+ * write that is answered without a place in the log. */
+static void check_is_fresh(struct sim_client *client, const struct sim_command *command,
+                           struct sim_place place)
 {
     uint64_t applied = client->connection->applied;
-    if (!command->is_write && !is_for_connection(command) && applied < command->committed) {
+    const bool is_read = !command->is_write || (command->asked != 0 && place.index == 0);
+    if (is_read && !is_for_connection(command) && applied < command->committed) {
         sim_fail(client->sim, SIM_HISTORY,
                  "%s was sent when entry %" PRIu64 " was committed, and answered by node %" PRIu64
                  ", which had applied %" PRIu64,
@@ -190,7 +193,7 @@ static void take_answer(struct sim_client *client, const struct answer *answer)
         trace_answer(client, command, answer, told);
     }
     if (told == SIM_TOLD_DONE) {
-        check_is_fresh(client, command);
+        check_is_fresh(client, command, place);
         client->has_written = client->has_written || (client->writes_last && command->grows);
         client->makes_room = false;
     } else {

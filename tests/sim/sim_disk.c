@@ -6,6 +6,9 @@
 #include "sim_promise.h"
 #include "sim_stream.h"
 
+#include "map_internal.h"
+#include "node_checkpoint.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -203,5 +206,14 @@ void sim_disk_resume(struct sim_node *node)
 {
     for (int queue = 0; queue < DISK_QUEUES_COUNT; queue++) {
         plan(node, queue);
+    }
+}
+
+void sim_disk_maybe_slow_sweep(struct sim_node *node)
+{
+    const struct sim *sim = node->sim;
+    if (sim->knobs.collections_percent > 0 && sim->knobs.slow_sweeps != 0 && sim->faults_may_begin &&
+        sim_node_raft(node) != NULL && !map_has_frozen(replica_map(node->replica))) {
+        node_checkpoint_note_room(&replica_map(node->replica)->store->nodes, false);
     }
 }

@@ -39,4 +39,8 @@ void sim_disk_hang(struct sim_node *node, uint64_t for_us);
 /* The process goes on after a pause. */
 void sim_disk_resume(struct sim_node *node);
 
+/* With `slow_sweeps`, and until the faults end: the next checkpoint removes one dead tree only, as after a
+ * lack of room. Else it would remove all, for the simulator's trees are small. */
+void sim_disk_maybe_slow_sweep(struct sim_node *node);
+
 #endif

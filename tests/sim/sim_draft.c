@@ -5,6 +5,7 @@
 #include "sim_history.h"
 #include "sim_keys.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -31,6 +32,7 @@ void sim_draft_begin(struct sim_draft *draft, struct sim *sim, uint64_t client, 
 
 void sim_draft_add_bytes(struct sim_draft *draft, const char *bytes, size_t size)
 {
+    assert(draft->count < SIM_DRAFT_WORDS_MAX);
     draft->words[draft->count] = bytes;
     draft->shown[draft->count] = NULL;
     draft->sizes[draft->count++] = size;
@@ -60,6 +62,15 @@ static size_t show_word(const struct sim_draft *draft, uint32_t i, char *text, s
     return used + (size_t)snprintf(text + used, text_bytes - used, "%s", used < size ? "..." : "");
 }
 
+uint32_t sim_draft_arguments(const struct sim_draft *draft, uint32_t first,
+                             struct argument arguments[SIM_DRAFT_WORDS_MAX])
+{
+    for (uint32_t i = first; i < draft->count; i++) {
+        arguments[i - first] = (struct argument){(const uint8_t *)draft->words[i], draft->sizes[i]};
+    }
+    return draft->count - first;
+}
+
 void sim_draft_send(struct sim_draft *draft)
 {
     char line[64];
@@ -77,13 +88,11 @@ void sim_draft_send(struct sim_draft *draft)
             used += show_word(draft, i, text + used, SIM_COMMAND_TEXT_BYTES - used);
         }
     }
-    if (draft->command->transaction.operation == 0) {
+    if (draft->command->transaction.operation == 0 && draft->command->asked == 0) {
         struct argument arguments[SIM_DRAFT_WORDS_MAX];
-        for (uint32_t i = 0; i < draft->count; i++) {
-            arguments[i] = (struct argument){(const uint8_t *)draft->words[i], draft->sizes[i]};
-        }
+        const uint32_t count = sim_draft_arguments(draft, 0, arguments);
         draft->command->asked = sim_history_ask(draft->sim, draft->client, draft->connection,
-                                                draft->command->database, arguments, draft->count);
+                                                draft->command->database, arguments, count);
     }
     free(draft->large_value);
     draft->large_value = NULL;

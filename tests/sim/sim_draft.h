@@ -1,5 +1,5 @@
 /* sim_draft.h: a command that is being put together: its words as they are sent and as the trace shows them,
- * and what it asks. For sim_workload alone.
+ * and what it asks. For sim_workload and its parts alone.
  */
 #ifndef SIM_DRAFT_H
 #define SIM_DRAFT_H
@@ -8,7 +8,7 @@
 #include "sim_workload.h"
 
 enum {
-    SIM_DRAFT_WORDS_MAX = 16,
+    SIM_DRAFT_WORDS_MAX = 128,
     SIM_DRAFT_WORD_BYTES = 32,
     SIM_DRAFT_VALUE_BYTES_MAX = 8192,
     SIM_DRAFT_LONG_KEYS = 2,
@@ -44,6 +44,10 @@ void sim_draft_add_key(struct sim_draft *draft, uint32_t key);
 void sim_draft_draw_value(struct sim_draft *draft);
 /* One of 64 KiB to 8 MiB, in draft->large_value. Returns its bytes. */
 size_t sim_draft_draw_large_value(struct sim_draft *draft);
+
+/* The words from `first` on, which stay the draft's. Returns how many they are. */
+uint32_t sim_draft_arguments(const struct sim_draft *draft, uint32_t first,
+                             struct argument arguments[SIM_DRAFT_WORDS_MAX]);
 
 /* As one request. Then the next one may begin. */
 void sim_draft_send(struct sim_draft *draft);

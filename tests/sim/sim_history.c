@@ -132,6 +132,20 @@ size_t sim_history_ask(struct sim *sim, uint64_t client, uint64_t connection, ui
     return command;
 }
 
+size_t sim_history_ask_steps(struct sim *sim, uint64_t client, uint64_t connection, uint8_t database,
+                             bool is_script)
+{
+    struct client_history *history = sim->history->history;
+    const size_t command = client_history_ask_steps(history, client, connection, is_script, now(sim));
+    client_history_select(history, command, database);
+    return command;
+}
+
+void sim_history_add_step(struct sim *sim, size_t command, const struct argument *arguments, uint32_t count)
+{
+    client_history_add_step(sim->history->history, command, arguments, count);
+}
+
 void sim_history_answer(struct sim *sim, size_t command, const struct answer *answer, struct sim_place place)
 {
     client_history_answer(sim->history->history, command, answer, place, now(sim));

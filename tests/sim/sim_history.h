@@ -16,6 +16,9 @@ void sim_history_destroy(struct sim *sim);
 /* As in client_history.h, now. */
 size_t sim_history_ask(struct sim *sim, uint64_t client, uint64_t connection, uint8_t database,
                        const struct argument *arguments, uint32_t count);
+size_t sim_history_ask_steps(struct sim *sim, uint64_t client, uint64_t connection, uint8_t database,
+                             bool is_script);
+void sim_history_add_step(struct sim *sim, size_t command, const struct argument *arguments, uint32_t count);
 void sim_history_answer(struct sim *sim, size_t command, const struct answer *answer, struct sim_place place);
 void sim_history_unknown(struct sim *sim, size_t command);
 

@@ -60,6 +60,13 @@ SIM_KNOB(polls_percent, 0, 30, 100, 600, "clients that go on with single reads w
 SIM_KNOB(slow_clients_percent, 0, 10, 80, 200, "clients that take their replies late")
 SIM_KNOB(users, 0, 1, 4, 150, "users who are made and removed again while they send commands")
 
+/* Collections: in a third of the seeds. The rows behind the first one do nothing in the others. */
+SIM_KNOB(collections_percent, 0, 25, 95, 333, "commands on hashes, lists, sets and sorted sets")
+SIM_KNOB(elements, 40, 4, 200, 600, "different fields, elements and members")
+SIM_KNOB(element_bytes, 8, 16, 600, 500, "longest of them")
+SIM_KNOB(node_bytes, 0, 64, 64, 700, "size of the nodes of trees, so that ten elements are one; 0: as in kvd")
+SIM_KNOB(slow_sweeps, 0, 1, 1, 500, "1: a checkpoint removes the nodes of one dead tree only")
+
 /* The network. */
 SIM_KNOB(delay_us, 300, 20, 60000, 700, "mean delay of a message")
 SIM_KNOB(delay_spread, 2, 1, 40, 600, "the longest delay is so many times the mean")

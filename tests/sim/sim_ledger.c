@@ -216,6 +216,11 @@ static struct watch *watch_of(struct sim_draft *draft)
     return &ledger->watches[draft->client];
 }
 
+bool sim_ledger_watches(struct sim_draft *draft)
+{
+    return watch_of(draft)->connection == draft->connection;
+}
+
 static void make_watch(struct sim_draft *draft)
 {
     begin(draft, SIM_LEDGER_WATCHED, KEYS_OF_COMMAND_MAX);
@@ -333,7 +338,7 @@ static void make_read(struct sim_draft *draft, bool only_reads_of_keys)
 static void make_write(struct sim_draft *draft)
 {
     const struct watch *watch = watch_of(draft);
-    const bool watches = watch->connection == draft->connection;
+    const bool watches = sim_ledger_watches(draft);
     const uint64_t choice = below(draft, 100);
     if (watches && watch->is_known && choice < 70) {
         make_exec_of_watched(draft);

@@ -42,6 +42,8 @@ bool sim_ledger_is_used(const struct sim *sim);
 /* There may be more such commands. */
 bool sim_ledger_is_open(const struct sim *sim);
 
+/* The connection watches keys: its next EXEC has to be one of these. */
+bool sim_ledger_watches(struct sim_draft *draft);
 /* Makes one up. */
 void sim_ledger_make(struct sim_draft *draft, bool reads, bool only_reads_of_keys);
 /* One that reads all keys. */

@@ -526,6 +526,7 @@ static void on_turn(void *target, uint64_t number)
     } else {
         check_failure_ends_it(node);
         sim_check_turn(node);
+        sim_disk_maybe_slow_sweep(node);
         plan_next(node, left);
         if (sim->knobs.snapshots != 0) {
             sim_network_follow_peers(node);

@@ -2,6 +2,7 @@
 #include "sim_start.h"
 
 #include "sim_client.h"
+#include "sim_collections.h"
 #include "sim_promise.h"
 
 #include "command.h"
@@ -35,6 +36,7 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->sim->knobs.write_buffer_bytes,
         .preloads = node->sim->knobs.cold_data != 0 ? MAP_PRELOADS_ALWAYS : MAP_PRELOADS_NEVER,
+        .node_bytes = (uint32_t)node->sim->knobs.node_bytes,
     };
     return map_open(&options, map, error);
 }
@@ -67,6 +69,8 @@ uint64_t sim_node_log_tail_bytes(const struct sim *sim)
     }
     /* MSET has up to three values; a large entry takes pages of its own. */
     uint64_t values = 3 * knobs->value_bytes;
+    const uint64_t elements = sim_collections_command_bytes(sim);
+    values = elements > values ? elements : values;
     uint64_t command = values > LARGE_BYTES ? values + 2 * PAGE_BYTES : values + COMMAND_BYTES;
     uint64_t commands = knobs->open_loop_percent > 0 ? SIM_CLIENT_OUTSTANDING_MAX : knobs->pipeline;
     uint64_t in_flight = knobs->clients * commands * command * 2;

@@ -2,6 +2,7 @@
 #include "sim_verdict.h"
 
 #include "sim_check.h"
+#include "sim_check_trees.h"
 #include "sim_client.h"
 #include "sim_faults.h"
 #include "sim_history.h"
@@ -244,6 +245,17 @@ static bool maps_are_single(struct sim *sim)
     return true;
 }
 
+static bool dead_trees_are_gone(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        struct sim_node *node = sim->nodes[i];
+        if (node->counts && (sim_node_raft(node) == NULL || !sim_check_trees_are_swept(node))) {
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Those that were removed are started once more: nobody loses leadership for them (thesis 4.2.3). */
 static void check_nobody_disturbs(struct sim *sim)
 {
@@ -342,6 +354,10 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_check_all(sim);
     compare_contents(sim);
     wait_until(sim, maps_are_single, "old maps are not removed");
+    if (sim->knobs.collections_percent > 0) {
+        wait_until(sim, dead_trees_are_gone, "nodes of dead trees are still there");
+        sim_check_all(sim);
+    }
     check_nobody_disturbs(sim);
     restart_all(sim, 0);
     wait_until(sim, all_run, "a node does not run after the last restart");

@@ -2,6 +2,7 @@
 #include "sim_workload.h"
 
 #include "sim_check.h"
+#include "sim_collections.h"
 #include "sim_draft.h"
 #include "sim_keys.h"
 
@@ -410,6 +411,7 @@ void sim_workload_create(struct sim *sim)
     for (uint64_t number = 0; number < GROUP_KEYS && sim->knobs.groups_percent > 0; number++) {
         (void)group_key(sim, number);
     }
+    sim_collections_create(sim);
 }
 
 void sim_workload_make(struct sim *sim, uint64_t client, uint64_t connection, bool reads_only,
@@ -434,6 +436,8 @@ void sim_workload_make(struct sim *sim, uint64_t client, uint64_t connection, bo
     } else if (!reads && command->databases > 1 && !sim_ledger_is_used(sim) &&
                below(&draft, SWAP_ONE_IN) == 0) {
         make_swap(&draft);
+    } else if (knobs->collections_percent > 0 && below(&draft, 100) < knobs->collections_percent) {
+        sim_collections_make(&draft, reads, reads_only);
     } else if (of_group) {
         make_group(&draft, reads);
     } else if (kind == 'c' && reads) {
@@ -499,6 +503,9 @@ uint8_t sim_workload_last_read_database(const struct sim *sim, uint32_t number)
 static void make_last_read_of_key(struct sim_draft *draft, uint32_t key)
 {
     const uint32_t expiring = (uint32_t)draft->sim->knobs.keys;
+    if (sim_collections_make_last(draft, key)) {
+        return;
+    }
     if (key >= expiring) {
         sim_draft_add(draft, "GET");
         sim_draft_add_key(draft, key);

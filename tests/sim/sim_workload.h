@@ -4,7 +4,7 @@
  * Kinds of keys: c<n> counters, which are only counted up and down; k<n> values; a<n> values that grow
  * (APPEND); e<n> values that expire; m<n>, three keys that are only written and read together, all of them
  * with one value, so that nobody may ever see two of them differ. They are apart, and there are not too many
- * commands on one key, so that the histories can be decided.
+ * commands on one key, so that the histories can be decided. Collections have keys of their own (sim_collections.h).
  */
 #ifndef SIM_WORKLOAD_H
 #define SIM_WORKLOAD_H
@@ -42,7 +42,7 @@ void sim_workload_make_increment(struct sim *sim, uint64_t client, uint64_t conn
 /* DEL of a key, and of those that are only written together with it. */
 void sim_workload_make_del(struct sim *sim, uint64_t client, uint64_t connection, uint32_t key,
                            struct sim_command *command, struct byte_buffer *out);
-/* What is asked at each node at the end: in each database a GET of each key, and one command for all that
+/* What is asked at each node at the end: in each database a read of each key, and one command for all that
  * transactions write; with plain clients a write. */
 uint32_t sim_workload_last_reads_count(const struct sim *sim);
 /* That is to be selected for it. */
@@ -61,6 +61,9 @@ enum sim_told {
     SIM_TOLD_EARLY,   /* certainly not executed: not all members have said yet that they know it */
     SIM_TOLD_UNKNOWN, /* may have been executed */
 };
+
+/* The map is small, or disks may be full. */
+bool sim_workload_may_lack_room(const struct sim *sim);
 
 /* Records what the answer says. `place`: where the node says that it carried it out. */
 enum sim_told sim_workload_answer(struct sim *sim, const struct sim_command *command,

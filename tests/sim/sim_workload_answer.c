@@ -18,12 +18,14 @@ static void leave_unknown(struct sim *sim, const struct sim_command *command)
     sim_ledger_end(sim, command, SERIAL_UNKNOWN);
 }
 
-/* The map is small, or disks may be full. */
+bool sim_workload_may_lack_room(const struct sim *sim)
+{
+    return sim->knobs.map_kib != sim_knob_neutral(SIM_KNOB_map_kib) || sim->knobs.disk_full_per_minute > 0;
+}
+
 static void check_may_be_full(struct sim *sim, const struct sim_command *command)
 {
-    const bool may_be =
-        sim->knobs.map_kib != sim_knob_neutral(SIM_KNOB_map_kib) || sim->knobs.disk_full_per_minute > 0;
-    if (!command->grows || !may_be) {
+    if (!command->grows || !sim_workload_may_lack_room(sim)) {
         sim_fail(sim, SIM_CORRECTNESS, "%s was refused for want of room", command->text);
     }
     sim->counts.refused++;

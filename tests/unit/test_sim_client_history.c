@@ -182,6 +182,18 @@ static void test_a_key_that_has_expired_stays_away_when_the_clock_is_set_back(vo
           NULL);
 }
 
+static void test_a_write_that_is_not_in_the_log_must_have_changed_nothing(void **state)
+{
+    (void)state;
+    const struct seen first = WRITE(1, "HSET h f a", 0, ":1", 1, 1),
+                      second = WRITE(1, "HDEL h f", 1, ":1", 2, 2);
+    const char *const *log = LOG("HSET h f a", "HDEL h f");
+    check(SEEN(first, second, READ(2, "HSET h f a", 0, ":0", 2)), log, NULL);
+    check(SEEN(first, second, READ(2, "HSET h f a", 2, ":0", 2)), log, "asked hset h f a");
+    check(SEEN(first, second, READ(2, "HSET h f b", 0, ":0", 2)), log, "asked hset h f b");
+    check(SEEN(first, second, READ(2, "HSET h g a", 0, ":1", 2)), log, "asked hset h g a");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -195,6 +207,7 @@ int main(void)
         cmocka_unit_test(test_keys_are_read_at_one_moment),
         cmocka_unit_test(test_the_order_of_a_connection_counts),
         cmocka_unit_test(test_a_key_that_has_expired_stays_away_when_the_clock_is_set_back),
+        cmocka_unit_test(test_a_write_that_is_not_in_the_log_must_have_changed_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

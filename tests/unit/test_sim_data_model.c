@@ -220,6 +220,61 @@ static void test_a_key_vanishes_for_all_readers_at_once(void **state)
     check_write(model, "GETDEL k", "nil");
 }
 
+static void test_hashes_and_sets_are_read_in_any_order(void **state)
+{
+    struct data_model *model = *state;
+    check_write(model, "HSET h a 1 b 2 a 3", ":2");
+    assert_true(can_read(model, "HGETALL h", "$a,$3,$b,$2") && can_read(model, "HGETALL h", "$b,$2,$a,$3"));
+    assert_false(can_read(model, "HGETALL h", "$a,$2,$b,$3") || can_read(model, "HGETALL h", "$a,$3,$a,$3"));
+    check_write(model, "SADD s a b c", ":3");
+    assert_true(can_read(model, "SMEMBERS s", "$c,$a,$b"));
+    assert_false(can_read(model, "SMEMBERS s", "$a,$b") || can_read(model, "SMEMBERS s", "$a,$b,$b") ||
+                 can_read(model, "SMEMBERS s", "$a,$b,$c,$d"));
+    assert_true(can_read(model, "SCARD h", "-WRONGTYPE no") && !can_read(model, "SCARD h", "-ERR no"));
+}
+
+static void test_lists_and_sorted_sets_are_read_in_their_order(void **state)
+{
+    struct data_model *model = *state;
+    check_write(model, "RPUSH l a b c", ":3");
+    check_write(model, "LMOVE l l RIGHT LEFT", "$c");
+    assert_true(can_read(model, "LRANGE l 0 -1", "$c,$a,$b") &&
+                !can_read(model, "LRANGE l 0 -1", "$a,$b,$c"));
+    check_write(model, "ZADD z 2 a 1 c 2 b", ":3");
+    assert_true(can_read(model, "ZRANGE z 0 -1", "$c,$a,$b") &&
+                !can_read(model, "ZRANGE z 0 -1", "$c,$b,$a"));
+}
+
+static void test_spop_takes_what_was_told_or_some_member(void **state)
+{
+    struct data_model *model = *state;
+    struct answer told = sim_words_answer("$c");
+    check_write(model, "SADD s a b c d", ":4");
+    model->told = &told;
+    check_write(model, "SPOP s", "$c");
+    assert_false(can_read(model, "SPOP s", "$a"));
+    model->told = NULL;
+    check_write(model, "SPOP s", "nil");
+    assert_true(can_read(model, "SMEMBERS s", "$a,$b") && can_read(model, "SMEMBERS s", "$d,$b"));
+    assert_false(can_read(model, "SMEMBERS s", "$a,$c") || can_read(model, "SMEMBERS s", "$a,$b,$d"));
+    check_write(model, "SPOP s 2", "nil");
+    assert_true(can_read(model, "TYPE s", "+none"));
+    answer_deinit(&told);
+}
+
+static void test_a_collection_may_vanish_around_its_time(void **state)
+{
+    struct data_model *model = *state;
+    check_write(model, "SADD s a", ":1");
+    check_write(model, "PEXPIRE s 500", ":1");
+    check_write(model, "RENAME s o", "+OK");
+    assert_false(can_read(model, "SCARD o", ":0"));
+    model->log_time_ms = BEGIN_MS + 450;
+    assert_true(can_read(model, "SCARD o", ":0") && can_read(model, "SCARD o", ":1"));
+    model->log_time_ms = BEGIN_MS + 500;
+    assert_false(can_read(model, "SCARD o", ":1"));
+}
+
 int main(void)
 {
 #define TEST(name) cmocka_unit_test_setup_teardown(name, create, destroy)
@@ -232,6 +287,10 @@ int main(void)
         TEST(test_databases_have_their_own_keys),
         TEST(test_reads_see_what_is_there),
         TEST(test_a_key_vanishes_for_all_readers_at_once),
+        TEST(test_hashes_and_sets_are_read_in_any_order),
+        TEST(test_lists_and_sorted_sets_are_read_in_their_order),
+        TEST(test_spop_takes_what_was_told_or_some_member),
+        TEST(test_a_collection_may_vanish_around_its_time),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
