@@ -2,7 +2,7 @@
 
 from random_commands import any_command, model
 
-CATEGORIES = ["keyspace", "read", "write", "string", "bitmap", "hyperloglog", "list", "admin", "fast", "slow", "dangerous",
+CATEGORIES = ["keyspace", "read", "write", "string", "bitmap", "hyperloglog", "list", "set", "sortedset", "hash", "geo", "admin", "fast", "slow", "dangerous",
               "connection", "transaction", "scripting", "pubsub", "blocking", "all"]
 COMMANDS = ["get", "set", "mget", "del", "incr", "select", "client", "client|id", "client|list", "config", "config|get",
             "config|set", "object", "object|encoding", "memory|usage", "script", "eval", "lpush", "xinfo", "xinfo|stream", "debug",
@@ -20,7 +20,9 @@ OTHERS = [("DBSIZE",), ("SELECT", 0), ("SELECT", 1), ("CLIENT", "ID"), ("CLIENT"
           ("UNWATCH",), ("DISCARD",), ("AUTH", "x"), ("HELLO",), ("QUIT",), ("RESET",), ("PING",), ("ECHO", "x"), ("INFO",), ("KEYS", "*"),
           ("SCAN", 0), ("RANDOMKEY",), ("TIME",), ("ROLE",), ("WAIT", 0, 0), ("READONLY",), ("CLUSTER", "INFO"), ("ACL", "WHOAMI"),
           ("ACL", "SETUSER", "a"), ("SLOWLOG", "GET"), ("LATENCY", "RESET"), ("DUMP", "a"), ("RESTORE", "b", 0, "x"), ("GET", ""),
-          ("MGET", "a", "")]
+          ("MGET", "a", ""), ("HSET", "a", "f", 1), ("LPOP", "a"), ("LMOVE", "a", "b", "LEFT", "LEFT"), ("SINTERSTORE", "a", "b", "c"),
+          ("ZUNIONSTORE", "a", 2, "b", "c"), ("ZMPOP", 2, "a", "b", "MIN"), ("SORT", "a", "STORE", "b"), ("SORT_RO", "a"),
+          ("GEORADIUS", "a", 1, 1, 1, "m", "STORE", "b")]
 
 
 def selector_word(choose):

@@ -42,6 +42,27 @@ REQUESTS = """
     set KEY 1 | setbit KEY 1 1 | setex KEY 100 1 | setnx KEY 1 | setrange KEY 0 1 | slowlog get | slowlog help | slowlog len
     slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1
     time | touch KEY | ttl KEY | type KEY | unlink KEY | unwatch | wait 0 0 | watch KEY
+
+    geoadd KEY 1 1 a | geodist KEY a b | geohash KEY a | geopos KEY a | georadius KEY 1 1 1 m | georadius_ro KEY 1 1 1 m
+    georadiusbymember KEY a 1 m | georadiusbymember_ro KEY a 1 m | geosearch KEY frommember a byradius 1 m
+    geosearchstore KEY KEY frommember a byradius 1 m
+    hdel KEY a | hexists KEY a | hget KEY a | hgetall KEY | hincrby KEY a 1 | hincrbyfloat KEY a 1 | hkeys KEY | hlen KEY
+    hmget KEY a | hmset KEY a 1 | hrandfield KEY | hscan KEY 0 | hset KEY a 1 | hsetnx KEY a 1 | hstrlen KEY a | hvals KEY
+    hexpire KEY 100 fields 1 a | hexpireat KEY 9000000000 fields 1 a | hexpiretime KEY fields 1 a | hgetdel KEY fields 1 a
+    hgetex KEY fields 1 a | hpersist KEY fields 1 a | hpexpire KEY 100000 fields 1 a | hpexpireat KEY 9000000000000 fields 1 a
+    hpexpiretime KEY fields 1 a | hpttl KEY fields 1 a | hsetex KEY fields 1 a 1 | httl KEY fields 1 a
+    lindex KEY 0 | linsert KEY before a b | llen KEY | lmove KEY KEY left right | lmpop 1 KEY left | lpop KEY | lpos KEY a
+    lpush KEY a | lpushx KEY a | lrange KEY 0 1 | lrem KEY 0 a | lset KEY 0 a | ltrim KEY 0 1 | rpop KEY | rpoplpush KEY KEY
+    rpush KEY a | rpushx KEY a
+    sadd KEY a | scard KEY | sdiff KEY | sdiffstore KEY KEY | sinter KEY | sintercard 1 KEY | sinterstore KEY KEY | sismember KEY a
+    smembers KEY | smismember KEY a | smove KEY KEY a | spop KEY | srandmember KEY | srem KEY a | sscan KEY 0 | sunion KEY
+    sunionstore KEY KEY | sort KEY | sort_ro KEY
+    zadd KEY 1 a | zcard KEY | zcount KEY 0 1 | zdiff 1 KEY | zdiffstore KEY 1 KEY | zincrby KEY 1 a | zinter 1 KEY
+    zintercard 1 KEY | zinterstore KEY 1 KEY | zlexcount KEY - + | zmpop 1 KEY min | zmscore KEY a | zpopmax KEY | zpopmin KEY
+    zrandmember KEY | zrange KEY 0 1 | zrangebylex KEY - + | zrangebyscore KEY 0 1 | zrangestore KEY KEY 0 1 | zrank KEY a
+    zrem KEY a | zremrangebylex KEY - + | zremrangebyrank KEY 0 1 | zremrangebyscore KEY 0 1 | zrevrange KEY 0 1
+    zrevrangebylex KEY + - | zrevrangebyscore KEY 1 0 | zrevrank KEY a | zscan KEY 0 | zscore KEY a | zunion 1 KEY
+    zunionstore KEY 1 KEY
 """
 
 REQUESTS = [request.split() for line in REQUESTS.splitlines() for request in line.split("|") if request.strip()]

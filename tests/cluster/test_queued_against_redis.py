@@ -6,6 +6,7 @@ from resp import Connection, ErrorReply
 
 ENDS = {"discard", "exec", "multi", "quit", "reset"}  # they are not queued
 REFUSED_BY_KVD_ONLY = ("ERR Command not allowed inside a transaction", "ERR This instance has cluster support disabled")
+LONGER_THAN_IN_REDIS_7_0 = {"zrank", "zrevrank"}  # WITHSCORE
 
 SEQUENCES = [
     ["MULTI", "SET a 1", "EXEC x", "GET a", "EXEC"],
@@ -46,7 +47,7 @@ def test_wrong_requests_are_refused_when_they_are_queued(scratch):
             names |= {(name[0], "nosuch") for name in names if len(name) == 2}
             assert len(names) > 150
             for name in sorted(name for name in names if name[0] not in ENDS):
-                for count in range(5):
+                for count in range(3 if name[0] in LONGER_THAN_IN_REDIS_7_0 else 5):
                     request = name + ("x",) * count
                     answer, reference = queue(ours, request), queue(theirs, request)
                     is_stricter = reference == "QUEUED" and answer in REFUSED_BY_KVD_ONLY
