@@ -35,11 +35,10 @@ static bool fits(struct open_key *open, struct listpack_limits limits, bool only
     struct collection_walk walk;
     struct item item;
     int64_t number;
-    bool all_fit = open_key_count(open) <= limits.entries;
+    bool all_fit = open_key_count(open) <= limits.entries && open_key_may_walk(open, open_key_count(open));
     collection_walk_begin(&walk, &open->it, 0, false);
     while (all_fit && collection_walk_next(&walk, &item)) {
-        all_fit = items_may_look_at(open->context, 1) &&
-                  items_may_read(open->context, item.a.size + item.b.size) &&
+        all_fit = items_may_read(open->context, item.a.size + item.b.size) &&
                   item.a.size <= limits.value_bytes && (!has_values || item.b.size <= limits.value_bytes) &&
                   (!only_integers || number_parse_int64(item.a.bytes, item.a.size, &number));
     }

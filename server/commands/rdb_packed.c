@@ -21,6 +21,7 @@ static uint64_t read_little(struct rdb_packed *packed, size_t count)
 /* The highest of so many bits is the sign. */
 static int64_t with_sign(uint64_t number, size_t bits)
 {
+    assert(bits >= 1 && bits <= 64);
     const uint64_t sign = UINT64_C(1) << (bits - 1);
     return (int64_t)((number ^ sign) - sign);
 }

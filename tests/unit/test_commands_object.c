@@ -56,6 +56,10 @@ static void collections_are_named_by_what_they_hold(void **state)
     expect_words(*state, "OBJECT ENCODING leaf", "listpack");
     expect(*state, "HSET leaf f9 x" BYTES_64, ":0\r\n");
     expect_words(*state, "OBJECT ENCODING leaf", "hashtable");
+    types_run_many(*state, "ZADD", "z", "1 m#", 0, 128);
+    expect_words(*state, "OBJECT ENCODING z", "listpack");
+    expect(*state, "ZADD z 1 more", ":1\r\n");
+    expect_words(*state, "OBJECT ENCODING z", "skiplist");
     expect(*state, "RPUSH l 1", ":1\r\n");
     expect_words(*state, "OBJECT ENCODING l", "quicklist");
     expect(*state, "OBJECT REFCOUNT l", ":1\r\n");

@@ -44,6 +44,9 @@ static void a_pattern_without_a_star_keeps_the_order(void **state)
     expect(*state, "RPUSH l b c a", ":3\r\n");
     expect_words(*state, "SORT l BY none", "b c a");
     expect_words(*state, "SORT l BY none DESC LIMIT 1 5", "c b");
+    expect(*state, "ZADD z 1 c 2 a 3 b", ":3\r\n");
+    expect_words(*state, "SORT z BY none DESC", "b a c");
+    expect_words(*state, "SORT z ALPHA", "a b c");
     expect(*state, "SADD s 10 9 -1", ":3\r\n");
     expect_words(*state, "SORT s BY none", "-1 9 10");
     expect(*state, "SORT s BY none STORE l", ":3\r\n");
