@@ -119,6 +119,7 @@ struct command_items {
     uint64_t looked_at, bytes, written, removed;
 };
 
+struct encoding_settings;
 struct user_store;
 
 struct command_context {
@@ -151,6 +152,7 @@ struct command_context {
     bool is_trial, would_change;
     /* The reply becomes a part of the map: it must be what earlier versions of kvd answer, to the byte. */
     bool keeps_reply;
+    const struct encoding_settings *encodings; /* of this node; NULL: the defaults */
     /* Called between the steps of a long write: others have their turn. NULL: they have not */
     void (*maybe_pause)(void *pause_context);
     void *pause_context;

@@ -85,6 +85,7 @@ static void run_command(struct replica *replica, const struct command_call *call
         .capitals = answer.capitals,
         .has_changed_users = answer.has_changed_users,
         .session = answer.session,
+        .encodings = replica->options.encodings,
         .maybe_pause = may_pause ? maybe_pause : NULL,
         .pause_context = replica,
     };

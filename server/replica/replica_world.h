@@ -4,6 +4,7 @@
 
 #include "bus_message.h"
 #include "disk_job.h"
+#include "encoding_settings.h"
 #include "log_store.h"
 #include "map.h"
 #include "members.h"
@@ -134,6 +135,8 @@ struct replica_options {
     const struct data_directory *directory; /* stays the caller's; NULL: nobody looks after its lock */
     const char *data_directory;             /* for INFO */
     const char *config_file;
+
+    const struct encoding_settings *encodings; /* stays the caller's; NULL: the defaults */
 
     uint32_t election_timeout_ms;
     uint32_t heartbeat_interval_ms;

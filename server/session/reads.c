@@ -312,6 +312,7 @@ static void run(struct replica *replica, struct reader reader)
         .database = client->info.selection.database,
         .selection = &selection,
         .map = replica->map,
+        .encodings = replica->options.encodings,
         .watched = &client->transaction.watched,
         .run_inside = local_command_run_inside,
         .capitals = client_begin_run(client, number),

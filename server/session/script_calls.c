@@ -110,6 +110,7 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .database = call->database,
         .selection = &scripting->script_selection,
         .map = scripting->replica->map,
+        .encodings = scripting->replica->options.encodings,
         .log_time_ms = scripting->round.clock_ms,
         .clock_ms = scripting->round.clock_ms,
         .version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
