@@ -1,6 +1,7 @@
 /* command_categories.c: see command_categories.h. They follow from the flags and the group of a row. */
 #include "command_categories.h"
 
+#include "command_key_use.h"
 #include "command_text.h"
 
 #include <string.h>
@@ -37,6 +38,9 @@ static uint32_t type_category(const struct command *command)
                                                   COMMAND_CATEGORY_STRING, COMMAND_CATEGORY_SCRIPTING,
                                                   COMMAND_CATEGORY_HASH,   COMMAND_CATEGORY_LIST,
                                                   COMMAND_CATEGORY_SET,    COMMAND_CATEGORY_GEO};
+    if (command_reads_keys_by_pattern(command)) {
+        return 1u << COMMAND_CATEGORY_LIST | 1u << COMMAND_CATEGORY_SET | 1u << COMMAND_CATEGORY_SORTEDSET;
+    }
     if (is_of_group(command, "sorted-set")) {
         return 1u << COMMAND_CATEGORY_SORTEDSET;
     }

@@ -190,6 +190,8 @@ static void patterns_of_sort_need_every_key(void **state)
                    {"sort_ro/a/limit/0/1/get/#", "key #"}, {"once/a1/60/sort/a/get/a*", "key a*"});
     expect_answers("+@all/~a/%W~*", {"sort/a/by/w*", "key w*"});
     expect_answers("+@all/%R~*", {"sort/a/by/w*/get/v*", "yes"}, {"sort/a/by/w*/store/b", "key b"});
+    expect_answers("+@list/~*", {"sort/a", "yes"});
+    expect_answers("+@keyspace/~*", {"sort_ro/a", "command sort_ro"});
     expect_answers("+sort/~a/(+get ~*)", {"sort/a/by/w*", "key w*"});
 
     struct user *user = rights_user("+@all/~a");
