@@ -37,6 +37,9 @@ bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, s
     } else if (!nodes->has_id || !home->calls->get(home->map, home->database, nodes->id, number, node)) {
         return tree_nodes_damaged(nodes);
     }
+    if (node->size > TREE_LARGE_NODE_BYTES && home->large_node_bytes != NULL) {
+        *home->large_node_bytes += node->size;
+    }
     const bool is_sound = node->size >= NODE_HEAD_BYTES && node->bytes[0] == level &&
                           (number == 0 || node_entries(node->bytes) > 0);
     return is_sound || tree_nodes_damaged(nodes);

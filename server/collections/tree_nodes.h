@@ -29,7 +29,12 @@ struct tree_home {
     struct tree_sizes sizes;
     uint64_t now_ms;   /* for fields that expire: field_times.h */
     bool is_read_only; /* the first change makes a collection damaged, and is not made */
+    /* Is increased by the size of each node that is read, if that has more than TREE_LARGE_NODE_BYTES. May be
+     * NULL. */
+    uint64_t *large_node_bytes;
 };
+
+enum { TREE_LARGE_NODE_BYTES = 4096 };
 
 enum tree_growth { TREE_GROWS_INSIDE, TREE_GROWS_LEFT, TREE_GROWS_RIGHT };
 

@@ -116,7 +116,7 @@ enum command_login {
 
 /* What a command has done with collections: see types/item_limits.h. */
 struct command_items {
-    uint64_t looked_at, bytes, written, removed;
+    uint64_t looked_at, bytes, written, removed, large_node_bytes;
 };
 
 struct encoding_settings;
@@ -156,6 +156,8 @@ struct command_context {
     /* Called between the steps of a long write: others have their turn. NULL: they have not */
     void (*maybe_pause)(void *pause_context);
     void *pause_context;
+    /* True after a pause: the draft that it wrote to is gone. It ends, and changes nothing more. May be NULL */
+    const bool *is_abandoned;
     /* out, what a script did: nothing was done, and whoever sent the request tries again */
     bool runs_again;
     /* out, for INFO */

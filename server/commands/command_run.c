@@ -2,6 +2,7 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "dump_payload.h"
+#include "item_limits.h"
 #include "number_parse.h"
 #include "once.h"
 
@@ -225,7 +226,8 @@ void command_run(struct command_context *context)
         reply_error_format(context->reply, "ERR wrong number of arguments for '%s' command", command->name);
     } else if (command->subcommands != NULL && context->arguments_count > 1) {
         run_subcommand(context);
-    } else {
+    } else if ((command->flags & COMMAND_COLLECTION) == 0 ||
+               items_may_go_on(context)) { /* limits are shared */
         command->run(context);
     }
     if (context->refusal != NULL) {

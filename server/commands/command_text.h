@@ -17,6 +17,7 @@
 /* The same for one that a command would make longer. */
 #define ERROR_GROWS_TOO_LONG "ERR string exceeds maximum allowed size: %zu bytes, at most %d are possible"
 
+#define ERROR_ABANDONED  "ERR this node leads no more" /* no client gets it: the script runs again */
 #define ERROR_WRONG_TYPE "WRONGTYPE Operation against a key holding the wrong kind of value"
 
 #define ERROR_PATTERN_TOO_LONG "ERR pattern is too long"

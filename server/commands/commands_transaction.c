@@ -150,9 +150,10 @@ uint32_t command_rules_of_led_transaction(const struct argument *arguments, uint
 static struct map_version version_now(struct command_context *context, const struct argument *key)
 {
     struct map_value value;
-    return key_look(context, key, &value)
-               ? value.version
-               : (struct map_version){.index = map_moment(context->map), .command = WAS_ABSENT};
+    if (!key_look(context, key, &value)) {
+        return (struct map_version){.index = map_moment(context->map), .command = WAS_ABSENT};
+    }
+    return key_has_due_fields(context, &value) ? HAS_CHANGED : value.version;
 }
 
 /* `key`: NULL for the database itself. */
@@ -269,7 +270,7 @@ static bool is_unchanged(struct command_context *context, const struct watched_k
     return now.command == WAS_ABSENT && then.command == WAS_ABSENT
                ? !map_was_put_since(context->map, watched->database, watched->key.bytes, watched->key.size,
                                     then.index)
-               : now.command == then.command && now.index == then.index;
+               : now.command == then.command && now.index == then.index && now.index != HAS_CHANGED.index;
 }
 
 bool transaction_is_unchanged(struct command_context *context)
@@ -361,7 +362,7 @@ static bool takes_long(const struct command *command)
 /* What the commands before have done. */
 struct done {
     uint64_t work_without_keys, work_of_elements; /* in map_work_bytes() */
-    struct command_items items;
+    struct command_items of_writes, of_kept_reads;
 };
 
 /* For a read, whose reply may differ between nodes. `work` is what those of its kind before have done. */
@@ -378,8 +379,8 @@ static void run_within(struct command_context *context, const struct transaction
 }
 
 /* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
- * take as long as one KEYS. Reads of collections are limited by their work, too. What every node carries out
- * shares the limits of one command. */
+ * take as long as one KEYS. Reads of collections are limited by their work, too. The writes share the limits
+ * of one command, as they did before the log (script_transactions.c). So do the reads that ONCE keeps. */
 static void run_limited(struct command_context *context, const struct transaction_walk *walk,
                         struct done *done)
 {
@@ -387,8 +388,10 @@ static void run_limited(struct command_context *context, const struct transactio
     const uint32_t flags = walk->call.command->flags;
     if (takes_long(walk->call.command)) {
         run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
-    } else if ((flags & COMMAND_WRITE) != 0 || context->keeps_reply) {
-        run_one(context, walk, &done->items);
+    } else if ((flags & COMMAND_WRITE) != 0) {
+        run_one(context, walk, &done->of_writes);
+    } else if (context->keeps_reply) {
+        run_one(context, walk, &done->of_kept_reads);
     } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->run == command_dump) {
         run_within(context, walk, &done->work_of_elements, WORK_OF_ELEMENTS_MAX);
     } else {

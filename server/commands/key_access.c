@@ -36,6 +36,12 @@ uint64_t key_own_expiry(const struct map_value *value)
     return has_field_times(value) ? field_times_read_root(value->bytes).key_ms : value->expiry_ms;
 }
 
+bool key_has_due_fields(const struct command_context *context, const struct map_value *value)
+{
+    return has_field_times(value) &&
+           is_past(context, field_times_read_root(value->bytes).first_ms, context->log_time_ms);
+}
+
 /* The record of a hash expires with its first field, and the key with its last one. */
 static uint64_t end_of(const struct map_value *value)
 {

@@ -26,6 +26,8 @@ bool key_find_string(struct command_context *context, const struct argument *key
 struct map_value key_read(struct command_context *context, const struct argument *key);
 /* The record of a hash may expire earlier, with a field. Values that were found have this as their expiry. */
 uint64_t key_own_expiry(const struct map_value *value);
+/* Of a value that was found: fields have expired, and no purge has given it a new version for that yet. */
+bool key_has_due_fields(const struct command_context *context, const struct map_value *value);
 /* Whether it is there, for a value that map_scan() shows. */
 bool key_is_visible(struct command_context *context, const struct map_value *value);
 /* For commands that look at many keys: the work counts as the map's (map_work_bytes()). */

@@ -77,6 +77,9 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
 {
     const struct replica *replica = scripting->replica;
     const uint32_t flags = call->command->flags;
+    if (scripting->job.is_lost) { /* within its last command: there is no draft */
+        return ERROR_ABANDONED;
+    }
     const char *refusal =
         access_refuses(scripting->client, call->command, call->arguments, call->count, RIGHTS_IN_SCRIPT);
     if (refusal == NULL && databases_refuse(&scripting->script_selection, call)) {
@@ -116,6 +119,9 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                     .command = scripting->writes.count},
         .session = scripting->client,
+        .maybe_pause = script_turns_maybe_pause_command,
+        .pause_context = scripting,
+        .is_abandoned = &scripting->job.is_lost,
     };
 }
 

@@ -38,15 +38,20 @@ static void run_script(struct scripting *scripting, const struct transaction_wal
     byte_buffer_deinit(&answer);
 }
 
-static void run_write(struct scripting *scripting, const struct transaction_walk *walk)
+/* `items`: the limits that the writes will share when they are applied. */
+static void run_write(struct scripting *scripting, const struct transaction_walk *walk,
+                      struct command_items *items)
 {
     struct reply nobody = {0};
     struct command_context context = script_calls_context(scripting, &walk->call, &nobody);
+    context.items = *items;
     command_run(&context);
+    *items = context.items;
     scripting->has_written = true;
 }
 
-static const char *run_next(struct scripting *scripting, const struct transaction_walk *walk)
+static const char *run_next(struct scripting *scripting, const struct transaction_walk *walk,
+                            struct command_items *items)
 {
     scripting->is_once = scripting->is_once || once_is(walk->call.command);
     monitors_tell(scripting->replica, scripting->client, &walk->call);
@@ -58,7 +63,7 @@ static const char *run_next(struct scripting *scripting, const struct transactio
     } else {
         script_output_add(&scripting->transaction, &walk->call);
         if ((walk->call.command->flags & COMMAND_WRITE) != 0) {
-            run_write(scripting, walk);
+            run_write(scripting, walk, items);
         }
     }
     (void)command_selects(&walk->call, &scripting->selection);
@@ -92,13 +97,14 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     }
     script_output_clear(&scripting->transaction);
     struct transaction_walk walk = transaction_begin_walk(arguments->items, arguments->count);
+    struct command_items items = {0};
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *error = scripting->client->origin.process_id == 0
                             ? NULL /* it was asked when the request came */
                             : admission_refuses(scripting->replica, &call, buffer);
     monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
     while (error == NULL && transaction_walk_next(&walk)) {
-        error = run_next(scripting, &walk);
+        error = run_next(scripting, &walk, &items);
     }
     transaction_end_walk(&walk);
     monitors_tell_word(scripting->replica, scripting->client, scripting->selection.database, "exec");

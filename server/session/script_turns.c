@@ -1,8 +1,8 @@
 /* script_turns.c: scripts that take long run over many turns of the replica.
  *
  * A script cannot be cut into steps, so it runs on a stack of its own (fiber.h) and pauses when its part of a
- * turn is over: between two instructions of Lua, or two commands of an EXEC. Then messages, disks and other
- * clients have their turn.
+ * turn is over: between two instructions of Lua, two commands of an EXEC, or two steps of a long write. Then
+ * messages, disks and other clients have their turn.
  *
  * What holds between its parts: no entry leaves, so the map stays as the script saw it below its draft. Reads
  * see the map without the draft, and go on. Writes and other scripts wait, and that time does not count for
@@ -43,6 +43,14 @@ bool script_turns_may_go_on(const struct scripting *scripting)
 void script_turns_maybe_pause(struct scripting *scripting)
 {
     if (part_ns(scripting) > (uint64_t)PART_US * 1000 && script_turns_may_go_on(scripting)) {
+        fiber_pause(scripting->fiber);
+    }
+}
+
+void script_turns_maybe_pause_command(void *context)
+{
+    struct scripting *scripting = context;
+    if (!scripting->job.is_lost && part_ns(scripting) > (uint64_t)PART_US * 1000) {
         fiber_pause(scripting->fiber);
     }
 }

@@ -103,6 +103,8 @@ void scripting_run_inside(struct scripting *scripting, const struct transaction_
 void script_turns_begin(struct scripting *scripting);
 /* Called by the job, at any place where it holds nothing of the map: lets others go on if it is time. */
 void script_turns_maybe_pause(struct scripting *scripting);
+/* The same within a long command, which runs to its end also when the job's time is over. */
+void script_turns_maybe_pause_command(void *scripting);
 /* False: the time of the whole job is over, or somebody has ended it. */
 bool script_turns_may_go_on(const struct scripting *scripting);
 

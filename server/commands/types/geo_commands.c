@@ -3,7 +3,6 @@
 
 #include "command_text.h"
 #include "geo_words.h"
-#include "item_limits.h"
 #include "sorted_set_add.h"
 
 void command_geoadd(struct command_context *context)
@@ -32,7 +31,7 @@ void command_geoadd(struct command_context *context)
 static bool find_place(struct open_key *open, uint32_t position, struct geo_place *place)
 {
     struct item item;
-    if (!collection_find(&open->it, open->context->arguments[position], &item)) {
+    if (!open_key_look_up(open, open->context->arguments[position], &item)) {
         return false;
     }
     *place = geo_place_of_score(score_read(item.b.bytes));
@@ -52,8 +51,7 @@ static void reply_places(struct command_context *context,
 {
     struct open_key open;
     struct geo_place place;
-    if (!items_may_look_up(context, context->arguments_count - 2) ||
-        !open_key_begin(&open, context, &context->arguments[1], COLLECTION_SORTED_SET)) {
+    if (!open_key_begin(&open, context, &context->arguments[1], COLLECTION_SORTED_SET)) {
         return;
     }
     reply_array(context->reply, context->arguments_count - 2);

@@ -45,9 +45,10 @@ static bool read_member(struct reading *reading)
 {
     struct item item;
     reading->has_member = true;
-    if (!collection_find(&reading->source->it, *reading->words++, &item)) {
-        return open_key_count(reading->source) == 0 ||
-               refuse(reading, "ERR could not decode requested zset member");
+    if (!open_key_look_up(reading->source, *reading->words++, &item)) {
+        return reading->context->refusal == NULL &&
+               (open_key_count(reading->source) == 0 ||
+                refuse(reading, "ERR could not decode requested zset member"));
     }
     reading->query->area.center = geo_place_of_score(score_read(item.b.bytes));
     return true;

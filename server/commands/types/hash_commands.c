@@ -21,7 +21,7 @@ static bool open_hash(struct open_key *open, struct command_context *context)
 static bool reply_value(struct open_key *open, struct argument field)
 {
     struct item item;
-    if (!collection_find(&open->it, field, &item)) {
+    if (!open_key_look_up(open, field, &item)) {
         reply_null(open->context->reply);
         return true;
     }

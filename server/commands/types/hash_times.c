@@ -134,13 +134,18 @@ static void answer_each(struct request *request,
                         int64_t (*tell)(struct request *request, struct argument field, uint64_t due_ms))
 {
     const struct command_context *context = request->open.context;
+    const bool writes = (context->command->flags & COMMAND_WRITE) != 0;
     struct item item;
     reply_array(context->reply, context->arguments_count - request->first);
     for (uint32_t i = request->first; i < context->arguments_count; i++) {
         const struct argument field = context->arguments[i];
-        const bool is_there = collection_find(&request->open.it, field, &item);
+        const bool is_there = writes ? collection_find(&request->open.it, field, &item)
+                                     : open_key_look_up(&request->open, field, &item);
         reply_integer(context->reply,
                       is_there ? tell(request, field, field_times_get(&request->open.it, field)) : NO_FIELD);
+        if (writes) {
+            open_key_maybe_pause(&request->open);
+        }
     }
 }
 
@@ -271,6 +276,7 @@ static void get_fields(struct request *request)
     }
     reply_array(context->reply, context->arguments_count - request->first);
     for (uint32_t i = request->first; i < context->arguments_count; i++) {
+        open_key_maybe_pause(&request->open);
         if (!collection_find(&request->open.it, context->arguments[i], &item)) {
             reply_null(context->reply);
             continue;

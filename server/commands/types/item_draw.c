@@ -35,7 +35,8 @@ static bool read_item(struct open_key *open, uint64_t position, struct item *ite
 {
     struct collection_walk walk;
     collection_walk_begin(&walk, &open->it, position, false);
-    return collection_walk_next(&walk, item) && items_may_read(open->context, item->a.size + item->b.size);
+    return items_may_go_on(open->context) && collection_walk_next(&walk, item) &&
+           items_may_read(open->context, item->a.size + item->b.size);
 }
 
 /* A table of twice as many places as positions are taken; each holds a position + 1. False: it was there. */

@@ -23,9 +23,20 @@ bool items_may_look_at(struct command_context *context, uint64_t count)
     return may;
 }
 
+bool items_may_go_on(struct command_context *context)
+{
+    _Static_assert(ITEMS_LARGE_NODE_BYTES_MAX == 1 << 30, "as the text says");
+    if (context->refusal == NULL && context->items.large_node_bytes > ITEMS_LARGE_NODE_BYTES_MAX) {
+        context->refusal =
+            "ERR the command would pass more than 1 GiB of large elements: look up fewer at a time";
+    }
+    return context->refusal == NULL;
+}
+
 bool items_may_look_up(struct command_context *context, uint64_t count)
 {
-    return items_may_look_at(context, count > ITEMS_LOOKED_AT_MAX ? count : count * ITEM_LOOKUP_WEIGHT);
+    return items_may_go_on(context) &&
+           items_may_look_at(context, count > ITEMS_LOOKED_AT_MAX ? count : count * ITEM_LOOKUP_WEIGHT);
 }
 
 bool items_may_read(struct command_context *context, uint64_t bytes)

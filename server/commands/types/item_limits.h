@@ -17,6 +17,7 @@ enum {
     ITEMS_LOOKED_AT_MAX = 1000000,
     ITEM_LOOKUP_WEIGHT = 4, /* of one that is looked up by its name or position, and not passed in a walk */
     ITEMS_BYTES_MAX = COMMAND_REPLY_BYTES_MAX,
+    ITEMS_LARGE_NODE_BYTES_MAX = 1 << 30,
     ITEMS_WRITTEN_MAX = 500000,
     ITEMS_REMOVED_MAX = 250000,
     ITEMS_OF_LIST_PER_REMOVED = 16, /* neighbours in a list go together */
@@ -24,8 +25,10 @@ enum {
 
 /* Elements that it walks over or answers. */
 bool items_may_look_at(struct command_context *context, uint64_t count);
-/* Elements that it looks up, other than those in its arguments. */
+/* Elements that it looks up without pauses. It includes items_may_go_on(). */
 bool items_may_look_up(struct command_context *context, uint64_t count);
+/* Before one more lookup. Each reads whole nodes and checks them, also if a large element is only a neighbour. */
+bool items_may_go_on(struct command_context *context);
 /* Bytes of elements that it walks over, answers or copies. */
 bool items_may_read(struct command_context *context, uint64_t bytes);
 /* Elements of a collection that it makes. */

@@ -5,6 +5,7 @@
  */
 #include "item_scan.h"
 
+#include "item_limits.h"
 #include "key_access.h"
 #include "scan_options.h"
 
@@ -22,7 +23,8 @@ static void visit(void *pointer, const struct item *item)
 {
     struct scan *scan = pointer;
     scan->visited++;
-    if (scan->pattern != NULL && !key_matches(scan->context, scan->pattern, item->a.bytes, item->a.size)) {
+    if (!items_may_read(scan->context, item->a.size + item->b.size) ||
+        (scan->pattern != NULL && !key_matches(scan->context, scan->pattern, item->a.bytes, item->a.size))) {
         return;
     }
     reply_bulk(&scan->found, item->a.bytes, item->a.size);

@@ -35,6 +35,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .sizes = collection_sizes(map_node_bytes(context->map)),
         .now_ms = context->log_time_ms,
         .is_read_only = context->is_trial,
+        .large_node_bytes = &context->items.large_node_bytes,
     };
     collection_open(&open->it, &open->home, type, value);
     open->stored_tree = open->last_tree = open->it.nodes.id;
@@ -94,11 +95,11 @@ static void follow_tree(struct open_key *open)
 void open_key_save(struct open_key *open)
 {
     struct command_context *context = open->context;
-    assert(context->refusal == NULL && context->database == open->home.database);
     context->would_change = context->is_trial;
     if (context->is_trial || collection_is_damaged(&open->it)) {
         return;
     }
+    assert(context->refusal == NULL && context->database == open->home.database);
     follow_tree(open);
     open->stored_tree = open->last_tree;
     const struct collection_value value = collection_value(&open->it);
@@ -128,11 +129,24 @@ void open_key_end(struct open_key *open)
 
 /* ---- long work ---- */
 
+/* The command ends as a trial does that has met a change. */
+static void stop_if_abandoned(struct open_key *open)
+{
+    struct command_context *context = open->context;
+    if (context->is_abandoned != NULL && *context->is_abandoned) {
+        context->is_trial = true;
+        context->refusal = ERROR_ABANDONED;
+        (void)tree_nodes_damaged(&open->it.nodes);
+    }
+}
+
 void open_key_maybe_pause(struct open_key *open)
 {
     follow_tree(open);
     if (open->context->maybe_pause != NULL) {
+        map_add_work(open->home.map, open->it.nodes.small.size); /* the map sees only the work with nodes */
         open->context->maybe_pause(open->context->pause_context);
+        stop_if_abandoned(open);
     }
 }
 
@@ -151,6 +165,7 @@ static size_t piece_of(uint64_t left)
 
 void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count)
 {
+    stop_if_abandoned(open); /* the pause may have been that of another key */
     for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
         collection_insert(&open->it, position + done, items + done, piece_of(count - done));
         open_key_maybe_pause(open);
@@ -252,6 +267,11 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
         open_key_maybe_pause(open);
     }
     return true;
+}
+
+bool open_key_look_up(struct open_key *open, struct argument member, struct item *found)
+{
+    return items_may_look_up(open->context, 1) && collection_find(&open->it, member, found);
 }
 
 bool open_key_may_walk(struct open_key *open, uint64_t count)

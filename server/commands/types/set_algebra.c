@@ -85,12 +85,12 @@ static bool filter(const struct sets *sets, uint32_t own, bool keeps_common, str
             continue;
         }
         open_again(&open, sets, i);
-        if (open_key_count(&open) > 0 && items_may_look_up(sets->context, result->count)) {
+        if (open_key_count(&open) > 0) {
             size_t kept = 0;
             for (size_t k = 0; k < result->count && items_may_read(sets->context, result->members[k].a.size);
                  k++) {
                 result->members[kept] = result->members[k];
-                kept += collection_find(&open.it, result->members[k].a, &found) == keeps_common ? 1 : 0;
+                kept += open_key_look_up(&open, result->members[k].a, &found) == keeps_common ? 1 : 0;
             }
             result->count = kept;
         }

@@ -25,7 +25,7 @@ static void reply_memberships(struct command_context *context)
         return;
     }
     for (uint32_t i = 2; i < context->arguments_count; i++) {
-        const bool is_there = collection_find(&open.it, context->arguments[i], &item);
+        const bool is_there = open_key_look_up(&open, context->arguments[i], &item);
         reply_integer(context->reply, is_there ? 1 : 0);
     }
     open_key_end(&open);

@@ -228,13 +228,10 @@ static bool filter(struct algebra *algebra, const struct input *input)
     struct open_key open;
     struct item found;
     size_t kept = 0;
-    if (!items_may_look_up(context, result->count)) {
-        return false;
-    }
     open_input(&open, context, input);
     for (size_t i = 0; i < result->count && items_may_read(context, result->members[i].member.size); i++) {
         struct scored scored = result->members[i];
-        const bool is_there = collection_find(&open.it, scored.member, &found);
+        const bool is_there = open_key_look_up(&open, scored.member, &found);
         if (is_there) {
             aggregate(algebra, &scored.score, weighted(input, &found));
         }

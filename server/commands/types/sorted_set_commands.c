@@ -14,7 +14,7 @@ static void reply_scores(struct command_context *context)
         return;
     }
     for (uint32_t i = 2; i < context->arguments_count; i++) {
-        if (collection_find(&open.it, context->arguments[i], &item)) {
+        if (open_key_look_up(&open, context->arguments[i], &item)) {
             reply_double(context->reply, score_read(item.b.bytes));
         } else {
             reply_null(context->reply);

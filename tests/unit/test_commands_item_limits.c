@@ -1,0 +1,79 @@
+/* test_commands_item_limits.c: lookups take time, also those that find nothing. */
+#include "types_testing.h"
+
+#include <stdio.h>
+
+static void expect_refusal(const char *reply, const char *words)
+{
+    assert_int_equal(reply[0], '-');
+    assert_non_null(strstr(reply, words));
+}
+
+static void test_a_read_names_a_limited_number_of_elements(void **state)
+{
+    static const char *const NAMES[] = {"HMGET", "SMISMEMBER", "ZMSCORE", "GEOPOS"};
+    for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0]; i++) {
+        assert_int_equal(types_run_many(*state, NAMES[i], "k", "x", 0, 250000)[0], '*');
+        expect_refusal(types_run_many(*state, NAMES[i], "k", "x", 0, 250001), "more than 1000000 elements");
+    }
+}
+
+/* A set of one member of 8 MiB: every lookup comes to its leaf. */
+static void add_large_member(struct commands_testing *testing, const char *key)
+{
+    uint8_t *member = calloc(MAP_VALUE_BYTES_MAX, 1);
+    const struct argument arguments[] = {
+        {(const uint8_t *)"SADD", 4}, {(const uint8_t *)key, strlen(key)}, {member, MAP_VALUE_BYTES_MAX}};
+    assert_string_equal(commands_run_arguments(testing, arguments, 3), ":1\r\n");
+    free(member);
+}
+
+static void test_lookups_beside_large_elements_are_limited(void **state)
+{
+    add_large_member(*state, "large");
+    assert_int_equal(types_run_many(*state, "SMISMEMBER", "large", "#", 0, 100)[0], '*');
+    expect_refusal(types_run_many(*state, "SMISMEMBER", "large", "#", 0, 200), "1 GiB");
+    assert_string_equal(types_run_many(*state, "SADD", "many", "#", 0, 200), ":200\r\n");
+    expect_refusal(commands_run(*state, "SDIFFSTORE to many large"), "1 GiB");
+    expect_refusal(commands_run(*state, "ZDIFF 2 many large"), "1 GiB");
+    expect(*state, "EXISTS to", ":0\r\n");
+}
+
+static void count_pause(void *count)
+{
+    ++*(uint32_t *)count;
+}
+
+/* A node pauses when the map's work says so. A small collection is not read from the map again. */
+static void test_a_write_that_finds_nothing_counts_its_work_and_pauses(void **state)
+{
+    enum { FIELDS = 1000 };
+    struct commands_testing *testing = *state;
+    struct argument arguments[4 + FIELDS] = {
+        {0}, {(const uint8_t *)"h", 1}, {(const uint8_t *)"FIELDS", 6}, {(const uint8_t *)"1000", 4}};
+    for (size_t i = 0; i < FIELDS; i++) {
+        arguments[4 + i] = arguments[1];
+    }
+    assert_string_equal(types_run_many(testing, "HSET", "h", "# #", 0, 200), ":200\r\n");
+    uint32_t pauses = 0;
+    const uint64_t work_before = map_work_bytes(testing->map);
+    command_run(&(struct command_context){.command = command_find((const uint8_t *)"hpersist", 8),
+                                          .arguments = arguments,
+                                          .arguments_count = 4 + FIELDS,
+                                          .reply = &(struct reply){.protocol = 2},
+                                          .map = testing->map,
+                                          .maybe_pause = count_pause,
+                                          .pause_context = &pauses});
+    assert_true(pauses >= FIELDS);
+    assert_true(map_work_bytes(testing->map) - work_before > FIELDS * 1000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        commands_test(test_a_read_names_a_limited_number_of_elements),
+        commands_test(test_lookups_beside_large_elements_are_limited),
+        commands_test(test_a_write_that_finds_nothing_counts_its_work_and_pauses),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,145 @@
+/* test_session_script_collections.c: large collections in scripts, and in transactions that run as scripts do. */
+#include "replica_cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+/* A thousand times so many elements. */
+static void fill(struct cluster *cluster, const char *name, const char *key, const char *words, int thousands)
+{
+    char line[256];
+    (void)snprintf(line, sizeof line,
+                   "EVAL \"for k = 0, %d do local t = {} for i = k * 1000, k * 1000 + 999 do for _, w in "
+                   "ipairs({%s}) do t[#t + 1] = w end end redis.call('%s', '%s', unpack(t)) end return 1\" 0",
+                   thousands - 1, words, name, key);
+    cluster_tell_leader(cluster, line, ":1");
+}
+
+static void send_all(struct cluster_client *client, const char *line, int count)
+{
+    for (int i = 0; i < count; i++) {
+        cluster_send(client, line);
+    }
+}
+
+/* The writes of a transaction share their limits, also when they are tried before the log. */
+static void test_a_script_sees_that_a_write_before_it_is_beyond_the_limits(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 1);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
+    cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'l', string.rep('x', 8000000))\" 0",
+                        ":1");
+    for (int is_once = 0; is_once < 2; is_once++) {
+        cluster_send(client, "MULTI");
+        send_all(client, "ONCE token 10", is_once);
+        send_all(client, "LPOS l y", 8 * is_once); /* reads do not count for writes */
+        send_all(client, "LREM l 0 y", 8);
+        cluster_send_lines(client, (const char *const[]){"COPY l copy", "SET a 1",
+                                                         "EVAL \"return redis.call('SET', 'seen', "
+                                                         "redis.call('LLEN', 'copy'))\" 0",
+                                                         "EXEC", NULL});
+        cluster_run(cluster, 1000);
+        assert_string_equal(cluster_ask(client->node, "MGET a seen"), "*2\r\n$1\r\n1\r\n$1\r\n0\r\n");
+        cluster_tell_leader(cluster, "DEL a seen copy", ":2");
+    }
+    cluster_send_lines(client, (const char *const[]){"MULTI", "ONCE other 10", NULL});
+    send_all(client, "LPOS l y", 8);
+    cluster_send_lines(client, (const char *const[]){"COPY l copy", "EVAL \"return 1\" 0", "EXEC", NULL});
+    cluster_run(cluster, 1000);
+    assert_string_equal(cluster_ask(client->node, "LLEN copy"), ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+/* Each look at the clock takes a millisecond. */
+static struct cluster_client *begin_slowly(struct cluster *cluster, const char *const *lines)
+{
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    leader->clock_step_ns = 1000 * 1000;
+    cluster_send_lines(client, lines);
+    cluster_run(cluster, 50);
+    return client;
+}
+
+static void test_others_go_on_while_one_command_of_a_script_takes_long(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 2);
+    fill(cluster, "SADD", "s", "i", 2);
+    struct cluster_client *client =
+        begin_slowly(cluster, (const char *const[]){"EVAL \"return #redis.call('SPOP', 's', 900)\" 0", NULL});
+    cluster_expect_nothing(client, 50);
+    assert_string_equal(cluster_ask(client->node, "SCARD s"), ":2000\r\n");
+    cluster_expect(client, ":900\r\n");
+    assert_string_equal(cluster_ask(client->node, "SCARD s"), ":1100\r\n");
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+/* The rest of the command, and what the script calls after it, must not reach the map. */
+static void test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script(void **state)
+{
+    (void)state;
+    static const char *const CALLS[] = {
+        "redis.pcall('MOVE', 'h', 1)",
+        "redis.pcall('SPOP', 's', 900)",
+        "for i = 1, 300 do redis.pcall('LMOVE', 'l', 'm', 'LEFT', 'LEFT') end",
+    };
+    struct cluster *cluster = cluster_create_led(3, 3);
+    char line[200];
+    fill(cluster, "SADD", "s", "i", 2);
+    fill(cluster, "HSET", "h", "i, i", 1);
+    fill(cluster, "RPUSH", "l", "i", 2);
+    cluster_tell_leader(cluster, "HEXPIRE h 1000 FIELDS 1 7", "*1\r\n:1");
+    for (int i = 0; i < 3; i++) {
+        (void)snprintf(line, sizeof line, "EVAL \"%s return redis.pcall('INCR', 'n')\" 0", CALLS[i]);
+        struct cluster_client *client = begin_slowly(cluster, (const char *const[]){line, NULL});
+        cluster_expect_nothing(client, 1);
+        (void)snprintf(line, sizeof line, "RAFT TRANSFER %llu",
+                       (unsigned long long)cluster_follower(cluster, 0)->id);
+        cluster_tell_leader(cluster, line, "+OK");
+        client->node->clock_step_ns = 0;
+        (void)snprintf(line, sizeof line, ":%d\r\n", i + 1);
+        cluster_expect(client, line);
+    }
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    assert_string_equal(cluster_ask(leader, "SCARD s"), ":1100\r\n");
+    assert_string_equal(cluster_ask(leader, "LLEN m"), ":300\r\n");
+    assert_string_equal(cluster_ask(leader, "EXISTS h"), ":0\r\n");
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+/* Purges are busy with other keys, so the field is gone before it is removed. */
+static void test_a_watched_hash_has_changed_when_a_field_expires(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 4);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(node, 0);
+    cluster_tell_leader(
+        cluster, "EVAL \"for i = 1, 20000 do redis.call('SET', i, i, 'PX', 90) end return 1\" 0", ":1");
+    cluster_tell_leader(cluster, "HSET h a 1 b 2", ":2");
+    cluster_tell_leader(cluster, "HPEXPIRE h 100 FIELDS 1 a", "*1\r\n:1");
+    cluster_send_lines(client, (const char *const[]){"WATCH h", "MULTI", "SET k v", NULL});
+    cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n");
+    cluster->now_ms += 200; /* without a turn */
+    cluster_send(client, "EXEC");
+    cluster_expect(client, "*-1\r\n");
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_script_sees_that_a_write_before_it_is_beyond_the_limits),
+        cmocka_unit_test(test_others_go_on_while_one_command_of_a_script_takes_long),
+        cmocka_unit_test(test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script),
+        cmocka_unit_test(test_a_watched_hash_has_changed_when_a_field_expires),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
