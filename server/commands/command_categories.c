@@ -44,9 +44,6 @@ static uint32_t type_category(const struct command *command)
     if (is_of_group(command, "sorted-set")) {
         return 1u << COMMAND_CATEGORY_SORTEDSET;
     }
-    if (strcmp(command->name, "sort") == 0 || strcmp(command->name, "sort_ro") == 0) {
-        return 1u << COMMAND_CATEGORY_LIST | 1u << COMMAND_CATEGORY_SET | 1u << COMMAND_CATEGORY_SORTEDSET;
-    }
     if (is_of_group(command, "transactions")) {
         return 1u << COMMAND_CATEGORY_TRANSACTION;
     }
