@@ -313,7 +313,9 @@ static bool take(struct replica *replica, struct script_origin origin, const str
         replica->requesters->run_script(replica, origin, call->arguments[script.count], &script);
         return true;
     }
-    if ((call->command->flags & COMMAND_WRITE) == 0) {
+    /* An origin without an argument is no command: its node has led, and tells others to wait. */
+    if ((call->command->flags & COMMAND_WRITE) == 0 ||
+        (call->command->opcode == COMMAND_OPCODE_ORIGIN && call->count < 2)) {
         return false;
     }
     batch_add_forwarded(replica, origin.process_id, origin.number, call);

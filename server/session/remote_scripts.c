@@ -34,6 +34,9 @@ void remote_scripts_run(struct replica *replica, struct script_origin origin, st
 void remote_scripts_tell_of_wait(struct replica *replica)
 {
     enum { BUS_VERSION_OF_COMMANDS = 6 };
+    if (replica->raft == NULL || raft_leader(replica->raft) != replica->options.node_id) {
+        return; /* an older kvd that leads would put it into its log */
+    }
     struct raft_payload *payload = raft_payload_create(COMMAND_CODEC_HEADER_BYTES);
     command_codec_write(payload->bytes, COMMAND_OPCODE_ORIGIN, NULL, 0);
     payload->size = COMMAND_CODEC_HEADER_BYTES;

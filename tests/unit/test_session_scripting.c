@@ -246,6 +246,26 @@ static void test_a_script_whose_leader_is_replaced_runs_once(void **state)
     cluster_destroy(cluster);
 }
 
+/* A leader tells others to wait with a message of commands. The next leader would take it for the first
+ * command that this node sends on. */
+static void test_a_former_leader_does_not_tell_the_next_one_to_wait(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 45);
+    struct cluster_node *old = cluster_find_leader(cluster);
+    cluster_disconnect(begin_long_script(cluster, old));
+    cluster_pause(old);
+    cluster_run(cluster, cluster->defaults.command_timeout_ms);
+    assert_ptr_not_equal(cluster_await_leader(cluster), old);
+    cluster_resume(old);
+    cluster_run(cluster, 500);
+    struct cluster_client *client = cluster_connect(old, CLUSTER_PLAIN_LISTENER);
+    cluster_send_lines(client, (const char *const[]){"INCR a", "GET a", "INCR a", NULL});
+    cluster_expect(client, ":1\r\n$1\r\n1\r\n:2\r\n");
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
 /* As Redis does it: many clients have less patience than their scripts need. */
 static void test_a_script_whose_client_has_gone_runs_to_its_end(void **state)
 {
@@ -351,6 +371,7 @@ int main(void)
         cmocka_unit_test(test_what_has_travelled_to_the_leader_waits_for_a_long_script),
         cmocka_unit_test(test_a_long_script_can_be_killed),
         cmocka_unit_test(test_a_script_whose_leader_is_replaced_runs_once),
+        cmocka_unit_test(test_a_former_leader_does_not_tell_the_next_one_to_wait),
         cmocka_unit_test(test_a_script_whose_client_has_gone_runs_to_its_end),
         cmocka_unit_test(test_a_node_may_end_in_the_middle_of_a_script),
         cmocka_unit_test(test_scripts_wait_for_each_other_as_long_as_it_takes),
