@@ -6,12 +6,16 @@
 # after the suite's own helpers were loaded.
 #
 # An error in a test is one failed test, and the rest of the file goes on, on a new connection. What fails between tests is
-# noted, counts as nothing, and the rest goes on too. RESULTS gets a line for each event: begun, passed, failed, ignored or
-# between, a tab, the test's name, a tab, a message; and "end" when the file is done.
+# noted, counts as nothing, and the rest goes on too. RESULTS gets a line for each event: begun, passed, failed, blocking,
+# ignored or between, a tab, the test's name, a tab, a message; and "end" when the file is done.
+#
+# A test ends where it would send a blocking command. It has neither passed nor failed then, but is "blocking".
 
 namespace eval unit {
     variable inTest 0 outcome "" message ""
     variable replySeconds 30
+    variable protocol 2 ;# chosen between tests
+    variable blocks 0 blockingCommands {blpop brpop brpoplpush blmove blmpop bzpopmin bzpopmax bzmpop}
 }
 
 proc unit::record {kind {name ""} {message ""}} {
@@ -42,6 +46,7 @@ proc unit::connectAgain {} {
     catch {[dict get $server client] close}
     if {![catch {redis [dict get $server host] [dict get $server port]} client]} {
         catch {$client select 9} ;# as the suite does
+        if {$::unit::protocol != 2} {catch {$client hello $::unit::protocol}}
         dict set server client $client
         lset ::servers end $server
     }
@@ -87,11 +92,14 @@ proc unit::replaceCommands {} {
         set outer $::unit::inTest
         set ::unit::inTest 1
         set ::unit::outcome ""
+        set ::unit::blocks 0
         set status [catch {uplevel 1 [list ::original_test $name $code {*}$args]} value]
         if {$status == 1 && $::unit::outcome eq ""} {set ::unit::outcome failed; set ::unit::message $value}
+        if {$::unit::blocks} {set ::unit::outcome blocking}
+        set ::unit::blocks 0
         set ::unit::inTest $outer
         if {$::unit::outcome ne ""} {::unit::record $::unit::outcome $name $::unit::message}
-        if {$::unit::outcome eq "failed" && !($::unit::hasUsers && [::unit::isInStep])} ::unit::connectAgain
+        if {$::unit::outcome in {failed blocking} && !($::unit::hasUsers && [::unit::isInStep])} ::unit::connectAgain
         if {$status > 1} {return -code $status $value}
     }
 
@@ -117,6 +125,11 @@ proc unit::replaceCommands {} {
     rename ::redis::__dispatch__ ::redis::original_dispatch
     ::unit::definition ::redis::__dispatch__ {id method args} {
         if {$method eq "debug" && [lindex $args 0] eq "log"} {return ""} ;# sent by the suite itself, before each test
+        if {!$::unit::inTest && $method eq "hello"} {set ::unit::protocol [lindex $args 0]}
+        if {$::unit::inTest && [string tolower $method] in $::unit::blockingCommands} {
+            set ::unit::blocks 1
+            error "a blocking command"
+        }
         set status [catch {::redis::original_dispatch $id $method {*}$args} value]
         if {$status == 1 && !$::unit::inTest} {
             ::unit::record between "" "$method [lrange $args 0 2]: $value"
