@@ -153,14 +153,14 @@ def test_the_help_of_an_interactive_redis_cli_comes_from_our_command_docs(shared
 @pytest.mark.skipif(shutil.which("redis-benchmark") is None, reason="redis-benchmark is not installed")
 @pytest.mark.parametrize("pipeline", [1, 16])
 def test_redis_benchmark_runs_against_the_leader(shared_cluster, pipeline):
-    """redis-benchmark with SET, GET, INCR, MSET and PING ends with 0 and no error."""
+    """redis-benchmark with SET, GET, INCR, MSET, PING and collections ends with 0 and no error."""
     leader = shared_cluster.wait_for_leader()
     result = subprocess.run(["redis-benchmark", "-h", leader.host, "-p", str(leader.client_port), "-n", "4000", "-c", "20",
-                             "-P", str(pipeline), "-r", "1000", "-q", "-e", "-t", "ping,set,get,incr,mset"],
+                             "-P", str(pipeline), "-r", "1000", "-q", "-e", "-t", "ping,set,get,incr,mset,lpush,rpop,sadd,spop,hset,zadd,zpopmin"],
                             stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=200 * PATIENCE)
     assert result.returncode == 0, result.stdout + result.stderr
     assert "rror" not in result.stdout.replace("\r", "\n"), result.stdout[-2000:]
-    for name in ("SET", "GET", "INCR"):
+    for name in ("SET", "GET", "INCR", "RPOP", "ZPOPMIN"):
         assert re.search(r"%s: [\d.]+ requests per second" % name, result.stdout), result.stdout[-2000:]
 
 

@@ -571,6 +571,8 @@ def test_every_known_command_says_the_same_about_itself_as_redis(leader, scratch
             for row in [entry, *entry[9]]:
                 assert len(row) == 10, row
                 theirs, = reference.command("COMMAND", "INFO", row[0])
+                if row[0] in (b"zrank", b"zrevrank"):
+                    theirs[1] = -3  # since Redis 7.2 they take WITHSCORE
                 if theirs is not None:
                     assert description(row) == description(theirs), row[0]
                     compared += 1
