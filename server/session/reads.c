@@ -251,9 +251,10 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 
+/* SORT and GEORADIUS come as trials, and are slow reads if they store nothing. */
 static bool is_slow(const struct command *command)
 {
-    return (command->flags & (COMMAND_READ | COMMAND_FAST)) == COMMAND_READ;
+    return (command->flags & (COMMAND_READ | COMMAND_FAST)) == COMMAND_READ || command->stored_at != NULL;
 }
 
 static bool slow_share_is_used_up(const struct replica *replica)

@@ -34,6 +34,13 @@ void map_node_encode(uint8_t *stored, const struct map_node *node)
     }
 }
 
+struct map_node map_node_read(const uint8_t *stored, size_t size)
+{
+    return (struct map_node){.bytes = stored + MAP_NODE_HEAD_BYTES,
+                             .size = size - MAP_NODE_HEAD_BYTES,
+                             .hash = storage_get_u64(stored)};
+}
+
 bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored, size_t size,
                      struct map_node *node)
 {
@@ -41,9 +48,7 @@ bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored,
         size - MAP_NODE_HEAD_BYTES > MAP_NODE_BYTES_MAX) {
         return false;
     }
-    *node = (struct map_node){.bytes = stored + MAP_NODE_HEAD_BYTES,
-                              .size = size - MAP_NODE_HEAD_BYTES,
-                              .hash = storage_get_u64(stored)};
+    *node = map_node_read(stored, size);
     return map_node_hash(key, node->bytes, node->size) == node->hash;
 }
 

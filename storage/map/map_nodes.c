@@ -107,6 +107,11 @@ uint32_t map_node_bytes(const struct map *map)
     return map->node_bytes;
 }
 
+void map_begin_lookups(struct map *map)
+{
+    map->store->checked.round++;
+}
+
 static struct map_tree new_tree(struct map *map)
 {
     if (map->is_drafting) {
@@ -118,7 +123,7 @@ static struct map_tree new_tree(struct map *map)
 }
 
 static bool find_node(struct map *map, const struct map_part *part, const struct node_name *name,
-                      struct map_node *node)
+                      struct map_node *node, bool *was_checked)
 {
     const struct write_buffer *tables[MAP_TABLES_MAX];
     const size_t count = map_get_tables(map, part, tables);
@@ -132,7 +137,7 @@ static bool find_node(struct map *map, const struct map_part *part, const struct
         }
         return !entry->deleted;
     }
-    return !map_hides_store(map, part) && map_store_find_node(map->store, &name->key, node);
+    return !map_hides_store(map, part) && map_store_find_node(map->store, &name->key, node, was_checked);
 }
 
 static bool get_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
@@ -140,8 +145,11 @@ static bool get_node(struct map *map, unsigned database, struct map_tree tree, u
 {
     const struct map_part *part = map_part_of(map, database);
     const struct node_name name = name_node(map, part, tree, number);
-    const bool is_there = number > 0 && find_node(map, part, &name, node);
-    map->work_bytes += NODE_WORK_BYTES + (is_there ? node->size : 0);
+    bool was_checked = false;
+    const bool is_there = number > 0 && find_node(map, part, &name, node, &was_checked);
+    map->work_bytes += NODE_WORK_BYTES + (!is_there     ? 0
+                                          : was_checked ? MAP_STORE_CHECKED_NODE_BYTES_MIN
+                                                        : node->size);
     return is_there;
 }
 

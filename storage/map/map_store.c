@@ -407,7 +407,8 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     return false;
 }
 
-bool map_store_find_node(struct map_store *store, const struct map_node_key *key, struct map_node *node)
+bool map_store_find_node(struct map_store *store, const struct map_node_key *key, struct map_node *node,
+                         bool *was_checked)
 {
     if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
         return false;
@@ -415,6 +416,17 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
     store->lookups_total++;
     MDB_val wanted = node_store_borrow(key->bytes), value;
     const int result = mdb_get(store->reader, store->nodes.nodes, &wanted, &value);
+    if (result == 0 && value.mv_size >= MAP_STORE_CHECKED_NODE_BYTES_MIN && store->checked.round != 0) {
+        struct map_store_checked_node *known =
+            &store->checked.nodes[(uintptr_t)value.mv_data % MAP_STORE_CHECKED_NODES];
+        *was_checked = known->place == value.mv_data && known->round == store->checked.round;
+        if (*was_checked) {
+            *node = map_node_read(value.mv_data, value.mv_size);
+            return true;
+        }
+        *known =
+            (struct map_store_checked_node){value.mv_data, store->checked.round}; /* or the store breaks */
+    }
     if (result == 0 && !map_node_decode(key->bytes, MAP_NODE_KEY_BYTES, value.mv_data, value.mv_size, node)) {
         map_store_break(store,
                         "%s: a node of a collection is damaged (wrong checksum). " STORAGE_DAMAGED_ADVICE,
@@ -553,6 +565,7 @@ bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
 void map_store_renew(struct map_store *store, uint64_t applied_index)
 {
     map_store_close_cursors(store);
+    store->checked.round += store->checked.round != 0 ? 1 : 0; /* their places may hold others now */
     mdb_txn_reset(store->reader);
     int result = mdb_txn_renew(store->reader);
     if (result == 0) {

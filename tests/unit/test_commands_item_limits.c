@@ -39,6 +39,22 @@ static void test_lookups_beside_large_elements_are_limited(void **state)
     expect(*state, "EXISTS to", ":0\r\n");
 }
 
+/* A write cannot be refused half way. Its work says how many bytes were checked. */
+static void test_a_write_checks_a_large_node_on_the_disk_once(void **state)
+{
+    struct commands_testing *testing = *state;
+    struct storage_error error = {{0}};
+    add_large_member(testing, "large");
+    struct map_checkpoint *checkpoint = map_freeze(testing->map);
+    assert_int_equal(map_checkpoint_write(checkpoint, &error), STORAGE_OK);
+    map_checkpoint_finish(testing->map, checkpoint);
+    for (int i = 0; i < 2; i++) { /* the next command checks it again */
+        const uint64_t before = map_work_bytes(testing->map);
+        assert_string_equal(types_run_many(testing, "SREM", "large", "#", 0, 100), ":0\r\n");
+        assert_in_range(map_work_bytes(testing->map) - before, MAP_VALUE_BYTES_MAX, 2 * MAP_VALUE_BYTES_MAX);
+    }
+}
+
 static void count_pause(void *count)
 {
     ++*(uint32_t *)count;
@@ -73,6 +89,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         commands_test(test_a_read_names_a_limited_number_of_elements),
         commands_test(test_lookups_beside_large_elements_are_limited),
+        commands_test(test_a_write_checks_a_large_node_on_the_disk_once),
         commands_test(test_a_write_that_finds_nothing_counts_its_work_and_pauses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -38,10 +38,9 @@ static void test_a_script_sees_that_a_write_before_it_is_beyond_the_limits(void 
         send_all(client, "ONCE token 10", is_once);
         send_all(client, "LPOS l y", 8 * is_once); /* reads do not count for writes */
         send_all(client, "LREM l 0 y", 8);
-        cluster_send_lines(client, (const char *const[]){"COPY l copy", "SET a 1",
-                                                         "EVAL \"return redis.call('SET', 'seen', "
-                                                         "redis.call('LLEN', 'copy'))\" 0",
-                                                         "EXEC", NULL});
+        cluster_send_lines(client, (const char *const[]){"COPY l copy", "SET a 1", NULL});
+        cluster_send(client, "EVAL \"return redis.call('SET', 'seen', redis.call('LLEN', 'copy'))\" 0");
+        cluster_send(client, "EXEC");
         cluster_run(cluster, 1000);
         assert_string_equal(cluster_ask(client->node, "MGET a seen"), "*2\r\n$1\r\n1\r\n$1\r\n0\r\n");
         cluster_tell_leader(cluster, "DEL a seen copy", ":2");

@@ -72,9 +72,40 @@ static void test_a_member_that_has_expired_is_added_again(void **state)
     cluster_destroy(cluster);
 }
 
+/* SORT is a write by its flags. Without STORE it is a slow read. */
+static void test_a_quick_read_passes_slow_trials_of_other_clients(void **state)
+{
+    (void)state;
+    enum { CLIENTS = 12 };
+    static const struct argument slow[] = {{(const uint8_t *)"SORT", 4},
+                                           {(const uint8_t *)"s", 1},
+                                           {(const uint8_t *)"BY", 2},
+                                           {(const uint8_t *)"*", 1}};
+    static const struct argument quick[] = {{(const uint8_t *)"GET", 3}, {(const uint8_t *)"none", 4}};
+    struct cluster *cluster = cluster_create_led(1, 14);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *clients[CLIENTS], *other = cluster_connect(node, 0);
+    cluster_send_set(other, "big", 8 << 20);
+    cluster_send(other, "SADD s big");
+    cluster_expect(other, "+OK\r\n:1\r\n");
+    for (int i = 0; i < CLIENTS; i++) {
+        clients[i] = cluster_connect(node, 0);
+        replica_client_request(node->replica, clients[i]->client, slow, 4);
+    }
+    for (int turn = 0; byte_buffer_size(&clients[CLIENTS - 1]->received) == 0; turn++) {
+        assert_true(turn < 100);
+        replica_client_request(node->replica, other->client, quick, 2);
+        replica_end_turn(node->replica);
+        assert_string_equal(cluster_received(other), "$-1\r\n");
+        cluster_forget_received(other);
+    }
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_quick_read_passes_slow_trials_of_other_clients),
         cmocka_unit_test(test_writes_that_change_nothing_take_no_entry),
         cmocka_unit_test(test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_place),
         cmocka_unit_test(test_a_leader_that_is_cut_off_answers_no_trial),
