@@ -1,6 +1,7 @@
 /* data_sorted_sets.c: the model's commands for sorted sets; see data_collections.h. */
 #include "data_collections.h"
 
+#include <assert.h>
 #include <stdlib.h>
 
 static int compare_items(const void *left, const void *right)
@@ -18,6 +19,7 @@ static void put(const struct data_call *call, struct data_key *key, struct argum
         data_insert_item(key, DATA_SORTED_SET, key->items_count,
                          (struct data_item){.name = data_keep(call->model, member), .score = score});
     }
+    assert(key->items != NULL);
     qsort(key->items, key->items_count, sizeof *key->items, compare_items);
 }
 
