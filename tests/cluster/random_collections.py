@@ -173,8 +173,8 @@ class Commands:
                               ("ZINTERCARD", len(keys), *keys, *self.maybe("LIMIT", self.count()))])
 
     def by_names(self) -> Request:
-        """Ranges of names have a meaning only where all scores are equal: in the key "names"."""
-        choose, key = self.choose, self.choose.choice(["names"] * 12 + ["none", "text"])
+        """Ranges of names have a meaning only where all scores are equal: in the key "names". No other command makes these keys."""
+        choose, key = self.choose, self.choose.choice(["names"] * 12 + ["nothing", "string"])
         way = (*self.names(), "BYLEX", *some(choose, ("REV",), self.limit()))
         return choose.choice([
             *[("ZADD", key, *(word for name in self.elements() for word in (0, name)))][:key == "names"] * 2,
@@ -206,5 +206,7 @@ class Commands:
         if way == self.by_names and request[0] == "ZADD":
             return request
         if self.choose.random() < 0.15 and request[0] not in ("ZRANK", "ZREVRANK"):  # these take one word more than in Redis 7.0
-            return spoiled(self.choose, request)
+            wrong = spoiled(self.choose, request)
+            keys_end = 3 if request[0] == "ZRANGESTORE" else 2
+            return wrong if way != self.by_names or wrong[:keys_end] == request[:keys_end] else request
         return request

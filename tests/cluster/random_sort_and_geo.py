@@ -40,7 +40,8 @@ class Places:
     def __init__(self, choose: random.Random) -> None:
         self.choose = choose
         self.centre = choose.choice([(13.4, 52.5), (0, 0), (179.9, -16), (-180, 70), (20, 84.9), (-70, -84)])
-        self.degrees = choose.choice([0.01, 1, 30])
+        # Redis misses places in large circles near a pole.
+        self.degrees = choose.choice([0.01, 1, 10] if abs(self.centre[1]) < 20 else [0.01, 0.3])
 
     def point(self) -> Request:
         longitude, latitude = (value + self.choose.uniform(-self.degrees, self.degrees) for value in self.centre)

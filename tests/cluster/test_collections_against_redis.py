@@ -51,6 +51,7 @@ def ask_in_any_way(choose, both, requests):
 
 
 def play(choose, both, commands, family):
+    both.do(("SET", "string", 1))
     for _ in range(12):
         requests = [commands.any(family) for _ in range(25)]
         ask_in_any_way(choose, both, [request for request in requests if request[0] not in DRAWS])
@@ -95,6 +96,16 @@ def test_random_places(servers, choose):
             for _ in range(8):
                 ask_in_any_way(choose, both, [places.any() for _ in range(25)])
             both.compare_keys()
+
+
+def test_a_circle_near_a_pole_has_all_places_within_its_radius(servers, choose):
+    """Redis misses some there, but it tells their distances."""
+    places = [(choose.uniform(-180, 180), choose.uniform(65, 85), b"%d" % number) for number in range(500)]
+    with servers() as both:
+        both.do(("GEOADD", "key", 5, 79.5, "centre", *(word for place in places for word in place)))
+        distances = both.theirs.pipeline([("GEODIST", "key", "centre", place[2]) for place in places])
+        near = {place[2] for place, distance in zip(places, distances) if float(distance.value) < 1200000}
+        assert set(leaves(both.ours.command("GEOSEARCH", "key", "FROMMEMBER", "centre", "BYRADIUS", 1200, "km"))) == near | {b"centre"}
 
 
 def test_commands_name_their_keys_as_in_redis(servers, choose):
