@@ -141,11 +141,17 @@ static bool ends_before(const struct piece *piece, size_t at, const struct entry
            (size >= limits->enough || size + entry->size > limits->max);
 }
 
+static void add_child(struct tree_run *children, uint64_t number, const struct piece *piece)
+{
+    node_append_child(&children->bytes, number, piece->items, piece->least);
+    children->entries++;
+    children->items += piece->items;
+}
+
 static void store_piece(struct tree *tree, unsigned level, const struct piece *piece, size_t end,
                         struct tree_step *place)
 {
     struct tree_nodes *nodes = tree->nodes;
-    struct tree_run *children = &nodes->children;
     const size_t start = piece->start - NODE_HEAD_BYTES;
     uint8_t *node = nodes->run.bytes.bytes + start;
     const bool is_small = level == 0 && place->number == 0 && !nodes->has_id &&
@@ -153,9 +159,7 @@ static void store_piece(struct tree *tree, unsigned level, const struct piece *p
     const uint64_t number = place->number != 0 || is_small ? place->number : nodes->next++;
     node_set_head(node, level, piece->entries);
     tree_nodes_put(nodes, number, place->hash, node, end - start);
-    node_append_child(&children->bytes, number, piece->items, piece->least);
-    children->entries++;
-    children->items += piece->items;
+    add_child(&nodes->children, number, piece);
     *place = (struct tree_step){0};
 }
 
@@ -181,6 +185,39 @@ static struct limits limits_of(const struct tree *tree, unsigned level)
     };
 }
 
+/* The old leaf had one large item, which has got neighbours. Where it is in the run, as it was; 0: nowhere. */
+static size_t find_large_item(struct tree *tree, unsigned level, const struct tree_step *old)
+{
+    const struct tree_run *run = &tree->nodes->run;
+    const uint8_t *const bytes = run->bytes.bytes, *const end = bytes + tree_run_size(run);
+    struct map_node leaf;
+    struct node_item read;
+    if (level > 0 || old->number == 0 || old->items != 1 ||
+        !tree_nodes_get(tree->nodes, old->number, 0, &leaf) || leaf.size <= TREE_LARGE_NODE_BYTES) {
+        return 0;
+    }
+    const size_t size = leaf.size - NODE_HEAD_BYTES;
+    for (const uint8_t *at = bytes + NODE_HEAD_BYTES; at < end && node_read_item(at, end, &read);
+         at = read.end) {
+        if ((size_t)(read.end - at) == size && memcmp(at, leaf.bytes + NODE_HEAD_BYTES, size) == 0) {
+            return (size_t)(at - bytes);
+        }
+    }
+    return 0;
+}
+
+/* The piece with the large item gets the old node, which stays as it is unless others share it now. */
+static void end_piece(struct tree *tree, unsigned level, const struct piece *piece, size_t end,
+                      size_t large_at, struct tree_step *place)
+{
+    if (large_at == piece->start && piece->entries == 1) {
+        add_child(&tree->nodes->children, place->number, piece);
+        *place = (struct tree_step){0};
+    } else {
+        store_piece(tree, level, piece, end, large_at < end ? place : &(struct tree_step){0});
+    }
+}
+
 static void cut_run(struct tree *tree, unsigned level, struct tree_step *place)
 {
     const struct tree_run *run = &tree->nodes->run;
@@ -188,6 +225,7 @@ static void cut_run(struct tree *tree, unsigned level, struct tree_step *place)
     const uint8_t *const bytes = run->bytes.bytes, *const end = bytes + tree_run_size(run);
     uint8_t hashes[2][TREE_HASH_BYTES];
     struct piece piece = {.start = NODE_HEAD_BYTES};
+    const size_t large_at = find_large_item(tree, level, place);
     struct entry entry, last = {0};
     size_t at = NODE_HEAD_BYTES;
     for (uint32_t i = 0; i < run->entries; i++, at += entry.size, last = entry) {
@@ -197,13 +235,13 @@ static void cut_run(struct tree *tree, unsigned level, struct tree_step *place)
         }
         if (i > 0 && ends_before(&piece, at, &entry, run, &limits) &&
             (tree->order != TREE_BY_HASH || level > 0 || argument_compare(last.key, entry.key) != 0)) {
-            store_piece(tree, level, &piece, at, place);
+            end_piece(tree, level, &piece, at, large_at, place);
             begin_piece(&piece, at, least_key(tree, level, last.key, entry.key));
         }
         piece.entries++;
         piece.items += entry.items;
     }
-    store_piece(tree, level, &piece, at, place);
+    end_piece(tree, level, &piece, at, large_at, place);
 }
 
 void tree_store_run(struct tree *tree, unsigned level, const struct tree_step *old)

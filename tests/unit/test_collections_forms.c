@@ -229,6 +229,44 @@ static void a_history_always_makes_the_same_bytes(void **state)
     free(items);
 }
 
+static uint64_t bytes_put;
+
+static uint64_t put_counted(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                            const uint8_t *bytes, size_t size)
+{
+    bytes_put += size;
+    return TESTING_NODE_CALLS.put(map, database, tree, number, bytes, size);
+}
+
+/* Otherwise one command of small fields would copy a whole hash of large values into memory. */
+static void a_large_item_is_not_written_again_for_a_new_neighbour(void **state)
+{
+    (void)state;
+    enum { LARGE = 50, SMALL = 200, VALUE_BYTES = 100000 };
+    static uint8_t value[VALUE_BYTES], names[LARGE + SMALL][SCORE_BYTES];
+    struct item *items = make_items(LARGE + SMALL, names, false), found;
+    for (size_t i = 0; i < LARGE + SMALL; i++) {
+        storage_put_u64_big(names[i], i);
+        items[i].b = (struct argument){value, i < LARGE ? VALUE_BYTES : 1};
+    }
+    struct map_node_calls calls = TESTING_NODE_CALLS;
+    struct place place;
+    begin(&place, COLLECTION_HASH);
+    assert_int_equal(collection_put_many(&place.it, items, LARGE), LARGE);
+    calls.put = put_counted;
+    place.home.calls = &calls;
+    for (size_t i = LARGE; i < LARGE + 10; i++) {
+        assert_true(collection_put(&place.it, &items[i]));
+    }
+    assert_int_equal(collection_put_many(&place.it, items + LARGE + 10, SMALL - 10), SMALL - 10);
+    assert_in_range(bytes_put, 1, 2 * VALUE_BYTES);
+    for (size_t i = 0; i < LARGE + SMALL; i++) {
+        assert_true(collection_find(&place.it, items[i].a, &found) && found.b.size == items[i].b.size);
+    }
+    end(&place);
+    free(items);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -240,6 +278,7 @@ int main(void)
         cmocka_unit_test(scores_sort_as_bytes),
         cmocka_unit_test(a_history_always_makes_the_same_bytes),
         cmocka_unit_test(many_items_that_are_there_change_nothing),
+        cmocka_unit_test(a_large_item_is_not_written_again_for_a_new_neighbour),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
