@@ -226,6 +226,7 @@ static const struct {
     {810, "geosearchstore"},
     {821, "sort"},
     {822, "sort_ro"},
+
 };
 
 static void opcodes_are_for_ever(void **state)
