@@ -144,13 +144,17 @@ void disk_space_on_map_replaced(struct replica *replica)
 /* A checkpoint that does not fit into the map's file could not be written by any node, so growth is refused
  * before that. LMDB copies the pages that it changes, and the pages of the last checkpoint may not be free
  * before the next one is done. So at worst there are three copies of each page. Changes in memory take up to
- * twice their size on pages. */
+ * twice their size on pages. Every write asks, so the map is asked once for each entry and checkpoint. */
 static bool is_map_short(const struct replica *replica)
 {
-    struct map_usage usage;
-    map_get_usage(replica->map, &usage);
-    return usage.used_bytes + 2 * (usage.buffer_bytes + replica->pending_bytes) >
-           usage.map_bytes / MAP_SHARES;
+    struct disk_space *space = replica->disk_space;
+    const uint64_t mark = 1 + map_get_meta(replica->map)->applied_index + map_durable_index(replica->map);
+    if (space->usage_mark != mark) {
+        map_get_usage(replica->map, &space->usage);
+        space->usage_mark = mark;
+    }
+    return space->usage.used_bytes + 2 * (space->usage.buffer_bytes + replica->pending_bytes) >
+           space->usage.map_bytes / MAP_SHARES;
 }
 
 void disk_space_fill_view(const struct replica *replica, struct node_view *view)

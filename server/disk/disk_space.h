@@ -3,6 +3,7 @@
 #define DISK_SPACE_H
 
 #include "disk_job.h"
+#include "map.h"
 #include "node_view.h"
 
 #include <stdbool.h>
@@ -11,6 +12,8 @@
 struct replica;
 
 struct disk_space {
+    struct map_usage usage;              /* see is_map_short() */
+    uint64_t usage_mark;                 /* the sum of two indexes that only rise; 0: not asked yet */
     struct storage_space log, map;       /* as the last disk job reported it */
     uint64_t log_check_ms, map_check_ms; /* when to look for room again, if there was too little */
     bool log_is_short;                   /* the log takes too much of log-map-size */

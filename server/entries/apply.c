@@ -289,21 +289,30 @@ static void run_step(void *context)
     run_command(replica, &application->step.call, application->step.requester, application->step.number);
 }
 
+static bool takes_turns_alone(const struct replica *replica, const struct command_call *call)
+{
+    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
+    return (uint64_t)call->count * STEP_WORK_MAX > turn_work(replica) ||
+           ((call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2);
+}
+
+static bool has_long_step(const struct replica *replica, const struct command_call *transaction)
+{
+    bool has_one = false;
+    struct transaction_walk walk = transaction_begin_walk(transaction->arguments, transaction->count);
+    while (transaction_walk_next(&walk)) {
+        const uint32_t kind = walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST);
+        has_one = has_one || kind == COMMAND_COLLECTION || takes_turns_alone(replica, &walk.call);
+    }
+    return has_one;
+}
+
 /* What a script did may be hundreds of thousands of commands, which take effect as one. One command may
  * change as many elements. */
 static bool takes_turns(const struct replica *replica, const struct command_call *call)
 {
-    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
-    bool takes = (uint64_t)call->count * STEP_WORK_MAX > turn_work(replica) ||
-                 ((call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2);
-    if (!takes && transaction_is(call->command)) {
-        struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-        while (transaction_walk_next(&walk)) {
-            const uint32_t kind = walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST);
-            takes = takes || kind == COMMAND_COLLECTION || takes_turns(replica, &walk.call);
-        }
-    }
-    return takes;
+    return takes_turns_alone(replica, call) ||
+           (transaction_is(call->command) && has_long_step(replica, call));
 }
 
 static void run_write(struct replica *replica, const struct command_call *call, struct requester requester,

@@ -249,7 +249,8 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         waits_for_values(request)) {
         return WAIT_ORDER;
     }
-    if (trials_are_worth_it(client, request->number, &request->call)) {
+    if ((request->call.command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0 &&
+        trials_are_worth_it(client, request->number, &request->call)) {
         return client_output_is_full(replica, client, true) ? WAIT_ORDER : await_read_index(replica, request);
     }
     if (client->reading_count > 0 && request->number != client->first_slot) {

@@ -1,6 +1,7 @@
 /* storage_hash.c: see storage_hash.h. A chain is XXH3 seeded with the hash of what went before. */
 #include "storage_hash.h"
 
+#define XXH_INLINE_ALL /* every write takes several short hashes, for which the call is much of the work */
 #include <xxhash.h>
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,

@@ -209,7 +209,16 @@ static inline struct write_buffer *map_active_of(struct map *map, struct map_par
     return part->active;
 }
 /* Adds to what it holds; less are differences that wrap. */
-void map_change_sums(struct map *map, struct map_part *part, uint64_t keys, uint64_t expiring_keys,
-                     uint64_t digest);
+static inline void map_change_sums(struct map *map, struct map_part *part, uint64_t keys,
+                                   uint64_t expiring_keys, uint64_t digest)
+{
+    const bool is_plain = part->is.number == 0; /* its digest counts as it is */
+    map->meta.digest -= is_plain ? part->is.digest : map_database_digest(&part->is);
+    part->is.keys += keys;
+    part->is.digest += digest;
+    part->expiring_keys += expiring_keys;
+    map->meta.key_count += keys;
+    map->meta.digest += is_plain ? part->is.digest : map_database_digest(&part->is);
+}
 
 #endif

@@ -39,17 +39,6 @@ uint64_t map_digest(const struct map *map)
     return map->meta.digest;
 }
 
-void map_change_sums(struct map *map, struct map_part *part, uint64_t keys, uint64_t expiring_keys,
-                     uint64_t digest)
-{
-    map->meta.digest -= map_database_digest(&part->is);
-    part->is.keys += keys;
-    part->is.digest += digest;
-    part->expiring_keys += expiring_keys;
-    map->meta.key_count += keys;
-    map->meta.digest += map_database_digest(&part->is);
-}
-
 static void clear_in_draft(struct map *map, struct map_part *part)
 {
     map_use_part(map, part);
