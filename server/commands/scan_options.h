@@ -7,7 +7,7 @@
 /* Of one call, whatever COUNT says: the loop must not be held. */
 enum {
     SCAN_COUNT_MAX = 1000,
-    SCAN_WORK_BYTES_MAX = 2 * 1024 * 1024, /* in map_work_bytes(): 5 to 8 ms */
+    SCAN_WORK_BYTES_MAX = 512 * 1024, /* in map_work_bytes(): about 2 ms */
 };
 
 struct scan_options {

@@ -14,7 +14,7 @@ struct replica_client;
 enum {
     READ_ROUNDS_MAX = 4,                /* rounds without an answer */
     READS_WORK_PER_TURN = 4 << 20,      /* in map_work_bytes(): the budget of a turn */
-    READS_SLOW_WORK_PER_TURN = 2 << 20, /* ... for reads that are not O(1) or O(log n) */
+    READS_SLOW_WORK_PER_TURN = 1 << 20, /* ... for reads that are not O(1) or O(log n) */
 };
 
 struct reader {
