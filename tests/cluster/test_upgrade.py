@@ -43,6 +43,12 @@ def restart_with(cluster, node, binary):
     wait_until_caught_up(cluster, node)
 
 
+def let_lead(cluster, node):
+    if wait_until(cluster.leader, 40, "a leader") is not node:
+        cluster.tell("TRANSFER", node.id)
+        wait_until(lambda: cluster.leader() is node, 40, "node %d leads" % node.id)
+
+
 def rules(cluster):
     """In force, by node."""
     return [node.status()["rules_version"] for node in cluster.running]
@@ -118,8 +124,7 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
             wait_for_rules(cluster, this_rules)
 
             def expect_refused(upgraded):
-                cluster.tell("TRANSFER", upgraded.id)
-                wait_until(lambda: cluster.leader() is upgraded, 40, "the upgraded one leads")
+                let_lead(cluster, upgraded)
                 assert "needs rules version %d" % (this_rules + 1) in upgraded.command("SWAPDB", 0, 0)
 
             moments += roll(cluster, load, newer, expect_refused)
@@ -296,8 +301,7 @@ def test_nothing_new_reaches_the_last_release_and_its_first_use_ends_the_way_bac
         cluster.start()
         assert cluster.leader().command("SET", "a", 1) == "OK"
         for leader in (new, old):
-            cluster.tell("TRANSFER", leader.id)
-            wait_until(lambda: cluster.leader() is leader, 40, "another leader")
+            let_lead(cluster, leader)
             for commands in ([("MULTI",), ("SELECT", 1), ("SELECT", 0), ("INCR", "a"), ("EXEC",)],
                              [("COPY", "a", "b", "DB", 1, "DB", 0)],
                              [("MULTI",), read, ("INCR", "a"), ("EXEC",)],
@@ -373,8 +377,7 @@ def test_there_are_users_as_soon_as_no_member_is_of_the_first_release():
 
             def expect_refused(upgraded):
                 old = [node.id for node in cluster.nodes if node.binary == released]
-                cluster.tell("TRANSFER", upgraded.id)
-                wait_until(lambda: cluster.leader() is upgraded, 40, "the upgraded one leads")
+                let_lead(cluster, upgraded)
                 found = re.search(r"needs rules version 6, which member (\d) does not know yet", upgraded.command(*order))
                 assert found and int(found.group(1)) in old
 
