@@ -95,7 +95,8 @@ void collection_replace(struct collection *it, uint64_t position, const struct i
 
 /* ---- sorted sets ---- */
 
-/* collection_put() for who has just asked collection_find() for the member. `found` is NULL if it is not there. */
+/* collection_put() for who has just asked collection_find() for the member. `found` is NULL if it is not
+ * there. */
 void collection_put_scored(struct collection *it, const struct item *item, const struct item *found);
 /* How many items are before this score and member, which need not be there. */
 uint64_t collection_rank(struct collection *it, const struct item *item);

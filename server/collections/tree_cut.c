@@ -185,7 +185,8 @@ static struct limits limits_of(const struct tree *tree, unsigned level)
     };
 }
 
-/* The old leaf had one large item, which has got neighbours. Where it is in the run, as it was; 0: nowhere. */
+/* The old leaf had one large item, which has got neighbours. Where it is in the run, as it was; 0:
+ * nowhere. */
 static size_t find_large_item(struct tree *tree, unsigned level, const struct tree_step *old)
 {
     const struct tree_run *run = &tree->nodes->run;

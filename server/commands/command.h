@@ -141,14 +141,14 @@ struct command_context {
     /* out, reads that can wait: a key past its expiry by clock_ms but not by log_time_ms was met. The reply
      * is thrown away, and the read waits */
     bool met_due_key;
-    bool
-        is_ahead_of_map; /* out: a key was met that has expired by log_time_ms, and not by the map's log time */
+    /* out: a key was met that has expired by log_time_ms, and not by the map's log time */
+    bool is_ahead_of_map;
     /* out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
      * changes nothing from there on. A key of another type is one cause, a limit another. */
     const char *refusal;
     struct command_items items;
-    /* A write with COMMAND_MAY_CHANGE_NOTHING that is run as a read. Out: it would have changed something, and
-     * its reply is thrown away. */
+    /* A write with COMMAND_MAY_CHANGE_NOTHING that is run as a read. Out: it would have changed something,
+     * and its reply is thrown away. */
     bool is_trial, would_change;
     /* The reply becomes a part of the map: it must be what earlier versions of kvd answer, to the byte. */
     bool keeps_reply;
@@ -156,7 +156,8 @@ struct command_context {
     /* Called between the steps of a long write: others have their turn. NULL: they have not */
     void (*maybe_pause)(void *pause_context);
     void *pause_context;
-    /* True after a pause: the draft that it wrote to is gone. It ends, and changes nothing more. May be NULL */
+    /* True after a pause: the draft that it wrote to is gone. It ends, and changes nothing more. May be
+     * NULL */
     const bool *is_abandoned;
     /* out, what a script did: nothing was done, and whoever sent the request tries again */
     bool runs_again;

@@ -1,4 +1,5 @@
-/* rdb_collection.c: see rdb_collection.h. Each form gives a row of strings, of which one or two are an item. */
+/* rdb_collection.c: see rdb_collection.h. Each form gives a row of strings, of which one or two are an
+ * item. */
 #include "rdb_collection.h"
 
 #include "double_text.h"

@@ -116,8 +116,8 @@ static struct argument read_of_listpack(struct rdb_packed *packed)
     const size_t at = packed->reader.offset;
     const struct argument entry = read_listpack_value(packed);
     const uint64_t size = packed->reader.offset - at;
-    /* Seven bits in each byte, the highest first. Redis takes a byte more for 2^14 - 1, 2^21 - 1 and 2^28 - 1,
-     * so the bytes say how many they are: all but the first have their eighth bit. */
+    /* Seven bits in each byte, the highest first. Redis takes a byte more for 2^14 - 1, 2^21 - 1 and
+     * 2^28 - 1, so the bytes say how many they are: all but the first have their eighth bit. */
     uint64_t told = read_little(packed, 1);
     require(packed, told < 0x80);
     for (size_t count = 1; told < size && count < 5; count++) {

@@ -134,8 +134,8 @@ static struct decimal round_to(double value, int digits_count)
     return decimal;
 }
 
-/* By halving: if some number of digits is enough, more are, too. Above a power of two the gap is wider, so the
- * next decimal may fit where the nearest does not. */
+/* By halving: if some number of digits is enough, more are, too. Above a power of two the gap is wider, so
+ * the next decimal may fit where the nearest does not. */
 static struct decimal shorten_any(double value)
 {
     struct decimal shortest = round_to(value, ENOUGH_DIGITS);

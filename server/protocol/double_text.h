@@ -12,11 +12,11 @@ enum { DOUBLE_TEXT_BYTES_MAX = 32 };
 /* Takes what strtod() takes, without blanks around it: "-12.5", "1e3", "0x1.8p3", "inf". False: it is no
  * number, NaN, too large, or so small that it would become 0. */
 bool double_text_read(const uint8_t *bytes, size_t size, double *value);
-/* For the ends of ranges. It also takes blanks before the number, and numbers beyond the range of doubles. The
- * text ends at a zero byte, and an empty one is 0. */
+/* For the ends of ranges. It also takes blanks before the number, and numbers beyond the range of doubles.
+ * The text ends at a zero byte, and an empty one is 0. */
 bool double_text_read_loosely(const uint8_t *bytes, size_t size, double *value);
-/* The fewest digits that read back the same; integers up to 2^62 have all theirs. Returns the number of bytes;
- * there is no terminator. */
+/* The fewest digits that read back the same; integers up to 2^62 have all theirs. Returns the number of
+ * bytes; there is no terminator. */
 size_t double_text_write(char to[DOUBLE_TEXT_BYTES_MAX], double value);
 
 #endif

@@ -17,8 +17,8 @@
 #include <stdint.h>
 
 /* For answers that are kept, and later sent by reply_translate(). It is RESP3, but for what RESP2 cannot be
- * told from: a null array is "*-1", reply_pairs() is "&" and their number, reply_pair() is "^". These bytes are
- * on disk. */
+ * told from: a null array is "*-1", reply_pairs() is "&" and their number, reply_pair() is "^". These bytes
+ * are on disk. */
 enum { REPLY_PROTOCOL_KEPT = 4 };
 
 struct reply {
@@ -47,7 +47,8 @@ void reply_double_text(struct reply *reply, const char *text, size_t size);
 void reply_boolean(struct reply *reply, bool value); /* :1 / :0 in RESP2 */
 /* =txt: in RESP3, bulk in RESP2 */
 void reply_verbatim_text(struct reply *reply, const char *text, size_t size);
-/* Replies that were written in RESP3 or REPLY_PROTOCOL_KEPT, one or several whole ones, in the client's protocol. */
+/* Replies that were written in RESP3 or REPLY_PROTOCOL_KEPT, one or several whole ones, in the client's
+ * protocol. */
 void reply_translate(struct reply *reply, const uint8_t *bytes, size_t size);
 
 #endif

@@ -341,7 +341,9 @@ static void run(struct replica *replica, struct reader reader)
     client_finish_slot(replica, client, number);
 }
 
-/* An earlier request of its client is unanswered, slow reads have had their share, or its script waits for the log. Scripts of other nodes run in the order in which they came, so they also wait until this node leads again or is known not to. */
+/* An earlier request of its client is unanswered, slow reads have had their share, or its script waits for
+ * the log. Scripts of other nodes run in the order in which they came, so they also wait until this node
+ * leads again or is known not to. */
 static bool waits_for_turn(struct replica *replica, struct reader reader)
 {
     if (!client_takes_replies(reader.client)) {

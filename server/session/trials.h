@@ -5,8 +5,8 @@
 #include "client.h"
 #include "command_call.h"
 
-/* For the write with COMMAND_MAY_CHANGE_NOTHING that begins next. True: it is to wait for a read index, and is then run with
- * context->is_trial. */
+/* For the write with COMMAND_MAY_CHANGE_NOTHING that begins next. True: it is to wait for a read index, and
+ * is then run with context->is_trial. */
 bool trials_are_worth_it(struct replica_client *client, uint64_t number, const struct command_call *call);
 
 #endif

@@ -26,7 +26,8 @@
  * the
  *          latter already, and does not stand before it. Part after part of the map (map_databases.h), in the
  *          order of names, each key once.
- * NODES    the same of the nodes of all trees that live, in the order of their keys, if there are any. Key and
+ * NODES    the same of the nodes of all trees that live, in the order of their keys, if there are any. Key
+ * and
  *          value are those of the table `nodes` (map_node_record.h).
  * END      count of records (8), sum of their hashes, which is the digest (8).
  */

@@ -6,12 +6,12 @@
  * What the map (MAP_NODE_CALLS) promises and asks:
  * - A tree lives as long as a key has its root. One key at most has it, in the database of its nodes.
  * - A new tree must get its key in the entry that made it. Otherwise it is dead.
- * - The nodes of a tree that has died can be read until the end of that entry, unless the database is cleared.
- *   Until then a key may also get its root again.
+ * - The nodes of a tree that has died can be read until the end of that entry, unless the database is
+ *   cleared. Until then a key may also get its root again.
  * - Whoever changes a node puts the root too, in the same entry: it has the sum of the nodes' hashes.
- * - The bytes of a node or of a key's value stay valid while other nodes and keys are put or removed. They are
- *   gone when that node or key is put or removed, the database is cleared, the draft that has them is dropped,
- *   or a checkpoint ends or is thawed.
+ * - The bytes of a node or of a key's value stay valid while other nodes and keys are put or removed. They
+ *   are gone when that node or key is put or removed, the database is cleared, the draft that has them is
+ *   dropped, or a checkpoint ends or is thawed.
  */
 #ifndef MAP_NODE_H
 #define MAP_NODE_H

@@ -3,8 +3,9 @@
  *
  * Nothing in a chunk is trusted. Checked are: form, size, number and checksum of each chunk; that META comes
  * first, END last, and nothing after it; sizes of each record before they are used; that the names of each
- * part ascend; each value's form and hash; at the end count and digest, against those of META; the same of nodes, whose hashes must have in each part the sum
- * that its roots have. Memory is bounded by one record or node, and grows only with bytes that really arrived.
+ * part ascend; each value's form and hash; at the end count and digest, against those of META; the same of
+ * nodes, whose hashes must have in each part the sum that its roots have. Memory is bounded by one record or
+ * node, and grows only with bytes that really arrived.
  */
 #ifndef MAP_STREAM_H
 #define MAP_STREAM_H

@@ -100,18 +100,18 @@ void map_set_clock_offset(struct map *map, int64_t offset_ms); /* of the wall cl
 /* Both: a row has at most MAP_ROW_BYTES_MAX. */
 void map_append_row(struct map *map, enum map_row_kind kind, const uint8_t *bytes, size_t size);
 void map_replace_row(struct map *map, enum map_row_kind kind, const uint8_t *bytes, size_t size);
-/* Asked before a key with a tree is purged. True: only a part of it was due, and the key was put again. Key and
- * value are borrowed until then. */
+/* Asked before a key with a tree is purged. True: only a part of it was due, and the key was put again. Key
+ * and value are borrowed until then. */
 typedef bool map_spare(void *context, unsigned database, const uint8_t *key, size_t key_size,
                        const struct map_value *value);
-/* Deletes or spares at most `keys_max` keys that have expired at this log time, the earliest first, and returns how
- * many. They are the same on every node. `spare` may be NULL. */
+/* Deletes or spares at most `keys_max` keys that have expired at this log time, the earliest first, and
+ * returns how many. They are the same on every node. `spare` may be NULL. */
 size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare *spare, void *context);
 
 /* ---- trees ---- */
 
-/* All but get() are for applying, or for a draft. Ids of trees are the same on all nodes; those of a draft are
- * others. */
+/* All but get() are for applying, or for a draft. Ids of trees are the same on all nodes; those of a draft
+ * are others. */
 extern const struct map_node_calls MAP_NODE_CALLS;
 /* Not 0: a test wants nodes of this size, so that a few items are a tree. The map only keeps the number. */
 uint32_t map_node_bytes(const struct map *map);
@@ -199,8 +199,8 @@ uint64_t map_replay_part(const struct map *map);
 uint64_t map_frozen_replay_part(const struct map *map);
 /* True when nothing was applied since the last freeze. */
 bool map_is_clean(const struct map *map);
-/* The last checkpoint has left nodes of dead trees on the disk. Each further one removes some, also if the map
- * is clean. */
+/* The last checkpoint has left nodes of dead trees on the disk. Each further one removes some, also if the
+ * map is clean. */
 bool map_has_dead_nodes(const struct map *map);
 bool map_has_frozen(const struct map *map);
 /* The active table has buffer_bytes_max: freeze it as soon as no other one is frozen. */

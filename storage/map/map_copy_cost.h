@@ -17,8 +17,8 @@ uint64_t map_large_values_bytes(const struct map *map);
 bool map_copy_cost(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
                    uint64_t *bytes);
 
-/* Bytes of this key's value, which a copy under another key takes: of a tree, those of all its items. 0 if there is no such key. False: as
- * above. */
+/* Bytes of this key's value, which a copy under another key takes: of a tree, those of all its items. 0 if
+ * there is no such key. False: as above. */
 bool map_value_size(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,
                     uint64_t *bytes);
 /* The same without the elements of a tree: what a command reads or copies that is not for collections. */

@@ -5,10 +5,10 @@
  * that the next start removes. So it is written without syncs; the last step of map_loader_finish() makes all
  * of it, its names included, durable.
  *
- * The tables `data` and `nodes` are filled from left to right as the stream comes; the indexes, whose order is another, are
- * sorted on the side (key_sorter.h) and filled from left to right afterwards. Memory: 2 x sort_bytes, one
- * value or node, the dirty pages of one transaction (about 8 MiB, and 8 more for a large value). What is checked of
- * the stream: map_stream.h.
+ * The tables `data` and `nodes` are filled from left to right as the stream comes; the indexes, whose order
+ * is another, are sorted on the side (key_sorter.h) and filled from left to right afterwards. Memory: 2 x
+ * sort_bytes, one value or node, the dirty pages of one transaction (about 8 MiB, and 8 more for a large
+ * value). What is checked of the stream: map_stream.h.
  *
  * Threads: a loader belongs to one thread; the live map does not know of it.
  *

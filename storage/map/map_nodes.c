@@ -1,8 +1,8 @@
 /* map_nodes.c: the nodes of trees in the layers of the map, and which trees are dead.
  *
- * A table keeps its nodes in a second table (write_buffer.h). There, node 0 of a tree is a *mark*: the tree is
- * dead. To set it is all that the map's thread does for a tree that dies. The checkpoint leaves the nodes of
- * such a tree out, and removes those on the disk (node_store.h).
+ * A table keeps its nodes in a second table (write_buffer.h). There, node 0 of a tree is a *mark*: the tree
+ * is dead. To set it is all that the map's thread does for a tree that dies. The checkpoint leaves the nodes
+ * of such a tree out, and removes those on the disk (node_store.h).
  *
  * A new tree has this mark from its first node on, and loses it when a record gets its root. So no tree stays
  * behind that no key has, whatever a command does with it.

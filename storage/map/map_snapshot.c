@@ -27,7 +27,8 @@ struct map_snapshot {
     struct live_nodes nodes;
     bool has_no_more_nodes;
     uint64_t nodes_missing[MAP_DATABASES]; /* the sums in the part's roots, less the hashes of its nodes */
-    /* The record or node that the cursor stands at, in three pieces. It has been read up to this piece and offset. */
+    /* The record or node that the cursor stands at, in three pieces. It has been read up to this piece and
+     * offset. */
     bool at_record;
     uint8_t record_head[MAP_CHUNK_RECORD_HEAD_BYTES];
     MDB_val pieces[3];

@@ -1,8 +1,8 @@
 /* map_snapshot.h: the content of a map as a stream of chunks (map_chunk.h), for a follower that is too far
  * behind or for a backup.
  *
- * A snapshot shows what was in LMDB when it was opened, without what is buffered, and without dead trees. So its position,
- * meta.applied_index, is that of the last checkpoint.
+ * A snapshot shows what was in LMDB when it was opened, without what is buffered, and without dead trees. So
+ * its position, meta.applied_index, is that of the last checkpoint.
  *
  * Threads: a snapshot belongs to one thread, which need not be the map's. Meanwhile the map changes, and
  * checkpoints are written. All snapshots must be closed before the map (asserted).

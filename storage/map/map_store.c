@@ -147,8 +147,8 @@ static int open_part(struct map_store_part *part, unsigned number, unsigned flag
     return result;
 }
 
-/* A new map has no tables. One that an older kvd made has those of part 0, or all but those of nodes. Any other
- * one has all of them: who made a missing one anew would hide that its name is damaged. */
+/* A new map has no tables. One that an older kvd made has those of part 0, or all but those of nodes. Any
+ * other one has all of them: who made a missing one anew would hide that its name is damaged. */
 int map_store_open_tables(struct map_store *store, MDB_txn *transaction)
 {
     MDB_stat statistics = {0};

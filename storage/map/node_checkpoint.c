@@ -209,8 +209,8 @@ static int kill_tree(const struct node_writer *writer, const uint8_t *mark)
     return node_store_put_dead(writer->checkpoint->store, writer->checkpoint->transaction, &trees);
 }
 
-/* For a new node; the cursor is at the next old one, `key`. If many new ones come before that, they are to fill
- * their pages. */
+/* For a new node; the cursor is at the next old one, `key`. If many new ones come before that, they are to
+ * fill their pages. */
 static int begin_run(struct node_writer *writer, size_t place, MDB_val key, MDB_val value)
 {
     size_t end = place + 1;

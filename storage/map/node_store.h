@@ -33,7 +33,8 @@ struct node_store {
     unsigned sweep_shift;
 };
 
-/* The trees of one part from `first` to `last`: the least key that their nodes could have, and the greatest. */
+/* The trees of one part from `first` to `last`: the least key that their nodes could have, and the
+ * greatest. */
 struct dead_trees {
     struct map_node_key first, last;
 };

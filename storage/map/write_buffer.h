@@ -74,8 +74,8 @@ struct write_buffer *write_buffer_nodes(struct write_buffer *buffer);
 /* The most that an entry takes on LMDB's pages. */
 uint64_t write_buffer_page_bytes(const struct write_buffer *buffer, size_t key_size, size_t value_size);
 
-/* Memory of the table with its nodes, and the same without what is free in the newest chunks, which grows more
- * evenly. */
+/* Memory of the table with its nodes, and the same without what is free in the newest chunks, which grows
+ * more evenly. */
 size_t write_buffer_bytes(const struct write_buffer *buffer);
 size_t write_buffer_filled_bytes(const struct write_buffer *buffer);
 

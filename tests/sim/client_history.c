@@ -220,8 +220,8 @@ static void decode(struct client_history *history, const uint8_t *encoded, size_
     history->model.database = command_codec_database(encoded);
 }
 
-/* The commands of a transaction or a script; one that is neither is its own only step. Their answers are those
- * in `answer`; NULL if there are none, or not as many. Returns how many they are. */
+/* The commands of a transaction or a script; one that is neither is its own only step. Their answers are
+ * those in `answer`; NULL if there are none, or not as many. Returns how many they are. */
 static size_t decode_steps(struct client_history *history, const struct asked *asked,
                            const struct answer *answer, struct data_step steps[CLIENT_HISTORY_STEPS_MAX])
 {
@@ -422,8 +422,8 @@ static struct answer read_reply(const struct argument *reply)
     return is_whole ? answer : (struct answer){0};
 }
 
-/* Carries it out on the model. `unheard`: the reply of a script that its client did not get, or nil. It may be
- * of a script with the same writes and other reads, so only its beginning counts. */
+/* Carries it out on the model. `unheard`: the reply of a script that its client did not get, or nil. It may
+ * be of a script with the same writes and other reads, so only its beginning counts. */
 static const char *run_steps(struct client_history *history, const struct asked *asked, bool is_answered,
                              const struct answer *unheard, uint64_t index)
 {

@@ -1,5 +1,5 @@
-/* client_history_text.h: commands and answers as a failure shows them. What does not fit is left out; the text
- * has room for 70 bytes at least. Both return its length. */
+/* client_history_text.h: commands and answers as a failure shows them. What does not fit is left out; the
+ * text has room for 70 bytes at least. Both return its length. */
 #ifndef CLIENT_HISTORY_TEXT_H
 #define CLIENT_HISTORY_TEXT_H
 

@@ -187,8 +187,8 @@ void data_answer_error(const struct data_call *call, const char *code)
     *call->answer = data_text(ANSWER_ERROR, code, strlen(code));
 }
 
-/* In an array they come in their order, in a set in any order, and in a map in pairs in any order. All of a set
- * or a map differ. */
+/* In an array they come in their order, in a set in any order, and in a map in pairs in any order. All of a
+ * set or a map differ. */
 static bool has_same_elements(const struct answer *answer, const struct answer *other)
 {
     const size_t width = answer->type == ANSWER_MAP ? 2 : 1;

@@ -15,8 +15,8 @@ struct data_call {
     struct answer *answer; /* nil at first */
 };
 
-/* A copy of a model takes keys from it when they are first named. Of each that may have expired or not, one bit
- * of `gone` decides. */
+/* A copy of a model takes keys from it when they are first named. Of each that may have expired or not, one
+ * bit of `gone` decides. */
 struct data_view {
     struct data_model *base;
     struct data_asker asker;

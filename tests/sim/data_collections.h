@@ -1,5 +1,5 @@
-/* data_collections.h: what the model's commands for collections share. A collection is an array of items, which
- * is searched from its beginning.
+/* data_collections.h: what the model's commands for collections share. A collection is an array of items,
+ * which is searched from its beginning.
  */
 #ifndef DATA_COLLECTIONS_H
 #define DATA_COLLECTIONS_H

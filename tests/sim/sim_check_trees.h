@@ -1,9 +1,9 @@
 /* sim_check_trees.h: the collections of a map are what their roots say, node for node.
  *
- * Each node has the level and the items that its parent says, and its keys between the parent's bounds; none is
- * larger than it may be; the top has more than one child. Counts, bytes and the sum of the hashes are those in
- * the root. Both orders of a sorted set have the same members and scores. A tree does not change while its key
- * keeps its version. No node belongs to no root and to no dead tree.
+ * Each node has the level and the items that its parent says, and its keys between the parent's bounds; none
+ * is larger than it may be; the top has more than one child. Counts, bytes and the sum of the hashes are
+ * those in the root. Both orders of a sorted set have the same members and scores. A tree does not change
+ * while its key keeps its version. No node belongs to no root and to no dead tree.
  */
 #ifndef SIM_CHECK_TREES_H
 #define SIM_CHECK_TREES_H

@@ -166,8 +166,8 @@ static uint64_t below(struct sim_draft *draft, uint64_t limit)
     return sim_random_below(&draft->sim->random, limit);
 }
 
-/* Each has a length of its own. Every third one has its number at the end, behind what others have too. Number 0
- * is empty. */
+/* Each has a length of its own. Every third one has its number at the end, behind what others have too.
+ * Number 0 is empty. */
 static void add_element(struct sim_draft *draft, uint64_t number)
 {
     const size_t longest = draft->sim->knobs.element_bytes, room = longest + NUMBER_BYTES;

@@ -1,8 +1,8 @@
 /* sim_collections.h: what clients ask of collections: alone, in MULTI, and in scripts. sim_history judges it.
  *
- * Kinds of keys: h<n> hashes, l<n> lists, s<n> sets, z<n> sorted sets. Now and then one gets a value of another
- * type. The sets p<n> only get members that they never had: they are for SPOP, whose answer may be lost
- * (data_model.h). Other sets are popped by scripts only, whose answers are in the log.
+ * Kinds of keys: h<n> hashes, l<n> lists, s<n> sets, z<n> sorted sets. Now and then one gets a value of
+ * another type. The sets p<n> only get members that they never had: they are for SPOP, whose answer may be
+ * lost (data_model.h). Other sets are popped by scripts only, whose answers are in the log.
  */
 #ifndef SIM_COLLECTIONS_H
 #define SIM_COLLECTIONS_H

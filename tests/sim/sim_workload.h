@@ -4,7 +4,8 @@
  * Kinds of keys: c<n> counters, which are only counted up and down; k<n> values; a<n> values that grow
  * (APPEND); e<n> values that expire; m<n>, three keys that are only written and read together, all of them
  * with one value, so that nobody may ever see two of them differ. They are apart, and there are not too many
- * commands on one key, so that the histories can be decided. Collections have keys of their own (sim_collections.h).
+ * commands on one key, so that the histories can be decided. Collections have keys of their own
+ * (sim_collections.h).
  */
 #ifndef SIM_WORKLOAD_H
 #define SIM_WORKLOAD_H

@@ -8,8 +8,8 @@
  * if it finds damage. */
 void map_recount(struct map *map, uint64_t *key_count, uint64_t *digest);
 
-/* Between entries. Every node belongs to the root of one key or to a dead tree, no key has a dead tree, and each
- * root has the sum of the hashes of its nodes. NULL, or what is wrong. A draft does not count. */
+/* Between entries. Every node belongs to the root of one key or to a dead tree, no key has a dead tree, and
+ * each root has the sum of the hashes of its nodes. NULL, or what is wrong. A draft does not count. */
 const char *map_check_trees(struct map *map);
 
 /* Nodes in LMDB as of the last checkpoint, dead ones included. */

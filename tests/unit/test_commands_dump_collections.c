@@ -1,5 +1,5 @@
-/* test_commands_dump_collections.c: DUMP and RESTORE of collections. Values are written in hex, without version
- * and checksum. redis-server 7.0.15 wrote or read those of FORMS, but for the set as a listpack. */
+/* test_commands_dump_collections.c: DUMP and RESTORE of collections. Values are written in hex, without
+ * version and checksum. redis-server 7.0.15 wrote or read those of FORMS, but for the set as a listpack. */
 #include "dump_payload.h"
 #include "rdb_collection.h"
 #include "rdb_string.h"

@@ -1,4 +1,5 @@
-/* test_session_script_collections.c: large collections in scripts, and in transactions that run as scripts do. */
+/* test_session_script_collections.c: large collections in scripts, and in transactions that run as scripts
+ * do. */
 #include "replica_cluster.h"
 
 #include <setjmp.h>

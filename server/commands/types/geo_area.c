@@ -1,7 +1,8 @@
 /* geo_area.c: see geo_area.h.
  *
- * The area is covered by the cell of its center and the eight around it, in a grid that is coarse enough. Results
- * that are not sorted come cell by cell. So the choice of the grid shows, and follows Redis where that finds all.
+ * The area is covered by the cell of its center and the eight around it, in a grid that is coarse enough.
+ * Results that are not sorted come cell by cell. So the choice of the grid shows, and follows Redis where
+ * that finds all.
  */
 #include "geo_area.h"
 

@@ -1,5 +1,5 @@
-/* geo_math.c: see geo_math.h. Taylor's series, whose first terms are added as pairs of doubles (Dekker, 1971).
- * So a result is nearly always the nearest double, as that of a good C library is. */
+/* geo_math.c: see geo_math.h. Taylor's series, whose first terms are added as pairs of doubles (Dekker,
+ * 1971). So a result is nearly always the nearest double, as that of a good C library is. */
 #include "geo_math.h"
 
 #include <float.h>
@@ -91,7 +91,8 @@ double geo_cos(double angle)
     return turned_sine(fabs(angle), 1);
 }
 
-/* For sines up to 1/2: a guess from the series, and Newton's steps. Each doubles the digits that are right. */
+/* For sines up to 1/2: a guess from the series, and Newton's steps. Each doubles the digits that are
+ * right. */
 static struct pair angle_of(struct pair sine)
 {
     const double x = sine.high, z = x * x, cosine = sqrt(1 - z);

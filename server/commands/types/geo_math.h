@@ -1,7 +1,7 @@
 /* geo_math.h: sine, cosine and arc sine that are the same on every machine.
  *
- * Those of C libraries differ in the last bit, and distances are stored. These use + - * / and the square root
- * alone, which IEEE 754 rounds exactly. Their results are part of the rules: a test holds them.
+ * Those of C libraries differ in the last bit, and distances are stored. These use + - * / and the square
+ * root alone, which IEEE 754 rounds exactly. Their results are part of the rules: a test holds them.
  */
 #ifndef GEO_MATH_H
 #define GEO_MATH_H

@@ -1,7 +1,7 @@
 /* geo_place.h: places on the earth, and the scores that stand for them.
  *
- * The map is a grid of 2^26 columns and rows. A score is the geohash of a cell: the bits of its column and of its
- * row in turn. So the scores within any larger cell of such a grid are one range.
+ * The map is a grid of 2^26 columns and rows. A score is the geohash of a cell: the bits of its column and of
+ * its row in turn. So the scores within any larger cell of such a grid are one range.
  */
 #ifndef GEO_PLACE_H
 #define GEO_PLACE_H

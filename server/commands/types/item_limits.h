@@ -27,7 +27,8 @@ enum {
 bool items_may_look_at(struct command_context *context, uint64_t count);
 /* Elements that it looks up without pauses. It includes items_may_go_on(). */
 bool items_may_look_up(struct command_context *context, uint64_t count);
-/* Before one more lookup. Each reads whole nodes and checks them, also if a large element is only a neighbour. */
+/* Before one more lookup. Each reads whole nodes and checks them, also if a large element is only a
+ * neighbour. */
 bool items_may_go_on(struct command_context *context);
 /* Bytes of elements that it walks over, answers or copies. */
 bool items_may_read(struct command_context *context, uint64_t bytes);

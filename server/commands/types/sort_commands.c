@@ -1,7 +1,7 @@
 /* sort_commands.c: SORT and SORT_RO.
  *
- * The order is total, so it does not depend on how qsort() works: equal numbers go by the elements' bytes, and
- * what is equal still stays as it was in the collection.
+ * The order is total, so it does not depend on how qsort() works: equal numbers go by the elements' bytes,
+ * and what is equal still stays as it was in the collection.
  */
 #include "sort_commands.h"
 
