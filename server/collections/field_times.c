@@ -111,7 +111,7 @@ void field_times_set(struct collection *it, struct argument field, uint64_t due_
 void field_times_remove_due(struct collection *it, uint64_t count_max)
 {
     struct byte_buffer copy = {0};
-    struct argument field;
+    struct argument field = {0};
     uint64_t due_ms;
     for (; count_max > 0 && it->due_count > 0 && read_by_time(it, 0, &due_ms, &field); count_max--) {
         const uint64_t before = it->due_count;

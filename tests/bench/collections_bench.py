@@ -161,9 +161,10 @@ def main() -> int:
     parser.add_argument("--members", type=int, default=10000000, help="of large collections; a tenth for reads (%(default)s)")
     parser.add_argument("--rounds", type=int, default=5, help="how often each cell is measured (5)")
     parser.add_argument("--requests", type=int, default=50000, help="in a run (50000)")
-    parser.add_argument("--build", type=os.path.abspath, default="build", help="where kvd is (build)")
+    parser.add_argument("--build", default="build", help="where kvd is (build)")
     parser.add_argument("--directory", default="/var/tmp", help="data goes into a directory under this one, on a disk")
     options = parser.parse_args(namespace=argparse.Namespace(kvd_option=[]))
+    options.build = os.path.abspath(options.build)
     if not set(options.parts.split(",")) <= set(PARTS):
         parser.error("the parts are " + ", ".join(PARTS))
     end_on_sigterm()
