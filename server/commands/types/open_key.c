@@ -5,6 +5,7 @@
 #include "field_times.h"
 #include "item_limits.h"
 #include "key_access.h"
+#include "map_node_record.h"
 #include "storage_hash.h"
 #include "storage_memory.h"
 
@@ -78,18 +79,13 @@ bool open_key_begin(struct open_key *open, struct command_context *context, cons
     return true;
 }
 
-static bool is_same_tree(struct map_tree left, struct map_tree right)
-{
-    return left.entry == right.entry && left.number == right.number;
-}
-
 /* The map sees that a tree has died when its record goes. This is for one that has never had a record. */
 static void follow_tree(struct open_key *open)
 {
     const struct map_tree before = open->last_tree, none = {0};
     open->last_tree = open->it.nodes.id;
-    if (!is_same_tree(before, open->last_tree) && !is_same_tree(before, open->stored_tree) &&
-        !is_same_tree(before, none)) {
+    if (!map_tree_is_same(before, open->last_tree) && !map_tree_is_same(before, open->stored_tree) &&
+        !map_tree_is_same(before, none)) {
         map_drop_tree(open->home.map, open->home.database, before);
     }
 }
@@ -124,7 +120,7 @@ void open_key_end(struct open_key *open)
     } else if (collection_is_damaged(&open->it)) {
         map_report_damage(open->home.map, open->home.database, open->key->bytes, open->key->size);
     } else {
-        assert(is_same_tree(open->it.nodes.id, open->stored_tree)); /* what was changed was saved */
+        assert(map_tree_is_same(open->it.nodes.id, open->stored_tree)); /* what was changed was saved */
     }
     collection_close(&open->it);
 }
