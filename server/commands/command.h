@@ -333,6 +333,8 @@ enum { COMMAND_OPCODE_ADD_SCRIPTS = 906, COMMAND_OPCODE_REPLACE_SCRIPTS = 907 };
 enum { COMMAND_OPCODE_ADD_USERS = 909, COMMAND_OPCODE_REPLACE_USERS = 910 };
 /* Internal: an ACL that changes users. */
 enum { COMMAND_OPCODE_LED_ACL = 911 };
+/* Internal: a CONFIG SET of settings of the whole cluster (cluster_settings.h). */
+enum { COMMAND_OPCODE_CLUSTER_CONFIG = 912 };
 
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */

@@ -187,9 +187,21 @@ static const struct command LED_ACL = {
     .rules = 6,
 };
 
+/* Counted and shown as CONFIG. */
+static const struct command CLUSTER_CONFIG = {
+    .name = "config",
+    .opcode = COMMAND_OPCODE_CLUSTER_CONFIG,
+    .arity = -4,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .group = "server",
+    .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
+    .rules = 8,
+};
+
 static const struct command *const INTERNAL[] = {
-    &PURGE,       &CLOCK,           &TRANSACTION,     &READ_TRANSACTION, &ORIGIN,        &EFFECTS,
-    &ADD_SCRIPTS, &REPLACE_SCRIPTS, &LED_TRANSACTION, &ADD_USERS,        &REPLACE_USERS, &LED_ACL};
+    &PURGE,         &CLOCK,       &TRANSACTION,     &READ_TRANSACTION, &ORIGIN,
+    &EFFECTS,       &ADD_SCRIPTS, &REPLACE_SCRIPTS, &LED_TRANSACTION,  &ADD_USERS,
+    &REPLACE_USERS, &LED_ACL,     &CLUSTER_CONFIG};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 
@@ -243,6 +255,7 @@ uint32_t command_number(const struct command *command, const struct command_subc
 {
     const bool is_transaction = (command->flags & COMMAND_TRANSACTION) != 0;
     const uint32_t row = command == &LED_ACL               ? COMMAND_ROW_acl
+                         : command == &CLUSTER_CONFIG      ? COMMAND_ROW_config
                          : !is_transaction                 ? (uint32_t)(command - TABLE)
                          : command->run == command_effects ? COMMAND_ROW_eval
                                                            : COMMAND_ROW_exec;

@@ -3,7 +3,10 @@
  *
  * SET changes the settings of this node, until it restarts. Of any name it accepts the value that is in
  * force: many applications set at their start what they rely on.
+ *
+ * A SET of the cluster's settings (cluster_settings.h) is another command: a write, COMMAND_OPCODE_CLUSTER_CONFIG.
  */
+#include "cluster_settings.h"
 #include "command_functions.h"
 #include "command_statistics.h"
 #include "command_text.h"
@@ -37,7 +40,7 @@ static const struct {
     {"maxmemory-clients", "0"},
     {"maxmemory-policy", "noeviction"},
     {"maxmemory-samples", "5"},
-    {"notify-keyspace-events", ""},
+    {"notify-keyspace-events", NULL},
     {"port", NULL},
     {"proto-max-bulk-len", NULL},
     {"replicaof", ""},
@@ -67,14 +70,21 @@ static uint64_t find_number(const struct node_view *node, const char *name)
 
 struct config_answer {
     const char *name, *value;
-    char number[NUMBER_TEXT_BYTES_MAX + 1];
+    char text[CLUSTER_SETTING_TEXT_BYTES_MAX];
 };
+_Static_assert((int)NUMBER_TEXT_BYTES_MAX < CLUSTER_SETTING_TEXT_BYTES_MAX, "room for a number");
 
-static void find_value(const struct node_view *node, size_t row, struct config_answer *answer)
+static void find_value(const struct command_context *context, size_t row, struct config_answer *answer)
 {
+    const struct node_view *node = context->node;
     const char *name = answer->name = ANSWERS[row].name;
+    const enum cluster_setting setting =
+        cluster_setting_find(&(struct argument){(const uint8_t *)name, strlen(name)});
     if (ANSWERS[row].value != NULL) {
         answer->value = ANSWERS[row].value;
+    } else if (setting < CLUSTER_SETTINGS_COUNT) {
+        CLUSTER_SETTING_FORMS[setting].write(answer->text, cluster_setting(context->map, setting));
+        answer->value = answer->text;
     } else if (strcmp(name, "bind") == 0) {
         answer->value = node->bind;
     } else if (strcmp(name, "cluster-enabled") == 0) {
@@ -82,8 +92,8 @@ static void find_value(const struct node_view *node, size_t row, struct config_a
     } else if (strcmp(name, "dir") == 0) {
         answer->value = node->data_directory;
     } else {
-        answer->number[number_write_uint64(answer->number, find_number(node, name))] = '\0';
-        answer->value = answer->number;
+        answer->text[number_write_uint64(answer->text, find_number(node, name))] = '\0';
+        answer->value = answer->text;
     }
 }
 
@@ -103,11 +113,11 @@ static bool find_renamed(const struct node_view_settings *own, const struct rena
 }
 
 /* False: none has this number. The answer lives until the next call. */
-static bool find_answer(const struct node_view *node, size_t number, struct config_answer *answer)
+static bool find_answer(const struct command_context *context, size_t number, struct config_answer *answer)
 {
-    const struct node_view_settings *own = &node->settings;
+    const struct node_view_settings *own = &context->node->settings;
     if (number < ANSWERS_COUNT) {
-        find_value(node, number, answer);
+        find_value(context, number, answer);
         return true;
     }
     number -= ANSWERS_COUNT;
@@ -138,12 +148,12 @@ static void config_get(struct command_context *context)
     struct config_answer answer;
     size_t count = 0;
     for (size_t i = 0; i < ANSWERS_MAX; i++) {
-        wanted[i] = find_answer(context->node, i, &answer) && is_wanted(context, answer.name);
+        wanted[i] = find_answer(context, i, &answer) && is_wanted(context, answer.name);
         count += wanted[i] ? 1 : 0;
     }
     reply_map(context->reply, count);
     for (size_t i = 0; i < ANSWERS_MAX; i++) {
-        if (wanted[i] && find_answer(context->node, i, &answer)) {
+        if (wanted[i] && find_answer(context, i, &answer)) {
             reply_bulk_text(context->reply, answer.name);
             reply_bulk_text(context->reply, answer.value);
         }
@@ -171,11 +181,11 @@ static bool is_twice(const struct argument *pairs, uint32_t pair)
 }
 
 /* The place of this name among all answers; ANSWERS_MAX: there is none. */
-static size_t find_name(const struct node_view *node, const struct argument *name,
+static size_t find_name(const struct command_context *context, const struct argument *name,
                         struct config_answer *answer)
 {
     for (size_t i = 0; i < ANSWERS_MAX; i++) {
-        if (find_answer(node, i, answer) && command_word_is(name, answer->name)) {
+        if (find_answer(context, i, answer) && command_word_is(name, answer->name)) {
             return i;
         }
     }
@@ -186,7 +196,7 @@ static bool check_name(struct command_context *context, const struct argument *p
 {
     const struct argument *name = &pairs[pair];
     struct config_answer answer;
-    if (find_name(context->node, name, &answer) == ANSWERS_MAX) {
+    if (find_name(context, name, &answer) == ANSWERS_MAX) {
         const int size = name->size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)name->size;
         reply_error_format(context->reply,
                            "ERR Unknown option or number of arguments for CONFIG SET - '%.*s'", size,
@@ -209,14 +219,33 @@ static bool is_in_force(size_t place, const struct config_answer *answer, const 
     return value->size == strlen(answer->value) && memcmp(value->bytes, answer->value, value->size) == 0;
 }
 
+/* It comes here with a wrong value, or beside settings of the node. True: the value is in force. */
+static bool check_cluster_value(struct command_context *context, const struct argument *name,
+                                const struct argument *text)
+{
+    const enum cluster_setting setting = cluster_setting_find(name);
+    uint64_t value;
+    const char *problem = CLUSTER_SETTING_FORMS[setting].read(text, &value);
+    if (problem == NULL && value != cluster_setting(context->map, setting)) {
+        problem = "it holds for the whole cluster: set it in a command of its own";
+    }
+    if (problem != NULL) {
+        refuse(context, name, problem);
+    }
+    return problem == NULL;
+}
+
 /* True: the value is in force, or *is_own: the node's own settings decide. */
 static bool check_value(struct command_context *context, const struct argument *name,
                         const struct argument *value, bool *is_own)
 {
     struct config_answer answer;
-    const size_t place = find_name(context->node, name, &answer);
+    const size_t place = find_name(context, name, &answer);
     char problem[COMMAND_ERROR_BYTES_MAX];
     *is_own = false;
+    if (cluster_setting_find(name) < CLUSTER_SETTINGS_COUNT) {
+        return check_cluster_value(context, name, value);
+    }
     if (is_in_force(place, &answer, value)) {
         return true;
     }
@@ -230,16 +259,16 @@ static bool check_value(struct command_context *context, const struct argument *
 }
 
 /* As the node spells it. */
-static struct argument own_name(const struct node_view *node, const struct argument *name)
+static struct argument own_name(const struct command_context *context, const struct argument *name)
 {
     struct config_answer answer = {.name = "max-clients"};
     if (!command_word_is(name, "maxclients")) { /* the only name of Redis that stands for a setting of kvd */
-        (void)find_name(node, name, &answer);
+        (void)find_name(context, name, &answer);
     }
     return (struct argument){.bytes = (const uint8_t *)answer.name, .size = strlen(answer.name)};
 }
 
-static void config_set(struct command_context *context)
+static void set_for_node(struct command_context *context)
 {
     const struct argument *pairs = context->arguments + 2;
     const uint32_t count = context->arguments_count - 2;
@@ -262,7 +291,7 @@ static void config_set(struct command_context *context)
             return;
         }
         if (is_own) {
-            own[own_count++] = own_name(context->node, &pairs[i]);
+            own[own_count++] = own_name(context, &pairs[i]);
             own[own_count++] = pairs[i + 1];
         }
     }
@@ -272,6 +301,58 @@ static void config_set(struct command_context *context)
         return;
     }
     reply_simple(context->reply, "OK");
+}
+
+/* ---- SET, for the cluster ---- */
+
+static bool is_constant(const struct argument *name, const struct argument *value)
+{
+    size_t i = 0;
+    while (i < ANSWERS_COUNT && !command_word_is(name, ANSWERS[i].name)) {
+        i++;
+    }
+    return i < ANSWERS_COUNT && ANSWERS[i].value != NULL && command_word_is(value, ANSWERS[i].value);
+}
+
+bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count, bool *has_only_defaults)
+{
+    bool has_one = false;
+    *has_only_defaults = true;
+    if (count % 2 != 0 || !command_word_is(&arguments[1], "set")) {
+        return false;
+    }
+    for (uint32_t i = 2; i < count; i += 2) {
+        const enum cluster_setting setting = cluster_setting_find(&arguments[i]);
+        uint64_t value = 0;
+        const bool is_well = setting < CLUSTER_SETTINGS_COUNT
+                                 ? CLUSTER_SETTING_FORMS[setting].read(&arguments[i + 1], &value) == NULL
+                                 : is_constant(&arguments[i], &arguments[i + 1]);
+        if (!is_well || is_twice(arguments + 2, i - 2)) {
+            return false;
+        }
+        has_one = has_one || setting < CLUSTER_SETTINGS_COUNT;
+        *has_only_defaults = *has_only_defaults && value == 0;
+    }
+    return has_one;
+}
+
+/* A draft has no settings of its own. */
+static void set_for_cluster(struct command_context *context)
+{
+    for (uint32_t i = 2; i + 1 < context->arguments_count && !map_draft_is_on(context->map); i += 2) {
+        const enum cluster_setting setting = cluster_setting_find(&context->arguments[i]);
+        uint64_t value;
+        if (setting < CLUSTER_SETTINGS_COUNT &&
+            CLUSTER_SETTING_FORMS[setting].read(&context->arguments[i + 1], &value) == NULL) {
+            cluster_setting_change(context->map, setting, value);
+        }
+    }
+    reply_simple(context->reply, "OK");
+}
+
+static void config_set(struct command_context *context)
+{
+    (context->command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ? set_for_cluster : set_for_node)(context);
 }
 
 /* ---- the others ---- */
@@ -298,7 +379,7 @@ const struct command_subcommand COMMAND_CONFIG_SUBCOMMANDS[] = {
     {"rewrite", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, config_rewrite,
      "Always an error: kvd does not write its configuration file.", "", NULL},
     {"set", -4, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, config_set,
-     "Changes settings of this node only, until it restarts.", "parameter value [parameter value ...]",
-     "request_policy:all_nodes response_policy:all_succeeded"},
+     "Changes settings of this node until it restarts, or those of the whole cluster.",
+     "parameter value [parameter value ...]", "request_policy:all_nodes response_policy:all_succeeded"},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

@@ -4,6 +4,7 @@
 #include "access.h"
 #include "acl_commands.h"
 #include "client.h"
+#include "cluster_settings.h"
 #include "command_text.h"
 #include "dispatch.h"
 #include "hidden_request.h"
@@ -11,6 +12,7 @@
 #include "patience.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "statistics.h"
 
 #include <assert.h>
@@ -254,10 +256,23 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
     return true;
 }
 
-/* The leader runs an ACL that changes users. */
-static const struct command *find_led(const struct command *command, const struct argument *arguments,
-                                      uint32_t count)
+/* Before the rules for them are in force, the cluster's settings have their defaults. Whoever asks for
+ * these needs no newer rules. */
+static bool sets_for_cluster(const struct replica *replica, const struct argument *arguments, uint32_t count)
 {
+    const uint32_t rules = command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG)->rules;
+    bool has_only_defaults;
+    return command_config_is_for_cluster(arguments, count, &has_only_defaults) &&
+           !(has_only_defaults && replica->map != NULL && rules_in_force(replica) < rules);
+}
+
+/* The leader runs an ACL that changes users. A CONFIG that changes settings of the cluster is a write. */
+static const struct command *find_led(const struct replica *replica, const struct command *command,
+                                      const struct argument *arguments, uint32_t count)
+{
+    if (strcmp(command->name, "config") == 0 && sets_for_cluster(replica, arguments, count)) {
+        return command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG);
+    }
     const bool is_led = strcmp(command->name, "acl") == 0 && acl_commands_changes(arguments, count);
     return is_led ? command_by_opcode(COMMAND_OPCODE_LED_ACL) : command;
 }
@@ -284,7 +299,7 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     const bool is_hidden = hidden_request_make(&hidden, arguments, count);
     arguments = is_hidden ? hidden.arguments : arguments;
     count = is_hidden ? hidden.count : count;
-    arrive(replica, client, find_led(command, arguments, count), arguments, count, USERS_OF_NOW);
+    arrive(replica, client, find_led(replica, command, arguments, count), arguments, count, USERS_OF_NOW);
     if (is_hidden) {
         hidden_request_deinit(&hidden);
     }

@@ -257,7 +257,10 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         return WAIT_ORDER;
     }
     if (!replica_leads(replica)) {
-        return client->info.is_plain ? forward(replica, request) : redirect(replica, request);
+        /* Cluster clients send CONFIG SET to every node. */
+        const bool travels =
+            client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG;
+        return travels ? forward(replica, request) : redirect(replica, request);
     }
     if (!batch_has_room(replica)) {
         return WAIT_ROOM;

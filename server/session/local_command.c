@@ -24,6 +24,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->log_in = login_run;
     context->run_acl = acl_run;
     context->session = client;
+    context->map = replica->map; /* for the settings of the cluster */
     context->watched = &client->transaction.watched;
     if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0) {
         struct node_view *view = &replica->sessions->view;

@@ -48,6 +48,7 @@ enum map_chunk_kind {
     MAP_CHUNK_SCRIPTS = 4,
     MAP_CHUNK_USERS = 5,
     MAP_CHUNK_DATABASES = 6,
+    MAP_CHUNK_SETTINGS = 7,
     MAP_CHUNK_NODES = 32, /* leaves room for more rows */
 };
 

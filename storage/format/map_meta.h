@@ -62,6 +62,7 @@ enum map_row_kind {
     MAP_ROW_SCRIPTS,   /* SCRIPT LOAD, FUNCTION LOAD */
     MAP_ROW_USERS,     /* ACL; rules version 6 */
     MAP_ROW_DATABASES, /* the map's own: map_databases.h; rules version 7 */
+    MAP_ROW_SETTINGS,  /* of the whole cluster; rules version 8 */
     MAP_ROWS_COUNT,
 };
 struct map_row {

@@ -73,7 +73,7 @@ struct model {
     unsigned databases[DATABASES]; /* of every fourth key */
     int64_t clock_offset_ms;
     struct map_tree next_tree;
-    struct map_row rows[MAP_ROW_DATABASES]; /* the last kind is the map's own */
+    struct map_row rows[MAP_ROW_DATABASES]; /* the kinds before the map's own */
     uint8_t rows_bytes[MAP_ROW_DATABASES][ROW_BYTES_MAX];
 };
 

@@ -1,0 +1,41 @@
+/* cluster_settings.h: settings that have one value for the whole cluster, because applications set them by
+ * themselves, at whichever node they reach.
+ *
+ * CONFIG SET of such a setting is a write (commands_config.c). The values are in the map's row
+ * MAP_ROW_SETTINGS: 8 bytes each, little-endian, in the order of the enum. What the row lacks is 0, which is
+ * the default of each.
+ */
+#ifndef CLUSTER_SETTINGS_H
+#define CLUSTER_SETTINGS_H
+
+#include "map.h"
+#include "resp_parser.h"
+
+/* On-disk numbers. A new setting, or a new value of one, needs a rules version. */
+enum cluster_setting {
+    CLUSTER_SETTING_KEY_EVENTS, /* bits of enum key_event_class */
+    CLUSTER_SETTINGS_COUNT,
+};
+
+enum { CLUSTER_SETTING_TEXT_BYTES_MAX = 24 }; /* with the zero byte at its end */
+
+struct cluster_setting_form {
+    const char *name;
+    /* NULL, or what is wrong with the text. */
+    const char *(*read)(const struct argument *text, uint64_t *value);
+    void (*write)(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t value);
+};
+extern const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT];
+
+/* By its name, in any case. CLUSTER_SETTINGS_COUNT: there is none. */
+enum cluster_setting cluster_setting_find(const struct argument *name);
+/* `map` may be NULL: the node has none yet. */
+uint64_t cluster_setting(const struct map *map, enum cluster_setting setting);
+/* While an entry is applied. */
+void cluster_setting_change(struct map *map, enum cluster_setting setting, uint64_t value);
+
+/* A CONFIG that sets some of these, has no error, and changes nothing of one node alone. *has_only_defaults:
+ * it sets them to what they are in a cluster that has never set any. */
+bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count, bool *has_only_defaults);
+
+#endif
