@@ -120,6 +120,7 @@ struct command_items {
 };
 
 struct encoding_settings;
+struct key_events;
 struct user_store;
 
 struct command_context {
@@ -135,6 +136,7 @@ struct command_context {
     /* reads: now, never below log_time_ms, for what is left of a TTL; writes: == log_time_ms */
     uint64_t clock_ms;
     struct map_version version; /* writes: what a changed value gets */
+    struct key_events *events;  /* writes: see key_events.h; NULL: nobody hears of them */
     /* reads: the caller can wait until log time has caught up with clock_ms. Else log time alone decides what
      * is there, and clock_ms only tells what is left */
     bool can_wait;

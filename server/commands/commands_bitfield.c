@@ -197,7 +197,7 @@ void command_bitfield(struct command_context *context)
         has_changed = run_operation(context->reply, &operation, bytes, size, copy) || has_changed;
     }
     if (has_changed) {
-        key_store(context, key, copy, size, value.expiry_ms);
+        key_store_as(context, "setbit", key, copy, size, value.expiry_ms);
     }
     free(copy);
 }

@@ -67,7 +67,7 @@ void command_setbit(struct command_context *context)
         const size_t size = offset / 8 < value.size ? value.size : (size_t)(offset / 8 + 1);
         uint8_t *bytes = key_copy_value(&value, size);
         bits_set(bytes, offset, bit);
-        key_store(context, key, bytes, size, value.expiry_ms);
+        key_store_as(context, "setbit", key, bytes, size, value.expiry_ms);
         free(bytes);
     }
     reply_integer(context->reply, before ? 1 : 0);
@@ -280,7 +280,7 @@ void command_bitop(struct command_context *context)
             bits_invert(all.bytes, all.size);
         }
         if (all.size > 0) {
-            key_store(context, target, all.bytes, all.size, 0);
+            key_store_as(context, "set", target, all.bytes, all.size, 0);
         } else {
             key_delete(context, target);
         }

@@ -12,6 +12,7 @@
 #include "command_text.h"
 #include "encoding_settings.h"
 #include "glob.h"
+#include "key_events.h"
 #include "number_parse.h"
 
 #include <stdio.h>
@@ -346,6 +347,9 @@ static void set_for_cluster(struct command_context *context)
             CLUSTER_SETTING_FORMS[setting].read(&context->arguments[i + 1], &value) == NULL) {
             cluster_setting_change(context->map, setting, value);
         }
+    }
+    if (context->events != NULL) {
+        key_events_follow(context->events, context->map);
     }
     reply_simple(context->reply, "OK");
 }

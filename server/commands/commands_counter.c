@@ -22,7 +22,7 @@ static void counter_add(struct command_context *context, int64_t difference)
     }
     char text[NUMBER_TEXT_BYTES_MAX];
     size_t size = number_write_int64(text, number);
-    key_store(context, key, text, size, found ? value.expiry_ms : 0);
+    key_store_as(context, "incrby", key, text, size, found ? value.expiry_ms : 0);
     reply_integer(context->reply, number);
 }
 
@@ -108,6 +108,6 @@ void command_incrbyfloat(struct command_context *context)
     }
     char text[EXTENDED_FLOAT_WRITTEN_BYTES_MAX];
     const size_t size = extended_float_write(text, sum);
-    key_store(context, key, text, size, value.expiry_ms);
+    key_store_as(context, "incrbyfloat", key, text, size, value.expiry_ms);
     reply_bulk(context->reply, text, size);
 }

@@ -94,7 +94,9 @@ void command_move(struct command_context *context)
     context->database = from;
     moves = moves && open_key_copy(context, key, &value, to, key);
     if (moves) {
-        key_delete(context, key);
+        (void)map_delete(context->map, from, key->bytes, key->size); /* without `del` */
+        key_event_in(context, from, "move_from", key);
+        key_event_in(context, to, "move_to", key);
     }
     reply_integer(context->reply, moves ? 1 : 0);
 }

@@ -212,6 +212,9 @@ static void store_collection(struct command_context *context, const struct rdb_c
     (void)open_key_add(&open, collection->items, collection->list.count);
     store_moments(&open, collection);
     open_key_save(&open);
+    if (open_key_count(&open) > 0) {
+        key_event(context, KEY_EVENTS_GENERIC, "restore", open.key);
+    }
     open_key_end(&open);
 }
 
@@ -268,9 +271,9 @@ static const char *restore_value(struct command_context *context, uint64_t expir
     struct byte_buffer value = {0};
     const enum dump_payload_result result =
         dump_payload_read(payload->bytes, payload->size, MAP_VALUE_BYTES_MAX, &value);
-    if (result == DUMP_PAYLOAD_OK) {
-        key_store(context, &context->arguments[1], byte_buffer_front(&value), byte_buffer_size(&value),
-                  expiry_ms);
+    if (result == DUMP_PAYLOAD_OK && key_store(context, &context->arguments[1], byte_buffer_front(&value),
+                                               byte_buffer_size(&value), expiry_ms)) {
+        key_event(context, KEY_EVENTS_GENERIC, "restore", &context->arguments[1]);
     }
     byte_buffer_deinit(&value);
     return result == DUMP_PAYLOAD_OTHER_TYPE && has_collections(context)

@@ -28,7 +28,7 @@ static const char *open_sketch(struct hyperloglog *sketch, const struct map_valu
 static void store_sketch(struct command_context *context, struct hyperloglog *sketch, uint64_t expiry_ms)
 {
     hyperloglog_forget_estimate(sketch);
-    key_store(context, &context->arguments[1], sketch->bytes, sketch->size, expiry_ms);
+    key_store_as(context, "pfadd", &context->arguments[1], sketch->bytes, sketch->size, expiry_ms);
 }
 
 void command_pfadd(struct command_context *context)

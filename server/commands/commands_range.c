@@ -102,7 +102,7 @@ void command_setrange(struct command_context *context)
     const size_t size = end > value.size ? (size_t)end : value.size;
     uint8_t *bytes = key_copy_value(&value, size);
     memcpy(bytes + offset, part->bytes, part->size);
-    key_store(context, key, bytes, size, value.expiry_ms);
+    key_store_as(context, "setrange", key, bytes, size, value.expiry_ms);
     free(bytes);
     reply_integer(context->reply, (int64_t)size);
 }

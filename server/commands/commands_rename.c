@@ -23,8 +23,11 @@ static void rename_run(struct command_context *context, bool only_new)
     const bool is_same = keys_are_equal(from, to);
     const bool renames = !is_same && !(only_new && key_find(context, to, &present));
     if (renames) {
+        key_tell_renewal(context, to);
         (void)map_rename(context->map, context->database, from->bytes, from->size, to->bytes, to->size,
                          context->version);
+        key_event(context, KEY_EVENTS_GENERIC, "rename_from", from);
+        key_event(context, KEY_EVENTS_GENERIC, "rename_to", to);
     }
     if (only_new) {
         reply_integer(context->reply, renames ? 1 : 0);
@@ -104,5 +107,8 @@ void command_copy(struct command_context *context)
     copies = copies && (!key_find(context, to, &present) || replaces);
     context->database = from_database;
     copies = copies && open_key_copy(context, from, &value, to_database, to);
+    if (copies) {
+        key_event_in(context, to_database, "copy_to", to);
+    }
     reply_integer(context->reply, copies ? 1 : 0);
 }

@@ -138,6 +138,15 @@ static const char *set_parse(const struct command *command, const struct argumen
                             buffer_bytes);
 }
 
+/* `is_new_expiry`: the command names one, and does not keep the key's. */
+static inline void store(struct command_context *context, const struct argument *key,
+                         const struct argument *value, uint64_t expiry_ms, bool is_new_expiry)
+{
+    if (key_store_as(context, "set", key, value->bytes, value->size, expiry_ms) && is_new_expiry) {
+        key_event(context, KEY_EVENTS_GENERIC, "expire", key);
+    }
+}
+
 /* ---- SET ---- */
 
 const char *command_check_set(const struct command *command, const struct argument *arguments, uint32_t count,
@@ -194,7 +203,7 @@ void command_set(struct command_context *context)
     if (refused) {
         return;
     }
-    key_store(context, key, new_value->bytes, new_value->size, expiry_ms);
+    store(context, key, new_value, expiry_ms, options.expiry != EXPIRY_NONE);
     if (!options.get) {
         reply_simple(context->reply, "OK");
     }
@@ -206,7 +215,7 @@ void command_setnx(struct command_context *context)
     struct map_value value;
     bool found = key_find(context, key, &value);
     if (!found) {
-        key_store(context, key, context->arguments[2].bytes, context->arguments[2].size, 0);
+        store(context, key, &context->arguments[2], 0, false);
     }
     reply_integer(context->reply, found ? 0 : 1);
 }
@@ -232,8 +241,7 @@ static void setex_run(struct command_context *context, enum expiry_kind kind)
         reply_error(context->reply, error);
         return;
     }
-    key_store(context, &context->arguments[1], context->arguments[3].bytes, context->arguments[3].size,
-              expiry_ms);
+    store(context, &context->arguments[1], &context->arguments[3], expiry_ms, true);
     reply_simple(context->reply, "OK");
 }
 
@@ -342,8 +350,8 @@ void command_msetex(struct command_context *context)
     expiry_ms = expiry_of_kind(context, options.expiry, expiry_ms);
     for (uint32_t i = 2; i < options_at; i += 2) {
         const bool keeps = options.keep_ttl && key_find(context, &arguments[i], &value);
-        key_store(context, &arguments[i], arguments[i + 1].bytes, arguments[i + 1].size,
-                  keeps ? value.expiry_ms : expiry_ms);
+        store(context, &arguments[i], &arguments[i + 1], keeps ? value.expiry_ms : expiry_ms,
+              options.expiry != EXPIRY_NONE);
     }
     reply_integer(context->reply, 1);
 }

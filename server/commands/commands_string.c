@@ -54,7 +54,7 @@ void command_append(struct command_context *context)
     const struct argument *more = &context->arguments[2];
     struct map_value value;
     if (!key_find_string(context, key, &value)) {
-        key_store(context, key, more->bytes, more->size, 0);
+        key_store_as(context, "append", key, more->bytes, more->size, 0);
         reply_integer(context->reply, (int64_t)more->size);
         return;
     }
@@ -74,7 +74,7 @@ void command_append(struct command_context *context)
     if (more->size > 0) {
         memcpy(bytes + value.size, more->bytes, more->size);
     }
-    key_store(context, key, bytes, size, value.expiry_ms);
+    key_store_as(context, "append", key, bytes, size, value.expiry_ms);
     free(bytes);
     reply_integer(context->reply, (int64_t)size);
 }
@@ -96,7 +96,7 @@ void command_getset(struct command_context *context)
     struct map_value value;
     bool found = key_find_string(context, key, &value);
     reply_value_or_null(context, found, &value);
-    key_store(context, key, context->arguments[2].bytes, context->arguments[2].size, 0);
+    key_store_as(context, "set", key, context->arguments[2].bytes, context->arguments[2].size, 0);
 }
 
 const char *command_check_pairs(const struct command *command, const struct argument *arguments,
@@ -126,7 +126,7 @@ static void store_pairs(struct command_context *context)
 {
     for (uint32_t i = 1; i + 1 < context->arguments_count; i += 2) {
         const struct argument *value = &context->arguments[i + 1];
-        key_store(context, &context->arguments[i], value->bytes, value->size, 0);
+        key_store_as(context, "set", &context->arguments[i], value->bytes, value->size, 0);
     }
 }
 

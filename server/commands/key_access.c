@@ -1,6 +1,7 @@
 /* key_access.c: see key_access.h. */
 #include "key_access.h"
 
+#include "command_functions.h"
 #include "command_text.h"
 #include "field_times.h"
 #include "glob.h"
@@ -107,8 +108,45 @@ struct map_value key_read(struct command_context *context, const struct argument
     return key_find_string(context, key, &value) ? value : (struct map_value){.type = MAP_VALUE_STRING};
 }
 
+void key_tell_expiry(struct command_context *context, const struct argument *key,
+                     const struct map_value *value)
+{
+    if (key_own_expiry(value) == end_of(value)) {
+        key_event(context, KEY_EVENTS_EXPIRED, "expired", key);
+    } else {
+        key_event(context, KEY_EVENTS_HASH, "hexpired", key);
+        key_event(context, KEY_EVENTS_GENERIC, "del", key);
+    }
+}
+
+/* Before a key's record goes or is replaced. True: the key is there. An expiry is told by whoever takes the
+ * record away, a write or the purge: so exactly once. */
+static bool tell_if_expired(struct command_context *context, const struct argument *key)
+{
+    struct map_value value;
+    if (!map_look(context->map, context->database, key->bytes, key->size, &value)) {
+        return false;
+    }
+    const bool has_expired = is_past(context, end_of(&value), context->log_time_ms);
+    if (has_expired) {
+        key_tell_expiry(context, key, &value);
+    }
+    return !has_expired;
+}
+
+void key_tell_renewal(struct command_context *context, const struct argument *key)
+{
+    if (key_events_are_on(context)) {
+        (void)tell_if_expired(context, key);
+        key_event(context, KEY_EVENTS_NEW, "new", key);
+    }
+}
+
 bool key_delete(struct command_context *context, const struct argument *key)
 {
+    if (key_events_are_on(context) && tell_if_expired(context, key)) {
+        key_event(context, KEY_EVENTS_GENERIC, "del", key);
+    }
     return context->refusal == NULL && map_delete(context->map, context->database, key->bytes, key->size);
 }
 
@@ -122,11 +160,17 @@ bool key_matches(struct command_context *context, const struct argument *pattern
     return matches;
 }
 
-void key_store_value(struct command_context *context, const struct argument *key, struct map_value value)
+/* As in Redis, these make a new key, also if there was one. */
+static bool renews_keys(const struct command *command)
+{
+    return command->run == command_copy || command->run == command_restore;
+}
+
+bool key_store_value(struct command_context *context, const struct argument *key, struct map_value value)
 {
     if (is_past(context, value.expiry_ms, context->log_time_ms)) {
         key_delete(context, key);
-        return;
+        return false;
     }
     uint8_t root[COLLECTION_ROOT_WITH_TIMES_BYTES];
     if (has_field_times(&value)) {
@@ -136,16 +180,21 @@ void key_store_value(struct command_context *context, const struct argument *key
         value.expiry_ms = field_times_next_ms(&times);
         field_times_write_root(root, &times);
     }
-    if (context->refusal == NULL) {
-        value.version = context->version;
-        map_put(context->map, context->database, key->bytes, key->size, &value);
+    if (context->refusal != NULL) {
+        return false;
     }
+    if (key_events_are_on(context) && (!tell_if_expired(context, key) || renews_keys(context->command))) {
+        key_event(context, KEY_EVENTS_NEW, "new", key);
+    }
+    value.version = context->version;
+    map_put(context->map, context->database, key->bytes, key->size, &value);
+    return true;
 }
 
-void key_store(struct command_context *context, const struct argument *key, const void *bytes, size_t size,
+bool key_store(struct command_context *context, const struct argument *key, const void *bytes, size_t size,
                uint64_t expiry_ms)
 {
-    key_store_value(
+    return key_store_value(
         context, key,
         (struct map_value){.type = MAP_VALUE_STRING, .expiry_ms = expiry_ms, .bytes = bytes, .size = size});
 }
@@ -153,12 +202,17 @@ void key_store(struct command_context *context, const struct argument *key, cons
 void key_store_expiry(struct command_context *context, const struct argument *key, struct map_value found,
                       uint64_t expiry_ms)
 {
-    if (is_past(context, expiry_ms, context->log_time_ms) || has_field_times(&found)) {
+    if (is_past(context, expiry_ms, context->log_time_ms)) {
+        key_delete(context, key);
+        return;
+    }
+    if (has_field_times(&found)) {
         found.expiry_ms = expiry_ms;
         key_store_value(context, key, found);
     } else if (context->refusal == NULL) {
         map_put_expiry(context->map, context->database, key->bytes, key->size, context->version, expiry_ms);
     }
+    key_event(context, KEY_EVENTS_GENERIC, expiry_ms == 0 ? "persist" : "expire", key);
 }
 
 uint8_t *key_copy_value(const struct map_value *value, size_t size)

@@ -8,6 +8,7 @@
 #define KEY_ACCESS_H
 
 #include "command.h"
+#include "key_events.h"
 
 /* The log time at which a key with this expiry is gone. */
 uint64_t key_due_ms(const struct command_context *context, uint64_t expiry_ms);
@@ -33,16 +34,33 @@ bool key_is_visible(struct command_context *context, const struct map_value *val
 /* For commands that look at many keys: the work counts as the map's (map_work_bytes()). */
 bool key_matches(struct command_context *context, const struct argument *pattern, const uint8_t *key,
                  size_t key_size);
-/* Sets a value, with the version of this command. An expiry that has passed removes the key. */
-void key_store_value(struct command_context *context, const struct argument *key, struct map_value value);
+/* Sets a value, with the version of this command. An expiry that has passed removes the key: false. */
+bool key_store_value(struct command_context *context, const struct argument *key, struct map_value value);
 /* The same for a string. */
-void key_store(struct command_context *context, const struct argument *key, const void *bytes, size_t size,
+bool key_store(struct command_context *context, const struct argument *key, const void *bytes, size_t size,
                uint64_t expiry_ms);
-/* True: it was there, expired or not. */
+/* The same, with an event of the class of strings. */
+static inline bool key_store_as(struct command_context *context, const char *event,
+                                const struct argument *key, const void *bytes, size_t size,
+                                uint64_t expiry_ms)
+{
+    const bool is_stored = key_store(context, key, bytes, size, expiry_ms);
+    if (is_stored) {
+        key_event(context, KEY_EVENTS_STRING, event, key);
+    }
+    return is_stored;
+}
+/* True: it was there, expired or not. Its event is `del`, or that of its expiry. */
 bool key_delete(struct command_context *context, const struct argument *key);
-/* Sets the expiry of a key that was found (0: none); one that has passed removes the key. */
+/* Sets the expiry of a key that was found (0: none), and tells the event. One that has passed removes it. */
 void key_store_expiry(struct command_context *context, const struct argument *key, struct map_value found,
                       uint64_t expiry_ms);
+
+/* Tells the events of a record that has expired, and is removed now. */
+void key_tell_expiry(struct command_context *context, const struct argument *key,
+                     const struct map_value *value);
+/* Before RENAME gives this key a value. As in Redis, that makes a new key, also if there was one. */
+void key_tell_renewal(struct command_context *context, const struct argument *key);
 
 /* A copy of the value's bytes to change and store, to be freed: `size` long, at least as much as the value,
  * with zeros behind it. */

@@ -2,6 +2,7 @@
 #include "purge.h"
 
 #include "field_times.h"
+#include "key_access.h"
 #include "open_key.h"
 
 enum { FIELDS_PER_STEP = 16 };
@@ -11,37 +12,50 @@ struct purge {
     uint32_t spared;
 };
 
-static bool remove_fields(void *pointer, unsigned database, const uint8_t *key, size_t key_size,
+static void remove_fields(struct command_context *context, const struct argument *key,
                           const struct map_value *value)
 {
-    struct purge *purge = pointer;
+    struct byte_buffer copy = {0};
+    struct open_key open;
+    byte_buffer_append(&copy, key->bytes, key->size);
+    const struct argument name = {byte_buffer_front(&copy), key->size};
+    open_key_begin_found(&open, context, &name, value);
+    field_times_remove_due(&open.it, FIELDS_PER_STEP);
+    open_key_save_as(&open, "hexpired");
+    open_key_end(&open);
+    byte_buffer_deinit(&copy);
+}
+
+static bool has_fields_left(const struct command_context *context, const struct map_value *value)
+{
     if (!field_times_are_in(value->has_nodes, value->size)) {
         return false;
     }
     const struct field_times_root times = field_times_read_root(value->bytes);
     const uint64_t end_ms = field_times_end_ms(&times);
-    if (end_ms != 0 && end_ms <= purge->context->log_time_ms) {
+    return end_ms == 0 || end_ms > context->log_time_ms;
+}
+
+static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, size_t size,
+                       const struct map_value *value)
+{
+    struct purge *purge = pointer;
+    const struct argument key = {bytes, size};
+    const bool is_spared = has_fields_left(purge->context, value);
+    if (!is_spared && !key_events_are_on(purge->context)) {
         return false;
     }
     struct command_context context = *purge->context;
-    struct byte_buffer copy = {0};
-    struct open_key open;
     context.database = (uint8_t)database;
-    byte_buffer_append(&copy, key, key_size);
-    const struct argument name = {byte_buffer_front(&copy), key_size};
-    open_key_begin_found(&open, &context, &name, value);
-    field_times_remove_due(&open.it, FIELDS_PER_STEP);
-    open_key_save(&open);
-    open_key_end(&open);
-    byte_buffer_deinit(&copy);
-    purge->spared++;
-    return true;
+    (is_spared ? remove_fields : key_tell_expiry)(&context, &key, value);
+    purge->spared += is_spared ? 1 : 0;
+    return is_spared;
 }
 
 bool purge_until(struct command_context *context, uint64_t until_ms)
 {
     struct purge purge = {context, 0};
-    const size_t steps = map_purge(context->map, until_ms, COMMAND_PURGE_KEYS_MAX, remove_fields, &purge);
+    const size_t steps = map_purge(context->map, until_ms, COMMAND_PURGE_KEYS_MAX, on_due_key, &purge);
     context->keys_expired += (uint32_t)steps - purge.spared;
     return steps < COMMAND_PURGE_KEYS_MAX;
 }

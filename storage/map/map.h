@@ -100,7 +100,7 @@ void map_set_clock_offset(struct map *map, int64_t offset_ms); /* of the wall cl
 /* Both: a row has at most MAP_ROW_BYTES_MAX. */
 void map_append_row(struct map *map, enum map_row_kind kind, const uint8_t *bytes, size_t size);
 void map_replace_row(struct map *map, enum map_row_kind kind, const uint8_t *bytes, size_t size);
-/* Asked before a key with a tree is purged. True: only a part of it was due, and the key was put again. Key
+/* Asked before a key is purged. True: only a part of its tree was due, and the key was put again. Key
  * and value are borrowed until then. */
 typedef bool map_spare(void *context, unsigned database, const uint8_t *key, size_t key_size,
                        const struct map_value *value);

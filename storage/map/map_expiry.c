@@ -155,7 +155,7 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare 
             break;
         }
         struct map_key key;
-        const bool is_spared = spare != NULL && record.value.has_nodes &&
+        const bool is_spared = spare != NULL &&
                                map_record_get_key(name.bytes, name.size, &record.value, &key) &&
                                spare(context, first.part->is.number, key.bytes, key.size, &record.value);
         const bool is_done = is_spared || map_remove(map, first.part, &name);

@@ -33,7 +33,7 @@ def test_applications_may_ask_for_what_is_so():
         client = redis.Redis(host, int(port))
         assert client.config_set("appendonly", "yes") and client.config_set("maxmemory-policy", "noeviction")
         assert client.config_get("notify-keyspace-events") == {"notify-keyspace-events": ""}
-        with pytest.raises(redis.ResponseError, match="notify-keyspace-events"):
-            client.config_set("notify-keyspace-events", "Ex")
+        assert client.config_set("notify-keyspace-events", "Ex")
+        assert client.config_get("notify-keyspace-events") == {"notify-keyspace-events": "xE"}
         with pytest.raises(redis.ResponseError):
             client.config_rewrite()

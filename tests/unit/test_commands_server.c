@@ -99,9 +99,10 @@ static void config_set_takes_what_is_in_force_and_nothing_else(void **state)
     static const char *const LINES[][2] = {
         {"save \"\" appendonly YES appendfsync always maxmemory-policy noeviction", "+OK\r\n"},
         {"notify-keyspace-events \"\"", "+OK\r\n"},
-        {"notify-keyspace-events Ex", "-ERR CONFIG SET failed (possibly related to argument "
-                                      "'notify-keyspace-events') - can't set immutable "
-                                      "config: here it is always ''\r\n"},
+        {"notify-keyspace-events Ex maxclients 7",
+         "-ERR CONFIG SET failed (possibly related to argument "
+         "'notify-keyspace-events') - it holds for the whole cluster: "
+         "set it in a command of its own\r\n"},
         {"appendonly yes appendfsync no", "-ERR CONFIG SET failed (possibly related to argument "
                                           "'appendfsync') - can't set immutable config: here "
                                           "it is always 'always'\r\n"},

@@ -133,7 +133,7 @@ static bool set_fields(struct command_context *context, uint64_t *added)
             open_key_maybe_pause(&open);
         }
         *added = open_key_add(&open, items, count);
-        open_key_save(&open);
+        open_key_save_as(&open, "hset");
     }
     byte_buffer_deinit(&room);
     open_key_end(&open);
@@ -157,11 +157,11 @@ void command_hmset(struct command_context *context)
 }
 
 /* The field behind the key. */
-static void store_field(struct open_key *open, const void *value, size_t size)
+static void store_field(struct open_key *open, const char *event, const void *value, size_t size)
 {
     if (open_key_has_room(open, 1)) {
         (void)collection_put(&open->it, &(struct item){open->context->arguments[2], {value, size}});
-        open_key_save(open);
+        open_key_save_as(open, event);
     }
 }
 
@@ -174,7 +174,7 @@ void command_hsetnx(struct command_context *context)
     }
     const bool is_there = collection_find(&open.it, context->arguments[2], &item);
     if (!is_there) {
-        store_field(&open, context->arguments[3].bytes, context->arguments[3].size);
+        store_field(&open, "hset", context->arguments[3].bytes, context->arguments[3].size);
     }
     reply_integer(context->reply, is_there ? 0 : 1);
     open_key_end(&open);
@@ -182,7 +182,7 @@ void command_hsetnx(struct command_context *context)
 
 void command_hdel(struct command_context *context)
 {
-    named_items_remove(context, COLLECTION_HASH);
+    named_items_remove(context, COLLECTION_HASH, "hdel");
 }
 
 void command_hincrby(struct command_context *context)
@@ -204,7 +204,7 @@ void command_hincrby(struct command_context *context)
         reply_error(context->reply, "ERR increment or decrement would overflow");
     } else {
         char text[NUMBER_TEXT_BYTES_MAX];
-        store_field(&open, text, number_write_int64(text, number));
+        store_field(&open, "hincrby", text, number_write_int64(text, number));
         reply_integer(context->reply, number);
     }
     open_key_end(&open);
@@ -227,7 +227,7 @@ static void add_float(struct open_key *open, struct extended_float increment)
     }
     char text[EXTENDED_FLOAT_WRITTEN_BYTES_MAX];
     const size_t size = extended_float_write(text, sum);
-    store_field(open, text, size);
+    store_field(open, "hincrbyfloat", text, size);
     reply_bulk(reply, text, size);
 }
 

@@ -104,10 +104,20 @@ static bool begin(struct request *request, struct command_context *context, cons
     return open_key_begin(&request->open, context, &context->arguments[1], COLLECTION_HASH);
 }
 
+static bool time_has_passed(const struct request *request)
+{
+    return request->due_ms != 0 && request->due_ms <= request->open.context->log_time_ms;
+}
+
+static const char *event_of_time(const struct request *request)
+{
+    return request->due_ms == 0 ? "hpersist" : time_has_passed(request) ? "hdel" : "hexpire";
+}
+
 static void end(struct request *request)
 {
     if (request->has_changed) {
-        open_key_save(&request->open);
+        open_key_save_as(&request->open, event_of_time(request));
     }
     open_key_end(&request->open);
 }
@@ -116,7 +126,7 @@ static void end(struct request *request)
 static bool set_time(struct request *request, struct argument field)
 {
     struct collection *it = &request->open.it;
-    const bool has_passed = request->due_ms != 0 && request->due_ms <= request->open.context->log_time_ms;
+    const bool has_passed = time_has_passed(request);
     if (has_passed) {
         (void)collection_remove(it, field);
     } else if (field_times_get(it, field) != request->due_ms) {
@@ -371,8 +381,22 @@ static bool set_fields(struct request *request)
             (void)set_time(request, context->arguments[i]);
         }
     }
-    request->has_changed = true;
     return true;
+}
+
+/* `hset`, and then the event of the time. */
+static void save_set_fields(struct request *request)
+{
+    struct open_key *open = &request->open;
+    if (open_key_count(open) == 0) {
+        key_event(open->context, KEY_EVENTS_HASH, "hset", open->key);
+        open_key_save_as(open, "hdel");
+        return;
+    }
+    open_key_save_as(open, "hset");
+    if (request->due_ms != 0) {
+        key_event(open->context, KEY_EVENTS_HASH, event_of_time(request), open->key);
+    }
 }
 
 void command_hsetex(struct command_context *context)
@@ -382,7 +406,11 @@ void command_hsetex(struct command_context *context)
         return;
     }
     if (read_setex(&request) && open_key_has_room(&request.open, context->arguments_count / 2)) {
-        reply_integer(context->reply, set_fields(&request) ? 1 : 0);
+        const bool are_set = set_fields(&request);
+        if (are_set) {
+            save_set_fields(&request);
+        }
+        reply_integer(context->reply, are_set ? 1 : 0);
     }
-    end(&request);
+    open_key_end(&request.open);
 }

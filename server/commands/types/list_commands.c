@@ -75,7 +75,7 @@ void command_lset(struct command_context *context)
     }
     if (read_position(&open, &position)) {
         collection_replace(&open.it, position, &(struct item){.a = context->arguments[3]});
-        open_key_save(&open);
+        open_key_save_as(&open, "lset");
         reply_simple(context->reply, "OK");
     } else {
         reply_error(context->reply,
@@ -135,7 +135,7 @@ static void keep_copy(struct open_key *open, struct range kept)
         open_key_begin_new(&copy, open->context, open->key, COLLECTION_LIST);
         copy.expiry_ms = open->expiry_ms;
         (void)open_key_add(&copy, item_list_finish(&list), list.count);
-        open_key_save(&copy);
+        open_key_save_as(&copy, "ltrim");
         open_key_end(&copy);
     }
     item_list_deinit(&list);
@@ -146,14 +146,14 @@ static void trim(struct open_key *open, struct range kept)
     const uint64_t end = kept.first + kept.count, all = open_key_count(open), removed = all - kept.count;
     if (kept.first == 0 || end == all) {
         if (open_key_remove_range(open, kept.first == 0 ? end : 0, removed)) {
-            open_key_save(open);
+            open_key_save_as(open, "ltrim");
         }
     } else if (removed / ITEMS_OF_LIST_PER_REMOVED > ITEMS_REMOVED_MAX && kept.count <= ITEMS_WRITTEN_MAX) {
         keep_copy(open, kept);
     } else if (items_may_remove(open->context, removed / ITEMS_OF_LIST_PER_REMOVED)) {
         remove_in_pieces(open, (struct range){end, all - end});
         remove_in_pieces(open, (struct range){0, kept.first});
-        open_key_save(open);
+        open_key_save_as(open, "ltrim");
     }
 }
 
@@ -226,7 +226,7 @@ void command_linsert(struct command_context *context)
     search_begin(&search, &open, context->arguments[3], false);
     if (search_next(&search, &position) && open_key_has_room(&open, 1)) {
         open_key_insert(&open, position + (is_after ? 1 : 0), &(struct item){.a = context->arguments[4]}, 1);
-        open_key_save(&open);
+        open_key_save_as(&open, "linsert");
         reply_integer(context->reply, (int64_t)open_key_count(&open));
     } else {
         reply_integer(context->reply, open_key_count(&open) == 0 ? 0 : -1);
@@ -270,7 +270,7 @@ void command_lrem(struct command_context *context)
         for (size_t i = 0; i < count; i++) { /* the last one first, so that the others stay where they are */
             remove_in_pieces(&open, ranges[search.backwards ? i : count - 1 - i]);
         }
-        open_key_save(&open);
+        open_key_save_as(&open, "lrem");
     }
     reply_integer(context->reply, (int64_t)found);
     byte_buffer_deinit(&room);

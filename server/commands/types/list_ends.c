@@ -7,6 +7,9 @@
 #include "list_commands.h"
 #include "number_parse.h"
 
+static const char *const PUSH_EVENTS[] = {[LIST_LEFT] = "lpush", [LIST_RIGHT] = "rpush"};
+static const char *const POP_EVENTS[] = {[LIST_LEFT] = "lpop", [LIST_RIGHT] = "rpop"};
+
 const char *list_end_parse(const struct argument *word, enum list_end *end)
 {
     *end = command_word_is(word, "left") ? LIST_LEFT : LIST_RIGHT;
@@ -38,7 +41,7 @@ static void push_arguments(struct open_key *open, enum list_end end)
         items[i] = (struct item){.a = elements[end == LIST_LEFT ? count - 1 - i : i]};
     }
     open_key_insert(open, first_at(open, end, 0), items, count);
-    open_key_save(open);
+    open_key_save_as(open, PUSH_EVENTS[end]);
     byte_buffer_deinit(&room);
 }
 
@@ -105,7 +108,7 @@ static void pop_from(struct open_key *open, const struct list_pop *pop)
         open->context->would_change = true;
     } else if (reply_popped(open, pop, count) && count > 0 &&
                open_key_remove_range(open, first_at(open, pop->end, count), count)) {
-        open_key_save(open);
+        open_key_save_as(open, POP_EVENTS[pop->end]);
     }
 }
 
@@ -206,11 +209,13 @@ static void move_element(struct open_key *source, struct open_key *destination, 
         open_key_gather(source, position, 1, false, &copy) && copy.count == 1 &&
         open_key_remove_range(source, position, 1)) {
         const struct item *element = item_list_finish(&copy);
-        if (destination != source) {
-            open_key_save(source);
-        }
         open_key_insert(destination, first_at(destination, move->to, 0), element, 1);
-        open_key_save(destination);
+        open_key_save_as(destination, PUSH_EVENTS[move->to]);
+        if (destination != source) {
+            open_key_save_as(source, POP_EVENTS[move->from]);
+        } else {
+            key_event(source->context, KEY_EVENTS_LIST, POP_EVENTS[move->from], source->key);
+        }
         item_reply(source->context->reply, ITEM_FORM_NAMES, element);
     }
     item_list_deinit(&copy);

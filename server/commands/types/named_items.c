@@ -14,7 +14,7 @@ const struct item *named_items_read(const struct command_context *context, enum 
     return items;
 }
 
-void named_items_remove(struct command_context *context, enum collection_type type)
+void named_items_remove(struct command_context *context, enum collection_type type, const char *event)
 {
     struct open_key open;
     int64_t removed = 0;
@@ -26,7 +26,7 @@ void named_items_remove(struct command_context *context, enum collection_type ty
         open_key_maybe_pause(&open);
     }
     if (removed > 0) {
-        open_key_save(&open);
+        open_key_save_as(&open, event);
     }
     reply_integer(context->reply, removed);
     open_key_end(&open);

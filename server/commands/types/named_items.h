@@ -10,7 +10,7 @@ const struct item *named_items_read(const struct command_context *context, enum 
                                     struct byte_buffer *room, size_t *count);
 
 /* The whole of HDEL, SREM and ZREM. */
-void named_items_remove(struct command_context *context, enum collection_type type);
+void named_items_remove(struct command_context *context, enum collection_type type, const char *event);
 /* The whole of HLEN, LLEN, SCARD and ZCARD. */
 void named_items_count(struct command_context *context, enum collection_type type);
 

@@ -113,6 +113,25 @@ void open_key_save(struct open_key *open)
                                        .size = value.size});
 }
 
+void open_key_save_as(struct open_key *open, const char *event)
+{
+    static const enum key_event_class CLASSES[] = {
+        [COLLECTION_HASH] = KEY_EVENTS_HASH,
+        [COLLECTION_LIST] = KEY_EVENTS_LIST,
+        [COLLECTION_SET] = KEY_EVENTS_SET,
+        [COLLECTION_SORTED_SET] = KEY_EVENTS_SORTED_SET,
+    };
+    if (!key_events_are_on(open->context)) {
+        open_key_save(open);
+    } else if (open_key_count(open) == 0) {
+        key_events_add(open->context, CLASSES[open->it.type], event, open->key);
+        open_key_save(open);
+    } else {
+        open_key_save(open); /* `new` comes first */
+        key_events_add(open->context, CLASSES[open->it.type], event, open->key);
+    }
+}
+
 void open_key_end(struct open_key *open)
 {
     if (open->context->is_trial) {
@@ -297,6 +316,14 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
 
 /* ---- whole keys ---- */
 
+/* SORT and GEORADIUS store by an option. */
+static const char *store_event(const struct command *command, enum collection_type type)
+{
+    return command->stored_at == NULL ? command->name
+           : type == COLLECTION_LIST  ? "sortstore"
+                                      : "georadiusstore";
+}
+
 bool open_key_replace(struct command_context *context, const struct argument *key, enum collection_type type,
                       const struct item *items, size_t count, uint64_t *stored)
 {
@@ -306,7 +333,11 @@ bool open_key_replace(struct command_context *context, const struct argument *ke
     }
     open_key_begin_new(&open, context, key, type);
     *stored = open_key_add(&open, items, count);
-    open_key_save(&open);
+    if (*stored == 0) {
+        open_key_save(&open);
+    } else {
+        open_key_save_as(&open, store_event(context->command, type));
+    }
     open_key_end(&open);
     return true;
 }

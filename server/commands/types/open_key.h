@@ -15,6 +15,7 @@
 #include "collection.h"
 #include "command.h"
 #include "item_list.h"
+#include "key_events.h"
 
 struct open_key {
     struct collection it;
@@ -37,6 +38,8 @@ void open_key_begin_new(struct open_key *open, struct command_context *context, 
                         enum collection_type type);
 /* The key gets this command's version, so WATCH sees it. */
 void open_key_save(struct open_key *open);
+/* The same, with an event of its type's class. `del` follows if nothing is left. */
+void open_key_save_as(struct open_key *open, const char *event);
 void open_key_end(struct open_key *open);
 
 static inline uint64_t open_key_count(const struct open_key *open)
@@ -68,7 +71,7 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
                      struct item_list *list);
 
 /* What *STORE commands end with: the key holds these items and has no expiry, whatever it held before.
- * *stored: how many it has. False: they are too many. */
+ * The event has the command's name. *stored: how many it has. False: they are too many. */
 bool open_key_replace(struct command_context *context, const struct argument *key, enum collection_type type,
                       const struct item *items, size_t count, uint64_t *stored);
 /* Stores a value that key_find() has found under `from` as `to` of that database, with its expiry. It may be

@@ -94,7 +94,7 @@ void command_sadd(struct command_context *context)
     const struct item *members = named_items_read(context, COLLECTION_SET, &room, &count);
     const uint64_t added = open_key_has_room(&open, count) ? open_key_add(&open, members, count) : 0;
     if (added > 0) {
-        open_key_save(&open);
+        open_key_save_as(&open, "sadd");
     }
     reply_integer(context->reply, (int64_t)added);
     byte_buffer_deinit(&room);
@@ -103,7 +103,7 @@ void command_sadd(struct command_context *context)
 
 void command_srem(struct command_context *context)
 {
-    named_items_remove(context, COLLECTION_SET);
+    named_items_remove(context, COLLECTION_SET, "srem");
 }
 
 /* True: the source had the member. */
@@ -117,9 +117,9 @@ static bool move_member(struct open_key *source, struct open_key *destination)
     if (!open_key_has_room(destination, 1) || !collection_remove(&source->it, member)) {
         return false;
     }
-    open_key_save(source);
+    open_key_save_as(source, "srem");
     if (collection_put(&destination->it, &(struct item){.a = member})) {
-        open_key_save(destination);
+        open_key_save_as(destination, "sadd");
     }
     return true;
 }
@@ -155,7 +155,7 @@ static void pop_some(struct open_key *open, uint64_t count, bool is_array)
             open_key_maybe_pause(open);
         }
         if (list.count > 0) {
-            open_key_save(open);
+            open_key_save_as(open, "spop");
         }
     }
     item_list_deinit(&list);
@@ -181,7 +181,7 @@ void command_spop(struct command_context *context)
     } else if (!has_count || (uint64_t)count < all) {
         pop_some(&open, (uint64_t)count, has_count);
     } else if (reply_members(&open) && all > 0 && open_key_remove_range(&open, 0, all)) {
-        open_key_save(&open);
+        open_key_save_as(&open, "spop");
     }
     open_key_end(&open);
 }

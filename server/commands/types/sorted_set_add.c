@@ -101,7 +101,7 @@ void sorted_set_add(struct command_context *context, unsigned options, const str
         add_all(&adding, members, count);
     }
     if (adding.added + adding.changed > 0) {
-        open_key_save(&adding.open);
+        open_key_save_as(&adding.open, (options & SORTED_SET_ADD_INCR) != 0 ? "zincr" : "zadd");
     }
     open_key_end(&adding.open);
     if ((options & SORTED_SET_ADD_INCR) == 0) {

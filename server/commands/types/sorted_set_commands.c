@@ -82,7 +82,7 @@ void command_zrevrank(struct command_context *context)
 
 void command_zrem(struct command_context *context)
 {
-    named_items_remove(context, COLLECTION_SORTED_SET);
+    named_items_remove(context, COLLECTION_SORTED_SET, "zrem");
 }
 
 void command_zcard(struct command_context *context)

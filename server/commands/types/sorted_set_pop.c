@@ -48,7 +48,7 @@ bool sorted_set_pop(struct command_context *context, const struct sorted_set_pop
         count = pop->count < all ? pop->count : all;
         if (count > 0 && reply_popped(&open, pop, count) &&
             open_key_remove_range(&open, pop->takes_highest ? all - count : 0, count)) {
-            open_key_save(&open);
+            open_key_save_as(&open, pop->takes_highest ? "zpopmax" : "zpopmin");
         }
         open_key_end(&open);
     }

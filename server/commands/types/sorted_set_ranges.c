@@ -165,7 +165,7 @@ static void count_range(struct command_context *context, enum sorted_set_by by, 
     }
     const uint64_t count = sorted_set_bounds_find(&bounds, &open.it, &first);
     if (removes && count > 0 && (context->is_trial || open_key_remove_range(&open, first, count))) {
-        open_key_save(&open);
+        open_key_save_as(&open, context->command->name);
     }
     reply_integer(context->reply, (int64_t)count);
     open_key_end(&open);
