@@ -152,6 +152,7 @@ int commands_testing_teardown(void **state)
     map_close(testing->map);
     temp_directory_remove(testing->directory);
     byte_buffer_deinit(&testing->out);
+    byte_buffer_deinit(&testing->events.waiting);
     free(testing);
     return 0;
 }
@@ -188,6 +189,7 @@ static void run_found(struct commands_testing *testing, const struct command *co
         .clock_ms = writes || testing->clock_ms == 0 ? testing->log_time_ms : testing->clock_ms,
         .can_wait = !writes && !testing->cannot_wait,
         .version = {.index = testing->index, .command = 3},
+        .events = writes ? &testing->events : NULL,
         .client = has_map ? NULL : &testing->client,
         .node = (command->flags & COMMAND_NEEDS_VIEW) != 0 ? &testing->node : NULL,
         .log_in = log_in,

@@ -9,6 +9,7 @@
 
 #include "command.h"
 #include "command_statistics.h"
+#include "key_events.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -38,6 +39,7 @@ struct commands_testing {
     struct byte_buffer out; /* the last reply; ends with a zero byte that is not counted */
     bool met_due_key;       /* by the last command */
     bool close_client;
+    struct key_events events; /* there are none until a test sets their classes */
     enum command_login login; /* what comes of one */
     uint32_t logins;          /* that were tried */
     char user[32];            /* who logged in last, with `password`; "-": everybody is new */
