@@ -72,7 +72,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "The data of {{ $labels.instance }} of {{ $labels.job }} has nearly reached its limit"
-          description: Restart the nodes one by one with a larger data-map-size, or remove keys, before writes are refused.
+          description: Remove keys, or raise maxmemory or data-map-size on all nodes, before writes are refused.
 
       - alert: KvdDataDiffers
         expr: max by (job, member) (kvd_member_differs) == 1

@@ -37,9 +37,7 @@ static const struct {
     {"hll-sparse-max-bytes", "3000"}, /* the same on all nodes */
     {"latency-monitor-threshold", NULL},
     {"maxclients", NULL},
-    {"maxmemory", "0"}, /* the data may be larger than memory, and no key is evicted */
     {"maxmemory-clients", "0"},
-    {"maxmemory-policy", "noeviction"},
     {"maxmemory-samples", "5"},
     {"notify-keyspace-events", NULL},
     {"port", NULL},

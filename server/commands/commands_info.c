@@ -171,7 +171,9 @@ static void write_memory(struct byte_buffer *text, const struct node_view *node)
     append_memory(text, node, "used_memory_rss", METRIC_MEMORY);
     append_memory(text, node, "used_memory_peak", METRIC_MEMORY_PEAK);
     append_memory(text, node, "total_system_memory", METRIC_MACHINE_MEMORY);
-    command_text_append(text, "maxmemory:0\r\nmaxmemory_human:0B\r\nmaxmemory_policy:noeviction\r\n");
+    append_size(text, "maxmemory", (int64_t)node->maxmemory_bytes);
+    command_text_append(text, "maxmemory_policy:noeviction\r\n");
+    append(text, node, "data_bytes", METRIC_DATA_BYTES);
     append(text, node, "mem_clients_normal", METRIC_CLIENT_MEMORY);
     append(text, node, "write_buffer_bytes", METRIC_BUFFER);
     write_memory_parts(text, node);

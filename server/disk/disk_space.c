@@ -15,7 +15,10 @@
  * A log that takes too much of log-map-size, because a checkpoint hangs, counts as low on space, too. When
  * the data takes too much of data-map-size, growth is refused and checkpoints follow soon.
  *
- * This is the only file that refuses commands for lack of room.
+ * maxmemory is a limit that users choose, with the rules of Redis. Only what a checkpoint has measured counts
+ * for it: changes in memory may replace as much as they add. When they might go beyond it, one follows soon.
+ *
+ * This is the only file that decides whether there is room for a command.
  */
 #include "disk_space.h"
 
@@ -36,6 +39,7 @@ enum {
     LOG_SHARES_SHORT = 12,
     LOG_SHARES_ENOUGH = 10, /* above half: so much may be kept for members that are behind (persist.c) */
     MAP_SHARES = 3,         /* of data-map-size: one is for data */
+    LIMIT_SHARES = 64, /* of maxmemory: changes of less than one get no checkpoint of their own below it */
 };
 
 /* Each text begins like that of Redis: clients look at the first word. */
@@ -141,11 +145,8 @@ void disk_space_on_map_replaced(struct replica *replica)
 
 /* ---- commands ------------------------------------------------------------------------------------ */
 
-/* A checkpoint that does not fit into the map's file could not be written by any node, so growth is refused
- * before that. LMDB copies the pages that it changes, and the pages of the last checkpoint may not be free
- * before the next one is done. So at worst there are three copies of each page. Changes in memory take up to
- * twice their size on pages. Every write asks, so the map is asked once for each entry and checkpoint. */
-static bool is_map_short(const struct replica *replica)
+/* Every write asks, so the map is asked once for each entry and checkpoint. */
+static const struct map_usage *find_usage(const struct replica *replica)
 {
     struct disk_space *space = replica->disk_space;
     const uint64_t mark = 1 + map_get_meta(replica->map)->applied_index + map_durable_index(replica->map);
@@ -153,8 +154,48 @@ static bool is_map_short(const struct replica *replica)
         map_get_usage(replica->map, &space->usage);
         space->usage_mark = mark;
     }
-    return space->usage.used_bytes + 2 * (space->usage.buffer_bytes + replica->pending_bytes) >
-           space->usage.map_bytes / MAP_SHARES;
+    return &space->usage;
+}
+
+/* A checkpoint that does not fit into the map's file could not be written by any node, so growth is refused
+ * before that. LMDB copies the pages that it changes, and the pages of the last checkpoint may not be free
+ * before the next one is done. So at worst there are three copies of each page. Changes in memory take up to
+ * twice their size on pages. */
+static bool is_map_short(const struct replica *replica)
+{
+    const struct map_usage *usage = find_usage(replica);
+    return usage->used_bytes + 2 * (usage->buffer_bytes + replica->pending_bytes) >
+           usage->map_bytes / MAP_SHARES;
+}
+
+bool disk_space_is_over_maxmemory(const struct replica *replica)
+{
+    const uint64_t limit = replica->options.data_bytes_max;
+    return limit != 0 && replica->map != NULL && find_usage(replica)->used_bytes > limit;
+}
+
+/* The next checkpoint may find the data on the other side of it. */
+static bool may_cross_maxmemory(const struct replica *replica)
+{
+    const uint64_t limit = replica->options.data_bytes_max;
+    if (limit == 0) {
+        return false;
+    }
+    const struct map_usage *usage = find_usage(replica);
+    return usage->used_bytes > limit || (usage->used_bytes + 2 * usage->buffer_bytes > limit &&
+                                         usage->buffer_bytes > limit / LIMIT_SHARES);
+}
+
+static void tell_of_maxmemory(struct replica *replica)
+{
+    const bool is_over = disk_space_is_over_maxmemory(replica);
+    if (is_over != replica->disk_space->was_over_maxmemory) {
+        replica->disk_space->was_over_maxmemory = is_over;
+        replica_log(replica, is_over ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO,
+                    is_over ? "over-maxmemory" : "over-maxmemory-ended", "data_bytes=%llu maxmemory=%llu",
+                    (unsigned long long)find_usage(replica)->used_bytes,
+                    (unsigned long long)replica->options.data_bytes_max);
+    }
 }
 
 void disk_space_fill_view(const struct replica *replica, struct node_view *view)
@@ -165,6 +206,9 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     log_store_get_usage(replica->options.log, &log);
     view->data_bytes = map.used_bytes;
     view->data_limit_bytes = map.map_bytes / MAP_SHARES;
+    if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes) {
+        view->data_limit_bytes = replica->options.data_bytes_max;
+    }
     view->log_limit_bytes = log.map_bytes / LOG_SHARES * LOG_SHARES_SHORT;
 }
 
@@ -270,6 +314,7 @@ void disk_space_note_checkpoint(struct replica *replica, bool written)
                     (unsigned long long)replica->disk_space->map.room_bytes);
     }
     replica->disk_space->checkpoint_is_full = !written;
+    replica->disk_space->usage_mark = 0; /* one that only removes dead nodes moves no index */
     replica->disk_space->checkpoint_ms = replica->now_ms + CHECKPOINT_INTERVAL_MS;
     if (written) {
         replica->disk_space->room_asked = (struct map_room){0}; /* the checkpoint has used it */
@@ -285,7 +330,7 @@ bool disk_space_waits_for_checkpoint(const struct replica *replica)
  * a cluster that waits for room writes little. */
 static bool wants_room(const struct replica *replica)
 {
-    return replica->is_low_on_space || is_map_short(replica);
+    return replica->is_low_on_space || is_map_short(replica) || may_cross_maxmemory(replica);
 }
 
 bool disk_space_wants_checkpoint(const struct replica *replica)
@@ -300,6 +345,7 @@ void disk_space_tick(struct replica *replica)
     if (replica->stopping) {
         return;
     }
+    tell_of_maxmemory(replica);
     maybe_hand_over(replica);
     maybe_reserve_for_map(replica);
 }

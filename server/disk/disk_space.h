@@ -12,11 +12,12 @@
 struct replica;
 
 struct disk_space {
-    struct map_usage usage;              /* see is_map_short() */
+    struct map_usage usage;              /* see find_usage() */
     uint64_t usage_mark;                 /* the sum of two indexes that only rise; 0: not asked yet */
     struct storage_space log, map;       /* as the last disk job reported it */
     uint64_t log_check_ms, map_check_ms; /* when to look for room again, if there was too little */
     bool log_is_short;                   /* the log takes too much of log-map-size */
+    bool was_over_maxmemory;             /* as the log has told */
     bool checkpoint_is_full;             /* the last checkpoint found no room */
     uint64_t checkpoint_ms; /* while low: no checkpoint before this, so that not each deletion gets its own */
     struct map_room room_asked; /* the map's file was extended for this much */
@@ -29,6 +30,10 @@ void disk_space_start(struct replica *replica);
 bool disk_space_may_hand_over(const struct replica *replica);
 /* The error for a command that makes the data grow, if there is no room for it; NULL: there is room. */
 const char *disk_space_refuses_growth(const struct replica *replica);
+/* The data is larger than the setting maxmemory allows. Unlike a lack of room, some scripts may go on. */
+bool disk_space_is_over_maxmemory(const struct replica *replica);
+#define ERROR_MAXMEMORY      "OOM command not allowed when used memory > 'maxmemory'."
+#define ERROR_EXEC_MAXMEMORY "EXECABORT Transaction discarded because of: " ERROR_MAXMEMORY
 /* How much log and data there may be until growth is refused. */
 void disk_space_fill_view(const struct replica *replica, struct node_view *view);
 /* Another map is the live one now. */

@@ -5,6 +5,7 @@
 
 #include "copy_weight.h"
 #include "disk_space.h"
+#include "once.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
 #include "transaction_work.h"
@@ -22,12 +23,32 @@ bool admission_grows(const struct command_call *call)
     return grows;
 }
 
+/* A repeated ONCE adds nothing, and its client has to learn that it was carried out. */
+static const char *refuse_for_maxmemory(const struct replica *replica, const struct command_call *call)
+{
+    if (!transaction_is(call->command)) {
+        return ERROR_MAXMEMORY;
+    }
+    struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
+    struct once once = {0};
+    struct map_value kept;
+    const bool is_repeated =
+        transaction_walk_next(&walk) && once_is(walk.call.command) &&
+        once_read(&once, walk.call.arguments, walk.call.count) == NULL &&
+        map_look(replica->map, walk.call.database, once.token.bytes, once.token.size, &kept);
+    transaction_end_walk(&walk);
+    return is_repeated ? NULL : once.is_alone ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
+}
+
 const char *admission_refuses(const struct replica *replica, const struct command_call *call,
                               char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const char *refusal = versions_refuse_command(replica, call, buffer);
     if (refusal == NULL && admission_grows(call)) {
         refusal = disk_space_refuses_growth(replica);
+        if (refusal == NULL && disk_space_is_over_maxmemory(replica)) {
+            refusal = refuse_for_maxmemory(replica, call);
+        }
     }
     if (refusal != NULL || !transaction_is(call->command)) {
         return refusal;

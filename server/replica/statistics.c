@@ -75,16 +75,11 @@ void statistics_note_done(struct replica *replica, const struct command *command
     time_histogram_add(&count->times, 0, 1);
 }
 
-void statistics_note_rejected(struct replica *replica, const struct command *command)
-{
-    statistics_count(replica, command, NULL)->rejected++;
-}
-
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error)
 {
     count_error(replica->statistics, error);
     if (command != NULL) {
-        statistics_note_rejected(replica, command);
+        statistics_count(replica, command, NULL)->rejected++;
     }
 }
 

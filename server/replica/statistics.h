@@ -49,8 +49,6 @@ void statistics_note_request(struct replica *replica);
 void statistics_note_done(struct replica *replica, const struct command *command);
 /* A request was answered with this error and did not run. `command`: NULL for an unknown one. */
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error);
-/* The same, if the error is already counted. */
-void statistics_note_rejected(struct replica *replica, const struct command *command);
 void statistics_reset(struct replica *replica, enum node_view_reset what);
 void statistics_deinit(struct statistics *statistics);
 

@@ -15,6 +15,7 @@ void runtime_fill_changeable(const struct config *config, struct replica_options
     options->entry_bytes_max = (uint32_t)config->entry_bytes;
     options->checkpoint_log_bytes = config->checkpoint_log_bytes;
     options->checkpoint_idle_ms = (uint32_t)config->checkpoint_idle_ms;
+    options->data_bytes_max = config->data_bytes_max;
     options->log_tail_bytes = config->log_tail_bytes;
     options->client_pending_bytes_max = config->client_pending_bytes;
     options->pending_bytes_max = config->pending_bytes;

@@ -261,7 +261,11 @@ static bool is_refused(uint32_t flags, const struct script_run *run, struct repl
         reply_error(reply, "ERR Can not execute a script with write flag using *_ro command.");
         return true;
     }
-    return false;
+    const char *refusal = run->host->refuses == NULL ? NULL : run->host->refuses(run->host->context, flags);
+    if (refusal != NULL) {
+        reply_error(reply, refusal);
+    }
+    return refusal != NULL;
 }
 
 static void run_job(struct script_engine *engine, struct run_job *job, uint32_t flags, struct reply *reply)

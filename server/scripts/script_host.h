@@ -29,6 +29,9 @@ struct script_call {
 
 struct script_host {
     void *context; /* handed to each function */
+    /* Asked before a script or a function runs, with its flags (script_flags.h). An error that is answered in
+     * its place, or NULL. May be NULL. */
+    const char *(*refuses)(void *context, uint32_t flags);
     void (*call)(void *context, const struct script_call *call);
     /* Asked at least every SCRIPT_STEPS_BETWEEN_QUESTIONS steps, with the number of steps since the run
      * began. A step takes some nanoseconds. But a few kinds, on tables and strings of many megabytes, take

@@ -6,9 +6,11 @@
 #include "client.h"
 #include "cluster_settings.h"
 #include "command_text.h"
+#include "disk_space.h"
 #include "dispatch.h"
 #include "hidden_request.h"
 #include "old_rights.h"
+#include "once.h"
 #include "patience.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -78,6 +80,13 @@ static void note_rejected(struct replica *replica, const struct command *command
     }
 }
 
+/* As in Redis, it is said before a command waits for EXEC. Of ONCE only EXEC can tell: it may be repeated. */
+static bool is_too_much_to_gather(const struct replica_client *client, const struct command *command)
+{
+    return client->transaction.is_open && (command->flags & COMMAND_GROWS) != 0 &&
+           !client->transaction.is_once && !once_is(command) && disk_space_is_over_maxmemory(client->replica);
+}
+
 /* Why the command is neither carried out nor gathered: the text of an error, or NULL. */
 static const char *find_refusal(struct replica *replica, struct replica_client *client,
                                 const struct command *command, const struct argument *arguments,
@@ -92,6 +101,9 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
         error = client->transaction.is_open
                     ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
                     : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    }
+    if (error == NULL && is_too_much_to_gather(client, command)) {
+        error = ERROR_MAXMEMORY;
     }
     if (error != NULL && error != COMES_AGAIN) {
         note_rejected(replica, command, arguments, count);

@@ -71,6 +71,27 @@ void script_output_clear(struct script_output *output)
 
 /* ---- commands ------------------------------------------------------------------------------------ */
 
+/* As in Redis, maxmemory stops no script halfway: one with flags is refused before it runs, and one without
+ * at its first write. */
+static const char *refuse_script(void *context, uint32_t flags)
+{
+    struct scripting *scripting = context;
+    scripting->script_flags = flags;
+    scripting->is_over_maxmemory =
+        (flags & (SCRIPT_SAYS_NOTHING | SCRIPT_NO_WRITES | SCRIPT_ALLOW_OOM)) == 0 &&
+        disk_space_is_over_maxmemory(scripting->replica);
+    return scripting->is_over_maxmemory ? ERROR_MAXMEMORY : NULL;
+}
+
+static const char *refuse_growth(const struct scripting *scripting)
+{
+    const bool is_first_write =
+        (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 && scripting->writes.count == 0;
+    return is_first_write && disk_space_is_over_maxmemory(scripting->replica)
+               ? ERROR_MAXMEMORY
+               : disk_space_refuses_growth(scripting->replica);
+}
+
 /* Why the script may not call it now; NULL: it may. */
 static const char *find_refusal(struct scripting *scripting, const struct command_call *call,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
@@ -92,7 +113,7 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
         return refusal;
     }
     if ((flags & COMMAND_GROWS) != 0) {
-        refusal = disk_space_refuses_growth(replica);
+        refusal = refuse_growth(scripting);
     }
     const size_t bytes = script_output_size(&scripting->writes) + command_call_size(call);
     if (refusal == NULL && bytes > SCRIPT_OUTPUT_BYTES_MAX) {
@@ -144,11 +165,13 @@ static void note_error(struct scripting *scripting, const struct byte_buffer *re
     }
 }
 
-static void note_rejected(const struct scripting *scripting, const struct argument *name)
+static void note_rejected(struct scripting *scripting, const struct script_call *asked, size_t begin)
 {
-    const struct command *command = command_find(name->bytes, name->size);
-    if (command != NULL && !scripting->job.was_counted) {
-        statistics_note_rejected(scripting->replica, command);
+    const struct argument *name = &asked->arguments[0];
+    if (!scripting->job.was_counted) {
+        note_error(scripting, asked->reply->out, begin);
+        statistics_note_refusal(scripting->replica, command_find(name->bytes, name->size),
+                                scripting->call_error);
     }
 }
 
@@ -167,6 +190,7 @@ static void run_counted(struct scripting *scripting, struct command_context *run
 static void run_call(void *context, const struct script_call *asked)
 {
     struct scripting *scripting = context;
+    const size_t begin = byte_buffer_size(asked->reply->out);
     const struct command *command = script_call_find(asked);
     const struct command_call call = {command, asked->arguments, asked->arguments_count,
                                       scripting->script_selection.database};
@@ -176,7 +200,7 @@ static void run_call(void *context, const struct script_call *asked)
         reply_error(asked->reply, refusal);
     }
     if (command == NULL || refusal != NULL) {
-        note_rejected(scripting, &asked->arguments[0]);
+        note_rejected(scripting, asked, begin);
         return;
     }
     struct command_context run = script_calls_context(scripting, &call, asked->reply);
@@ -239,7 +263,7 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     scripting->replica = replica;
     scripting->client = client;
     scripting->was_stopped = scripting->has_written = scripting->is_once = false;
-    scripting->is_too_large = scripting->changes_users = false;
+    scripting->is_too_large = scripting->is_over_maxmemory = scripting->changes_users = false;
     script_output_clear(&scripting->writes);
 }
 
@@ -247,6 +271,7 @@ struct script_host script_calls_host(struct scripting *scripting)
 {
     return (struct script_host){
         .context = scripting,
+        .refuses = refuse_script,
         .call = run_call,
         .may_go_on = may_go_on,
         .time_over =

@@ -11,6 +11,7 @@
 
 #include "admission.h"
 #include "client.h"
+#include "disk_space.h"
 #include "monitors.h"
 
 #include "commands_databases.h"
@@ -68,6 +69,9 @@ static const char *run_next(struct scripting *scripting, const struct transactio
     }
     (void)command_selects(&walk->call, &scripting->selection);
     script_turns_maybe_pause(scripting);
+    if (scripting->is_over_maxmemory) {
+        return scripting->is_once ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
+    }
     if (scripting->was_stopped || !script_turns_may_go_on(scripting)) {
         return scripting->job.is_killed
                    ? "ERR The transaction was killed with SCRIPT KILL. Nothing of it was carried out."

@@ -22,6 +22,7 @@
 #include "statistics.h"
 
 #include "command_codec.h"
+#include "command_text.h"
 #include "script_commands.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
@@ -100,6 +101,14 @@ static uint64_t next_seed(struct scripting *scripting)
     return storage_hash_key(scripting->replica->process_id, (const uint8_t *)&number, sizeof number);
 }
 
+/* As in Redis, maxmemory does not hold for SCRIPT LOAD: clients could not even run scripts that remove keys. */
+static const char *refuse_growth(const struct replica *replica, const struct argument *name)
+{
+    return disk_space_is_over_maxmemory(replica) && command_word_is(name, "function")
+               ? ERROR_MAXMEMORY
+               : disk_space_refuses_growth(replica);
+}
+
 void scripting_run_one(struct scripting *scripting, const struct argument *arguments, uint32_t count,
                        struct reply *reply)
 {
@@ -111,7 +120,7 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
         .engine = scripting->engine,
         .store = &scripting->state.store,
         .host = &host,
-        .growth_refusal = disk_space_refuses_growth(scripting->replica),
+        .growth_refusal = refuse_growth(scripting->replica, &arguments[0]),
         .seed = next_seed(scripting),
         .in_cluster = !scripting->client->info.is_plain,
     };

@@ -250,6 +250,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     log_store_get_space(replica->options.log, &space);
     view->disk_free_bytes = space.disk_free_bytes;
     view->log_room_bytes = space.room_bytes;
+    view->maxmemory_bytes = replica->options.data_bytes_max;
     if (replica->map == NULL) {
         return;
     }

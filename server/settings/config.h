@@ -68,6 +68,7 @@ struct config {
     uint64_t entries_in_flight, entry_bytes;
     uint64_t checkpoint_log_bytes, checkpoint_idle_ms, log_tail_bytes, write_buffer_bytes;
     uint64_t log_map_bytes, data_map_bytes, disk_reserve_bytes;
+    uint64_t data_bytes_max, eviction; /* maxmemory, and its only policy */
     uint64_t scrub_rate_bytes, scrub_pause_ms;
     uint64_t snapshot_rate_bytes, snapshot_pinned_bytes;
     uint64_t io_threads, clients_max, client_pending_bytes, pending_bytes, client_memory_bytes,

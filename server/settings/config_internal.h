@@ -10,6 +10,7 @@ enum setting_type {
     SETTING_SIGNED,   /* a number from -max to max, stored as its two's complement */
     SETTING_DURATION, /* stored in ms */
     SETTING_SIZE,     /* stored in bytes */
+    SETTING_BYTES,    /* a size that is shown as a number, for clients of Redis read it */
     SETTING_TEXT,
     SETTING_LIST,   /* text; repeated, the values are joined with commas */
     SETTING_PATH,   /* text */

@@ -16,6 +16,7 @@
 #define AT(field) offsetof(struct config, field)
 
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
+static const char *const eviction_choices[] = {"noeviction", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const yes_choices[] = {"no", "yes", NULL};
 static const char *const tls_replication_choices[] = {"no", "optional", "yes", NULL};
@@ -239,6 +240,11 @@ const struct setting config_settings[] = {
      "SIZE",
      "The most that the data's file may grow to. This takes addresses, not disk space. The same on all "
      "members. When the data takes a third of it, commands that need more room are refused."},
+    {GROUP_STORAGE, "maxmemory", SETTING_BYTES, AT(data_bytes_max), "0", 0, INT64_MAX, NULL, "SIZE",
+     "While the data takes more than this in its file, commands that may add to it are answered -OOM. It "
+     "limits the data, and not the node's memory. The same on all members. 0: no limit."},
+    {GROUP_STORAGE, "maxmemory-policy", SETTING_CHOICE, AT(eviction), "noeviction", 0, 0, eviction_choices,
+     "noeviction", "No key is ever evicted: for a cache, leave maxmemory at 0 and let keys expire."},
 
     {GROUP_FORMS, "hash-max-listpack-entries", SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",

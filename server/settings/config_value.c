@@ -181,6 +181,7 @@ void config_format_value(const struct setting *setting, uint64_t value, char to[
     case SETTING_NUMBER:
     case SETTING_LIMIT:
     case SETTING_SIGNED:
+    case SETTING_BYTES:
         if (value == 0 && setting->choices != NULL) {
             (void)snprintf(to, CONFIG_VALUE_BYTES_MAX, "%s", setting->choices[0]);
             return;
@@ -220,7 +221,11 @@ static bool set_choice(struct config *config, const struct setting *setting, con
             return true;
         }
     }
-    (void)snprintf(problem, problem_bytes, "is not one of %s", setting->placeholder);
+    if (setting->choices[1] == NULL) {
+        (void)snprintf(problem, problem_bytes, "can only be %s. %s", setting->choices[0], setting->help);
+    } else {
+        (void)snprintf(problem, problem_bytes, "is not one of %s", setting->placeholder);
+    }
     return false;
 }
 
@@ -278,6 +283,7 @@ bool config_set(struct config *config, const struct setting *setting, const char
         form = "a time such as 500ms or 1.5s";
         break;
     case SETTING_SIZE:
+    case SETTING_BYTES:
         understood = config_parse_size(text, &value);
         form = "a size such as 64MiB or 1.5GiB";
         break;

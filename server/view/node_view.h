@@ -229,6 +229,7 @@ struct node_view {
     uint64_t log_bytes, log_file_bytes, map_file_bytes;
     uint64_t data_bytes;                        /* in its file, as of the last checkpoint */
     uint64_t log_limit_bytes, data_limit_bytes; /* beyond them, what makes the data grow is refused */
+    uint64_t maxmemory_bytes;                   /* as set */
     bool low_space;           /* the disk is nearly full: what makes the data grow is refused */
     uint64_t disk_free_bytes; /* of the filesystem, beyond what this node has reserved */
     const char *damage;       /* what the scrub found on the disk; "": nothing */

@@ -161,6 +161,7 @@ static const struct {
     {"used_memory_peak", "kvd_memory_peak_bytes", 1},
     {"total_system_memory", "kvd_machine_memory_bytes", 1},
     {"maxmemory", NULL, 0},
+    {"data_bytes", "kvd_data_bytes", 1},
     {"mem_clients_normal", "kvd_client_memory_bytes", 1},
     {"write_buffer_bytes", "kvd_write_buffer_bytes", 1},
     {"number_of_cached_scripts", NULL, 0},

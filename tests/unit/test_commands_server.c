@@ -97,7 +97,7 @@ static void config_knows_old_names(void **state)
 static void config_set_takes_what_is_in_force_and_nothing_else(void **state)
 {
     static const char *const LINES[][2] = {
-        {"save \"\" appendonly YES appendfsync always maxmemory-policy noeviction", "+OK\r\n"},
+        {"save \"\" appendonly YES appendfsync always maxmemory-clients 0", "+OK\r\n"},
         {"notify-keyspace-events \"\"", "+OK\r\n"},
         {"notify-keyspace-events Ex maxclients 7",
          "-ERR CONFIG SET failed (possibly related to argument "
