@@ -69,7 +69,7 @@ enum command_flag {
     COMMAND_REPLACES = 1 << 16,
     /* makes a value out of those that its keys hold, as large as any of them: COPY, BITOP */
     COMMAND_COPIES = 1 << 17,
-    COMMAND_ALLOW_BUSY = 1 << 18, /* as COMMAND_ADMIN */
+    COMMAND_ALLOW_BUSY = 1 << 18, /* is not answered -BUSY; nor are those with COMMAND_NO_AUTH */
     /* a read that needs no bytes of what its keys hold: EXISTS, TTL, STRLEN */
     COMMAND_LOOKS = 1 << 19,
     /* there may be a password among its arguments: see server/session/hidden_request.h */

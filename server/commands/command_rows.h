@@ -91,9 +91,11 @@ COMMAND_ROW(digest, 125, 2, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_digest
             "O(N) where N is the size of the value",
             "Returns the XXH3 hash of a value, as 16 hexadecimal digits.", "key", "RO access", NULL, NULL)
 COMMAND_ROW(discard, 410, 1,
-            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST, 0, 0, 0,
-            command_unwatch, NULL, "transactions", "2.0.0", "O(N) where N is the number of queued commands",
-            "Forgets the commands since MULTI.", "", NULL, NULL, NULL)
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
+            0, 0, 0, command_unwatch, NULL, "transactions", "2.0.0",
+            "O(N) where N is the number of queued commands", "Forgets the commands since MULTI.", "", NULL,
+            NULL, NULL)
 COMMAND_ROW(dump, 224, 2, COMMAND_READ, 1, 1, 1, command_dump, NULL, "generic", "2.6.0",
             "O(N) where N is the size of the value", "Returns a value in the form that RESTORE takes.", "key",
             "RO access", "nondeterministic_output", NULL)
@@ -225,7 +227,9 @@ COMMAND_ROW(msetnx, 117, -3, COMMAND_WRITE | COMMAND_GROWS, 1, -1, 2, command_ms
             "string", "1.0.1", "O(N) where N is the number of keys",
             "Sets several values at once if none of the keys exists.", "key value [key value ...]",
             "OW insert", "request_policy:multi_shard response_policy:agg_min", NULL)
-COMMAND_ROW(multi, 412, 1, COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST,
+COMMAND_ROW(multi, 412, 1,
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
             0, 0, 0, command_unwatch, NULL, "transactions", "1.2.0", "O(1)",
             "Begins a transaction: the commands that follow wait for EXEC.", "", NULL, NULL, NULL)
 COMMAND_ROW(object, 221, -2, COMMAND_READ | COMMAND_LOOKS | COMMAND_CONTAINER, 2, 2, 1, NULL, NULL, "generic",
@@ -375,14 +379,16 @@ COMMAND_ROW(unlink, 214, -2, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_FAST, 1,
             "generic", "4.0.0", "O(N) where N is the number of keys", "Removes keys, as DEL does.",
             "key [key ...]", "RM delete", "request_policy:multi_shard response_policy:agg_sum", NULL)
 COMMAND_ROW(unwatch, 413, 1,
-            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST, 0, 0, 0,
-            command_unwatch, NULL, "transactions", "2.2.0", "O(1)", "Forgets all watched keys.", "", NULL,
-            NULL, NULL)
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
+            0, 0, 0, command_unwatch, NULL, "transactions", "2.2.0", "O(1)", "Forgets all watched keys.", "",
+            NULL, NULL, NULL)
 COMMAND_ROW(wait, 415, 3, COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_NOSCRIPT | COMMAND_CONNECTION, 0, 0, 0,
             command_wait, NULL, "generic", "3.0.0", "O(1)",
             "Tells how many other nodes have this connection's writes on disk, at least.",
             "numreplicas timeout", NULL, "request_policy:all_shards response_policy:agg_min", NULL)
-COMMAND_ROW(watch, 414, -2, COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST, 1, -1, 1,
+COMMAND_ROW(watch, 414, -2,
+            COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST | COMMAND_ALLOW_BUSY, 1, -1, 1,
             command_watch, NULL, "transactions", "2.2.0", "O(1) for every key",
             "The next EXEC does nothing if one of the keys has changed by then.", "key [key ...]", "RO", NULL,
             NULL)

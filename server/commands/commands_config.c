@@ -10,10 +10,10 @@
 #include "command_functions.h"
 #include "command_statistics.h"
 #include "command_text.h"
-#include "encoding_settings.h"
 #include "glob.h"
 #include "key_events.h"
 #include "number_parse.h"
+#include "renamed_settings.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -373,7 +373,7 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
     {"replace", 5, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_replace,
      "Puts a new node in the place of a member, in one step, when it has caught up.",
      "old-id new-id host:port", NULL},
-    {"status", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_status,
+    {"status", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE | COMMAND_ALLOW_BUSY, raft_status,
      "Tells the state of the consensus as this node sees it.", "", NULL},
     {"transfer", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_transfer,
      "Hands leadership to another voter.", "[id]", NULL},

@@ -144,6 +144,7 @@ struct replica_options {
     uint32_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
     uint32_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
     uint32_t script_timeout_ms;     /* how long a script may run, or an EXEC with some. 0: kvd's own */
+    uint64_t busy_reply_ms;         /* a script that runs longer makes others get -BUSY. 0: never */
     uint32_t entries_in_flight_max; /* proposed by this leader and not committed yet */
     /* After an entry was answered, the next one waits for the commands of those clients until so many turns
      * in a row have brought none (returning_clients.c). 0: it does not wait, and small entries leave at

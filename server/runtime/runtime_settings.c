@@ -11,6 +11,7 @@ void runtime_fill_changeable(const struct config *config, struct replica_options
     options->parking_ms = (uint32_t)config->parking_ms;
     options->command_timeout_ms = (uint32_t)config->command_timeout_ms;
     options->script_timeout_ms = (uint32_t)config->script_timeout_ms;
+    options->busy_reply_ms = config->busy_reply_ms;
     options->entries_in_flight_max = (uint32_t)config->entries_in_flight;
     options->entry_bytes_max = (uint32_t)config->entry_bytes;
     options->checkpoint_log_bytes = config->checkpoint_log_bytes;

@@ -40,5 +40,8 @@ bool script_commands_only_reads(const struct script_commands *commands, const st
  * nothing. */
 void script_commands_manage(const struct script_commands *commands, const struct script_request *request,
                             struct byte_buffer *change);
+/* The reply of FUNCTION STATS. `running`: the FCALL that has run for this time; NULL: none. */
+void script_commands_write_stats(const struct script_store *store, const struct script_request *running,
+                                 uint64_t duration_ms, struct reply *reply);
 
 #endif

@@ -340,22 +340,45 @@ static void function_list(const struct script_commands *commands, const struct s
     }
 }
 
-static void function_stats(const struct script_commands *commands, const struct script_request *request,
-                           struct byte_buffer *change)
+static void write_running(const struct script_request *call, uint64_t duration_ms, struct reply *reply)
 {
-    (void)change;
-    struct reply *reply = request->reply;
+    reply_map(reply, 3);
+    reply_bulk_text(reply, "name");
+    reply_bulk(reply, call->arguments[1].bytes, call->arguments[1].size);
+    reply_bulk_text(reply, "command");
+    reply_array(reply, call->count);
+    for (uint32_t i = 0; i < call->count; i++) {
+        reply_bulk(reply, call->arguments[i].bytes, call->arguments[i].size);
+    }
+    reply_bulk_text(reply, "duration_ms");
+    reply_integer(reply, (int64_t)duration_ms);
+}
+
+void script_commands_write_stats(const struct script_store *store, const struct script_request *running,
+                                 uint64_t duration_ms, struct reply *reply)
+{
     reply_map(reply, 2);
     reply_bulk_text(reply, "running_script");
-    reply_null(reply);
+    if (running == NULL) {
+        reply_null(reply);
+    } else {
+        write_running(running, duration_ms, reply);
+    }
     reply_bulk_text(reply, "engines");
     reply_map(reply, 1);
     reply_bulk_text(reply, "LUA");
     reply_map(reply, 2);
     reply_bulk_text(reply, "libraries_count");
-    reply_integer(reply, commands->store->libraries_count);
+    reply_integer(reply, store->libraries_count);
     reply_bulk_text(reply, "functions_count");
-    reply_integer(reply, commands->store->functions_count);
+    reply_integer(reply, store->functions_count);
+}
+
+static void function_stats(const struct script_commands *commands, const struct script_request *request,
+                           struct byte_buffer *change)
+{
+    (void)change;
+    script_commands_write_stats(commands->store, NULL, 0, request->reply);
 }
 
 static void function_kill(const struct script_commands *commands, const struct script_request *request,

@@ -15,6 +15,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "rules.h"
+#include "scripting.h"
 #include "statistics.h"
 
 #include <assert.h>
@@ -101,6 +102,9 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
         error = client->transaction.is_open
                     ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
                     : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    }
+    if (error == NULL && replica->options.busy_reply_ms != 0) {
+        error = scripting_refuses_as_busy(client, command, arguments, count);
     }
     if (error == NULL && is_too_much_to_gather(client, command)) {
         error = ERROR_MAXMEMORY;

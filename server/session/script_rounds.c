@@ -15,8 +15,6 @@
 
 #include "transaction_walk.h"
 
-#include <string.h>
-
 /* The round's entry has as much as an entry takes. */
 static bool is_entry_full(const struct replica *replica)
 {
@@ -25,25 +23,12 @@ static bool is_entry_full(const struct replica *replica)
            (batch->payload->size >= replica->options.entry_bytes_max || batch->weight >= WEIGHT_OF_ENTRY_MAX);
 }
 
-/* SCRIPT KILL, or FUNCTION KILL. */
-static bool kills(struct replica *replica, const struct replica_client *client, uint64_t number)
-{
-    const struct slot *slot = client_slot(client, number);
-    if (slot->command->subcommands == NULL || transaction_is(slot->command)) {
-        return false;
-    }
-    const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
-    const struct command_subcommand *subcommand =
-        arguments->count == 2 ? command_find_subcommand(slot->command, &arguments->items[1]) : NULL;
-    return subcommand != NULL && strcmp(subcommand->name, "kill") == 0;
-}
-
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
     if (scripting->job.is_paused) {
         replica->scripts_wait = true;
-        return kills(replica, client, number);
+        return running_script_is_asked_for(replica, client_slot(client, number));
     }
     if (scripting->round.is_on && !batch_has_scripts(replica)) { /* its entry has left */
         map_draft_drop(replica->map);

@@ -127,7 +127,9 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
     const struct script_request request = {arguments, count, reply};
     struct byte_buffer change = {0};
     if (command_find(arguments[0].bytes, arguments[0].size)->subcommands == NULL) {
+        scripting->running = (struct running_script){arguments, count, scripting->replica->now_ms};
         script_commands_run(&commands, &request);
+        scripting->running.count = 0;
         return;
     }
     script_commands_manage(&commands, &request, &change);
@@ -342,8 +344,8 @@ static void read_arguments(const struct slot *slot, uint8_t room[SLOT_ROOM_BYTES
     arguments->items[0] = command_name_argument(slot->command);
 }
 
-/* SCRIPT KILL, while a job is paused. */
-static void kill_job(struct replica *replica, struct replica_client *client, uint64_t number)
+/* SCRIPT KILL and its like, while a job is paused. */
+static void run_beside_job(struct replica *replica, struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
     const struct slot *slot = client_slot(client, number);
@@ -360,8 +362,7 @@ static void kill_job(struct replica *replica, struct replica_client *client, uin
     if (refusal != NULL) {
         reply_error(&reply, refusal);
     } else {
-        scripting->job.is_killed = true;
-        reply_simple(&reply, "OK");
+        running_script_answer(scripting, &arguments.items[1], &reply);
     }
     if (client->origin.process_id != 0) { /* its node hears of it by the log */
         const struct argument told = {.bytes = byte_buffer_front(&answer), .size = byte_buffer_size(&answer)};
@@ -380,7 +381,7 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
     struct scripting *scripting = replica->sessions->scripting;
     const struct slot *slot = client_slot(client, number);
     if (scripting->job.is_paused) {
-        kill_job(replica, client, number);
+        run_beside_job(replica, client, number);
         return;
     }
     if (client->origin.process_id == 0) {

@@ -39,6 +39,9 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
 void scripting_go_on(struct replica *replica);
 /* One is on its way: no entry may leave. */
 bool scripting_is_busy(const struct replica *replica);
+/* The error for a request that arrives while a script is beyond busy-reply-threshold, which is set; or NULL. */
+const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
+                                      const struct argument *arguments, uint32_t count);
 /* All who wait have their whole time again. */
 void scripting_give_time(struct replica *replica);
 /* Ends the one that is on its way. Its client may send it again, to whoever leads then. */

@@ -1,5 +1,5 @@
-/* scripting_internal.h: shared by scripting, script_turns, script_rounds, script_calls and
- * script_transactions. */
+/* scripting_internal.h: shared by scripting, script_turns, script_rounds, script_calls,
+ * script_transactions and running_script. */
 #ifndef SCRIPTING_INTERNAL_H
 #define SCRIPTING_INTERNAL_H
 
@@ -53,10 +53,18 @@ struct script_job {
     bool is_killed; /* SCRIPT KILL */
 };
 
+/* The EVAL, FCALL or their like that the job is in. */
+struct running_script {
+    const struct argument *arguments; /* name first */
+    uint32_t count;                   /* 0: it is in none */
+    uint64_t begun_ms;
+};
+
 struct scripting {
     struct script_engine *engine;
     struct fiber *fiber; /* that the job runs on */
     struct script_job job;
+    struct running_script running;
     uint64_t seeds_count;      /* that scripts have had for their random numbers */
     struct script_state state; /* what SCRIPT LOAD and FUNCTION LOAD keep */
     struct {
@@ -116,6 +124,14 @@ bool script_turns_may_go_on(const struct scripting *scripting);
 bool script_rounds_enter(struct replica *replica);
 /* `is_proposed`: what came of it belongs to the round's entry. */
 void script_rounds_leave(struct replica *replica, bool is_proposed);
+
+/* ---- running_script.c ---- */
+
+/* The request is about the job, and does not wait for its end: SCRIPT KILL, FUNCTION KILL, FUNCTION STATS. */
+bool running_script_is_asked_for(struct replica *replica, const struct slot *slot);
+/* Carries out such a request, while the job is paused. */
+void running_script_answer(struct scripting *scripting, const struct argument *subcommand,
+                           struct reply *reply);
 
 /* ---- script_calls.c ---- */
 

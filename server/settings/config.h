@@ -64,7 +64,7 @@ struct config {
     char *secret_file;
     char *old_secret_file;
     uint64_t election_timeout_ms, heartbeat_interval_ms, unreachable_delay_ms;
-    uint64_t parking_ms, command_timeout_ms, script_timeout_ms;
+    uint64_t parking_ms, command_timeout_ms, script_timeout_ms, busy_reply_ms;
     uint64_t entries_in_flight, entry_bytes;
     uint64_t checkpoint_log_bytes, checkpoint_idle_ms, log_tail_bytes, write_buffer_bytes;
     uint64_t log_map_bytes, data_map_bytes, disk_reserve_bytes;

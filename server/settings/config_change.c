@@ -7,13 +7,13 @@
 #include <string.h>
 
 static const char *const CHANGEABLE[] = {
-    "max-clients",      "client-pending-bytes", "pending-bytes",   "client-memory",
-    "follower-reads",   "parking-time",         "command-timeout", "entries-in-flight",
-    "entry-bytes",      "checkpoint-log-bytes", "checkpoint-idle", "log-tail-bytes",
-    "log-level",        "secret-file",          "old-secret-file", "cluster-secret",
-    "protected-mode",   "acllog-max-len",       "requirepass",     "slowlog-log-slower-than",
-    "slowlog-max-len",  "pipeline-memory",      "script-timeout",  "maxmemory",
-    "maxmemory-policy",
+    "max-clients",     "client-pending-bytes", "pending-bytes",   "client-memory",
+    "follower-reads",  "parking-time",         "command-timeout", "entries-in-flight",
+    "entry-bytes",     "checkpoint-log-bytes", "checkpoint-idle", "log-tail-bytes",
+    "log-level",       "secret-file",          "old-secret-file", "cluster-secret",
+    "protected-mode",  "acllog-max-len",       "requirepass",     "slowlog-log-slower-than",
+    "slowlog-max-len", "pipeline-memory",      "script-timeout",  "busy-reply-threshold",
+    "maxmemory",       "maxmemory-policy",
 };
 
 static const char *const SECRETS[] = {"secret-file", "old-secret-file", "cluster-secret"};

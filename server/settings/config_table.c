@@ -1,5 +1,6 @@
 /* config_table.c: every setting of kvd, one row each. */
 #include "config_internal.h"
+#include "renamed_settings.h"
 #include "streams.h"
 #include "tls_context.h"
 
@@ -188,6 +189,11 @@ const struct setting config_settings[] = {
      "How long a script may run, or an EXEC with scripts. Then it is stopped, and nothing of it is carried "
      "out. "
      "Writes wait meanwhile, and this does not count for command-timeout. The leader's setting counts."},
+    {GROUP_TIMING, "busy-reply-threshold", SETTING_NUMBER, AT(busy_reply_ms), "0", 0, INT64_MAX, NULL,
+     "MILLISECONDS",
+     "When a script has run for so long, the leader answers its other clients -BUSY, as Redis does. 0: "
+     "never; "
+     "reads go on, and writes wait."},
 
     {GROUP_STORAGE, "data", SETTING_PATH, AT(data), "kvd-data", 0, 0, NULL, "DIRECTORY",
      "Where everything is kept. Created if missing. On a local filesystem, used by one kvd."},

@@ -20,16 +20,4 @@ struct encoding_settings {
     ((struct encoding_settings){                                                                             \
         .hash = {512, 64}, .set = {0, 64}, .sorted_set = {128, 64}, .intset_entries = 512})
 
-/* Redis still knows their old names, and so does kvd. */
-static const struct renamed_setting {
-    const char *old_name, *name;
-} RENAMED_SETTINGS[] = {
-    {"hash-max-ziplist-entries", "hash-max-listpack-entries"},
-    {"hash-max-ziplist-value", "hash-max-listpack-value"},
-    {"list-max-ziplist-size", "list-max-listpack-size"},
-    {"zset-max-ziplist-entries", "zset-max-listpack-entries"},
-    {"zset-max-ziplist-value", "zset-max-listpack-value"},
-};
-enum { RENAMED_SETTINGS_COUNT = sizeof RENAMED_SETTINGS / sizeof RENAMED_SETTINGS[0] };
-
 #endif

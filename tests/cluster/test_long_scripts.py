@@ -4,7 +4,7 @@ import threading
 
 import pytest
 
-from kvd_cluster import PATIENCE, Cluster
+from kvd_cluster import PATIENCE, Cluster, wait_until
 from resp import Connection, ErrorReply
 
 KEYS = 100000
@@ -110,3 +110,79 @@ def test_the_time_of_scripts_can_be_changed_while_a_node_runs(cluster):
             assert isinstance(answer, ErrorReply) and "script-timeout" in str(answer), answer
         finally:
             connection.command("CONFIG", "SET", "script-timeout", "60s")
+
+
+ENDLESS = "redis.call('SET', 'a', 1) while true do end"
+
+
+@pytest.fixture
+def busy_leader(cluster):
+    leader = cluster.wait_for_leader()
+    assert leader.command("CONFIG", "SET", "lua-time-limit", 10) == "OK"
+    yield leader
+    with leader.connect_as_administrator() as administrator:
+        administrator.command("SCRIPT", "KILL")
+        assert administrator.command("CONFIG", "GET", "busy-reply-threshold") == [b"busy-reply-threshold", b"10"]
+        administrator.command("CONFIG", "SET", "busy-reply-threshold", 0)
+
+
+def load_endless_function(connection):
+    library = "#!lua name=endless\nredis.register_function('endless', function() %s end)" % ENDLESS
+    assert connection.command("FUNCTION", "LOAD", "REPLACE", library) == b"endless"
+
+
+@pytest.mark.parametrize("request_, kind, other_kind", [(("EVAL", ENDLESS, 0), "SCRIPT", "FUNCTION"),
+                                                        (("FCALL", "endless", 0), "FUNCTION", "SCRIPT")])
+def test_others_are_told_that_the_leader_is_busy_if_they_want_that(cluster, busy_leader, request_, kind, other_kind):
+    busy = "BUSY Redis is busy running a script. You can only call %s KILL." % kind
+    follower = cluster.followers()[0]
+    with connect(busy_leader) as runner, connect(busy_leader) as other, connect(busy_leader) as gathering:
+        load_endless_function(runner)
+        assert gathering.pipeline([("MULTI",), ("SET", "b", 1)]) == ["OK", "QUEUED"]
+        runner.send(*request_)
+        wait_until(lambda: other.command("PING") == busy, 30, "-BUSY")
+        runner.send("PING")
+        assert gathering.command("EXEC") == "EXECABORT Transaction discarded because of: " + busy
+        assert other.pipeline([("SET", "b", 1), (other_kind, "KILL"), ("WATCH", "b"), ("MULTI",), ("SET", "b", 1)]) == \
+            [busy, busy, "OK", "OK", busy]
+        with connect(follower) as elsewhere, busy_leader.connect_as_administrator() as administrator:
+            assert [elsewhere.command("EXISTS", "a"), administrator.command("EXISTS", "a")] == [0, 0]
+        assert busy_leader.status() is not None
+        assert gathering.command(kind, "KILL") == "OK"
+        assert other.command("EXEC").startswith("EXECABORT Transaction discarded because of previous errors")
+        assert "killed" in runner.read_reply() and runner.read_reply() == "PONG"
+        assert other.command("EXISTS", "a", "b") == 0
+
+
+def test_each_node_tells_which_function_runs(cluster):
+    with connect(cluster.wait_for_leader()) as runner:
+        load_endless_function(runner)
+        follower = cluster.followers()[0]
+        runner.send("FCALL", "endless", 1, "key", "value")
+        for node in cluster.nodes:
+            with connect(node) as other:
+                running = wait_until(lambda: other.command("FUNCTION", "STATS")[1], 30, "the function")
+                assert running[:5] == [b"name", b"endless", b"command", [b"fcall", b"endless", b"1", b"key", b"value"], b"duration_ms"]
+                assert other.pipeline([("PING",), ("EXISTS", "a")]) == ["PONG", 0]
+        with connect(follower) as other:
+            assert other.command("SCRIPT", "KILL") == "OK"
+            assert "killed" in runner.read_reply()
+            assert other.command("FUNCTION", "STATS")[1] is None
+
+
+def test_a_function_that_was_looked_at_from_another_node_counts_once(cluster):
+    library = """#!lua name=slow
+        redis.register_function('slow', function()
+            redis.call('INCR', 'rounds')
+            while not string.find(redis.call('INFO', 'clients'), 'maxclients:424') do end
+            return redis.call('INCR', 'rounds')
+        end)"""
+    leader = cluster.wait_for_leader()
+    with connect(leader) as runner, connect(cluster.followers()[0]) as other:
+        assert runner.command("FUNCTION", "LOAD", library) == b"slow"
+        runner.send("FCALL", "slow", 0)
+        wait_until(lambda: other.command("FUNCTION", "STATS")[1], 30, "the function")
+        assert other.command("GET", "rounds") is None
+        assert leader.command("CONFIG", "SET", "maxclients", 424) == "OK"
+        assert (runner.read_reply(), other.command("GET", "rounds")) == (2, b"2")
+    cluster.wait_until_equal()

@@ -302,6 +302,7 @@ static void fill_with_numbers(struct node_view *node)
         &node->log_bytes,
         &node->log_file_bytes,
         &node->map_file_bytes,
+        &node->data_bytes,
         &node->checkpoints_total,
         &node->snapshots_sent_total,
         &node->snapshots_failed_total,

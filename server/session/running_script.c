@@ -1,0 +1,82 @@
+/* running_script.c: what other clients can do about a script that takes long: see it, end it, and be told
+ * that the node is busy.
+ *
+ * kvd needs no -BUSY: reads go on beside a script, and its time is limited. busy-reply-threshold is for those
+ * who prefer an error to a wait, as Redis gives it. It holds for requests that arrive at the node where the
+ * script runs. The administrator's socket is always served.
+ */
+#include "scripting.h"
+#include "scripting_internal.h"
+
+#include "replica_state.h"
+
+#include "command_text.h"
+#include "script_commands.h"
+
+#include <string.h>
+
+static const struct command_subcommand *find_subcommand(const struct command *command,
+                                                        const struct argument *arguments, uint32_t count)
+{
+    return command->subcommands == NULL || count != 2 ? NULL
+                                                      : command_find_subcommand(command, &arguments[1]);
+}
+
+static bool is_function(const struct running_script *running)
+{
+    return running->count > 0 && (command_word_is(&running->arguments[0], "fcall") ||
+                                  command_word_is(&running->arguments[0], "fcall_ro"));
+}
+
+bool running_script_is_asked_for(struct replica *replica, const struct slot *slot)
+{
+    if (slot->command->subcommands == NULL || transaction_is(slot->command)) {
+        return false;
+    }
+    const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
+    const struct command_subcommand *subcommand =
+        find_subcommand(slot->command, arguments->items, arguments->count);
+    return subcommand != NULL && (subcommand->flags & COMMAND_ALLOW_BUSY) != 0;
+}
+
+void running_script_answer(struct scripting *scripting, const struct argument *subcommand,
+                           struct reply *reply)
+{
+    const struct running_script *running = &scripting->running;
+    if (command_word_is(subcommand, "kill")) {
+        scripting->job.is_killed = true;
+        reply_simple(reply, "OK");
+        return;
+    }
+    const struct script_request call = {.arguments = running->arguments, .count = running->count};
+    script_commands_write_stats(&scripting->state.store, is_function(running) ? &call : NULL,
+                                scripting->replica->now_ms - running->begun_ms, reply);
+}
+
+static bool is_allowed(const struct running_script *running, const struct command *command,
+                       const struct argument *arguments, uint32_t count)
+{
+    const struct command_subcommand *subcommand = find_subcommand(command, arguments, count);
+    if (subcommand == NULL) {
+        return (command->flags & (COMMAND_ALLOW_BUSY | COMMAND_NO_AUTH)) != 0;
+    }
+    const bool kills_other_kind = strcmp(subcommand->name, "kill") == 0 &&
+                                  (strcmp(command->name, "function") == 0) != is_function(running);
+    return (subcommand->flags & COMMAND_ALLOW_BUSY) != 0 && !kills_other_kind;
+}
+
+const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
+                                      const struct argument *arguments, uint32_t count)
+{
+    const struct replica *replica = client->replica;
+    const struct scripting *scripting = replica->sessions->scripting;
+    const struct running_script *running = &scripting->running;
+    const bool is_busy = running->count > 0 && !scripting->job.is_killed &&
+                         replica->now_ms - running->begun_ms >= replica->options.busy_reply_ms;
+    if (!is_busy || client == scripting->client || client->info.is_administrator ||
+        is_allowed(running, command, arguments, count)) {
+        return NULL;
+    }
+    return is_function(running) ? "BUSY Redis is busy running a script. You can only call FUNCTION KILL."
+                                : "BUSY Redis is busy running a script. You can only call SCRIPT KILL.";
+}
