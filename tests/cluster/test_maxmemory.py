@@ -78,6 +78,13 @@ def test_a_transaction_that_only_deletes_is_taken(cluster):
     assert play(addresses_of(cluster)[0], addresses_of(cluster), steps)[-2:] == [[b"old", 1], None]
 
 
+def test_a_refusal_within_a_script_counts_once(cluster):
+    address = cluster.wait_for_leader().settings["plain-listen"]
+    for script in ("redis.pcall('SET', 'k', 1)", "redis.call('SET', 'k', 1)"):
+        steps = [FULL, ("CONFIG", "RESETSTAT"), ("EVAL", script, 0), ("INFO", "errorstats")]
+        assert play(address, [address], steps)[-2].split()[2:] == [b"errorstat_OOM:count=1"]
+
+
 def test_a_repeated_once_gets_its_answer(cluster):
     alone, gathered = ("ONCE", "a", 60, "INCR", "n"), [("MULTI",), ("ONCE", "b", 60), ("INCR", "n"), ("EXEC",)]
     steps = [alone, *gathered, FULL, alone, *gathered, ("ONCE", "c", 60, "INCR", "n"), ("GET", "n")]
