@@ -19,7 +19,7 @@ const struct tree_sizes COLLECTION_SIZES = {
     .small_max = COLLECTION_SMALL_BYTES_MAX,
     .leaf_max = 512,
     .list_leaf_max = 1900,
-    .inner_max = 1900,
+    .inner_max = 1400, /* with its places it shares a page of LMDB, as the others do */
 };
 
 static const enum tree_order ORDERS[] = {
@@ -190,6 +190,8 @@ bool collection_find(struct collection *it, struct argument member, struct item 
         return false;
     }
     *found = place.item;
+    it->found.leaf = path.steps[0].number;
+    it->found.end = place.to;
     return !is_sorted_set || found->b.size == SCORE_BYTES || tree_nodes_damaged(&it->nodes);
 }
 
@@ -233,6 +235,10 @@ void collection_put_scored(struct collection *it, const struct item *item, const
         }
         memcpy(score, found->b.bytes, SCORE_BYTES);
     }
+    if (is_there && is_large) {
+        tree_nodes_overwrite(&it->nodes, it->found.leaf, it->found.end - SCORE_BYTES, item->b.bytes,
+                             SCORE_BYTES);
+    }
     /* A small one must not grow for a moment, and a large one must not be empty for a moment. */
     if (is_there && !is_large) {
         take_out_scored(it, &old);
@@ -241,8 +247,7 @@ void collection_put_scored(struct collection *it, const struct item *item, const
     (void)collection_put_in(&it->items, &scored);
     if (is_there && is_large) {
         take_out_scored(it, &old);
-    }
-    if (is_large) {
+    } else if (is_large) {
         (void)collection_put_in(&it->members, item);
     } else if (it->nodes.has_id) {
         collection_add_members(it);
@@ -291,12 +296,10 @@ bool collection_remove(struct collection *it, struct argument member)
 
 uint64_t collection_rank(struct collection *it, const struct item *item)
 {
-    struct tree_path path;
-    struct tree_place place;
+    uint64_t rank;
     assert(it->type == COLLECTION_SORTED_SET);
-    return tree_find(&it->items, collection_scored_item(it, item).a, &path, &place)
-               ? path.before + place.index
-               : 0;
+    (void)tree_rank(&it->items, collection_scored_item(it, item).a, &rank);
+    return rank;
 }
 
 void collection_walk_begin(struct collection_walk *walk, struct collection *it, uint64_t first,

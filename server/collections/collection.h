@@ -54,6 +54,10 @@ struct collection {
     struct tree members;    /* of a large sorted set, by hash; of a hash, field_times.h; levels 0: none */
     uint64_t due_count;     /* fields that have expired, and are still among the items */
     struct byte_buffer key; /* score and member */
+    struct {
+        uint64_t leaf;
+        size_t end;
+    } found; /* the item that collection_find() has found last */
     uint8_t root[COLLECTION_ROOT_WITH_TIMES_BYTES];
 };
 

@@ -162,8 +162,7 @@ bool field_times_open(struct collection *it, const uint8_t *root)
 {
     const struct field_times_root times = field_times_read_root(root);
     const uint64_t now_ms = it->nodes.home->now_ms;
-    struct tree_path path;
-    struct tree_place place;
+    uint64_t rank;
     it->members.order = TREE_BY_BYTES;
     it->members.count = 2 * times.count;
     if (times.count == 0 || times.count > it->items.count) {
@@ -172,10 +171,10 @@ bool field_times_open(struct collection *it, const uint8_t *root)
     if (times.first_ms > now_ms) {
         return true;
     }
-    if (!tree_find(&it->members, make_key(it, BY_TIME, now_ms + 1, (struct argument){0}), &path, &place)) {
+    if (!tree_rank(&it->members, make_key(it, BY_TIME, now_ms + 1, (struct argument){0}), &rank)) {
         return false;
     }
-    it->due_count = path.before + place.index - times.count;
+    it->due_count = rank - times.count;
     return it->due_count > 0 && it->due_count <= times.count;
 }
 

@@ -21,19 +21,38 @@ static uint8_t *write_bytes(uint8_t *to, struct argument from)
     return to + from.size;
 }
 
+uint8_t *node_write_item(uint8_t *to, const struct item *item)
+{
+    to = write_size(write_size(to, item->a.size), item->b.size);
+    return write_bytes(write_bytes(to, item->a), item->b);
+}
+
 void node_append_item(struct byte_buffer *to, const struct item *item)
 {
-    uint8_t *const start = byte_buffer_reserve(to, 10 + item->a.size + item->b.size);
-    uint8_t *at = write_size(write_size(start, item->a.size), item->b.size);
-    at = write_bytes(write_bytes(at, item->a), item->b);
-    byte_buffer_commit(to, (size_t)(at - start));
+    uint8_t *const start = byte_buffer_reserve(to, NODE_ITEM_SIZES_BYTES_MAX + item->a.size + item->b.size);
+    byte_buffer_commit(to, (size_t)(node_write_item(start, item) - start));
+}
+
+bool node_append_with_places(struct byte_buffer *to, const uint8_t *node, size_t size)
+{
+    const size_t entries = node_entries(node), whole = size + entries * NODE_PLACE_BYTES;
+    struct node_child child = {.end = node + NODE_HEAD_BYTES};
+    uint8_t *places = write_bytes(byte_buffer_reserve(to, whole), (struct argument){node, size});
+    for (size_t i = 0; i < entries; i++) {
+        storage_put_u32(places + i * NODE_PLACE_BYTES, (uint32_t)(child.end - node));
+        if (!node_read_child(child.end, node + size, &child)) {
+            return false;
+        }
+    }
+    byte_buffer_commit(to, whole);
+    return true;
 }
 
 void node_append_child(struct byte_buffer *to, uint64_t number, uint64_t items, struct argument least)
 {
     uint8_t *const start = byte_buffer_reserve(to, 17 + least.size);
     storage_put_u64(start, number);
-    storage_put_u32(start + 8, (uint32_t)items);
+    storage_put_u32(start + NODE_CHILD_ITEMS_AT, (uint32_t)items);
     uint8_t *at = write_bytes(write_size(start + 12, least.size), least);
     byte_buffer_commit(to, (size_t)(at - start));
 }

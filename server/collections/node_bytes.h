@@ -5,6 +5,7 @@
  * |       | entries of a leaf: size of a, size of b, a, b                            |
  * |       | entries above: number of the child (8), items below it (4), size of its  |
  * |       | least key, least key                                                     |
+ * | 4 * n | only above leaves: the *places*, where each of the n entries begins      |
  *
  * A size below 255 takes one byte. A larger one takes four more, behind a byte of 255.
  *
@@ -13,10 +14,17 @@
 #ifndef NODE_BYTES_H
 #define NODE_BYTES_H
 
+#include "map_node.h"
 #include "resp_parser.h"
 #include "storage_bytes.h"
 
-enum { NODE_HEAD_BYTES = 4, NODE_LONG_SIZE = 255 };
+enum {
+    NODE_HEAD_BYTES = 4,
+    NODE_LONG_SIZE = 255,
+    NODE_PLACE_BYTES = 4,
+    NODE_CHILD_ITEMS_AT = 8,
+    NODE_ITEM_SIZES_BYTES_MAX = 10,
+};
 
 struct item {
     struct argument a, b; /* hash: field, value; sorted set: member, score; others: a alone */
@@ -83,7 +91,7 @@ static inline bool node_read_child(const uint8_t *at, const uint8_t *end, struct
         return false;
     }
     child->number = storage_get_u64(at);
-    child->items = storage_get_u32(at + 8);
+    child->items = storage_get_u32(at + NODE_CHILD_ITEMS_AT);
     at = node_read_size(at + 12, end, &child->least.size);
     if (at == NULL || (size_t)(end - at) < child->least.size) {
         return false;
@@ -93,6 +101,24 @@ static inline bool node_read_child(const uint8_t *at, const uint8_t *end, struct
     return true;
 }
 
+/* These two are for an inner node as tree_nodes_get() finds it: the places are behind its size. */
+static inline size_t node_child_place(const struct map_node *node, uint32_t index)
+{
+    return storage_get_u32(node->bytes + node->size + (size_t)index * NODE_PLACE_BYTES);
+}
+
+/* False: it is not within the node. */
+static inline bool node_find_child(const struct map_node *node, uint32_t index, struct node_child *child)
+{
+    const size_t at = node_child_place(node, index);
+    return at >= NODE_HEAD_BYTES && at < node->size &&
+           node_read_child(node->bytes + at, node->bytes + node->size, child);
+}
+
+/* Appends an inner node, and its places. False: it has fewer entries than it says. */
+bool node_append_with_places(struct byte_buffer *to, const uint8_t *node, size_t size);
+/* Returns its end. */
+uint8_t *node_write_item(uint8_t *to, const struct item *item);
 void node_append_item(struct byte_buffer *to, const struct item *item);
 void node_append_child(struct byte_buffer *to, uint64_t number, uint64_t items, struct argument least);
 

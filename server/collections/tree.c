@@ -6,6 +6,7 @@
 struct target {
     const struct argument *key; /* NULL: a position is looked for */
     uint64_t position;
+    bool is_ranked; /* path->before is wanted for a key, too */
 };
 
 void tree_reset(struct tree *tree)
@@ -25,43 +26,74 @@ struct argument tree_key(const struct tree *tree, struct argument a, uint8_t has
     return (struct argument){hash, TREE_HASH_BYTES};
 }
 
-static bool is_behind(const struct target *target, const struct node_child *child, uint64_t before)
+/* ---- the last child that begins at the target or before it; false: the node is damaged ---- */
+
+static bool choose_by_key(const struct map_node *node, struct argument key, struct tree_path *path,
+                          uint32_t *index)
 {
-    return target->key != NULL ? argument_compare(child->least, *target->key) > 0 : target->position < before;
+    uint32_t low = 0, high = node_entries(node->bytes);
+    while (high - low > 1) {
+        const uint32_t middle = (low + high) / 2;
+        struct node_child child;
+        if (!node_find_child(node, middle, &child)) {
+            return false;
+        }
+        if (argument_compare(child.least, key) > 0) {
+            high = middle;
+            path->bound = child.least;
+        } else {
+            low = middle;
+        }
+    }
+    *index = low;
+    return true;
 }
 
-/* The last child that begins at the target or before it. */
+/* 0: the node is damaged. */
+static inline uint32_t items_of_child(const struct map_node *node, uint32_t index)
+{
+    const size_t at = node_child_place(node, index) + NODE_CHILD_ITEMS_AT;
+    return at + sizeof(uint32_t) <= node->size ? storage_get_u32(node->bytes + at) : 0;
+}
+
+/* From the nearer end of a node that has `items`. Returns how many of them are before the child. */
+static uint64_t choose_by_position(const struct map_node *node, uint64_t items, uint64_t position,
+                                   uint32_t *index)
+{
+    const uint32_t last = node_entries(node->bytes) - 1;
+    uint64_t before = 0;
+    uint32_t i = 0;
+    if (position < items / 2) {
+        for (uint32_t more; i < last && before + (more = items_of_child(node, i)) <= position; i++) {
+            before += more;
+        }
+    } else {
+        before = items;
+        for (i = last; i > 0 && (before -= items_of_child(node, i)) > position; i--) {
+        }
+    }
+    *index = i;
+    return i == 0 ? 0 : before;
+}
+
 static bool choose_child(const struct map_node *node, const struct target *target, struct tree_path *path,
                          struct tree_step *step, struct node_child *child)
 {
-    const uint8_t *const end = node->bytes + node->size;
-    const uint32_t entries = node_entries(node->bytes);
-    struct node_child chosen, next; /* these and the counts are local, so that they stay in registers */
-    uint64_t before = path->before;
-    uint32_t index = 0;
-    const uint8_t *at = node->bytes + NODE_HEAD_BYTES;
-    if (!node_read_child(at, end, &chosen)) {
+    if (target->key == NULL) {
+        path->before += choose_by_position(node, step->items, target->position - path->before, &step->child);
+    } else if (!choose_by_key(node, *target->key, path, &step->child)) {
         return false;
     }
-    for (; index + 1 < entries; index++) {
-        if (!node_read_child(chosen.end, end, &next)) {
-            return false;
-        }
-        if (is_behind(target, &next, before + chosen.items)) {
-            path->is_last = false;
-            path->bound = next.least;
-            break;
-        }
-        before += chosen.items;
-        at = chosen.end;
-        chosen = next;
+    for (uint32_t i = 0; target->is_ranked && i < step->child; i++) {
+        path->before += items_of_child(node, i);
     }
-    *child = chosen;
-    path->before = before;
-    step->child = index;
-    step->at = (size_t)(at - node->bytes);
-    return true;
+    path->is_first = path->is_first && step->child == 0;
+    path->is_last = path->is_last && step->child + 1 == node_entries(node->bytes);
+    step->at = node_child_place(node, step->child);
+    return node_find_child(node, step->child, child);
 }
+
+/* ---- the way down ---- */
 
 static bool seek(struct tree *tree, const struct target *target, struct tree_path *path)
 {
@@ -70,7 +102,7 @@ static bool seek(struct tree *tree, const struct target *target, struct tree_pat
     uint64_t items = tree->count;
     assert(tree->levels > 0 && tree->levels <= TREE_LEVELS_MAX);
     path->before = 0;
-    path->is_last = true;
+    path->is_first = path->is_last = true;
     for (unsigned level = tree->levels; level-- > 0;) {
         struct tree_step *step = &path->steps[level];
         if (!tree_nodes_get(tree->nodes, child.number, level, &node)) {
@@ -103,35 +135,52 @@ static bool has_come(const struct tree *tree, const struct item *item, struct ar
         *is_there = order == 0;
         return order >= 0;
     }
-    *is_there = item->a.size == a.size && argument_compare(item->a, a) == 0;
+    /* Members often begin alike. */
+    *is_there = item->a.size == a.size && (a.size == 0 || item->a.bytes[a.size - 1] == a.bytes[a.size - 1]) &&
+                argument_compare(item->a, a) == 0;
     return *is_there;
+}
+
+static bool find_in_leaf(struct tree *tree, const struct map_node *leaf, struct argument a,
+                         struct tree_place *place)
+{
+    const uint8_t *const end = leaf->bytes + leaf->size;
+    const uint8_t *at = leaf->bytes + NODE_HEAD_BYTES;
+    const uint32_t entries = node_entries(leaf->bytes);
+    struct node_item read = {.end = at}; /* these are local, so that they stay in registers */
+    bool is_there = false;
+    uint32_t index = 0;
+    for (; index < entries; index++, at = read.end) {
+        if (!node_read_item(at, end, &read)) {
+            return tree_nodes_damaged(tree->nodes);
+        }
+        if (has_come(tree, &read.item, a, &is_there)) {
+            break;
+        }
+    }
+    const size_t from = (size_t)(at - leaf->bytes);
+    *place = (struct tree_place){is_there, from, is_there ? (size_t)(read.end - leaf->bytes) : from, index,
+                                 read.item};
+    return true;
 }
 
 bool tree_find(struct tree *tree, struct argument a, struct tree_path *path, struct tree_place *place)
 {
     uint8_t hash[TREE_HASH_BYTES];
-    *place = (struct tree_place){0};
     /* With one leaf there is no way to choose. */
-    if (!tree_seek_key(tree, tree->levels > 1 ? tree_key(tree, a, hash) : a, path)) {
-        return false;
-    }
-    const struct map_node *leaf = &path->leaf;
-    const uint8_t *const end = leaf->bytes + leaf->size;
-    const uint8_t *at = leaf->bytes + NODE_HEAD_BYTES;
-    const uint32_t entries = node_entries(leaf->bytes);
-    struct node_item read = {.end = at};
-    for (; place->index < entries; place->index++, at = read.end) {
-        if (!node_read_item(at, end, &read)) {
-            return tree_nodes_damaged(tree->nodes);
-        }
-        if (has_come(tree, &read.item, a, &place->is_there)) {
-            break;
-        }
-    }
-    place->from = (size_t)(at - leaf->bytes);
-    place->to = place->is_there ? (size_t)(read.end - leaf->bytes) : place->from;
-    place->item = read.item;
-    return true;
+    return tree_seek_key(tree, tree->levels > 1 ? tree_key(tree, a, hash) : a, path) &&
+           find_in_leaf(tree, &path->leaf, a, place);
+}
+
+bool tree_rank(struct tree *tree, struct argument a, uint64_t *rank)
+{
+    struct tree_path path;
+    struct tree_place place = {0};
+    assert(tree->order == TREE_BY_BYTES);
+    const bool is_sound = seek(tree, &(struct target){.key = &a, .is_ranked = true}, &path) &&
+                          find_in_leaf(tree, &path.leaf, a, &place);
+    *rank = is_sound ? path.before + place.index : 0;
+    return is_sound;
 }
 
 bool tree_skip_items(struct tree *tree, const struct map_node *leaf, size_t *from, uint64_t index)

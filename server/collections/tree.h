@@ -44,9 +44,10 @@ struct tree_step {
 struct tree_path {
     struct tree_step steps[TREE_LEVELS_MAX]; /* by level */
     struct map_node leaf;
-    uint64_t before;       /* items before the leaf */
-    bool is_last;          /* no leaf follows it */
-    struct argument bound; /* the least key behind the leaf, unless it is the last one */
+    uint64_t before;        /* items before the leaf, if a position was looked for */
+    bool is_first, is_last; /* no leaf is before it; none follows it */
+    struct argument
+        bound; /* if a key was looked for: the least one behind the leaf, unless that is the last */
 };
 
 /* Where an item is in a leaf, or where it would be. */
@@ -68,6 +69,8 @@ bool tree_seek_key(struct tree *tree, struct argument key, struct tree_path *pat
 /* Between two leaves, or at the end: before the item that is there now, or behind the last one. */
 bool tree_seek_position(struct tree *tree, uint64_t position, struct tree_path *path);
 bool tree_find(struct tree *tree, struct argument a, struct tree_path *path, struct tree_place *place);
+/* How many items are before `a`, which need not be there. In a tree by bytes. */
+bool tree_rank(struct tree *tree, struct argument a, uint64_t *rank);
 /* Where the item with this index begins in the leaf, from the item at `from` on, which has index 0. */
 bool tree_skip_items(struct tree *tree, const struct map_node *leaf, size_t *from, uint64_t index);
 

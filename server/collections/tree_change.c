@@ -11,20 +11,11 @@ enum { JOIN_BELOW = 4 }; /* a node joins another one when it is less than this p
 static bool find_neighbour(struct tree *tree, const struct tree_step *parent, const struct map_node *node,
                            struct node_child *self, struct node_child *neighbour, size_t *at)
 {
-    const uint8_t *const end = node->bytes + node->size;
-    const uint8_t *start = node->bytes + parent->at;
-    bool is_sound = node_read_child(start, end, self);
-    if (parent->child + 1 < node_entries(node->bytes)) {
-        is_sound = is_sound && node_read_child(self->end, end, neighbour);
-    } else {
-        neighbour->end = node->bytes + NODE_HEAD_BYTES;
-        for (uint32_t i = 0; is_sound && i < parent->child; i++) {
-            start = neighbour->end;
-            is_sound = node_read_child(start, end, neighbour);
-        }
-    }
-    *at = (size_t)(start - node->bytes);
-    return is_sound || tree_nodes_damaged(tree->nodes);
+    const bool is_last = parent->child + 1 == node_entries(node->bytes);
+    const uint32_t other = is_last ? parent->child - 1 : parent->child + 1;
+    *at = is_last ? node_child_place(node, other) : parent->at;
+    return (node_find_child(node, parent->child, self) && node_find_child(node, other, neighbour)) ||
+           tree_nodes_damaged(tree->nodes);
 }
 
 /* The entries of two neighbours, one after the other. The first child of the right node gets the least key of
@@ -213,15 +204,16 @@ static bool raise_top(struct tree *tree, struct tree_path *path)
 
 /* ---- the whole way up ---- */
 
-/* What the parent says of a node is still true. */
-static bool is_settled(const struct tree_nodes *nodes, const struct tree_step *step, uint32_t gone)
+/* The nodes above this level stay what they are, but for their counts. */
+static void count_above(struct tree *tree, const struct tree_path *path, unsigned level, uint64_t more)
 {
-    struct node_child child;
-    const struct tree_run *children = &nodes->children;
-    const uint8_t *const bytes = children->bytes.bytes;
-    return gone == 1 && children->entries == 1 && children->items == step->items &&
-           node_read_child(bytes + NODE_HEAD_BYTES, bytes + tree_run_size(children), &child) &&
-           child.number == step->number;
+    for (; more != 0 && level + 1 < tree->levels; level++) {
+        const struct tree_step *parent = &path->steps[level + 1];
+        uint8_t items[sizeof(uint32_t)];
+        storage_put_u32(items, (uint32_t)(path->steps[level].items + more));
+        tree_nodes_overwrite(tree->nodes, parent->number, parent->at + NODE_CHILD_ITEMS_AT, items,
+                             sizeof items);
+    }
 }
 
 void tree_replace_leaf(struct tree *tree, struct tree_path *path)
@@ -233,11 +225,14 @@ void tree_replace_leaf(struct tree *tree, struct tree_path *path)
     for (unsigned level = 0; !nodes->is_damaged; level++) {
         const bool is_top = level + 1 == tree->levels;
         const uint32_t gone = is_top ? 1 : join_neighbour(tree, path, level);
+        if (gone == 1 && tree_maybe_store_whole(tree, level, &path->steps[level])) {
+            count_above(tree, path, level, more);
+            return;
+        }
         tree_store_run(tree, level, &path->steps[level]);
         if (is_top ? !raise_top(tree, path)
-                   : is_settled(nodes, &path->steps[level], gone) ||
-                         !make_parent(tree, &path->steps[level + 1], level + 1, gone,
-                                      path->steps[level + 1].items + more)) {
+                   : !make_parent(tree, &path->steps[level + 1], level + 1, gone,
+                                  path->steps[level + 1].items + more)) {
             return;
         }
     }
@@ -253,21 +248,27 @@ static enum tree_growth growth_of(const struct tree *tree, const struct tree_pat
     if (path->is_last && splice->to == path->leaf.size) {
         return TREE_GROWS_RIGHT;
     }
-    return path->before == 0 && splice->from == NODE_HEAD_BYTES ? TREE_GROWS_LEFT : TREE_GROWS_INSIDE;
+    return path->is_first && splice->from == NODE_HEAD_BYTES ? TREE_GROWS_LEFT : TREE_GROWS_INSIDE;
 }
 
 void tree_splice(struct tree *tree, struct tree_path *path, const struct tree_splice *splice)
 {
     struct tree_run *run = &tree->nodes->run;
     const uint8_t *const leaf = path->leaf.bytes;
-    tree_run_begin(run);
-    byte_buffer_append(&run->bytes, leaf + NODE_HEAD_BYTES, splice->from - NODE_HEAD_BYTES);
+    const size_t before = splice->from - NODE_HEAD_BYTES, behind = path->leaf.size - splice->to;
+    size_t room = before + behind;
     for (size_t i = 0; i < splice->count; i++) {
-        node_append_item(&run->bytes, &splice->items[i]);
+        room += NODE_ITEM_SIZES_BYTES_MAX + splice->items[i].a.size + splice->items[i].b.size;
     }
+    uint8_t *const start = tree_run_begin_with_room(run, room);
+    uint8_t *at = mempcpy(start, leaf + NODE_HEAD_BYTES, before);
+    for (size_t i = 0; i < splice->count; i++) {
+        at = node_write_item(at, &splice->items[i]);
+    }
+    memcpy(at, leaf + splice->to, behind);
+    byte_buffer_commit(&run->bytes, (size_t)(at - start) + behind);
     run->growth = growth_of(tree, path, splice);
-    run->border = run->growth == TREE_GROWS_LEFT ? tree_run_size(run) : splice->from;
-    byte_buffer_append(&run->bytes, leaf + splice->to, path->leaf.size - splice->to);
+    run->border = run->growth == TREE_GROWS_LEFT ? tree_run_size(run) - behind : splice->from;
     run->entries = node_entries(leaf) + (uint32_t)splice->count - splice->removed;
     run->items = run->entries;
     tree_replace_leaf(tree, path);

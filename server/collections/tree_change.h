@@ -1,7 +1,7 @@
 /* tree_change.h: changes of a leaf, and what follows from them above it.
  *
- * The changed leaf is stored as one node or several. Its parent then names these, has another count, and may
- * itself become several nodes; and so on, up to the top.
+ * The changed leaf is stored as one node or several. Its parent then names these, and may itself become
+ * several nodes; and so on. Above the first one that stays one node, only counts are overwritten.
  */
 #ifndef TREE_CHANGE_H
 #define TREE_CHANGE_H

@@ -148,15 +148,21 @@ static void add_child(struct tree_run *children, uint64_t number, const struct p
     children->items += piece->items;
 }
 
+/* For a whole run that has no node yet. */
+static bool is_small(const struct tree_nodes *nodes, unsigned level, size_t size)
+{
+    return level == 0 && !nodes->has_id && size <= nodes->home->sizes.small_max;
+}
+
 static void store_piece(struct tree *tree, unsigned level, const struct piece *piece, size_t end,
                         struct tree_step *place)
 {
     struct tree_nodes *nodes = tree->nodes;
     const size_t start = piece->start - NODE_HEAD_BYTES;
     uint8_t *node = nodes->run.bytes.bytes + start;
-    const bool is_small = level == 0 && place->number == 0 && !nodes->has_id &&
-                          piece->entries == nodes->run.entries && end - start <= nodes->home->sizes.small_max;
-    const uint64_t number = place->number != 0 || is_small ? place->number : nodes->next++;
+    const bool has_number =
+        place->number != 0 || (piece->entries == nodes->run.entries && is_small(nodes, level, end - start));
+    const uint64_t number = has_number ? place->number : nodes->next++;
     node_set_head(node, level, piece->entries);
     tree_nodes_put(nodes, number, place->hash, node, end - start);
     add_child(&nodes->children, number, piece);
@@ -245,6 +251,26 @@ static void cut_run(struct tree *tree, unsigned level, struct tree_step *place)
     end_piece(tree, level, &piece, at, large_at, place);
 }
 
+static bool is_whole(const struct tree *tree, unsigned level, uint64_t number)
+{
+    const struct tree_run *run = &tree->nodes->run;
+    return tree_run_size(run) <= tree_node_max(tree, level, number) ||
+           run->entries < (level > 0 ? 2 * CHILDREN_MIN : 2);
+}
+
+bool tree_maybe_store_whole(struct tree *tree, unsigned level, const struct tree_step *old)
+{
+    struct tree_nodes *nodes = tree->nodes;
+    struct tree_run *run = &nodes->run;
+    if (run->entries < (level > 0 ? CHILDREN_MIN : 1) || !is_whole(tree, level, old->number) ||
+        (old->number == 0 && !is_small(nodes, level, tree_run_size(run)))) {
+        return false;
+    }
+    node_set_head(run->bytes.bytes, level, run->entries);
+    tree_nodes_put(nodes, old->number, old->hash, run->bytes.bytes, tree_run_size(run));
+    return true;
+}
+
 void tree_store_run(struct tree *tree, unsigned level, const struct tree_step *old)
 {
     struct tree_nodes *nodes = tree->nodes;
@@ -255,9 +281,7 @@ void tree_store_run(struct tree *tree, unsigned level, const struct tree_step *o
         tree_nodes_remove(nodes, old->number, old->hash);
         return;
     }
-    const bool is_whole = tree_run_size(run) <= tree_node_max(tree, level, old->number) ||
-                          run->entries < (level > 0 ? 2 * CHILDREN_MIN : 2);
-    if (is_whole) {
+    if (is_whole(tree, level, old->number)) {
         const struct piece piece = {.start = NODE_HEAD_BYTES, .entries = run->entries, .items = run->items};
         store_piece(tree, level, &piece, tree_run_size(run), &place);
         return;

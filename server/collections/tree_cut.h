@@ -16,5 +16,8 @@ uint32_t tree_node_max(const struct tree *tree, unsigned level, uint64_t number)
  * - An inner node has two children at least, however long their keys are, or levels would never end. Only at
  *   an end or a border there may be one. */
 void tree_store_run(struct tree *tree, unsigned level, const struct tree_step *old);
+/* What mostly comes of it: one node takes the place of `old`, under its number. nodes->children is left
+ * alone. False: that is not so, or it is an inner node with one child. Nothing was stored. */
+bool tree_maybe_store_whole(struct tree *tree, unsigned level, const struct tree_step *old);
 
 #endif

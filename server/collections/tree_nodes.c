@@ -18,6 +18,7 @@ void tree_nodes_deinit(struct tree_nodes *nodes)
     byte_buffer_deinit(&nodes->run.bytes);
     byte_buffer_deinit(&nodes->parent.bytes);
     byte_buffer_deinit(&nodes->children.bytes);
+    byte_buffer_deinit(&nodes->with_places);
 }
 
 bool tree_nodes_damaged(struct tree_nodes *nodes)
@@ -40,9 +41,22 @@ bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, s
     if (node->size > TREE_LARGE_NODE_BYTES && home->large_node_bytes != NULL) {
         *home->large_node_bytes += node->size;
     }
-    const bool is_sound = node->size >= NODE_HEAD_BYTES && node->bytes[0] == level &&
-                          (number == 0 || node_entries(node->bytes) > 0);
-    return is_sound || tree_nodes_damaged(nodes);
+    if (node->size < NODE_HEAD_BYTES || node->bytes[0] != level) {
+        return tree_nodes_damaged(nodes);
+    }
+    const size_t entries = node_entries(node->bytes), places = level > 0 ? entries * NODE_PLACE_BYTES : 0;
+    if ((entries == 0 && (number != 0 || level > 0)) || places > node->size - NODE_HEAD_BYTES) {
+        return tree_nodes_damaged(nodes);
+    }
+    node->size -= places;
+    return true;
+}
+
+/* False: nothing is changed. */
+static bool may_change(struct tree_nodes *nodes)
+{
+    nodes->is_damaged = nodes->is_damaged || nodes->home->is_read_only;
+    return !nodes->is_damaged;
 }
 
 static void put_small(struct tree_nodes *nodes, const uint8_t *bytes, size_t size)
@@ -56,13 +70,21 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
                     size_t size)
 {
     const struct tree_home *home = nodes->home;
-    nodes->is_damaged = nodes->is_damaged || home->is_read_only;
-    if (nodes->is_damaged) {
+    if (!may_change(nodes)) {
         return;
     }
     if (number == 0) {
         put_small(nodes, bytes, size);
         return;
+    }
+    if (bytes[0] > 0) {
+        byte_buffer_consume(&nodes->with_places, byte_buffer_size(&nodes->with_places));
+        if (!node_append_with_places(&nodes->with_places, bytes, size)) {
+            (void)tree_nodes_damaged(nodes);
+            return;
+        }
+        bytes = byte_buffer_front(&nodes->with_places);
+        size = byte_buffer_size(&nodes->with_places);
     }
     if (!nodes->has_id) {
         nodes->id = home->calls->new_tree(home->map);
@@ -72,11 +94,20 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
     nodes->hash_sum += home->calls->put(home->map, home->database, nodes->id, number, bytes, size) - old_hash;
 }
 
+void tree_nodes_overwrite(struct tree_nodes *nodes, uint64_t number, size_t at, const uint8_t *bytes,
+                          size_t size)
+{
+    const struct tree_home *home = nodes->home;
+    if (may_change(nodes)) {
+        nodes->hash_sum +=
+            home->calls->overwrite(home->map, home->database, nodes->id, number, at, bytes, size);
+    }
+}
+
 void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash)
 {
     const struct tree_home *home = nodes->home;
-    nodes->is_damaged = nodes->is_damaged || home->is_read_only;
-    if (nodes->is_damaged) {
+    if (!may_change(nodes)) {
         return;
     }
     if (number == 0) {
@@ -87,13 +118,11 @@ void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_h
     nodes->hash_sum -= old_hash;
 }
 
-void tree_run_begin(struct tree_run *run)
+uint8_t *tree_run_begin_with_room(struct tree_run *run, size_t bytes)
 {
-    byte_buffer_consume(&run->bytes, byte_buffer_size(&run->bytes));
-    byte_buffer_append(&run->bytes, EMPTY_LEAF, sizeof EMPTY_LEAF);
-    run->entries = 0;
-    run->items = 0;
-    run->growth = TREE_GROWS_INSIDE;
-    run->border = 0;
-    run->is_sorted = false;
+    *run = (struct tree_run){.bytes = {.bytes = run->bytes.bytes, .capacity = run->bytes.capacity}};
+    uint8_t *head = byte_buffer_reserve(&run->bytes, NODE_HEAD_BYTES + bytes);
+    node_set_head(head, 0, 0);
+    byte_buffer_commit(&run->bytes, NODE_HEAD_BYTES);
+    return head + NODE_HEAD_BYTES;
 }

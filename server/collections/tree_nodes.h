@@ -17,7 +17,7 @@ struct tree_sizes {
     uint32_t small_max;     /* the leaf in the key's record */
     uint32_t leaf_max;      /* of hashes, sets and sorted sets */
     uint32_t list_leaf_max; /* of lists */
-    uint32_t inner_max;
+    uint32_t inner_max;     /* without the places */
 };
 
 /* What all collections of a database share. */
@@ -57,6 +57,7 @@ struct tree_nodes {
     struct argument small;
     struct byte_buffer small_bytes;        /* where it is, once it has changed */
     struct tree_run run, parent, children; /* of the change that is being made */
+    struct byte_buffer with_places;
     bool is_damaged;
 };
 
@@ -64,17 +65,24 @@ struct tree_nodes {
 void tree_nodes_reset(struct tree_nodes *nodes);
 void tree_nodes_deinit(struct tree_nodes *nodes);
 
-/* False: it is damaged. */
+/* These two hide the places of an inner node: they do not count in its size. False: it is damaged. */
 bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, struct map_node *node);
 /* `old_hash`: of the node that had this number; 0: there was none. */
 void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash, const uint8_t *bytes,
                     size_t size);
+/* A few bytes within a node that was just read; not node 0. */
+void tree_nodes_overwrite(struct tree_nodes *nodes, uint64_t number, size_t at, const uint8_t *bytes,
+                          size_t size);
 void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash);
 /* Returns false, for whoever has to say so, too. */
 bool tree_nodes_damaged(struct tree_nodes *nodes);
 
-/* An empty run. */
-void tree_run_begin(struct tree_run *run);
+/* An empty run. Returns where it has room for so many bytes of entries. */
+uint8_t *tree_run_begin_with_room(struct tree_run *run, size_t bytes);
+static inline void tree_run_begin(struct tree_run *run)
+{
+    (void)tree_run_begin_with_room(run, 0);
+}
 static inline void tree_run_swap(struct tree_run *left, struct tree_run *right)
 {
     const struct tree_run kept = *left;

@@ -41,10 +41,12 @@ static bool note_places(struct tree_walk *walk)
     }
     walk->known = walk->first + begin;
     walk->places_count = left < TREE_WALK_PLACES ? (uint32_t)left : TREE_WALK_PLACES;
+    const uint8_t *const bytes = walk->leaf.bytes, *const end = bytes + walk->leaf.size;
+    struct node_item read = {.end = bytes + at};
     for (uint32_t i = 0; i < walk->places_count; i++) {
-        walk->places[i] = (uint32_t)at;
-        if (!tree_skip_items(walk->tree, &walk->leaf, &at, 1)) {
-            return false;
+        walk->places[i] = (uint32_t)(read.end - bytes);
+        if (!node_read_item(read.end, end, &read)) {
+            return tree_nodes_damaged(walk->tree->nodes);
         }
     }
     return true;

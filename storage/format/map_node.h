@@ -10,7 +10,7 @@
  *   cleared. Until then a key may also get its root again.
  * - Whoever changes a node puts the root too, in the same entry: it has the sum of the nodes' hashes.
  * - The bytes of a node or of a key's value stay valid while other nodes and keys are put or removed. They
- *   are gone when that node or key is put or removed, the database is cleared, the draft that has them is
+ *   are gone when that node or key is changed or removed, the database is cleared, the draft that has them is
  *   dropped, or a checkpoint ends or is thawed.
  */
 #ifndef MAP_NODE_H
@@ -47,6 +47,9 @@ struct map_node_calls {
     uint64_t (*put)(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
                     const uint8_t *bytes, size_t size);
     void (*remove)(struct map *map, unsigned database, struct map_tree tree, uint64_t number);
+    /* As put(), for a few bytes within a node that is there. Returns what is added to its hash. */
+    uint64_t (*overwrite)(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                          size_t at, const uint8_t *bytes, size_t size);
 };
 
 #endif

@@ -5,25 +5,20 @@
 #include "storage_bytes.h"
 #include "storage_hash.h"
 
-struct map_node_key map_node_make_key(unsigned part, struct map_tree tree, uint64_t number)
-{
-    struct map_node_key key;
-    assert(part < MAP_DATABASES);
-    key.bytes[0] = (uint8_t)part;
-    storage_put_u64_big(key.bytes + 1, tree.entry);
-    storage_put_u32(key.bytes + 9, __builtin_bswap32(tree.number));
-    storage_put_u64_big(key.bytes + MAP_TREE_KEY_BYTES, number);
-    return key;
-}
-
 uint64_t map_node_get_number(const uint8_t *key)
 {
     return storage_get_u64_big(key + MAP_TREE_KEY_BYTES);
 }
 
+uint64_t map_node_seed(const uint8_t *key)
+{
+    return storage_hash_chain(0, key + 1, MAP_NODE_KEY_BYTES - 1);
+}
+
 uint64_t map_node_hash(const uint8_t *key, const uint8_t *bytes, size_t size)
 {
-    return storage_hash_chain(storage_hash_chain(0, key + 1, MAP_NODE_KEY_BYTES - 1), bytes, size);
+    const uint64_t seed = map_node_seed(key);
+    return seed + storage_hash_blocks(seed, bytes, size, 0, size);
 }
 
 void map_node_encode(uint8_t *stored, const struct map_node *node)

@@ -6,14 +6,16 @@
  * |      1 |  8, 4 | id of the tree           |
  * |     13 |     8 | number of the node       |
  *
- * Its value is a hash (8), then the node. The hash is the chain over the key without its part, and the node.
- * A root has the sum of the hashes of its nodes. So the digest covers them.
+ * Its value is a hash (8), then the node. The chain over the key without its part is a *seed*. The hash is
+ * that seed, plus storage_hash_blocks() of the node with it. A root has the sum of the hashes of its nodes. So
+ * the digest covers them.
  */
 #ifndef MAP_NODE_RECORD_H
 #define MAP_NODE_RECORD_H
 
 #include "map_meta.h"
 #include "map_node.h"
+#include "storage_bytes.h"
 
 #include <string.h>
 
@@ -40,8 +42,19 @@ struct map_root {
     uint64_t nodes_sum; /* of their hashes */
 };
 
-struct map_node_key map_node_make_key(unsigned part, struct map_tree tree, uint64_t number);
+static inline struct map_node_key map_node_make_key(unsigned part, struct map_tree tree, uint64_t number)
+{
+    struct map_node_key key;
+    assert(part < MAP_DATABASES);
+    key.bytes[0] = (uint8_t)part;
+    storage_put_u64_big(key.bytes + 1, tree.entry);
+    storage_put_u32(key.bytes + 9, __builtin_bswap32(tree.number));
+    storage_put_u64_big(key.bytes + MAP_TREE_KEY_BYTES, number);
+    return key;
+}
+
 uint64_t map_node_get_number(const uint8_t *key);
+uint64_t map_node_seed(const uint8_t *key);
 uint64_t map_node_hash(const uint8_t *key, const uint8_t *bytes, size_t size);
 
 static inline bool map_node_is_same_tree(const uint8_t *left_key, const uint8_t *right_key)

@@ -12,6 +12,25 @@ uint64_t storage_hash_chain(uint64_t previous, const void *bytes, size_t size)
     return XXH3_64bits_withSeed(bytes, size, previous);
 }
 
+enum { BLOCK_BYTES = 128 };
+
+/* With a size that the compiler knows, it has no branch. */
+__attribute__((flatten)) static uint64_t hash_whole_block(uint64_t seed, const uint8_t *bytes)
+{
+    return XXH3_64bits_withSeed(bytes, BLOCK_BYTES, seed);
+}
+
+uint64_t storage_hash_blocks(uint64_t seed, const uint8_t *bytes, size_t size, size_t from, size_t to)
+{
+    uint64_t sum = 0;
+    for (size_t at = from - from % BLOCK_BYTES; at < to; at += BLOCK_BYTES) {
+        const uint64_t own = seed + at * UINT64_C(0x9e3779b97f4a7c15); /* two seeds differ in many bits */
+        sum += size - at >= BLOCK_BYTES ? hash_whole_block(own, bytes + at)
+                                        : storage_hash_chain(own, bytes + at, size - at);
+    }
+    return sum;
+}
+
 uint64_t storage_hash_key(uint64_t seed, const uint8_t *key, size_t key_size)
 {
     return XXH3_64bits_withSeed(key, key_size, seed);

@@ -16,6 +16,10 @@
  * them together. Pieces of different lengths must be told apart by the pieces themselves or their sizes. */
 uint64_t storage_hash_chain(uint64_t previous, const void *bytes, size_t size);
 
+/* A sum over the blocks of 128 bytes that `bytes` are made of: of those that have a byte in [from, to). So
+ * whoever changes a few bytes hashes their blocks again, and not all of them. */
+uint64_t storage_hash_blocks(uint64_t seed, const uint8_t *bytes, size_t size, size_t from, size_t to);
+
 /* The place of a key in the order of SCAN. */
 uint64_t storage_hash_key(uint64_t seed, const uint8_t *key, size_t key_size);
 

@@ -192,6 +192,17 @@ bool map_find(struct map *map, const struct map_part *part, const struct map_nam
 /* True if it was present. */
 bool map_remove(struct map *map, struct map_part *part, const struct map_name *name);
 
+/* The hash by which tables find a node. No client chooses these numbers, and it is never stored: a cheap one
+ * does. */
+static inline uint64_t map_node_place(struct map_tree tree, uint64_t number)
+{
+    const uint64_t odd = UINT64_C(0x9e3779b97f4a7c15);
+    uint64_t hash = tree.entry * odd;
+    hash = ((hash ^ hash >> 32) + tree.number) * odd;
+    hash = ((hash ^ hash >> 32) + number) * odd;
+    return (hash ^ hash >> 32) * odd;
+}
+
 /* No key has this tree any more; a key has got it. Not in drafts. */
 void map_kill_tree(struct map *map, struct map_part *part, struct map_tree tree);
 void map_keep_tree(struct map *map, struct map_part *part, struct map_tree tree);

@@ -14,7 +14,13 @@
 #include "storage_error.h"
 #include "storage_hash.h"
 
-enum { NODE_WORK_BYTES = 128 }; /* in map_work_bytes(), beside the bytes of the node */
+/* In map_work_bytes(). A small node in a table is only searched, or copied within the processor's cache. */
+enum {
+    STORED_NODE_WORK_BYTES = 128, /* beside its bytes */
+    NODE_WORK_BYTES = 32,
+    SMALL_NODE_BYTES = 4096,
+    SMALL_NODE_BYTES_PER_WORK = 16,
+};
 
 #define DRAFT_TREE_ENTRY (UINT64_C(1) << 63) /* no entry has such an index */
 
@@ -24,18 +30,17 @@ struct node_name {
     uint64_t hash;
 };
 
-static struct node_name name_node(const struct map *map, const struct map_part *part, struct map_tree tree,
-                                  uint64_t number)
+static inline struct node_name name_node(const struct map *map, const struct map_part *part,
+                                         struct map_tree tree, uint64_t number)
 {
-    struct node_name name = {.key = map_node_make_key(map_part_number(map, part), tree, number)};
-    name.hash = storage_hash_key(map->meta.hash_seed, name.key.bytes, MAP_NODE_KEY_BYTES);
-    return name;
+    return (struct node_name){map_node_make_key(map_part_number(map, part), tree, number),
+                              map_node_place(tree, number)};
 }
 
 static const struct write_buffer_entry *find_in(const struct write_buffer *table,
                                                 const struct node_name *name)
 {
-    return table->nodes == NULL
+    return table == NULL || table->nodes == NULL
                ? NULL
                : write_buffer_find(table->nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
 }
@@ -122,22 +127,38 @@ static struct map_tree new_tree(struct map *map)
     return (struct map_tree){map->meta.applied_index + 1, map->entry_trees_count++};
 }
 
-static bool find_node(struct map *map, const struct map_part *part, const struct node_name *name,
-                      struct map_node *node, bool *was_checked)
+static void count_work(struct map *map, size_t size)
 {
-    const struct write_buffer *tables[MAP_TABLES_MAX];
-    const size_t count = map_get_tables(map, part, tables);
-    for (size_t i = 0; i < count; i++) {
-        const struct write_buffer_entry *entry = find_in(tables[i], name);
-        if (entry == NULL) {
-            continue;
-        }
-        if (!entry->deleted) {
-            *node = write_buffer_node(entry);
-        }
-        return !entry->deleted;
+    map->work_bytes += NODE_WORK_BYTES + (size <= SMALL_NODE_BYTES ? size / SMALL_NODE_BYTES_PER_WORK : size);
+}
+
+static bool find_stored(struct map *map, const struct node_name *name, struct map_node *node)
+{
+    bool was_checked = false;
+    const bool is_there = map_store_find_node(map->store, &name->key, node, &was_checked);
+    map->work_bytes += STORED_NODE_WORK_BYTES + (!is_there     ? 0
+                                                 : was_checked ? MAP_STORE_CHECKED_NODE_BYTES_MIN
+                                                               : node->size);
+    return is_there;
+}
+
+static inline bool find_node(struct map *map, const struct map_part *part, const struct node_name *name,
+                             struct map_node *node)
+{
+    const struct write_buffer *draft = map_visible_draft(map, part);
+    const struct write_buffer_entry *entry = find_in(draft, name);
+    if (entry == NULL && (draft == NULL || !draft->cleared)) {
+        entry = find_in(part->active, name);
+        entry = entry != NULL ? entry : find_in(map_visible_frozen(part), name);
     }
-    return !map_hides_store(map, part) && map_store_find_node(map->store, &name->key, node, was_checked);
+    if (entry == NULL) {
+        return !map_hides_store(map, part) && find_stored(map, name, node);
+    }
+    count_work(map, entry->value_size);
+    if (!entry->deleted) {
+        *node = write_buffer_node(entry);
+    }
+    return !entry->deleted;
 }
 
 static bool get_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
@@ -145,18 +166,19 @@ static bool get_node(struct map *map, unsigned database, struct map_tree tree, u
 {
     const struct map_part *part = map_part_of(map, database);
     const struct node_name name = name_node(map, part, tree, number);
-    bool was_checked = false;
-    const bool is_there = number > 0 && find_node(map, part, &name, node, &was_checked);
-    map->work_bytes += NODE_WORK_BYTES + (!is_there     ? 0
-                                          : was_checked ? MAP_STORE_CHECKED_NODE_BYTES_MIN
-                                                        : node->size);
-    return is_there;
+    return number > 0 && find_node(map, part, &name, node);
 }
 
 static void count_change(struct map *map, size_t size)
 {
-    map->work_bytes += NODE_WORK_BYTES + size;
+    count_work(map, size);
     map->changes_since_freeze += map->is_drafting ? 0 : 1;
+}
+
+static void store_node(struct write_buffer *nodes, const struct node_name *name, const struct map_node *node)
+{
+    write_buffer_put(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES,
+                     &(struct map_value){.bytes = node->bytes, .size = node->size}, node->hash);
 }
 
 static uint64_t put_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
@@ -170,9 +192,44 @@ static uint64_t put_node(struct map *map, unsigned database, struct map_tree tre
     if (!map->is_drafting) {
         maybe_begin_tree(map, part, tree);
     }
-    write_buffer_put(nodes_of(map, part), name.hash, name.key.bytes, MAP_NODE_KEY_BYTES,
-                     &(struct map_value){.bytes = bytes, .size = size}, hash);
+    store_node(nodes_of(map, part), &name, &(struct map_node){bytes, size, hash});
     return hash;
+}
+
+/* The node's entry in the table that takes changes; it is copied there if need be. NULL: it cannot be read. */
+static struct write_buffer_entry *own_node(struct map *map, struct map_part *part,
+                                           const struct node_name *name)
+{
+    struct write_buffer *nodes = nodes_of(map, part);
+    struct write_buffer_entry *entry =
+        write_buffer_find(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
+    struct map_node node;
+    if (entry != NULL || !find_node(map, part, name, &node)) {
+        return entry;
+    }
+    store_node(nodes, name, &node);
+    return write_buffer_find(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
+}
+
+static uint64_t overwrite_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                               size_t at, const uint8_t *bytes, size_t size)
+{
+    struct map_part *part = map_part_of(map, database);
+    const struct node_name name = name_node(map, part, tree, number);
+    struct write_buffer_entry *entry = own_node(map, part, &name);
+    if (entry == NULL) {
+        assert(map_error(map) != NULL);
+        return 0;
+    }
+    assert(number > 0 && at + size <= entry->value_size);
+    count_change(map, size);
+    uint8_t *node = write_buffer_value_bytes(entry);
+    const uint64_t seed = map_node_seed(name.key.bytes);
+    const uint64_t before = storage_hash_blocks(seed, node, entry->value_size, at, at + size);
+    memcpy(node + at, bytes, size);
+    const uint64_t more = storage_hash_blocks(seed, node, entry->value_size, at, at + size) - before;
+    entry->content_hash += more;
+    return more;
 }
 
 static void remove_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number)
@@ -189,6 +246,7 @@ const struct map_node_calls MAP_NODE_CALLS = {
     .get = get_node,
     .put = put_node,
     .remove = remove_node,
+    .overwrite = overwrite_node,
 };
 
 /* ---- keys that may have trees ---- */

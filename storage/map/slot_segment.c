@@ -45,14 +45,6 @@ static size_t find_place(const struct slot_segment *segment, uint64_t hash, cons
     return i;
 }
 
-struct write_buffer_slot *slot_segment_find(const struct slot_segment *segment, uint64_t hash,
-                                            const uint8_t *key, size_t key_size)
-{
-    bool found = false;
-    size_t i = find_place(segment, hash, key, key_size, &found);
-    return found ? &segment->slots[i] : NULL;
-}
-
 /* Lays all slots out anew. False when the extra places do not suffice. */
 static bool lay_out(struct slot_segment *segment, unsigned bits, size_t extra)
 {

@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 /* Kept small: the more entries fit into a table, the fewer checkpoints there are. */
 struct write_buffer_entry {
@@ -54,10 +55,6 @@ struct slot_segment {
 void slot_segment_init(struct slot_segment *segment, unsigned fill_max);
 void slot_segment_deinit(struct slot_segment *segment); /* not the entries */
 
-/* The slot of a key, or NULL. */
-struct write_buffer_slot *slot_segment_find(const struct slot_segment *segment, uint64_t hash,
-                                            const uint8_t *key, size_t key_size);
-
 /* Makes a slot for a new key. The caller sets its `entry` before anything else is done with the segment.
  * Other slots move. */
 struct write_buffer_slot *slot_segment_insert(struct slot_segment *segment, uint64_t hash, const uint8_t *key,
@@ -93,6 +90,20 @@ static inline size_t slot_segment_seek(const struct slot_segment *segment, uint6
         }
     }
     return i;
+}
+
+/* The slot of a key, or NULL. */
+static inline struct write_buffer_slot *slot_segment_find(const struct slot_segment *segment, uint64_t hash,
+                                                          const uint8_t *key, size_t key_size)
+{
+    struct write_buffer_slot *slot = &segment->slots[slot_segment_seek(segment, hash)];
+    for (; slot->entry != NULL && slot->hash == hash; slot++) {
+        if (slot->entry->key_size == key_size &&
+            (key_size == 0 || memcmp(slot->entry->key, key, key_size) == 0)) {
+            return slot;
+        }
+    }
+    return NULL;
 }
 
 #endif

@@ -339,6 +339,12 @@ struct map_node write_buffer_node(const struct write_buffer_entry *entry)
     return (struct map_node){.bytes = value.bytes, .size = value.size, .hash = entry->content_hash};
 }
 
+uint8_t *write_buffer_value_bytes(struct write_buffer_entry *entry)
+{
+    assert(!entry->deleted);
+    return entry->value_is_outside ? outside_of(entry)->bytes : room_of(entry);
+}
+
 size_t write_buffer_seek(const struct write_buffer *buffer, uint64_t hash)
 {
     const struct slot_segment *segment = segment_of(buffer, hash);

@@ -100,6 +100,8 @@ void write_buffer_delete(struct write_buffer *buffer, uint64_t hash, const uint8
 /* The entry is no tombstone. The bytes are borrowed until it changes. */
 struct map_value write_buffer_value(const struct write_buffer_entry *entry);
 struct map_node write_buffer_node(const struct write_buffer_entry *entry);
+/* The same bytes, for who changes them where they are. */
+uint8_t *write_buffer_value_bytes(struct write_buffer_entry *entry);
 
 /* ---- in the order of hashes ----
  *

@@ -62,7 +62,16 @@ static uint64_t put(struct map *map, unsigned database, struct map_tree tree, ui
     return number;
 }
 
-static const struct map_node_calls CALLS = {new_tree, get, put, remove_node};
+static uint64_t overwrite(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                          size_t at, const uint8_t *bytes, size_t size)
+{
+    (void)database;
+    (void)tree;
+    memcpy(map->nodes[number] + at, bytes, size);
+    return 0;
+}
+
+static const struct map_node_calls CALLS = {new_tree, get, put, remove_node, overwrite};
 
 static void ignore(void *context, const struct item *item)
 {

@@ -129,7 +129,20 @@ static void remove_node(struct map *map, unsigned database, struct map_tree id, 
     take_back(map);
 }
 
-const struct map_node_calls TESTING_NODE_CALLS = {new_tree, get, put, remove_node};
+static uint64_t overwrite(struct map *map, unsigned database, struct map_tree id, uint64_t number, size_t at,
+                          const uint8_t *bytes, size_t size)
+{
+    struct nodes *tree = find_tree(map, id);
+    assert_true(database == 3 && tree != NULL && number < tree->count);
+    struct node *node = &tree->nodes[number];
+    assert_true(node->bytes != NULL && at + size <= node->size);
+    const uint64_t before = storage_hash_chain(number, node->bytes, node->size);
+    memcpy(node->bytes + at, bytes, size);
+    take_back(map);
+    return storage_hash_chain(number, node->bytes, node->size) - before;
+}
+
+const struct map_node_calls TESTING_NODE_CALLS = {new_tree, get, put, remove_node, overwrite};
 
 struct map *testing_map_create(void)
 {
@@ -266,10 +279,12 @@ static uint64_t check_node(struct seen *seen, uint64_t number, unsigned level, s
     }
     const uint8_t *const end = node.bytes + node.size;
     struct node_child child = {.end = end}, next = child;
+    assert_int_equal(node_child_place(&node, 0), NODE_HEAD_BYTES);
     assert_true(node_read_child(node.bytes + NODE_HEAD_BYTES, end, &child));
     for (uint32_t i = 0; i < entries; i++, child = next) {
         const bool is_last = i + 1 == entries;
         assert_true(is_last ? child.end == end : node_read_child(child.end, end, &next));
+        assert_true(is_last || node.bytes + node_child_place(&node, i + 1) == child.end);
         const uint64_t below = check_node(seen, child.number, level - 1, i == 0 ? least : child.least,
                                           is_last ? bound : next.least);
         assert_int_equal(below, child.items);

@@ -143,15 +143,16 @@ static void note_node(struct tree_sums *sums, const uint8_t *key, const struct m
     }
 }
 
-static bool knows_node(const struct map *map, const struct write_buffer *table, const uint8_t *key)
+static bool knows_node(const struct write_buffer *table, const uint8_t *key)
 {
-    const uint64_t hash = storage_hash_key(map->meta.hash_seed, key, MAP_NODE_KEY_BYTES);
+    const struct map_tree tree = {storage_get_u64_big(key + 1), __builtin_bswap32(storage_get_u32(key + 9))};
+    const uint64_t hash = map_node_place(tree, map_node_get_number(key));
     return table != NULL && table->nodes != NULL &&
            write_buffer_find(table->nodes, hash, key, MAP_NODE_KEY_BYTES) != NULL;
 }
 
-static void note_buffer(struct tree_sums *sums, const struct map *map, unsigned part,
-                        const struct write_buffer *buffer, const struct write_buffer *newer)
+static void note_buffer(struct tree_sums *sums, unsigned part, const struct write_buffer *buffer,
+                        const struct write_buffer *newer)
 {
     const struct write_buffer_slot *slot = NULL;
     for (size_t i = 0; (slot = write_buffer_next(buffer, &i)) != NULL; i++) {
@@ -163,7 +164,7 @@ static void note_buffer(struct tree_sums *sums, const struct map *map, unsigned 
         }
     }
     for (size_t i = 0; buffer->nodes != NULL && (slot = write_buffer_next(buffer->nodes, &i)) != NULL; i++) {
-        if (!slot->entry->deleted && !knows_node(map, newer, slot->entry->key)) {
+        if (!slot->entry->deleted && !knows_node(newer, slot->entry->key)) {
             const struct map_node node = write_buffer_node(slot->entry);
             note_node(sums, slot->entry->key, &node);
         }
@@ -199,8 +200,8 @@ static void note_stored_nodes(struct tree_sums *sums, const struct map *map)
         struct map_node node;
         if (!map_node_decode(key.mv_data, key.mv_size, value.mv_data, value.mv_size, &node)) {
             result = MDB_CORRUPTED;
-        } else if (!map_hides_store(map, part) && !knows_node(map, part->active, key.mv_data) &&
-                   !knows_node(map, part->frozen, key.mv_data)) {
+        } else if (!map_hides_store(map, part) && !knows_node(part->active, key.mv_data) &&
+                   !knows_node(part->frozen, key.mv_data)) {
             note_node(sums, key.mv_data, &node);
         }
     }
@@ -231,9 +232,9 @@ const char *map_check_trees(struct map *map)
     for (unsigned i = 0; i < map->used_count; i++) {
         const struct map_part *part = map->used[i];
         const unsigned number = map_part_number(map, part);
-        note_buffer(&sums, map, number, part->active, NULL);
+        note_buffer(&sums, number, part->active, NULL);
         if (map_visible_frozen(part) != NULL) {
-            note_buffer(&sums, map, number, part->frozen, part->active);
+            note_buffer(&sums, number, part->frozen, part->active);
         }
         if (!map_hides_store(map, part)) {
             note_stored_roots(&sums, map, number);

@@ -201,8 +201,8 @@ static void a_history_always_makes_the_same_bytes(void **state)
     (void)state;
     const enum collection_type types[] = {COLLECTION_HASH, COLLECTION_LIST, COLLECTION_SET,
                                           COLLECTION_SORTED_SET};
-    const uint64_t wanted[] = {UINT64_C(0x6721bd65cbf48f38), UINT64_C(0x6433e16837a453cd),
-                               UINT64_C(0xfd4d510529c54ef6), UINT64_C(0xf7a4b7baaaf6bc9a)};
+    const uint64_t wanted[] = {UINT64_C(0xf2f7b97b51e1a68a), UINT64_C(0x4ed3bd6d9c196a64),
+                               UINT64_C(0xde5c1ee722da4cdf), UINT64_C(0x50fabd2fac8c5d03)};
     uint8_t bytes[3000][SCORE_BYTES];
     struct item *items = make_items(3000, bytes, true);
     for (size_t i = 0; i < 4; i++) {
@@ -267,6 +267,32 @@ static void a_large_item_is_not_written_again_for_a_new_neighbour(void **state)
     free(items);
 }
 
+/* 10,000 members make three levels. */
+static void a_new_score_writes_leaves_only(void **state)
+{
+    (void)state;
+    enum { COUNT = 10000, CHANGES = 1000 };
+    static uint8_t bytes[COUNT][SCORE_BYTES];
+    struct item *items = make_items(COUNT, bytes, true);
+    struct map_node_calls calls = TESTING_NODE_CALLS;
+    struct place place;
+    begin(&place, COLLECTION_SORTED_SET);
+    for (size_t i = 0; i < COUNT; i++) {
+        assert_true(collection_put(&place.it, &items[i]));
+    }
+    assert_int_equal(place.it.items.levels, 3);
+    calls.put = put_counted;
+    place.home.calls = &calls;
+    bytes_put = 0;
+    for (size_t i = 0; i < CHANGES; i++) {
+        assert_false(collection_put(&place.it, &(struct item){items[i].a, items[COUNT - 1 - i].b}));
+    }
+    assert_in_range(bytes_put, CHANGES, 2 * CHANGES * COLLECTION_SIZES.leaf_max);
+    testing_check_collection(&place.it);
+    end(&place);
+    free(items);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -279,6 +305,7 @@ int main(void)
         cmocka_unit_test(a_history_always_makes_the_same_bytes),
         cmocka_unit_test(many_items_that_are_there_change_nothing),
         cmocka_unit_test(a_large_item_is_not_written_again_for_a_new_neighbour),
+        cmocka_unit_test(a_new_score_writes_leaves_only),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

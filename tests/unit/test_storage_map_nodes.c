@@ -48,6 +48,53 @@ static void ids_are_of_the_entry_and_drafts_have_others(void **state)
     map_close(map);
 }
 
+enum { OVERWRITTEN_BYTES = 300 };
+
+/* Node 1 is to be `wanted`, in which two bytes change. */
+static void overwrite(struct map *map, struct testing_tree *tree, uint8_t *wanted, size_t at)
+{
+    const struct map_node_key key = map_node_make_key(0, tree->root.tree, 1);
+    struct map_node node;
+    wanted[at]++;
+    wanted[at + 1]--;
+    tree->root.nodes_sum += MAP_NODE_CALLS.overwrite(map, 0, tree->root.tree, 1, at, wanted + at, 2);
+    testing_put_root(map, tree);
+    assert_true(MAP_NODE_CALLS.get(map, 0, tree->root.tree, 1, &node) && node.size == OVERWRITTEN_BYTES);
+    assert_memory_equal(node.bytes, wanted, node.size);
+    assert_int_equal(node.hash, map_node_hash(key.bytes, wanted, node.size));
+    assert_int_equal(tree->root.nodes_sum, node.hash);
+}
+
+static void bytes_are_overwritten_in_the_newest_layer_only(void **state)
+{
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    struct testing_tree tree = testing_put_tree(map, 0, "key", 1, OVERWRITTEN_BYTES), drafted = tree;
+    uint8_t wanted[OVERWRITTEN_BYTES];
+    struct map_node frozen;
+    testing_fill_node(wanted, 1, sizeof wanted);
+    map_draft_on(map);
+    overwrite(map, &drafted, wanted, 5);
+    map_draft_off(map);
+    map_draft_drop(map);
+    testing_assert_node(map, 0, tree.root.tree, 1, OVERWRITTEN_BYTES);
+    testing_fill_node(wanted, 1, sizeof wanted);
+    for (size_t at = 0; at + 2 <= sizeof wanted; at++) {
+        if (at % 100 == 1) {
+            testing_checkpoint(map);
+        }
+        testing_begin(map);
+        overwrite(map, &tree, wanted, at);
+        map_end_entry(map, 1);
+    }
+    assert_true(MAP_NODE_CALLS.get(map, 0, tree.root.tree, 1, &frozen));
+    (void)map_freeze(map);
+    testing_begin(map);
+    overwrite(map, &tree, wanted, 0);
+    map_end_entry(map, 1);
+    assert_int_not_equal(frozen.bytes[0], wanted[0]);
+    map_close(map);
+}
+
 static void a_tree_dies_in_constant_time_and_is_swept_in_steps_also_after_a_restart(void **state)
 {
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
@@ -253,7 +300,7 @@ static void nodes_count_for_memory_work_replay_and_room(void **state)
     struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, (size_t)12 * 1024 * 1024);
     struct map_room room;
     (void)testing_put_tree(map, 0, "key", 30000, 500);
-    assert_true(buffer_bytes(map) > UINT64_C(30000) * 500 && map_work_bytes(map) > UINT64_C(30000) * 500);
+    assert_true(buffer_bytes(map) > UINT64_C(30000) * 500 && map_work_bytes(map) > UINT64_C(30000) * 60);
     assert_true(map_is_freeze_due(map));
     assert_true(map_replay_part(map) >= PACED_SYNC_WHOLE / 50);
     map_get_room_wanted(map, &room);
@@ -434,6 +481,7 @@ int main(void)
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
         testing_in_directory(ids_are_of_the_entry_and_drafts_have_others),
+        testing_in_directory(bytes_are_overwritten_in_the_newest_layer_only),
         testing_in_directory(a_tree_dies_in_constant_time_and_is_swept_in_steps_also_after_a_restart),
         testing_in_directory(many_dead_trees_are_swept_in_steps),
         testing_in_directory(a_tree_that_dies_in_memory_or_gets_no_key_is_never_written),

@@ -185,7 +185,12 @@ static void a_node_has_its_form(void **state)
     struct map_node node = {.bytes = (const uint8_t *)"hi", .size = 2};
     assert_memory_equal(key.bytes, expected, sizeof expected);
     node.hash = map_node_hash(key.bytes, node.bytes, node.size);
-    assert_int_equal(node.hash, storage_hash_chain(storage_hash_chain(0, expected + 1, 20), "hi", 2));
+    const uint64_t seed = storage_hash_chain(0, expected + 1, 20);
+    const uint8_t two_blocks[130] = {1, [128] = 'h', 'i'};
+    assert_int_equal(node.hash, seed + storage_hash_chain(seed, "hi", 2));
+    assert_int_equal(map_node_hash(key.bytes, two_blocks, sizeof two_blocks),
+                     seed + storage_hash_chain(seed, two_blocks, 128) +
+                         storage_hash_chain(seed + 128 * UINT64_C(0x9e3779b97f4a7c15), "hi", 2));
     map_node_encode(stored, &node);
     assert_int_equal(storage_get_u64(stored), node.hash);
     assert_memory_equal(stored + 8, "hi", 2);

@@ -1,6 +1,8 @@
 /* item_limits.c: see item_limits.h. */
 #include "item_limits.h"
 
+#include "tree_nodes.h"
+
 enum { ITEM_WORK_BYTES = 24 }; /* in map_work_bytes() */
 
 static bool may_add(struct command_context *context, uint64_t *done, uint64_t more, uint64_t most,
@@ -42,6 +44,7 @@ bool items_may_look_up(struct command_context *context, uint64_t count)
 bool items_may_read(struct command_context *context, uint64_t bytes)
 {
     _Static_assert(ITEMS_BYTES_MAX == 64 << 20, "as the text says");
+    map_add_work(context->map, bytes <= TREE_LARGE_NODE_BYTES ? bytes : 0); /* the map counts larger ones */
     return may_add(context, &context->items.bytes, bytes, ITEMS_BYTES_MAX,
                    "ERR the command would read more than 64 MiB of elements: "
                    "use a smaller range, or HSCAN, SSCAN or ZSCAN");

@@ -16,8 +16,9 @@ _Static_assert((int)COLLECTION_HASH == MAP_VALUE_HASH && (int)COLLECTION_LIST ==
                "one number for a type");
 
 enum {
-    PIECE_ITEMS = 4096, /* between two pauses */
-    FEW_ITEMS = 4,      /* are put one by one */
+    PIECE_ITEMS = 4096,           /* between two pauses */
+    FEW_ITEMS = 4,                /* are put one by one */
+    SORTED_ITEM_WORK_BYTES = 256, /* in map_work_bytes(): of one among many that are put */
 };
 
 /* ---- from and to the key's record ---- */
@@ -39,7 +40,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .large_node_bytes = &context->items.large_node_bytes,
     };
     map_begin_lookups(context->map);
-    open->it = (struct collection){.type = type}; /* the linter takes `open` for const, as its `home` is */
+    open->it.type = type; /* the linter takes `open` for const, as its `home` is */
     collection_open(&open->it, &open->home, type, value);
     open->stored_tree = open->last_tree = open->it.nodes.id;
 }
@@ -230,6 +231,7 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
     for (size_t done = 0; done < count; done += PIECE_ITEMS) {
         const struct item *piece = (grouped != NULL ? grouped : items) + done;
         added += collection_put_many(&open->it, piece, piece_of(count - done));
+        map_add_work(open->home.map, piece_of(count - done) * SORTED_ITEM_WORK_BYTES);
         open_key_maybe_pause(open);
     }
     free(grouped);
