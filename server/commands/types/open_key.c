@@ -367,7 +367,7 @@ static bool copy_tree(struct command_context *context, const struct argument *fr
     }
     open_key_end(&source);
     item_list_deinit(&list);
-    return copies;
+    return copies && context->refusal == NULL; /* it may have been abandoned in a pause */
 }
 
 bool open_key_copy(struct command_context *context, const struct argument *from,
