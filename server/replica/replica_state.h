@@ -105,7 +105,7 @@ struct replica {
     struct vitals *vitals;
 };
 
-/* Requests that wait are looked at again: see dispatch_parked(). Until then, `wakes` has a bit for each
+/* Requests that wait are looked at again: see pipelines_resume(). Until then, `wakes` has a bit for each
  * reason. */
 static inline void replica_wake(struct replica *replica, enum wake_reason reason)
 {

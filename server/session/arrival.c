@@ -7,11 +7,11 @@
 #include "cluster_settings.h"
 #include "command_text.h"
 #include "disk_space.h"
-#include "dispatch.h"
 #include "hidden_request.h"
 #include "old_rights.h"
 #include "once.h"
 #include "patience.h"
+#include "pipeline.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -178,7 +178,7 @@ static void arrive_transaction(struct replica *replica, struct replica_client *c
     if (client->transaction.has_select || client->info.selection.database != 0) {
         transaction_enter(client->transaction.commands.bytes, arguments, count, client->info.selection);
     }
-    dispatch_arrived(replica, client, command, arguments, count);
+    pipeline_add(replica, client, command, arguments, count);
     free(arguments);
 }
 
@@ -229,11 +229,11 @@ static void arrive(struct replica *replica, struct replica_client *client, const
     }
     const struct transaction *transaction = &client->transaction;
     if (!transaction->is_open) {
-        dispatch_arrived(replica, client, command, arguments, count);
+        pipeline_add(replica, client, command, arguments, count);
         return;
     }
     if (transaction->is_aborted) { /* EXEC says so itself */
-        dispatch_arrived(replica, client, command, arguments, count);
+        pipeline_add(replica, client, command, arguments, count);
     } else {
         arrive_transaction(replica, client);
     }

@@ -2,23 +2,30 @@
 #ifndef DISPATCH_H
 #define DISPATCH_H
 
-#include "command.h"
+#include "command_call.h"
 
-#include <stdbool.h>
 #include <stdint.h>
 
 struct replica;
 struct replica_client;
+struct slot;
 
-/* arrival.c: if the client's next request is one that comes again, it does. False: it has to wait. */
-bool arrival_repeat(struct replica *replica, struct replica_client *client);
+enum begin_result {
+    BEGUN,       /* answered or on its way */
+    WAIT_ORDER,  /* something earlier must end first, or the client takes no replies */
+    WAIT_ROOM,   /* so much is on its way that commands wait here, where they certainly have not happened */
+    WAIT_LEADER, /* no leader is known, so it waits */
+};
 
-/* Begins as many waiting requests of all clients as possible, some of each in turn, and answers -CLUSTERDOWN
- * to those that have waited too long. */
-void dispatch_parked(struct replica *replica);
+/* The command that begins now: its slot, and its arguments, name first. */
+struct request {
+    struct replica_client *client;
+    uint64_t number;
+    struct command_call call;
+};
 
-/* A request that was found sound: begins it, or puts it behind those before it. */
-void dispatch_arrived(struct replica *replica, struct replica_client *client, const struct command *command,
-                      const struct argument *arguments, uint32_t count);
+enum begin_result dispatch_begin(struct replica *replica, const struct request *request);
+/* The slot gets a copy of the request, if it has none. */
+void dispatch_keep(struct slot *slot, const struct request *request);
 
 #endif

@@ -6,8 +6,8 @@
 
 #include "client.h"
 #include "client_description.h"
-#include "dispatch.h"
 #include "peers.h"
+#include "pipeline.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "scripting.h"
@@ -26,7 +26,7 @@ void remote_scripts_run(struct replica *replica, struct script_origin origin, st
         byte_buffer_append(&client->transaction.watched, watched->bytes, watched->size);
     }
     replica->sessions->others_count++;
-    dispatch_arrived(replica, client, call->command, call->arguments, call->count);
+    pipeline_add(replica, client, call->command, call->arguments, call->count);
 }
 
 /* A message of commands to who does not lead has no other meaning, and says nothing to older versions. What

@@ -5,10 +5,10 @@
 #include "answers.h"
 #include "audit.h"
 #include "client.h"
-#include "dispatch.h"
 #include "held_logins.h"
 #include "old_rights.h"
 #include "pause.h"
+#include "pipeline.h"
 #include "plain_clients.h"
 #include "reads.h"
 #include "remote_scripts.h"
@@ -57,7 +57,7 @@ void sessions_dispatch(struct replica *replica)
     held_logins_tick(replica);
     old_rights_tick(replica);
     pause_tick(replica);
-    dispatch_parked(replica);
+    pipelines_resume(replica);
 }
 
 void sessions_ask_for_reads(struct replica *replica)
