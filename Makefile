@@ -20,6 +20,8 @@
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against docs/redis-suite.md; UNITS="expire keyspace"
+#   make newer-redis
+#                   fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
 #   make clean
 #
@@ -158,7 +160,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-package test-kubernetes check applications monitoring redis-suite unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-package test-kubernetes check applications monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
 # Only a rule names them, and they are kept all the same.
 .PRECIOUS: $(B)/objects/tests/unit/%.o
 
@@ -411,6 +413,13 @@ monitoring: programs
 # UNITS="expire keyspace" runs only these; UNITS=--write brings the page's counts up to date.
 redis-suite: programs
 	@tests/redis-suite/check $(or $(REDIS_TREE),$(error REDIS_TREE names a checkout of Redis 7.0.15)) $(UNITS)
+
+NEWER_REDIS ?= $(B)/redis/redis-server
+newer-redis: $(B)/kvd $(NEWER_REDIS)
+	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/cluster/test_field_times_against_redis.py
+
+$(B)/redis/redis-server:
+	@tests/get-server redis $(B)
 
 # The package in fresh Debian 12 and 13 systems, as root: some minutes, and a few more for the first time.
 test-package:

@@ -157,7 +157,7 @@ def parse_arguments():
     parser.add_argument("--directory", default="/var/tmp", help="data goes into a directory under this one, on a disk")
     parser.add_argument("--etcd", metavar="PROGRAM", help="an etcd (BUILD/etcd/etcd if build-etcd made it, else that in PATH)")
     parser.add_argument("--valkey", metavar="PROGRAM",
-                        help="a Valkey or Redis from 7.2 on (BUILD/valkey/valkey-server if get-valkey got it, else one in PATH)")
+                        help="a Valkey or Redis from 7.2 on (BUILD/valkey/valkey-server if get-server got it, else one in PATH)")
     parser.add_argument("--kvd-option", action="append", default=[], metavar="NAME=VALUE",
                         help="a further setting of every node of kvd; may be given more than once")
     options = parser.parse_args()

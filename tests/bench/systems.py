@@ -283,7 +283,7 @@ def find_valkey(options):
         if version and (int(version[3]), int(version[4])) >= (7, 2):
             return program, "%s %s" % (version[1], version[2])
     raise NotInstalled("%s is no Valkey or Redis from 7.2 on" % options.valkey if options.valkey else
-                       "no Valkey or Redis from 7.2 on (tests/bench/get-valkey gets one)")
+                       "no Valkey or Redis from 7.2 on (tests/get-server valkey gets one)")
 
 
 class Valkey(System):

@@ -11,16 +11,16 @@ from resp import WITHOUT_TLS, Connection, ConnectionLost, ReplyTimeout
 
 
 class RedisReference:
-    def __init__(self, directory, cluster_enabled=False, databases=256):
-        if shutil.which("redis-server") is None:
+    def __init__(self, directory, cluster_enabled=False, databases=256, program="redis-server", options=()):
+        if program == "redis-server" and shutil.which(program) is None:
             pytest.skip("redis-server is not installed")
         self.port, = free_ports(1)
         self.address = "127.0.0.1:%d" % self.port
         WITHOUT_TLS.add(self.address)
         self._process = spawn(
-            ["redis-server", "--port", str(self.port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--databases", str(databases),
+            [program, "--port", str(self.port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--databases", str(databases),
              "--dir", directory, "--cluster-enabled", "yes" if cluster_enabled else "no",
-             "--cluster-port", str(free_ports(1)[0]) if cluster_enabled else "0"],
+             "--cluster-port", str(free_ports(1)[0]) if cluster_enabled else "0", *options],
             os.path.join(directory, "redis.log"))
 
     def __enter__(self):

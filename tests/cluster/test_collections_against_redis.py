@@ -5,16 +5,12 @@ KVD_TEST_LONG=N repeats the random tests N times, and adds the sizes that take l
 
 import os
 import random
-import shutil
-import tempfile
 
 import pytest
 
-from kvd_cluster import STEADY, Cluster, test_directory_root as directory_root
 from random_collections import ALL_KEYS, Commands
 from random_sort_and_geo import Places, sort_command, things_to_sort
-from redis_reference import RedisReference
-from two_servers import DRAWS, TwoServers, Typed, leaves
+from two_servers import DRAWS, Typed, ask_in_any_way, leaves, pairs_of_servers, seeded_random
 
 LONG = int(os.environ.get("KVD_TEST_LONG", 0))
 TYPES = ["hash", "list", "set", "zset"]
@@ -23,31 +19,12 @@ pytestmark = pytest.mark.seconds(240 + 60 * LONG)
 
 @pytest.fixture(scope="module")
 def servers():
-    """Makes a TwoServers, whose connection to kvd is at the leader or at a follower. In the end all nodes have the same data."""
-    directory = tempfile.mkdtemp(prefix="kvd-test-", dir=directory_root())
-    with Cluster(settings=STEADY, plain=True) as cluster, RedisReference(directory) as redis:
-        nodes = [cluster.wait_for_leader(), cluster.followers()[0]]
-        yield lambda protocol=2, node=0: TwoServers("127.0.0.1:%d" % nodes[node].plain_port, redis.address, protocol)
-        cluster.wait_until_equal()
-    shutil.rmtree(directory)
+    yield from pairs_of_servers()
 
 
 @pytest.fixture
 def choose():
-    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
-    print("KVD_TEST_SEED=%d" % seed)
-    return random.Random(seed)
-
-
-def ask_in_any_way(choose, both, requests):
-    way = choose.random()
-    if way < 0.15:
-        both.ask_in_transaction(*requests[:4])
-        both.ask(*requests[4:])
-    elif way < 0.25:
-        both.ask_in_scripts(*(request for request in requests if request[0] != "SWAPDB"))
-    else:
-        both.ask(*requests)
+    return seeded_random()
 
 
 def play(choose, both, commands, family):

@@ -6,12 +6,19 @@ in the key "found" (kvd has a sine of its own, the same on all machines).
 """
 
 import itertools
+import os
+import random
 import re
+import shutil
+import tempfile
+from collections.abc import Callable, Iterator
 from typing import Any, NamedTuple
 
 import pytest
 
+from kvd_cluster import STEADY, Cluster, test_directory_root as directory_root
 from random_collections import Request
+from redis_reference import RedisReference
 from resp import Connection
 
 SORTED_INTEGERS_MAX = 512  # SET_ORDER_MEMBERS_MAX in server/commands/types/set_order.h
@@ -205,3 +212,30 @@ class TwoServers:
         types = self.ask(*(("TYPE", key) for key in keys[0]))
         reads = [READ_ALL[kind.value.decode()] for kind in types]
         self.ask(*((read[0], key, *read[1:]) for key, read in zip(keys[0], reads)), *(("EXPIRETIME", key) for key in keys[0]))
+
+
+def pairs_of_servers(kind: type[TwoServers] = TwoServers, program: str = "redis-server") -> Iterator[Callable[..., TwoServers]]:
+    """For a fixture that makes them, with a connection to kvd at the leader or at a follower. In the end all nodes have the same data."""
+    directory = tempfile.mkdtemp(prefix="kvd-test-", dir=directory_root())
+    with Cluster(settings=STEADY, plain=True) as cluster, RedisReference(directory, program=program) as redis:
+        nodes = [cluster.wait_for_leader(), cluster.followers()[0]]
+        yield lambda protocol=2, node=0: kind("127.0.0.1:%d" % nodes[node].plain_port, redis.address, protocol)
+        cluster.wait_until_equal()
+    shutil.rmtree(directory)
+
+
+def seeded_random() -> random.Random:
+    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
+    print("KVD_TEST_SEED=%d" % seed)
+    return random.Random(seed)
+
+
+def ask_in_any_way(choose: random.Random, both: TwoServers, requests: list[Request]) -> None:
+    way = choose.random()
+    if way < 0.15:
+        both.ask_in_transaction(*requests[:4])
+        both.ask(*requests[4:])
+    elif way < 0.25:
+        both.ask_in_scripts(*(request for request in requests if request[0] != "SWAPDB"))
+    else:
+        both.ask(*requests)

@@ -42,12 +42,14 @@ static void wrong_words_are_named(void **state)
            "-ERR Mandatory argument FIELDS is missing or not at the right position\r\n");
     expect(*state, "HTTL h FIELDS 2 a",
            "-ERR The `numfields` parameter must match the number of arguments\r\n");
-    expect(*state, "HGETEX h EX 1 FIELDS",
-           "-ERR Mandatory argument FIELDS is missing or not at the right position\r\n");
+    expect(*state, "HGETEX h EX 1 FIELDS", "-ERR wrong number of arguments for 'hgetex' command\r\n");
     expect(*state, "HSETEX h FNX FXX FIELDS 1 a b",
            "-ERR Only one of FXX or FNX arguments can be specified\r\n");
-    expect(*state, "HSETEX h FNX EX 1 FIELDS",
-           "-ERR Mandatory argument FIELDS is missing or not at the right position\r\n");
+    expect(*state, "HSETEX h FNX EX 1 FIELDS", "-ERR wrong number of arguments for 'hsetex' command\r\n");
+    expect(*state, "HSETEX h FIELDS 2 a b", "-ERR wrong number of arguments for 'hsetex' command\r\n");
+    expect(*state, "HSETEX h FIELDS 9223372036854775807 a b", "-ERR invalid number of fields\r\n");
+    expect(*state, "SET text 1", "+OK\r\n");
+    expect(*state, "HSETEX text EX -1 FIELDS 1 a b", "-ERR invalid expire time, must be >= 0\r\n");
 }
 
 static void fields_are_set_and_read_with_their_times(void **state)

@@ -60,22 +60,36 @@ static bool read_time(struct request *request, const struct argument *word)
     return true;
 }
 
+static bool refuse_count(const struct request *request)
+{
+    const struct command_context *context = request->open.context;
+    reply_error_format(context->reply, "ERR wrong number of arguments for '%s' command",
+                       context->command->name);
+    return false;
+}
+
 /* FIELDS, their number, and `step` arguments for each, up to the end. */
 static bool read_fields(struct request *request, uint32_t at, uint32_t step, const char *bad_number)
 {
     const struct argument *arguments = request->open.context->arguments;
     const uint32_t count = request->open.context->arguments_count;
     int64_t number;
-    if (at + 1 >= count || !command_word_is(&arguments[at], "fields")) {
+    if (at >= count || !command_word_is(&arguments[at], "fields")) {
         return refuse(request, "ERR Mandatory argument FIELDS is missing or not at the right position");
     }
-    if (!number_parse_int64(arguments[at + 1].bytes, arguments[at + 1].size, &number) || number < 1) {
+    if (count - at < (step == 1 ? 2 : 4)) {
+        return refuse_count(request);
+    }
+    if (!number_parse_int64(arguments[at + 1].bytes, arguments[at + 1].size, &number) || number < 1 ||
+        (step > 1 && number > INT32_MAX)) {
         return refuse(request, bad_number);
     }
     request->first = at + 2;
-    return (number <= count && number * step == count - request->first) ||
-           refuse(request, step == 1 ? "ERR The `numfields` parameter must match the number of arguments"
-                                     : "ERR wrong number of arguments");
+    if (number * step == count - request->first) {
+        return true;
+    }
+    return step == 1 ? refuse(request, "ERR The `numfields` parameter must match the number of arguments")
+                     : refuse_count(request);
 }
 
 static bool read_only_fields(struct request *request, uint32_t at)
@@ -401,11 +415,13 @@ static void save_set_fields(struct request *request)
 
 void command_hsetex(struct command_context *context)
 {
-    struct request request;
-    if (!begin(&request, context, NULL)) {
+    struct request request = {.open.context = context, .condition = ALWAYS};
+    /* Unlike the others, it reads its words before it looks at the key, as in Redis. */
+    if (!read_setex(&request) ||
+        !open_key_begin(&request.open, context, &context->arguments[1], COLLECTION_HASH)) {
         return;
     }
-    if (read_setex(&request) && open_key_has_room(&request.open, context->arguments_count / 2)) {
+    if (open_key_has_room(&request.open, context->arguments_count / 2)) {
         const bool are_set = set_fields(&request);
         if (are_set) {
             save_set_fields(&request);
