@@ -6,6 +6,7 @@
 
 #include "data_directory.h"
 #include "storage_snapshots.h"
+#include "storage_trees.h"
 
 #include <dirent.h>
 
@@ -63,15 +64,26 @@ static inline void node_open(const char *path, struct node_stores *stores)
     assert_ok(node_try_open(path, stores, &error), error);
 }
 
+/* Strings and trees in turns. */
+static inline void node_apply_next(struct map *map)
+{
+    char key[32];
+    char text[300];
+    uint64_t index = map_get_meta(map)->applied_index + 1;
+    if (index % 2 == 1) {
+        testing_step_trees(map, testing_begin(map));
+        map_end_entry(map, 1);
+        return;
+    }
+    snprintf(key, sizeof key, "key:%d", (int)(index / 2 * 7 % NODE_KEYS));
+    snprintf(text, sizeof text, "%0*d", (int)(index * 13 % 250) + 1, (int)index);
+    testing_put_text(map, key, text, index % 4 == 0 ? index * 100 : 0);
+}
+
 static inline void node_apply_to(struct map *map, uint64_t applied)
 {
     while (map_get_meta(map)->applied_index < applied) {
-        char key[32];
-        char text[300];
-        uint64_t index = map_get_meta(map)->applied_index + 1;
-        snprintf(key, sizeof key, "key:%d", (int)(index * 7 % NODE_KEYS));
-        snprintf(text, sizeof text, "%0*d", (int)(index * 13 % 250) + 1, (int)index);
-        testing_put_text(map, key, text, index % 4 == 0 ? index * 100 : 0);
+        node_apply_next(map);
     }
     testing_checkpoint(map);
 }

@@ -120,6 +120,44 @@ static inline void testing_assert_tree(struct map *map, const struct testing_tre
     }
 }
 
+/* Within an entry: one step of a history that depends only on the entry's index. Trees of a few keys in two
+ * databases begin, get and lose nodes, some larger than a page, and die in each way. */
+static inline void testing_step_trees(struct map *map, uint64_t index)
+{
+    static const char *const keys[] = {"tree:a", "tree:b", "tree:c"};
+    uint64_t random = index;
+    const uint64_t way = testing_random_below(&random, 16);
+    struct testing_tree tree = {.database = (unsigned)testing_random_below(&random, 2),
+                                .key = keys[testing_random_below(&random, 3)],
+                                .expiry_ms = index % 9 == 0 ? index + 5 : 0};
+    const uint8_t *key = (const uint8_t *)tree.key;
+    struct map_value value;
+    const bool is_there = map_get(map, tree.database, key, strlen(tree.key), &value);
+    if (is_there && way == 0) {
+        assert_true(map_delete(map, tree.database, key, strlen(tree.key)));
+        return;
+    }
+    if (is_there && way == 1) {
+        assert_true(map_rename(map, tree.database, key, strlen(tree.key), (const uint8_t *)"renamed", 7,
+                               (struct map_version){.index = index}));
+        return;
+    }
+    if (is_there && way > 3) {
+        tree.root = (struct map_root){{storage_get_u64(value.bytes), storage_get_u32(value.bytes + 8)},
+                                      storage_get_u64(value.bytes + 16),
+                                      storage_get_u64(value.bytes + 32)};
+    } else {
+        tree.root.tree = MAP_NODE_CALLS.new_tree(map);
+    }
+    testing_set_node(map, &tree, 1, 40 + index % 50);
+    for (int i = 0; i < 3; i++) {
+        static const size_t sizes[] = {0, 0, 30, 100, 100, 500, 500, 5000};
+        const uint64_t number = 2 + testing_random_below(&random, 6);
+        testing_set_node(map, &tree, number, sizes[testing_random_below(&random, 8)]);
+    }
+    testing_put_root(map, &tree);
+}
+
 /* Writes checkpoints until no dead node is left on the disk, and returns how many. */
 static inline int testing_sweep(struct map *map)
 {

@@ -4,7 +4,7 @@
  * (A killed process loses nothing that the kernel has; lost power is the torn-disk tests' business.)
  */
 #include "data_directory.h"
-#include "storage_testing.h"
+#include "storage_trees.h"
 
 #include <signal.h>
 #include <sys/wait.h>
@@ -48,7 +48,8 @@ static size_t entry_bytes(uint64_t index, uint8_t *bytes)
     return size;
 }
 
-/* An entry puts one key and removes another, so that a map that is off by one entry is seen. */
+/* An entry puts one key and removes another, so that a map that is off by one entry is seen; and it
+ * changes a tree. */
 static void apply(struct map *map, uint64_t index)
 {
     uint8_t bytes[9100];
@@ -64,6 +65,7 @@ static void apply(struct map *map, uint64_t index)
     map_put(map, 0, (const uint8_t *)key, strlen(key), &value);
     snprintf(key, sizeof key, "key:%d", (int)((index * 3) % 300));
     map_delete(map, 0, (const uint8_t *)key, strlen(key));
+    testing_step_trees(map, index);
     map_purge(map, index, 2, NULL, NULL);
     if (index % 997 == 0) {
         map_clear(map, 0);
@@ -171,6 +173,8 @@ static void check_stores(const char *path, const struct report *report)
     if (found.size > 0) {
         assert_memory_equal(found.bytes, expected.bytes, found.size);
     }
+    assert_int_equal(map_digest(fresh), map_digest(stores.map));
+    assert_true(durable == 0 || map_stored_nodes(stores.map) > 0);
     map_close(fresh);
     temp_directory_remove(fresh_path);
     close_stores(&stores);

@@ -1,6 +1,6 @@
 /* test_storage_power_cut.c: the power goes at every call that changes the disk, while a node starts for the
- * first time, installs a snapshot, restores a backup; and soon after a node was killed and started again,
- * which has read what nobody had synced yet. It must start, with all that was promised.
+ * first time, writes checkpoints, installs a snapshot, restores a backup; and soon after a node was killed
+ * and started again, which has read what nobody had synced yet. It must start, with all that was promised.
  */
 #include "backup_restore.h"
 #include "backup_testing.h"
@@ -158,6 +158,77 @@ static void pitfall_27_a_map_that_was_cut_to_its_first_pages_is_damaged(void **s
     assert_int_equal(truncate(path, 2 * sysconf(_SC_PAGESIZE)), 0);
     assert_int_equal(try_start(*state, &last, &applied), STORAGE_CORRUPT);
     free(path);
+}
+
+/* ---- checkpoints ---- */
+
+enum { CHECKPOINT_ENTRIES = 40, CHECKPOINTS = 4 };
+
+struct checkpoints {
+    const char *path;
+    uint64_t promised; /* entries of the last one that was written */
+};
+
+static void write_checkpoints(void *context)
+{
+    struct checkpoints *checkpoints = context;
+    struct node_stores stores;
+    struct storage_error error;
+    bool goes_on = node_try_open(checkpoints->path, &stores, &error) == STORAGE_OK;
+    for (int i = 0; i < CHECKPOINTS && goes_on && !torn_disk.power_is_off; i++) {
+        for (int entry = 0; entry < CHECKPOINT_ENTRIES; entry++) {
+            node_apply_next(stores.map);
+        }
+        struct map_checkpoint *checkpoint = map_freeze(stores.map);
+        goes_on = map_checkpoint_write(checkpoint, &error) == STORAGE_OK;
+        if (goes_on && !torn_disk.power_is_off) {
+            checkpoints->promised = map_checkpoint_index(checkpoint);
+        }
+        map_checkpoint_finish(stores.map, checkpoint);
+    }
+    node_close(&stores);
+}
+
+/* The map is that of one checkpoint, with whole trees. It goes on from there, and no dead node stays. */
+static void checkpoints_that_lose_power_at_every_call_keep_trees_whole(void **state)
+{
+    enum { LAST = NODE_OLD_APPLIED + CHECKPOINTS * CHECKPOINT_ENTRIES };
+    char *source = temp_directory_join(*state, "source");
+    struct map *map = testing_open_map(source, TESTING_MAP_BYTES);
+    uint64_t digests[CHECKPOINTS + 1];
+    for (unsigned i = 0; i <= CHECKPOINTS; i++) {
+        node_apply_to(map, NODE_OLD_APPLIED + i * CHECKPOINT_ENTRIES);
+        digests[i] = map_digest(map);
+    }
+    (void)testing_sweep(map);
+    const uint64_t nodes = map_stored_nodes(map);
+    map_close(map);
+    unsigned seen = 0;
+    bool was_cut = true;
+    for (int k = 0; was_cut; k++) {
+        char *path = temp_directory_join(*state, "node");
+        struct checkpoints context = {.path = path, .promised = NODE_OLD_APPLIED};
+        struct node_stores stores;
+        node_prepare(path);
+        was_cut = cut_at(k, path, write_checkpoints, &context);
+        node_open(path, &stores);
+        const uint64_t applied = map_get_meta(stores.map)->applied_index;
+        const uint64_t written = (applied - NODE_OLD_APPLIED) / CHECKPOINT_ENTRIES;
+        assert_true(applied == context.promised || applied == context.promised + CHECKPOINT_ENTRIES);
+        assert_int_equal(map_digest(stores.map), digests[written]);
+        testing_assert_counts(stores.map);
+        seen |= 1U << written;
+        node_apply_to(stores.map, LAST);
+        (void)testing_sweep(stores.map);
+        assert_int_equal(map_digest(stores.map), digests[CHECKPOINTS]);
+        assert_int_equal(map_stored_nodes(stores.map), nodes);
+        node_close(&stores);
+        temp_directory_remove(path);
+        assert_true(k < CALLS_MAX);
+    }
+    assert_true(nodes > 10);
+    assert_int_equal(seen, (2U << CHECKPOINTS) - 1);
+    free(source);
 }
 
 /* ---- snapshots and backups ---- */
@@ -391,6 +462,7 @@ int main(void)
         testing_in_directory(pitfall_27_a_log_that_was_used_and_has_only_zeros_is_damaged),
         testing_in_directory(pitfall_27_a_file_that_lost_its_first_pages_is_damaged),
         testing_in_directory(pitfall_27_a_map_that_was_cut_to_its_first_pages_is_damaged),
+        testing_in_directory(checkpoints_that_lose_power_at_every_call_keep_trees_whole),
         testing_in_directory(
             pitfall_12_an_install_that_loses_power_at_every_call_leaves_the_old_or_the_new_state),
         testing_in_directory(a_restore_that_loses_power_at_every_call_is_done_or_can_be_done_again),
