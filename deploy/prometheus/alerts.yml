@@ -129,3 +129,15 @@ groups:
         annotations:
           summary: "One in a hundred writes to {{ $labels.job }} takes {{ $value | humanizeDuration }} or more"
           description: Look at the disks and the processors of the nodes.
+
+      - alert: KvdQueueWaits
+        # Of the lists that the setting `queues` names. Sorted sets mostly hold jobs whose time has not come.
+        expr: >
+          min by (job, database, key) (kvd_queue_length) > 0
+          unless max by (job, database, key) (delta(kvd_queue_length[5m])) < 0
+          unless max by (job, database, key) (kvd_queue_is_sorted) == 1
+        for: 15m
+        labels: {severity: warning}
+        annotations:
+          summary: "{{ $value }} jobs wait in {{ $labels.key }}, database {{ $labels.database }} of {{ $labels.job }}, and they do not get fewer"
+          description: See whether its workers run, and start more of them.

@@ -10,6 +10,7 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "metrics.h"
+#include "queue_names.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -351,6 +352,21 @@ static void write_keyspace(struct byte_buffer *text, const struct node_view *nod
     }
 }
 
+/* What would end a field or a line is written as in the setting. */
+static void write_queues(struct byte_buffer *text, const struct node_view *node)
+{
+    struct queue_name queue;
+    unsigned number = 0;
+    for (const char *names = node->queues; queue_names_next(&names, &queue); number++) {
+        command_text_append(text, "queue%u:db=%u,key=", number, queue.database);
+        for (const char *at = queue.key; *at != '\0'; at++) {
+            const bool stays = *at > ' ' && *at <= '~' && strchr(",=\\", *at) == NULL;
+            command_text_append(text, stays ? "%c" : "\\x%02x", (unsigned char)*at);
+        }
+        command_text_append(text, ",length=%llu\r\n", (ull)node->queue_length(node->clients, &queue).items);
+    }
+}
+
 static void write_modules(struct byte_buffer *text, const struct node_view *node)
 {
     (void)text, (void)node;
@@ -380,6 +396,7 @@ static const struct {
     {"latencystats", "Latencystats", command_write_latencies, true},
     {"cluster", "Cluster", write_cluster, false},
     {"keyspace", "Keyspace", write_keyspace, false},
+    {"queues", "Queues", write_queues, false},
     {"raft", "Raft", write_raft, false},
 };
 enum { SECTIONS_COUNT = sizeof SECTIONS / sizeof SECTIONS[0] };

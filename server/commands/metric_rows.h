@@ -93,6 +93,9 @@ METRIC_SERIES(HISTOGRAM, metric_series_command_times, "command_duration_seconds"
 /* ---- keys ---- */
 METRIC_ROW(KEYS, GAUGE, PLAIN, node->key_count, "keys", "Keys")
 METRIC_SERIES(GAUGE, metric_series_databases, "database_keys", "Keys of each database that has any")
+METRIC_SERIES(GAUGE, metric_series_queue_lengths, "queue_length",
+              "Items of each list and sorted set that the setting `queues` names")
+METRIC_SERIES(GAUGE, metric_series_sorted_queues, "queue_is_sorted", "1 if that key holds a sorted set")
 METRIC_ROW(KEYS_EXPIRING, GAUGE, PLAIN, node->expiring_keys, "keys_expiring", "Keys that have a time to live")
 METRIC_ROW(KEYS_FOUND, COUNTER, PLAIN, COUNTED(keys_found_total), "keys_found_total",
            "Keys that were read, and were there")

@@ -8,6 +8,7 @@
 
 #include "command_counts.h"
 #include "command_text.h"
+#include "queue_names.h"
 #include "votes.h"
 
 #include <inttypes.h>
@@ -168,6 +169,28 @@ void metric_series_databases(struct byte_buffer *text, const char *name, const s
             command_text_append(text, "%s{database=\"%u\"} %" PRIu64 "\n", name, i, node->databases[i].keys);
         }
     }
+}
+
+static void write_queues(struct byte_buffer *text, const char *name, const struct node_view *node,
+                         bool wants_items)
+{
+    struct queue_name queue;
+    for (const char *names = node->queues; queue_names_next(&names, &queue);) {
+        const struct queue_length length = node->queue_length(node->clients, &queue);
+        command_text_append(text, "%s{database=\"%u\",", name, queue.database);
+        append_label(text, "key", queue.key);
+        command_text_append(text, "} %" PRIu64 "\n", wants_items ? length.items : length.is_sorted);
+    }
+}
+
+void metric_series_queue_lengths(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    write_queues(text, name, node, true);
+}
+
+void metric_series_sorted_queues(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    write_queues(text, name, node, false);
 }
 
 void metric_series_differs(struct byte_buffer *text, const char *name, const struct node_view *node)

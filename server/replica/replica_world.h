@@ -137,6 +137,7 @@ struct replica_options {
     const char *config_file;
 
     const struct encoding_settings *encodings; /* stays the caller's; NULL: the defaults */
+    const char *queues;                        /* stays the caller's; queue_names.h */
 
     uint32_t election_timeout_ms;
     uint32_t heartbeat_interval_ms;

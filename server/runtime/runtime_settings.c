@@ -8,6 +8,7 @@
 void runtime_fill_changeable(const struct config *config, struct replica_options *options)
 {
     options->encodings = &config->encodings;
+    options->queues = config->queues;
     options->parking_ms = (uint32_t)config->parking_ms;
     options->command_timeout_ms = (uint32_t)config->command_timeout_ms;
     options->script_timeout_ms = (uint32_t)config->script_timeout_ms;

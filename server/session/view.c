@@ -2,11 +2,13 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
+#include "collection.h"
 #include "disk_space.h"
 #include "history.h"
 #include "membership.h"
 #include "pause.h"
 #include "peers.h"
+#include "queue_names.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "scripting.h"
@@ -62,6 +64,27 @@ static bool has_user(void *clients, const struct argument *name)
 {
     const struct replica *replica = clients;
     return user_store_find(&replica->sessions->access->store, name->bytes, name->size) != NULL;
+}
+
+/* As this node has it: a key that has expired counts until it is purged. No node of a tree is read. */
+static struct queue_length queue_length(void *clients, const struct queue_name *name)
+{
+    const struct replica *replica = clients;
+    const uint8_t *key = (const uint8_t *)name->key;
+    const size_t size = strlen(name->key);
+    struct map_value value;
+    if (replica->map == NULL || !map_look(replica->map, name->database, key, size, &value) ||
+        (value.type != MAP_VALUE_LIST && value.type != MAP_VALUE_SORTED_SET) ||
+        !map_get(replica->map, name->database, key, size, &value)) {
+        return (struct queue_length){0};
+    }
+    const struct tree_home home = {.calls = &MAP_NODE_CALLS, .map = replica->map, .is_read_only = true};
+    struct collection it;
+    collection_open(&it, &home, (enum collection_type)value.type,
+                    &(struct collection_value){value.has_nodes, value.bytes, value.size});
+    const struct queue_length length = {collection_count(&it), value.type == MAP_VALUE_SORTED_SET};
+    collection_close(&it);
+    return length;
 }
 
 /* 40 hex digits, the same on every node: the ids of cluster and node. */
@@ -351,6 +374,8 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->pause_clients = pause_clients;
     view->clients_held = replica->sessions->pause.clients_held;
     view->has_user = has_user;
+    view->queues = replica->options.queues;
+    view->queue_length = queue_length;
     view->clients = replica;
     replica->io.fill_view(replica->io.context, view);
 }

@@ -86,6 +86,7 @@ struct config {
     uint64_t protected_mode; /* 0 no, 1 yes */
     char *requirepass;       /* "#" and the hash of the password; "": there is none */
     uint64_t acl_log_entries, slow_command_us, slow_commands_max;
+    char *queues;
     struct encoding_settings encodings;
     uint64_t list_listpack_size, list_compress_depth; /* only told again */
     uint64_t log_level;                               /* enum replica_log_level */

@@ -1,6 +1,7 @@
 /* config_check.c: what follows from the settings: lists taken apart, the secret read, values held against
  * each other. */
 #include "config_internal.h"
+#include "queue_names.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -270,8 +271,17 @@ static void check_sizes(const struct config *config, struct config_errors *error
     }
 }
 
+static void check_queues(const struct config *config, struct config_errors *errors)
+{
+    char problem[CONFIG_TEXT_BYTES_MAX];
+    if (!queue_names_check(config->queues, problem, sizeof problem)) {
+        config_complain(config, errors, "queues", "%s", problem);
+    }
+}
+
 void config_check_values(const struct config *config, struct config_errors *errors)
 {
+    check_queues(config, errors);
     check_timing(config, errors);
     check_sizes(config, errors);
 }

@@ -93,6 +93,9 @@ const struct setting config_settings[] = {
      NULL, "MICROSECONDS", "SLOWLOG keeps commands that take this node so long. 0: all. -1: none."},
     {GROUP_CLIENTS, "slowlog-max-len", SETTING_NUMBER, AT(slow_commands_max), "128", 0, 10000, NULL, "NUMBER",
      "How many of them it keeps."},
+    {GROUP_CLIENTS, "queues", SETTING_LIST, AT(queues), "", 0, 0, NULL, "[DATABASE=]KEY,...",
+     "Lists and sorted sets whose lengths INFO and the metrics tell, to all who may run INFO. Without a "
+     "number they are in database 0."},
     {GROUP_CLIENTS, "max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 1000000, NULL, "NUMBER",
      "Further clients get an error and are closed; the administrator's socket takes 16 more. Lowered, with "
      "a warning, when the system allows fewer open files."},

@@ -164,6 +164,9 @@ struct node_view_settings {
                    char *problem, size_t problem_bytes);
 };
 
+struct queue_name; /* queue_names.h */
+struct queue_length;
+
 enum node_view_reset { NODE_VIEW_RESET_COUNTS, NODE_VIEW_RESET_SLOW_LOG, NODE_VIEW_RESET_LATENCY };
 
 struct node_view {
@@ -203,6 +206,8 @@ struct node_view {
     struct node_view_database {
         uint64_t keys, expiring_keys;
     } databases[NODE_VIEW_DATABASES];
+    const char *queues; /* the setting; their keys are looked up only for those who ask, with `clients` */
+    struct queue_length (*queue_length)(void *clients, const struct queue_name *name);
     uint32_t rules_version; /* in force */
     uint32_t rules_known;   /* the newest that this node can go by */
     int64_t clock_skew_ms;  /* of this node against the median of the members; 0 unknown */

@@ -206,6 +206,15 @@ def test_too_many_clients() -> None:
         expect(prometheus, "KvdRefusesClients")
 
 
+def test_a_queue_without_workers() -> None:
+    with watched(settings={"queues": "3=queue:mail,3=schedule"}) as (cluster, prometheus), cluster.wait_for_leader().connect() as client:
+        assert client.pipeline([("SELECT", 3), ("ZADD", "schedule", 1, "later"), ("RPUSH", "queue:mail", "a", "b")]) == ["OK", 1, 2]
+        expect(prometheus, "KvdQueueWaits", database="3", key="queue:mail")
+        assert len(prometheus.firing()["KvdQueueWaits"]) == 1
+        assert client.command("LPOP", "queue:mail", 2) == [b"a", b"b"]
+        expect_no(prometheus, "KvdQueueWaits")
+
+
 def test_slow_disks(scratch: str) -> None:
     library, setting = os.path.join(scratch, "slow_disk.so"), os.path.join(scratch, "slow")
     source = Path(__file__).resolve().parent.parent / "cluster" / "slow_disk.c"

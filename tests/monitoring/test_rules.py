@@ -24,6 +24,11 @@ def three(name: str, *values: str) -> dict[str, str]:
     return {f'{name}{{job="kvd",instance="{node}"}}': value for node, value in zip("abc", values * 3)}
 
 
+def queue(*values: str, is_sorted: int = 0) -> dict[str, str]:
+    series = {**three("kvd_queue_length", *values), **three("kvd_queue_is_sorted", f"{is_sorted}x60")}
+    return {name.replace("}", ',database="0",key="jobs"}'): value for name, value in series.items()}
+
+
 HOUR = 60
 CASES = [
     Case("an election takes a moment", "KvdUnavailable", three("kvd_leader_known", "1x3 0 1x10"), ["3m", "4m", "5m"], []),
@@ -70,6 +75,12 @@ CASES = [
          {**three("kvd_certificate_end_timestamp_seconds", "36000x600"), **three("kvd_certificate_lifetime_seconds", "36000x600")},
          ["500m"], ["550m"]),
     Case("clients that were refused", "KvdRefusesClients", three("kvd_connections_refused_total", "0x3 5x30"), ["2m", "20m"], ["5m"]),
+    Case("a queue that grows", "KvdQueueWaits", queue("0+10x60"), ["15m"], ["17m"]),
+    Case("a job that nobody takes", "KvdQueueWaits", queue("0 1x30 0x9"), ["15m", "33m"], ["17m"]),
+    Case("a long queue that is worked off", "KvdQueueWaits", queue("0 6000-100x59"), ["17m", "40m"], []),
+    Case("a queue that is empty now and then", "KvdQueueWaits", queue("1+1x9 0 1+1x9 0 1+1x9"), ["17m", "30m"], []),
+    Case("a node that is cut off remembers jobs", "KvdQueueWaits", queue("5x60", "0x60", "0x60"), ["30m"], []),
+    Case("jobs whose time has not come", "KvdQueueWaits", queue("5x60", is_sorted=1), ["30m"], []),
     Case("slow writes", "KvdSlow",
          {'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="1"}': "0x30",
           'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="2.5"}': "0+10x30",
