@@ -1,11 +1,8 @@
 /* runtime.c: builds a node from its settings, and turns the loop. */
 #include "runtime_internal.h"
 
-#include "plain_clients.h"
 #include "private_memory.h"
 #include "process_facts.h"
-#include "protected_mode.h"
-#include "socket.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -83,26 +80,6 @@ static void close_doors(struct runtime *runtime)
     }
 }
 
-/* Load balancers, and clients with several addresses, find out by connecting that they have to go on. */
-static void follow_plain_clients(struct runtime *runtime)
-{
-    const bool are_taken = plain_clients_are_taken(runtime->loop.replica);
-    const struct config *config = runtime->config;
-    bool has_changed = false;
-
-    for (uint32_t i = runtime->connections.plain_from; i < config->listeners_count; i++) {
-        if (are_taken) {
-            has_changed |= listener_open_door(&runtime->listeners[i]);
-        } else if (config->listeners[i].bind_port != 0) { /* a port that the system chose would be lost */
-            has_changed |= listener_close_door(&runtime->listeners[i]);
-        }
-    }
-    if (has_changed) {
-        log_event(&runtime->log, are_taken ? REPLICA_LOG_INFO : REPLICA_LOG_WARNING,
-                  are_taken ? "plain-clients-taken" : "plain-clients-refused", "");
-    }
-}
-
 static void on_signal(evutil_socket_t file, short what, void *context)
 {
     struct runtime *runtime = context;
@@ -128,25 +105,6 @@ static void on_signal(evutil_socket_t file, short what, void *context)
         close_doors(runtime);
         replica_begin_shutdown(runtime->loop.replica);
     }
-}
-
-static void on_client_accepted(void *context, int file, uint32_t number)
-{
-    struct runtime *runtime = context;
-    const char *denial = replica_wants_login(runtime->loop.replica)
-                             ? NULL
-                             : protected_mode_denies(runtime->config, number, file);
-
-    if (runtime->config->listeners[number].is_encrypted) {
-        connections_open_encrypted(&runtime->connections, file, number, denial);
-    } else {
-        connections_open(&runtime->connections, file, number, denial);
-    }
-}
-
-static void on_backup(void *context, struct transport transport, const struct backup_order *order)
-{
-    streams_back_up(((struct runtime *)context)->streams, transport, order);
 }
 
 static void on_snapshot_arriving(void *context, struct transport transport, const void *rest,
@@ -202,7 +160,7 @@ static void turn(struct runtime *runtime)
     loop_begin_turn(&runtime->loop);
     connections_resume(&runtime->connections);
     replica_end_turn(runtime->loop.replica);
-    follow_plain_clients(runtime);
+    runtime_follow_plain_clients(runtime);
     runtime_stay_open_to_administrator(runtime);
     if (runtime->bus != NULL) {
         bus_flush(runtime->bus);
@@ -360,8 +318,6 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
         .members_count = config->members_count,
         .joins = config->joins,
         .joins_count = config->joins_count,
-        .listeners = announced,
-        .listeners_count = 0,
         .http = runtime_http_address(runtime),
         .log = runtime->startup.log,
         .identity = runtime->startup.identity,
@@ -378,13 +334,7 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
     };
 
     runtime_fill_changeable(config, &options);
-    for (uint32_t i = 0; i < config->listeners_count && !config->listeners[i].is_plain; i++) {
-        announced[i] = config->listeners[i].announced;
-        options.listeners_count++;
-        if (announced[i].port == 0) {
-            announced[i].port = socket_local_port(runtime->startup.client_files[i]);
-        }
-    }
+    runtime_announce_listeners(runtime, announced, &options);
     startup_random(&options.seed, sizeof options.seed);
     startup_random(options.new_cluster_id, sizeof options.new_cluster_id);
     loop_read_clocks(&runtime->loop);
@@ -397,21 +347,7 @@ static void open_doors(struct runtime *runtime)
     const struct config *config = runtime->config;
     struct startup *startup = &runtime->startup;
 
-    connections_init(&runtime->connections, &runtime->loop, (uint32_t)config->io_threads,
-                     startup->clients_max, config->client_memory_bytes, config->pipeline_memory_bytes);
-    runtime->connections.tls = runtime->tls;
-    runtime->connections.back_up = on_backup;
-    runtime->connections.context = runtime;
-    while (runtime->connections.plain_from < config->listeners_count &&
-           !config->listeners[runtime->connections.plain_from].is_plain) {
-        runtime->connections.plain_from++;
-    }
-    runtime->clients_exist = true;
-    for (uint32_t i = 0; i < config->listeners_count; i++) {
-        listener_start(&runtime->listeners[i], &runtime->loop, startup->client_files[i], i,
-                       on_client_accepted, runtime);
-        startup->client_files[i] = -1;
-    }
+    runtime_open_to_clients(runtime);
     runtime_open_to_administrator(runtime);
     if (startup->bus_file >= 0) {
         const struct bus_options options = {
@@ -580,9 +516,4 @@ struct config_facts runtime_facts(const struct runtime *runtime)
         .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
         .tls = runtime->tls,
     };
-}
-
-uint16_t runtime_client_port(const struct runtime *runtime, uint32_t number)
-{
-    return runtime->listeners[number].file < 0 ? 0 : socket_local_port(runtime->listeners[number].file);
 }

@@ -4,6 +4,7 @@
  * runtime_io.c  what the replica asks of the world
  * runtime_settings.c  CONFIG GET and SET
  * runtime_reload.c    settings, certificates and secrets, read again
+ * runtime_clients.c   the ports for clients
  * runtime_http.c      the HTTP port
  * runtime_administrator.c    the administrator's socket
  */
@@ -77,6 +78,15 @@ struct node_view_settings runtime_settings(struct runtime *runtime);
 void runtime_put_in_force(struct runtime *runtime);
 /* If there may be fewer than was set. */
 void runtime_warn_of_clients(const struct runtime *runtime);
+
+/* runtime_clients.c */
+/* Their addresses, for the replica. The options point to `announced`. */
+void runtime_announce_listeners(const struct runtime *runtime,
+                                struct bus_listener_address announced[BUS_LISTENERS_MAX],
+                                struct replica_options *options);
+void runtime_open_to_clients(struct runtime *runtime);
+/* Each turn. */
+void runtime_follow_plain_clients(struct runtime *runtime);
 
 /* runtime_http.c */
 /* If the settings want it. */

@@ -1,0 +1,88 @@
+/* runtime_clients.c: the ports for clients: what others are told of them, and when they are open. */
+#include "runtime_internal.h"
+
+#include "plain_clients.h"
+#include "protected_mode.h"
+#include "socket.h"
+
+void runtime_announce_listeners(const struct runtime *runtime,
+                                struct bus_listener_address announced[BUS_LISTENERS_MAX],
+                                struct replica_options *options)
+{
+    const struct config *config = runtime->config;
+
+    options->listeners = announced;
+    for (uint32_t i = 0; i < config->listeners_count && !config->listeners[i].is_plain; i++) {
+        announced[i] = config->listeners[i].announced;
+        options->listeners_count++;
+        if (announced[i].port == 0) {
+            announced[i].port = socket_local_port(runtime->startup.client_files[i]);
+        }
+    }
+}
+
+static void on_client_accepted(void *context, int file, uint32_t number)
+{
+    struct runtime *runtime = context;
+    const char *denial = replica_wants_login(runtime->loop.replica)
+                             ? NULL
+                             : protected_mode_denies(runtime->config, number, file);
+
+    if (runtime->config->listeners[number].is_encrypted) {
+        connections_open_encrypted(&runtime->connections, file, number, denial);
+    } else {
+        connections_open(&runtime->connections, file, number, denial);
+    }
+}
+
+static void on_backup(void *context, struct transport transport, const struct backup_order *order)
+{
+    streams_back_up(((struct runtime *)context)->streams, transport, order);
+}
+
+void runtime_open_to_clients(struct runtime *runtime)
+{
+    const struct config *config = runtime->config;
+    struct startup *startup = &runtime->startup;
+
+    connections_init(&runtime->connections, &runtime->loop, (uint32_t)config->io_threads,
+                     startup->clients_max, config->client_memory_bytes, config->pipeline_memory_bytes);
+    runtime->connections.tls = runtime->tls;
+    runtime->connections.back_up = on_backup;
+    runtime->connections.context = runtime;
+    while (runtime->connections.plain_from < config->listeners_count &&
+           !config->listeners[runtime->connections.plain_from].is_plain) {
+        runtime->connections.plain_from++;
+    }
+    runtime->clients_exist = true;
+    for (uint32_t i = 0; i < config->listeners_count; i++) {
+        listener_start(&runtime->listeners[i], &runtime->loop, startup->client_files[i], i,
+                       on_client_accepted, runtime);
+        startup->client_files[i] = -1;
+    }
+}
+
+/* Load balancers, and clients with several addresses, find out by connecting that they have to go on. */
+void runtime_follow_plain_clients(struct runtime *runtime)
+{
+    const bool are_taken = plain_clients_are_taken(runtime->loop.replica);
+    const struct config *config = runtime->config;
+    bool has_changed = false;
+
+    for (uint32_t i = runtime->connections.plain_from; i < config->listeners_count; i++) {
+        if (are_taken) {
+            has_changed |= listener_open_door(&runtime->listeners[i]);
+        } else if (config->listeners[i].bind_port != 0) { /* a port that the system chose would be lost */
+            has_changed |= listener_close_door(&runtime->listeners[i]);
+        }
+    }
+    if (has_changed) {
+        log_event(&runtime->log, are_taken ? REPLICA_LOG_INFO : REPLICA_LOG_WARNING,
+                  are_taken ? "plain-clients-taken" : "plain-clients-refused", "");
+    }
+}
+
+uint16_t runtime_client_port(const struct runtime *runtime, uint32_t number)
+{
+    return runtime->listeners[number].file < 0 ? 0 : socket_local_port(runtime->listeners[number].file);
+}
