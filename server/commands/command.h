@@ -310,6 +310,9 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
 
 enum { COMMAND_ERROR_BYTES_MAX = 512 }; /* room for the error texts above */
 
+/* The session fills in a view of its own for it, and keeps it out of transactions. */
+enum { COMMAND_OPCODE_SENTINEL = 330 };
+
 /* Internal: removes keys that are due: opcode of "kvd.purge", arguments: until_ms as 8 bytes little-endian.
  * Deletes at most COMMAND_PURGE_KEYS_MAX keys. */
 enum { COMMAND_OPCODE_PURGE = 900 };

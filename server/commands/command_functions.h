@@ -198,6 +198,10 @@ extern const struct command_subcommand COMMAND_CLUSTER_SUBCOMMANDS[];
 void command_role(struct command_context *context);
 void command_wait(struct command_context *context);
 
+/* commands_sentinel.c */
+extern const struct command_subcommand COMMAND_SENTINEL_SUBCOMMANDS[];
+void command_write_sentinel(struct byte_buffer *text, const struct node_view *node); /* for INFO */
+
 /* commands_raft.c */
 extern const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[];
 /* The lines of RAFT STATUS, each key with a prefix; for INFO, too. */

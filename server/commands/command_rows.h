@@ -332,6 +332,10 @@ COMMAND_ROW(select, 405, 2,
             command_select, NULL, "connection", "1.0.0", "O(1)",
             "Selects the database of the connection: 0 to 255.", "index", NULL, NULL, NULL,
             .rules_of = command_select_rules)
+COMMAND_ROW(sentinel, 330, -2, COMMAND_LOCAL | COMMAND_CONTAINER | COMMAND_NOSCRIPT, 0, 0, 0, NULL, NULL,
+            "server", "2.8.4", "Depends on the subcommand.",
+            "Describes the cluster the way Redis Sentinel does.", "", NULL, NULL,
+            COMMAND_SENTINEL_SUBCOMMANDS)
 COMMAND_ROW(
     set, 102, -3, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS, 1, 1, 1, command_set, command_check_set,
     "string", "1.0.0", "O(1)", "Sets a value.",

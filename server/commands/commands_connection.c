@@ -79,7 +79,8 @@ static void reply_hello(struct command_context *context)
     struct reply *reply = context->reply;
     bool leads = context->client->is_plain ||
                  (context->node->leader_id != 0 && context->node->leader_id == context->node->node_id);
-    reply_map(reply, 7);
+    const bool is_sentinel = context->client->is_sentinel; /* which has no role */
+    reply_map(reply, is_sentinel ? 6 : 7);
     reply_bulk_text(reply, "server");
     reply_bulk_text(reply, "redis");
     reply_bulk_text(reply, "version");
@@ -89,9 +90,11 @@ static void reply_hello(struct command_context *context)
     reply_bulk_text(reply, "id");
     reply_integer(reply, (int64_t)context->client->id);
     reply_bulk_text(reply, "mode");
-    reply_bulk_text(reply, context->client->is_plain ? "standalone" : "cluster");
-    reply_bulk_text(reply, "role");
-    reply_bulk_text(reply, leads ? "master" : "replica");
+    reply_bulk_text(reply, is_sentinel ? "sentinel" : context->client->is_plain ? "standalone" : "cluster");
+    if (!is_sentinel) {
+        reply_bulk_text(reply, "role");
+        reply_bulk_text(reply, leads ? "master" : "replica");
+    }
     reply_bulk_text(reply, "modules");
     reply_array(reply, 0);
 }
@@ -133,7 +136,7 @@ void command_hello(struct command_context *context)
     if (user != NULL && !log_in(context, user, user + 1)) {
         return;
     }
-    if (context->client->is_stranger) {
+    if (context->client->is_stranger && !context->node->sentinel.is_open) {
         reply_error(context->reply, ERROR_HELLO_NEEDS_LOGIN);
         return;
     }

@@ -72,7 +72,9 @@ static void write_server(struct byte_buffer *text, const struct node_view *node)
     static const struct node_view_process UNKNOWN;
     const struct node_view_process *process = node->process == NULL ? &UNKNOWN : node->process;
     command_text_append(text, "redis_version:%s\r\nredis_mode:%s\r\n", COMMAND_REDIS_VERSION,
-                        node->is_plain ? "standalone" : "cluster");
+                        node->is_sentinel ? "sentinel"
+                        : node->is_plain  ? "standalone"
+                                          : "cluster");
     command_text_append(text, "kvd_version:%s\r\nkvd_build:%s\r\n", node->version, node->build);
     append_constants(text,
                      "redis_git_sha1:00000000\r\nredis_git_dirty:0\r\nredis_build_id:0000000000000000\r\n"
@@ -398,8 +400,19 @@ static const struct {
     {"keyspace", "Keyspace", write_keyspace, false},
     {"queues", "Queues", write_queues, false},
     {"raft", "Raft", write_raft, false},
+    {"sentinel", "Sentinel", command_write_sentinel, false},
 };
 enum { SECTIONS_COUNT = sizeof SECTIONS / sizeof SECTIONS[0] };
+
+/* A Sentinel has no data, and only it has the last section. */
+static bool has_section(const struct node_view *node, size_t row)
+{
+    void (*const write)(struct byte_buffer *, const struct node_view *) = SECTIONS[row].write;
+    return write == command_write_sentinel
+               ? node->is_sentinel
+               : !node->is_sentinel || write == write_server || write == write_clients ||
+                     write == write_stats || write == write_cpu;
+}
 
 static void choose_sections(const struct command_context *context, bool wanted[SECTIONS_COUNT])
 {
@@ -423,7 +436,7 @@ void command_info(struct command_context *context)
     choose_sections(context, wanted);
     struct byte_buffer text = {0};
     for (size_t row = 0; row < SECTIONS_COUNT; row++) {
-        if (!wanted[row]) {
+        if (!wanted[row] || !has_section(context->node, row)) {
             continue;
         }
         command_text_append(&text, "%s# %s\r\n", byte_buffer_size(&text) > 0 ? "\r\n" : "",

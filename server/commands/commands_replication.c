@@ -3,15 +3,7 @@
 #include "command_text.h"
 #include "number_parse.h"
 
-#include <stdio.h>
 #include <string.h>
-
-static void reply_number_text(struct reply *reply, uint64_t number)
-{
-    char text[24];
-    (void)snprintf(text, sizeof text, "%llu", (unsigned long long)number);
-    reply_bulk_text(reply, text);
-}
 
 static void reply_master(struct reply *reply, const struct node_view *node)
 {
@@ -24,8 +16,8 @@ static void reply_master(struct reply *reply, const struct node_view *node)
         if (!member->is_self) {
             reply_array(reply, 3);
             reply_bulk_text(reply, member->host);
-            reply_number_text(reply, member->port);
-            reply_number_text(reply, member->match_index);
+            reply_unsigned_text(reply, member->port);
+            reply_unsigned_text(reply, member->match_index);
         }
     }
 }
@@ -38,6 +30,13 @@ void command_role(struct command_context *context)
     const struct node_view_member *leader = &nobody;
     for (uint32_t i = 0; i < node->members_count; i++) {
         leader = node->members[i].is_leader ? &node->members[i] : leader;
+    }
+    if (node->is_sentinel) {
+        reply_array(context->reply, 2);
+        reply_bulk_text(context->reply, "sentinel");
+        reply_array(context->reply, 1);
+        reply_bulk_text(context->reply, node->sentinel.name);
+        return;
     }
     if (node->is_plain || leader->is_self) {
         reply_master(context->reply, node);

@@ -65,6 +65,7 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     hello->members_hash = replica->membership->configured_hash;
     hello->listeners_count = replica->options.listeners_count;
     memcpy(hello->listeners, replica->peers->listeners, sizeof hello->listeners);
+    hello->plain = replica->options.plain;
     hello->membership_index = membership_index(replica);
     hello->joining = peer == RAFT_NODE_NONE;
     memcpy(hello->bus_host, self->bus_host, sizeof hello->bus_host);

@@ -9,6 +9,8 @@
 
 #include "replica_state.h"
 
+#include <inttypes.h>
+#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -33,6 +35,12 @@ const struct peer *peers_find_const(const struct replica *replica, uint64_t node
         }
     }
     return NULL;
+}
+
+void peers_write_hex_id(const struct replica *replica, uint64_t node_id, char hex_id[41])
+{
+    (void)snprintf(hex_id, 41, "%016" PRIx64 "%08" PRIx32 "%016" PRIx64, replica->identity.cluster_id[0],
+                   (uint32_t)replica->identity.cluster_id[1], node_id);
 }
 
 bool peers_address_has_tls(const struct bus_listener_address *address)

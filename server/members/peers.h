@@ -54,8 +54,9 @@ struct peer {
     struct bus_report report;    /* the last one it sent; all zero: none yet */
     struct bus_state state;      /* the last one it sent; all zero: none yet */
     struct peer_vitals vitals;
-    bool loss_told; /* see member_story.c */
-    bool differs;   /* for the leader: its digest was wrong */
+    enum { PEER_UNTOLD, PEER_TOLD_UP, PEER_TOLD_DOWN } sentinel_told; /* see sentinel_events.c */
+    bool loss_told;                                                   /* see member_story.c */
+    bool differs; /* for the leader: its digest was wrong */
 };
 
 struct peers {
@@ -78,6 +79,8 @@ void peers_note_hello(struct replica *replica, struct peer *peer, const struct b
 void peers_tick(struct replica *replica, uint64_t membership_index, bool is_settled);
 /* The address of its bus. False: unknown. */
 bool peers_address(const struct peer *peer, struct replica_member *address);
+/* 40 hex digits, the same on every node: the ids of cluster and node. */
+void peers_write_hex_id(const struct replica *replica, uint64_t node_id, char hex_id[41]);
 bool peers_address_has_tls(const struct bus_listener_address *address);
 /* The peer's address for clients of this listener; NULL: unknown. */
 const struct bus_listener_address *peers_client_address(const struct replica *replica, uint64_t node_id,

@@ -17,8 +17,8 @@ enum {
     /* 2: hellos tell the node's address and how new its membership is; joining. 3: reports. 4: hellos tell
      * the oldest rules. 5: nodes tell their state; hellos tell the process, and what is on its disk. 6:
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
-     * that joins may ask for its id */
-    BUS_PROTOCOL_VERSION = 9,
+     * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients */
+    BUS_PROTOCOL_VERSION = 10,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_STATES = 5,  /* the same */
@@ -27,6 +27,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_NUMBERS = 9, /* one without an id speaks only with nodes that can give it one */
     BUS_PROTOCOL_VERSION_MIN = 1,        /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
+    BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,
     BUS_HOST_BYTES_MAX = 255,
     BUS_REASON_BYTES_MAX = 400,
@@ -99,6 +100,16 @@ struct bus_listener_address {
     uint16_t port;
 };
 
+/* Where clients that know no clusters reach a node: for its data, or to ask it as a Sentinel. */
+struct bus_plain_listeners {
+    uint32_t count;
+    struct bus_plain_address {
+        char host[BUS_HOST_BYTES_MAX + 1];
+        uint16_t port;
+        bool has_tls, is_sentinel;
+    } list[BUS_PLAIN_LISTENERS_MAX];
+};
+
 /* Where a node serves HTTP. */
 struct bus_http_address {
     char host[BUS_HOST_BYTES_MAX + 1]; /* "" and 0: nowhere */
@@ -134,8 +145,9 @@ struct bus_hello {
     uint16_t bus_port;
     uint32_t rules_version_min; /* since version 4, 0 from an older node: the oldest that it can apply */
     /* since version 5; 0 from an older node */
-    uint64_t process_id;    /* random, new with each start */
-    struct bus_state state; /* its index: the last entry on the disk, committed or not */
+    uint64_t process_id;              /* random, new with each start */
+    struct bus_state state;           /* its index: the last entry on the disk, committed or not */
+    struct bus_plain_listeners plain; /* since version 10; none from an older node */
 };
 
 enum bus_refusal {

@@ -7,6 +7,8 @@
  *     | u16 port
  *   | since version 4: u32 oldest rules
  *   | since version 5: u64 process | u64 term | u64 index | u64 log time
+ *   | since version 10: u8 plain listeners | { u8 flags (1 TLS, 2 Sentinel) | u8 host bytes | host
+ *     | u16 port }*
  *
  * A HELLO of a newer protocol version may be longer than ours: what follows is skipped here, and only here,
  * so that an old node can answer a new one with "version" instead of silence.
@@ -21,10 +23,28 @@
 enum {
     FLAG_JOINING = 1,
     FLAG_SNAPSHOT = 2,
+    FLAG_TLS = 1,
+    FLAG_SENTINEL = 2,
     HELLO_VERSION_WITH_ADDRESS = 2,
     HELLO_VERSION_WITH_RULES = 4,
     HELLO_VERSION_WITH_STATE = 5,
+    HELLO_VERSION_WITH_PLAIN = 10,
 };
+
+static void encode_plain(struct byte_buffer *out, const struct bus_plain_listeners *plain)
+{
+    assert(plain->count <= BUS_PLAIN_LISTENERS_MAX);
+    put_number(out, plain->count, 1);
+    for (uint32_t i = 0; i < plain->count; i++) {
+        const struct bus_plain_address *address = &plain->list[i];
+
+        put_number(out,
+                   (uint64_t)((address->has_tls ? FLAG_TLS : 0) | (address->is_sentinel ? FLAG_SENTINEL : 0)),
+                   1);
+        put_text(out, address->host, BUS_HOST_BYTES_MAX);
+        put_number(out, address->port, 2);
+    }
+}
 
 void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
 {
@@ -61,6 +81,29 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
         put_number(out, hello->process_id, 8);
         put_state(out, &hello->state);
     }
+    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN) {
+        encode_plain(out, &hello->plain);
+    }
+}
+
+static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain)
+{
+    plain->count = (uint32_t)take_number(cursor, 1);
+    if (plain->count > BUS_PLAIN_LISTENERS_MAX) {
+        return false;
+    }
+    for (uint32_t i = 0; i < plain->count; i++) {
+        struct bus_plain_address *address = &plain->list[i];
+        const uint64_t flags = take_number(cursor, 1);
+
+        address->has_tls = (flags & FLAG_TLS) != 0;
+        address->is_sentinel = (flags & FLAG_SENTINEL) != 0;
+        if ((flags & ~(uint64_t)(FLAG_TLS | FLAG_SENTINEL)) != 0 ||
+            !take_address(cursor, address->host, &address->port) || address->port == 0) {
+            return false;
+        }
+    }
+    return true;
 }
 
 static bool decode_hello_address(struct cursor *cursor, struct bus_hello *hello)
@@ -114,6 +157,9 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
     if (hello->protocol_version >= HELLO_VERSION_WITH_STATE) {
         hello->process_id = take_number(cursor, 8);
         take_state(cursor, &hello->state);
+    }
+    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN && !decode_plain(cursor, &hello->plain)) {
+        return false;
     }
     if (hello->rules_version_min > hello->rules_version) {
         return false;

@@ -132,6 +132,13 @@ void reply_bulk_text(struct reply *reply, const char *text)
     reply_bulk(reply, text, strlen(text));
 }
 
+void reply_unsigned_text(struct reply *reply, uint64_t number)
+{
+    char text[24];
+    (void)snprintf(text, sizeof text, "%llu", (unsigned long long)number);
+    reply_bulk_text(reply, text);
+}
+
 void reply_null(struct reply *reply)
 {
     reply_literal(reply, reply->protocol >= 3 ? "_\r\n" : "$-1\r\n");

@@ -32,8 +32,9 @@ void reply_error_format(struct reply *reply, const char *format, ...) __attribut
 void reply_integer(struct reply *reply, int64_t value);
 void reply_bulk(struct reply *reply, const void *bytes, size_t size);
 void reply_bulk_text(struct reply *reply, const char *text);
-void reply_null(struct reply *reply);       /* $-1 or _ */
-void reply_null_array(struct reply *reply); /* *-1 or _ */
+void reply_unsigned_text(struct reply *reply, uint64_t number); /* its digits, as a bulk */
+void reply_null(struct reply *reply);                           /* $-1 or _ */
+void reply_null_array(struct reply *reply);                     /* *-1 or _ */
 void reply_array(struct reply *reply, size_t count);
 void reply_map(struct reply *reply, size_t pairs); /* an array of 2 * pairs in RESP2 */
 void reply_set(struct reply *reply, size_t count);

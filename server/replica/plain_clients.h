@@ -10,6 +10,8 @@ struct replica;
 
 /* False: they are better off with another node. The runtime refuses new ones. */
 bool plain_clients_are_taken(const struct replica *replica);
+/* Those who only ask for the master are also taken while this node can name another one. */
+bool sentinel_clients_are_taken(const struct replica *replica);
 
 /* Once in a turn: sends away those that are there, if that has to be. */
 void plain_clients_tick(struct replica *replica);

@@ -120,7 +120,10 @@ struct replica_options {
     const struct bus_listener_address
         *listeners; /* copied; the names and announced addresses of the own client listeners */
     uint32_t listeners_count;
-    struct bus_http_address http; /* as it is announced */
+    struct bus_plain_listeners plain; /* as they are announced; their numbers follow those of `listeners` */
+    struct bus_http_address http;     /* as it is announced */
+    const char *sentinel_master_name; /* stays the caller's; needed only with plain listeners */
+    bool sentinel_is_open;            /* Sentinel's questions need no login */
 
     /* Random numbers from outside. */
     uint64_t seed;

@@ -72,7 +72,7 @@ static void on_timer(evutil_socket_t file, short what, void *context)
 static void close_doors(struct runtime *runtime)
 {
     admin_socket_close(&runtime->startup.admin);
-    for (uint32_t i = 0; i <= BUS_LISTENERS_MAX; i++) {
+    for (uint32_t i = 0; i <= CONFIG_LISTENERS_MAX; i++) {
         listener_stop(&runtime->listeners[i]);
     }
     if (runtime->http != NULL) {
@@ -432,7 +432,7 @@ struct runtime *runtime_create(struct config *config, bool asks, struct startup_
     runtime->signal_file = -1;
     runtime->log = (struct log){(enum replica_log_level)config->log_level,
                                 (enum log_format)config->log_format, config->id, STDERR_FILENO};
-    for (uint32_t i = 0; i <= BUS_LISTENERS_MAX; i++) {
+    for (uint32_t i = 0; i <= CONFIG_LISTENERS_MAX; i++) {
         runtime->listeners[i].file = -1;
     }
     if (!startup_begin(config, asks, &runtime->startup, problem)) {

@@ -11,7 +11,7 @@ static void on_accepted(void *context, int file, uint32_t number)
 
 static void start(struct runtime *runtime, int file)
 {
-    listener_start(&runtime->listeners[BUS_LISTENERS_MAX], &runtime->loop, file, BUS_LISTENERS_MAX,
+    listener_start(&runtime->listeners[CONFIG_LISTENERS_MAX], &runtime->loop, file, CONFIG_LISTENERS_MAX,
                    on_accepted, runtime);
 }
 
@@ -31,7 +31,7 @@ void runtime_stay_open_to_administrator(struct runtime *runtime)
     runtime->administrator_looked_ms = runtime->loop.now_ms;
     const int file = admin_socket_renew(&runtime->startup.admin);
     if (file >= 0) {
-        listener_stop(&runtime->listeners[BUS_LISTENERS_MAX]);
+        listener_stop(&runtime->listeners[CONFIG_LISTENERS_MAX]);
         start(runtime, file);
     }
 }

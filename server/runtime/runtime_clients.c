@@ -5,6 +5,8 @@
 #include "protected_mode.h"
 #include "socket.h"
 
+#include <string.h>
+
 void runtime_announce_listeners(const struct runtime *runtime,
                                 struct bus_listener_address announced[BUS_LISTENERS_MAX],
                                 struct replica_options *options)
@@ -12,11 +14,24 @@ void runtime_announce_listeners(const struct runtime *runtime,
     const struct config *config = runtime->config;
 
     options->listeners = announced;
-    for (uint32_t i = 0; i < config->listeners_count && !config->listeners[i].is_plain; i++) {
-        announced[i] = config->listeners[i].announced;
-        options->listeners_count++;
-        if (announced[i].port == 0) {
-            announced[i].port = socket_local_port(runtime->startup.client_files[i]);
+    options->sentinel_master_name = config->sentinel_master_name;
+    options->sentinel_is_open = config->sentinel_login == 0;
+    for (uint32_t i = 0; i < config->listeners_count; i++) {
+        const struct config_listener *listener = &config->listeners[i];
+        struct bus_listener_address address = listener->announced;
+
+        if (address.port == 0) {
+            address.port = socket_local_port(runtime->startup.client_files[i]);
+        }
+        if (listener->is_plain) {
+            struct bus_plain_address *plain = &options->plain.list[options->plain.count++];
+
+            *plain = (struct bus_plain_address){.port = address.port,
+                                                .has_tls = listener->is_encrypted,
+                                                .is_sentinel = listener->is_sentinel};
+            memcpy(plain->host, address.host, sizeof plain->host);
+        } else {
+            announced[options->listeners_count++] = address;
         }
     }
 }
@@ -50,12 +65,10 @@ void runtime_open_to_clients(struct runtime *runtime)
     runtime->connections.tls = runtime->tls;
     runtime->connections.back_up = on_backup;
     runtime->connections.context = runtime;
-    while (runtime->connections.plain_from < config->listeners_count &&
-           !config->listeners[runtime->connections.plain_from].is_plain) {
-        runtime->connections.plain_from++;
-    }
     runtime->clients_exist = true;
     for (uint32_t i = 0; i < config->listeners_count; i++) {
+        runtime->connections.plain_from += !config->listeners[i].is_plain;
+        runtime->connections.sentinel_from += !config->listeners[i].is_sentinel;
         listener_start(&runtime->listeners[i], &runtime->loop, startup->client_files[i], i,
                        on_client_accepted, runtime);
         startup->client_files[i] = -1;
@@ -70,10 +83,12 @@ void runtime_follow_plain_clients(struct runtime *runtime)
     bool has_changed = false;
 
     for (uint32_t i = runtime->connections.plain_from; i < config->listeners_count; i++) {
-        if (are_taken) {
-            has_changed |= listener_open_door(&runtime->listeners[i]);
+        const bool is_sentinel = config->listeners[i].is_sentinel;
+
+        if (are_taken || (is_sentinel && sentinel_clients_are_taken(runtime->loop.replica))) {
+            has_changed |= listener_open_door(&runtime->listeners[i]) && !is_sentinel;
         } else if (config->listeners[i].bind_port != 0) { /* a port that the system chose would be lost */
-            has_changed |= listener_close_door(&runtime->listeners[i]);
+            has_changed |= listener_close_door(&runtime->listeners[i]) && !is_sentinel;
         }
     }
     if (has_changed) {

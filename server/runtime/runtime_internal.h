@@ -42,8 +42,8 @@ struct runtime {
     struct tls_context *tls; /* in force; NULL: nothing speaks TLS */
     struct tls_time tls_time;
     struct connections connections;
-    struct listener listeners[BUS_LISTENERS_MAX + 1]; /* the last one is the administrator's */
-    uint64_t administrator_looked_ms;                 /* for the socket's place on the disk */
+    struct listener listeners[CONFIG_LISTENERS_MAX + 1]; /* the last one is the administrator's */
+    uint64_t administrator_looked_ms;                    /* for the socket's place on the disk */
     struct bus *bus;
     struct http_port *http; /* NULL: none is wanted */
     int signal_file;
@@ -58,7 +58,7 @@ struct runtime {
     uint64_t resident_bytes, resident_read_ms;
     struct node_view_process process;
     /* Where clients are listened to, for INFO; "": nobody has asked yet. */
-    char bind[BUS_LISTENERS_MAX * (BUS_HOST_BYTES_MAX + 1)];
+    char bind[CONFIG_LISTENERS_MAX * (BUS_HOST_BYTES_MAX + 1)];
     char setting_text[CONFIG_TEXT_BYTES_MAX]; /* for CONFIG GET */
 };
 

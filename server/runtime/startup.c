@@ -244,7 +244,7 @@ bool startup_begin(struct config *config, bool asks, struct startup *startup, st
 {
     *startup = (struct startup){.bus_file = -1, .admin.file = -1};
     *problem = (struct startup_problem){.code = REPLICA_EXIT_START};
-    for (uint32_t i = 0; i < BUS_LISTENERS_MAX; i++) {
+    for (uint32_t i = 0; i < CONFIG_LISTENERS_MAX; i++) {
         startup->client_files[i] = -1;
     }
     for (uint32_t i = 0; i < CONFIG_HTTP_LISTENERS_MAX; i++) {
@@ -269,7 +269,7 @@ static void close_file(int *file)
 
 void startup_end(struct startup *startup)
 {
-    for (uint32_t i = 0; i < BUS_LISTENERS_MAX; i++) {
+    for (uint32_t i = 0; i < CONFIG_LISTENERS_MAX; i++) {
         close_file(&startup->client_files[i]);
     }
     for (uint32_t i = 0; i < CONFIG_HTTP_LISTENERS_MAX; i++) {

@@ -20,7 +20,7 @@ struct startup {
     struct data_directory *directory;
     struct log_store *log;
     struct log_identity identity;
-    int client_files[BUS_LISTENERS_MAX];       /* listening sockets; -1: none, or taken over */
+    int client_files[CONFIG_LISTENERS_MAX];    /* listening sockets; -1: none, or taken over */
     int http_files[CONFIG_HTTP_LISTENERS_MAX]; /* the same */
     int bus_file;                              /* -1: a single node */
     struct admin_socket admin;

@@ -17,6 +17,7 @@
 #include "forwarding.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "sentinel_access.h"
 #include "transaction_walk.h"
 #include "user_change.h"
 #include "users_mark.h"
@@ -125,7 +126,7 @@ const char *access_refuses(struct replica_client *client, const struct command *
                            const struct argument *arguments, uint32_t count, enum rights_place place)
 {
     struct byte_buffer *error = &client->replica->sessions->access->error;
-    if (!client->access.is_limited) {
+    if (!client->access.is_limited || sentinel_access_is_free(client, command, arguments, count)) {
         return NULL;
     }
     if (client->access.account == NULL) {
@@ -153,7 +154,9 @@ bool access_allows(const struct replica_client *client, const struct command *co
     struct user_account *account = client->access.account;
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
     struct rights_denial denial;
-    return !client->access.is_limited || (user != NULL && may_run(user, command, arguments, count, &denial));
+    return !client->access.is_limited ||
+           (user != NULL && may_run(user, command, arguments, count, &denial)) ||
+           sentinel_access_is_free(client, command, arguments, count);
 }
 
 bool access_judge(struct replica_client *client, uint64_t number, const struct argument *arguments,

@@ -16,6 +16,7 @@
 #include "replica_state.h"
 #include "rules.h"
 #include "scripting.h"
+#include "sentinel_access.h"
 #include "statistics.h"
 
 #include <assert.h>
@@ -93,7 +94,7 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
                                 const struct command *command, const struct argument *arguments,
                                 uint32_t count, enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    if (command == NULL) {
+    if (command == NULL || (client->info.is_sentinel && !sentinel_access_knows(command))) {
         return command_unknown_error(arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
     }
     const char *error =

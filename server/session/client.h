@@ -104,6 +104,13 @@ struct pause {
     uint32_t clients_held; /* whose next request waits for its end */
 };
 
+/* What Sentinel's clients were told: see sentinel_events.c. */
+struct sentinel {
+    uint64_t told_id;      /* the master; 0: there was none yet */
+    bool has_named_itself; /* to somebody who asked since then, while it knew no leader */
+    uint64_t look_ms;      /* when the other members are looked at next */
+};
+
 /* All clients of this node. */
 struct sessions {
     struct argument_list arguments; /* of the request that is looked at */
@@ -118,6 +125,7 @@ struct sessions {
     struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
     struct replica_client *monitors_first;
     struct pause pause;
+    struct sentinel sentinel;
     uint64_t parked_next_ms;       /* when the time of the first parked command is over */
     uint64_t output_bytes;         /* replies of all clients that are not sent yet */
     uint64_t output_full_since_ms; /* since when there is no room for replies; 0: there is room */

@@ -7,6 +7,7 @@
 #include "login.h"
 #include "peers.h"
 #include "replica_state.h"
+#include "sentinel.h"
 #include "statistics.h"
 #include "versions.h"
 
@@ -36,7 +37,14 @@ void local_command_fill(struct replica_client *client, struct command_context *c
             view->is_plain = true;
             view->port = port == NULL ? 0 : (uint16_t)strtoul(port + 1, NULL, 10);
         }
+        if (client->info.is_sentinel) {
+            view->is_sentinel = true;
+            sentinel_fill_view(replica, &client->info, &view->sentinel);
+        }
         context->node = view;
+    } else if (context->command->opcode == COMMAND_OPCODE_SENTINEL) { /* the whole view walks all clients */
+        sentinel_fill_view(replica, &client->info, &replica->sessions->view.sentinel);
+        context->node = &replica->sessions->view;
     }
 }
 

@@ -38,9 +38,11 @@ void plain_clients_tick(struct replica *replica)
         return;
     }
     replica->plain_clients_look_ms = replica->now_ms + LOOK_AGAIN_MS;
+    const bool names_another = sentinel_clients_are_taken(replica);
     for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
          client = client->next) {
-        const bool stays = client->info.is_administrator || client->origin.process_id != 0;
+        const bool stays = client->info.is_administrator || client->origin.process_id != 0 ||
+                           (client->info.is_sentinel && names_another);
         if (client->info.is_plain && !stays && !client->closing) {
             client->closing = true;
             client_mark_ready(replica, client);

@@ -52,7 +52,7 @@ static const char *add(struct transaction *transaction, const struct command *co
 {
     struct byte_buffer *commands = &transaction->commands;
     const size_t size = command_codec_size(arguments + 1, count - 1);
-    if ((command->flags & COMMAND_ADMIN) != 0 ||
+    if ((command->flags & COMMAND_ADMIN) != 0 || command->opcode == COMMAND_OPCODE_SENTINEL ||
         ((command->flags & COMMAND_NO_AUTH) != 0 && logs_in(command, arguments, count))) {
         return abort_with(transaction, "ERR Command not allowed inside a transaction");
     }

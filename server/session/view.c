@@ -87,13 +87,6 @@ static struct queue_length queue_length(void *clients, const struct queue_name *
     return length;
 }
 
-/* 40 hex digits, the same on every node: the ids of cluster and node. */
-static void fill_hex_id(const struct replica *replica, uint64_t node_id, char hex_id[41])
-{
-    (void)snprintf(hex_id, 41, "%016" PRIx64 "%08" PRIx32 "%016" PRIx64, replica->identity.cluster_id[0],
-                   (uint32_t)replica->identity.cluster_id[1], node_id);
-}
-
 static void fill_progress(const struct raft_status *status, struct node_view_member *member)
 {
     static const char *const names[] = {
@@ -146,7 +139,7 @@ static void fill_member(const struct replica *replica, const struct peer *peer, 
 {
     memset(member, 0, sizeof *member);
     member->node_id = peer->member.node_id;
-    fill_hex_id(replica, member->node_id, member->hex_id);
+    peers_write_hex_id(replica, member->node_id, member->hex_id);
     const struct bus_listener_address *address = peers_client_address(replica, member->node_id, listener);
     if (address != NULL) {
         (void)snprintf(member->host, sizeof member->host, "%s", address->host);

@@ -28,6 +28,8 @@ enum {
     CONFIG_HIDDEN_PASSWORD_BYTES = 65,
     CONFIG_FILE_BYTES_MAX = 1024 * 1024,
     CONFIG_SETTINGS_MAX = 96,
+    CONFIG_LISTENERS_MAX = BUS_LISTENERS_MAX + BUS_PLAIN_LISTENERS_MAX,
+    CONFIG_MASTER_NAME_BYTES_MAX = 128,
     CONFIG_HTTP_LISTENERS_MAX = 2, /* one of them with TLS */
 };
 
@@ -36,8 +38,9 @@ struct config_listener {
     char bind_host[BUS_HOST_BYTES_MAX + 1]; /* "" : every address, IPv6 and IPv4 */
     uint16_t bind_port;                     /* 0: any free port (announced as it turns out) */
     struct bus_listener_address announced;  /* port 0: as bound */
-    bool is_plain;                          /* of `plain-listen` or `tls-plain-listen` */
-    bool is_encrypted;                      /* of `tls-listen` or `tls-plain-listen` */
+    bool is_plain;                          /* for clients that know no clusters */
+    bool is_sentinel;                       /* ... and only ask it as a Sentinel */
+    bool is_encrypted;                      /* of a setting that begins with `tls-` */
     bool is_only_here;                      /* see config_open_to_others() */
 };
 
@@ -54,7 +57,10 @@ struct config {
     char *join;
     char *listen;
     char *plain_listen;
-    char *admin_socket; /* "": in the data directory; "no": none */
+    char *sentinel_listen, *tls_sentinel_listen;
+    char *sentinel_master_name;
+    uint64_t sentinel_login; /* 0 no, 1 yes */
+    char *admin_socket;      /* "": in the data directory; "no": none */
     char *tls_listen;
     char *tls_plain_listen;
     char *http_listen, *tls_http_listen;
@@ -109,8 +115,8 @@ struct config {
     struct replica_member proposed;              /* with `id auto`: this node, as the settings alone see it */
     uint32_t cluster_count;
     struct replica_member cluster_members[RAFT_NODES_MAX]; /* with `id auto`: those of `cluster` */
-    uint32_t listeners_count; /* first `listen`, then `tls-listen`, and then the plain ones */
-    struct config_listener listeners[BUS_LISTENERS_MAX];
+    uint32_t listeners_count; /* first `listen` and `tls-listen`, then the plain ones, then Sentinel's */
+    struct config_listener listeners[CONFIG_LISTENERS_MAX];
     uint32_t http_listeners_count; /* first the one with TLS */
     struct config_listener http_listeners[CONFIG_HTTP_LISTENERS_MAX];
     char bus_bind_host[BUS_HOST_BYTES_MAX + 1];

@@ -1,4 +1,4 @@
-/* config_listeners.c: where clients connect: four lists of addresses taken apart, and two for HTTP. */
+/* config_listeners.c: where clients connect: six lists of addresses taken apart, and two for HTTP. */
 #include "config_internal.h"
 
 #include <string.h>
@@ -6,12 +6,14 @@
 
 static const struct kind {
     const char *setting;
-    bool is_plain, is_encrypted;
+    bool is_plain, is_sentinel, is_encrypted;
 } kinds[] = {
-    {"listen", false, false},
-    {"tls-listen", false, true},
-    {"plain-listen", true, false},
-    {"tls-plain-listen", true, true},
+    {.setting = "listen"},
+    {.setting = "tls-listen", .is_encrypted = true},
+    {.setting = "plain-listen", .is_plain = true},
+    {.setting = "tls-plain-listen", .is_plain = true, .is_encrypted = true},
+    {.setting = "sentinel-listen", .is_plain = true, .is_sentinel = true},
+    {.setting = "tls-sentinel-listen", .is_plain = true, .is_sentinel = true, .is_encrypted = true},
 };
 
 bool config_host_is_any(const char *host)
@@ -87,6 +89,22 @@ static bool parse_listener(const char *text, size_t size, struct config_listener
     return set_name(listener, name, name_size) && parse_addresses(text, end, listener);
 }
 
+/* One that listens on every interface is reached by the same host as the first of `listen`, unless that is
+ * for this machine only. */
+static bool parse_plain_listener(const struct config *config, const char *text, size_t size,
+                                 struct config_listener *listener)
+{
+    const struct config_listener *first = &config->listeners[0];
+    if (!parse_addresses(text, text + size, listener)) {
+        return false;
+    }
+    if (memchr(text, '@', size) == NULL && config_host_is_any(listener->bind_host) &&
+        config->listeners_count > 0 && !first->is_plain && !config_host_is_loopback(first->announced.host)) {
+        memcpy(listener->announced.host, first->announced.host, sizeof listener->announced.host);
+    }
+    return members_host_is_valid(listener->announced.host);
+}
+
 static bool binds_same(const struct config_listener *a, const struct config_listener *b)
 {
     return a->bind_port != 0 && a->bind_port == b->bind_port && strcmp(a->bind_host, b->bind_host) == 0;
@@ -107,8 +125,12 @@ static bool port_is_taken(const struct config *config, const struct config_liste
 static void add_listener(struct config *config, struct config_errors *errors, const char *setting,
                          const struct config_listener *listener)
 {
-    bool is_double = false;
+    const int alike_max = listener->is_plain ? BUS_PLAIN_LISTENERS_MAX : BUS_LISTENERS_MAX;
+    int alike = 0;
+    bool is_double = false, has_data = false;
     for (uint32_t i = 0; i < config->listeners_count; i++) {
+        alike += config->listeners[i].is_plain == listener->is_plain;
+        has_data |= config->listeners[i].is_plain;
         is_double |=
             !listener->is_plain && strcmp(config->listeners[i].announced.name, listener->announced.name) == 0;
     }
@@ -120,9 +142,12 @@ static void add_listener(struct config *config, struct config_errors *errors, co
         config_complain(config, errors, setting,
                         "there are two listeners with the name \"%s\"; give each its own: NAME=HOST:PORT.",
                         name + (listener->is_encrypted ? strlen(BUS_TLS_NAME_BEGIN) : 0));
-    } else if (config->listeners_count == BUS_LISTENERS_MAX) {
-        config_complain(config, errors, setting, "there are more than %d listeners, plain ones included.",
-                        BUS_LISTENERS_MAX);
+    } else if (alike == alike_max) {
+        config_complain(config, errors, setting, "there are more than %d listeners for clients that know %s.",
+                        alike_max, listener->is_plain ? "no clusters" : "clusters");
+    } else if (listener->is_sentinel && !has_data) {
+        config_complain(config, errors, setting,
+                        "a Sentinel names plain listeners: set plain-listen or tls-plain-listen too.");
     } else {
         config->listeners[config->listeners_count++] = *listener;
     }
@@ -133,18 +158,17 @@ static void finish_list(struct config *config, struct config_errors *errors, con
     const char *list = *config_text(config, config_find_setting(kind->setting)), *part;
     size_t size;
     while (config_next_part(&list, &part, &size)) {
-        struct config_listener listener = {.is_plain = kind->is_plain, .is_encrypted = kind->is_encrypted};
-        const bool is_right =
-            kind->is_plain ? config_parse_address(part, size, listener.bind_host, &listener.bind_port, 0)
-                           : parse_listener(part, size, &listener);
+        struct config_listener listener = {
+            .is_plain = kind->is_plain, .is_sentinel = kind->is_sentinel, .is_encrypted = kind->is_encrypted};
+        const bool is_right = kind->is_plain ? parse_plain_listener(config, part, size, &listener)
+                                             : parse_listener(part, size, &listener);
         if (is_right) {
             add_listener(config, errors, kind->setting, &listener);
         } else {
             config_complain(config, errors, kind->setting,
-                            kind->is_plain ? "\"%.*s\" is not of the form HOST:PORT."
-                                           : "\"%.*s\" is not of the form [NAME=]HOST:PORT[@HOST:PORT], e.g. "
-                                             "0.0.0.0:7000@node1.example.org:7000.",
-                            (int)size, part);
+                            "\"%.*s\" is not of the form %sHOST:PORT[@HOST:PORT], e.g. "
+                            "0.0.0.0:7000@node1.example.org:7000.",
+                            (int)size, part, kind->is_plain ? "" : "[NAME=]");
         }
     }
 }
@@ -175,6 +199,21 @@ static void finish_http(struct config *config, struct config_errors *errors, con
     }
 }
 
+/* It stands between blanks in events, and between commas in INFO. */
+static void check_master_name(struct config *config, struct config_errors *errors)
+{
+    const char *name = config->sentinel_master_name;
+    size_t size = 0;
+    while (name[size] > ' ' && name[size] <= '~' && name[size] != ',') {
+        size++;
+    }
+    if (size == 0 || name[size] != '\0' || size > CONFIG_MASTER_NAME_BYTES_MAX) {
+        config_complain(config, errors, "sentinel-master-name",
+                        "must be 1 to %d characters of ASCII, without blanks and commas.",
+                        CONFIG_MASTER_NAME_BYTES_MAX);
+    }
+}
+
 void config_finish_listeners(struct config *config, struct config_errors *errors)
 {
     if (config->tls_listen[0] != '\0' &&
@@ -184,6 +223,7 @@ void config_finish_listeners(struct config *config, struct config_errors *errors
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         finish_list(config, errors, &kinds[i]);
     }
+    check_master_name(config, errors);
     finish_http(config, errors, "tls-http-listen", true);
     finish_http(config, errors, "http-listen", false);
     if (config->listeners_count == 0 && errors->count == 0) {

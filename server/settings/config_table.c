@@ -71,9 +71,21 @@ const struct setting config_settings[] = {
      "Where clients connect; up to 4, separated by commas or given one by one. After @: the address that "
      "redirects name. Without it they name the address itself, or the machine's name when it listens on "
      "every interface. A redirect names the leader's listener of the same NAME (\"client\" unless set)."},
-    {GROUP_CLIENTS, "plain-listen", SETTING_LIST, AT(plain_listen), "", 0, 0, NULL, "HOST:PORT",
+    {GROUP_CLIENTS, "plain-listen", SETTING_LIST, AT(plain_listen), "", 0, 0, NULL, "HOST:PORT[@HOST:PORT]",
      "Where clients connect that know no clusters: for them each node is one Redis server with all the data. "
-     "Their writes go to the leader by themselves, and their connections outlive it."},
+     "Their writes go to the leader by themselves, and their connections outlive it. After @: the address "
+     "that Sentinel's clients are told. Without it they are told the address itself; for every interface, "
+     "the host that `listen` tells, or the machine's name."},
+    {GROUP_CLIENTS, "sentinel-listen", SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]",
+     "Where clients ask this node as a Sentinel, and get no data; the usual port is 26379. Plain listeners "
+     "answer the same questions. Up to 8 of both together. Clients of the second one in this list are told "
+     "of the second of `plain-listen`, and so on."},
+    {GROUP_CLIENTS, "sentinel-master-name", SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0, NULL,
+     "NAME", "The name by which Sentinel's clients ask for this cluster; the same on all nodes."},
+    {GROUP_CLIENTS, "sentinel-login", SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices, "yes|no",
+     "no: everybody may ask `SENTINEL` for the addresses of the nodes, and hear of changes at "
+     "`sentinel-listen`, without a password. For clients that have none for their sentinels."},
     {GROUP_CLIENTS, "http-listen", SETTING_TEXT, AT(http_listen), "", 0, 0, NULL, "[HOST:]PORT[@HOST:PORT]",
      "Where browsers see the state of the cluster, and Prometheus and orchestrators that of this node. "
      "Empty: nowhere. Without a host: for this machine only. After @: the address that the other nodes "
@@ -125,8 +137,12 @@ const struct setting config_settings[] = {
     {GROUP_TLS, "tls-listen", SETTING_LIST, AT(tls_listen), "", 0, 0, NULL, "[NAME=]HOST:PORT[@HOST:PORT]",
      "As `listen`, with TLS. Redirects from here name listeners with TLS. Where this is set and `listen` is "
      "not, there is no port without TLS."},
-    {GROUP_TLS, "tls-plain-listen", SETTING_LIST, AT(tls_plain_listen), "", 0, 0, NULL, "HOST:PORT",
-     "As `plain-listen`, with TLS."},
+    {GROUP_TLS, "tls-plain-listen", SETTING_LIST, AT(tls_plain_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]", "As `plain-listen`, with TLS."},
+    {GROUP_TLS, "tls-sentinel-listen", SETTING_LIST, AT(tls_sentinel_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]",
+     "As `sentinel-listen`, with TLS. Each of the two names plain listeners of its own kind, and the others "
+     "if there are none."},
     {GROUP_TLS, "tls-http-listen", SETTING_TEXT, AT(tls_http_listen), "", 0, 0, NULL,
      "[HOST:]PORT[@HOST:PORT]", "As `http-listen`, with TLS. Nobody is asked for a certificate there."},
     {GROUP_TLS, "tls-cert-file", SETTING_PATH, AT(tls_cert_file), "", 0, 0, NULL, "FILE",

@@ -137,7 +137,7 @@ static void find_open_ports(const struct config *config, bool has_password, conf
     const char *danger = bus_is_open ? config_bus_danger(config) : NULL;
 
     for (uint32_t i = 0; i < config->listeners_count && serves_all; i++) {
-        if (!config_host_is_loopback(config->listeners[i].bind_host) &&
+        if (!config->listeners[i].is_sentinel && !config_host_is_loopback(config->listeners[i].bind_host) &&
             !config_needs_certificate(config, i)) {
             warn(context, "clients-unprotected",
                  "this node has no password: unless ACL has given the default user one, whoever reaches the "

@@ -41,6 +41,7 @@ struct client_info {
     struct selection selection;
     bool readonly;         /* READONLY was sent: may read from a follower */
     bool is_plain;         /* it came by a plain listener: this node is one Redis server for it */
+    bool is_sentinel;      /* ... by one for Sentinel's clients: it gets no data */
     bool is_administrator; /* it came by the administrator's socket, and may do everything */
     const char *user;      /* as whom it is logged in; NULL: nobody told */
     bool is_stranger;      /* it has to log in first */

@@ -4,6 +4,7 @@
 #define NODE_VIEW_H
 
 #include "client_info.h"
+#include "sentinel_view.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -186,7 +187,9 @@ struct node_view {
     const char *bind;        /* addresses where clients are listened to, separated by blanks */
     uint16_t port;           /* client port of the client's listener, announced */
     uint16_t bus_port;
-    bool is_plain; /* for a client that takes this node for one Redis server */
+    bool is_plain;                 /* for a client that takes this node for one Redis server */
+    bool is_sentinel;              /* ... or for a Sentinel */
+    struct sentinel_view sentinel; /* for such a client; the command SENTINEL gets nothing but this */
     /* consensus */
     const char *role; /* raft_role_name(), "forming" before the cluster is formed */
     uint64_t term;

@@ -38,6 +38,8 @@ REQUESTS = """
     raft add 1 somewhere:1 | raft address 99 somewhere:1 | raft backup | raft help | raft promote 99 | raft remove 99
     raft replace 99 98 somewhere:1 | raft status | raft transfer 99
     randomkey | readonly | readwrite | rename KEY KEY | renamenx KEY KEY | reset | restore KEY 0 a | role
+    sentinel ckquorum mymaster | sentinel get-master-addr-by-name mymaster | sentinel help | sentinel master mymaster
+    sentinel masters | sentinel myid | sentinel replicas mymaster | sentinel sentinels mymaster | sentinel slaves mymaster
     scan 0 | script debug no | script exists a | script flush | script help | script kill | script load return~1 | select 0
     set KEY 1 | setbit KEY 1 1 | setex KEY 100 1 | setnx KEY 1 | setrange KEY 0 1 | slowlog get | slowlog help | slowlog len
     slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1

@@ -12,22 +12,23 @@ USERS = {"application": ("~*", "+@all", "-@admin", "-@dangerous", "+info"), "ope
 
 
 class SecuredCluster(Cluster):
-    """With `plain`, node.plain_port is one by TLS too."""
+    """With `plain`, node.plain_port is one by TLS too, and so is a listener for Sentinel's clients."""
 
-    def __init__(self, **options):
+    def __init__(self, configure=None, **options):
         self.certificates = tempfile.TemporaryDirectory(prefix="kvd-test-", dir=test_directory_root())
         self.authority = Authority(self.certificates.name)
-        super().__init__(configure=self._secure, **options)
+        super().__init__(configure=configure, **options)
+        self._secure()
 
-    def _secure(self, _):
-        certificate, key = self.authority.issue("node")
+    def _secure(self):
+        certificate, key = self.authority.issue("node", sorted({"localhost", *(node.host for node in self.nodes)}))
         for node in self.nodes:
             node.is_closed = True
             node.settings.update({
                 "listen": None, "tls-listen": node.address, "tls-cert-file": certificate, "tls-key-file": key,
                 "tls-ca-cert-file": self.authority.file, "tls-auth-clients": "no"})
-            if "plain-listen" in node.settings:
-                node.settings["tls-plain-listen"] = node.settings.pop("plain-listen")
+            for name in node.settings.keys() & {"plain-listen", "sentinel-listen"}:
+                node.settings["tls-" + name] = node.settings.pop(name)
 
     def start(self):
         super().start()

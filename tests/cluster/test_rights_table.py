@@ -13,9 +13,11 @@ from certificates import Authority
 from http_port import ask, login, open_http_ports, open_https_ports
 from kvd_cluster import EXIT_REFUSED, REPOSITORY, STEADY, Cluster, free_ports, kvd_binary, release_ports, run_kvd
 from resp import Connection, ErrorReply, make_tls
+from sentinels import listen_as_sentinels
 
 pytestmark = pytest.mark.without_tls
 CLIENT_PORTS = ("listen", "plain-listen", "tls-listen", "tls-plain-listen")
+SENTINEL_PORTS = ("sentinel-listen", "tls-sentinel-listen")
 # After these, a connection is not what it was.
 CHANGES_CONNECTION = re.compile(r"auth|hello|quit|reset|multi|monitor|client\|reply|raft\|backup")
 WRONG_REQUEST = re.compile("ERR (wrong number|syntax error|unknown (sub)?command)", re.IGNORECASE)
@@ -48,7 +50,7 @@ class Secured(Cluster):
     def __init__(self, authority):
         self.authority = authority
         self.certificate = authority.issue("node")
-        self.tls_ports = free_ports(6)
+        self.tls_ports = free_ports(9)
         super().__init__(3, {**STEADY, "cluster-secret": "0123456789abcdef", "tls-replication": "yes", "tls-auth-clients": "optional",
                              "tls-cert-file": self.certificate[0], "tls-key-file": self.certificate[1],
                              "tls-ca-cert-file": authority.file}, plain=True, configure=self._configure)
@@ -56,13 +58,15 @@ class Secured(Cluster):
     def _configure(self, _):
         open_http_ports(self)
         open_https_ports(self)
-        for node, port, plain_port in zip(self.nodes, self.tls_ports, self.tls_ports[3:]):
+        listen_as_sentinels(self)
+        for node, port, plain_port, sentinel_port in zip(self.nodes, self.tls_ports, self.tls_ports[3:], self.tls_ports[6:]):
             node.is_closed = True
             node.addresses = {"listen": node.address, "plain-listen": "127.0.0.1:%d" % node.plain_port,
                               "tls-listen": "127.0.0.1:%d" % port, "tls-plain-listen": "127.0.0.1:%d" % plain_port,
+                              "sentinel-listen": node.sentinel_address, "tls-sentinel-listen": "127.0.0.1:%d" % sentinel_port,
                               "bus-listen": "127.0.0.1:%d" % node.bus_port,
                               "admin-socket": os.path.join(node.directory, "admin.sock")}
-            node.settings.update({name: node.addresses[name] for name in CLIENT_PORTS if name.startswith("tls")})
+            node.settings.update({name: node.addresses[name] for name in CLIENT_PORTS + SENTINEL_PORTS if name.startswith("tls")})
 
     def close(self, check=True):
         super().close(check)
@@ -146,6 +150,7 @@ WHO = {"nobody": None, "a user": "shop", "the administrator": "default", "a memb
 LOGS_IN, FOLLOWS_RULES, DOES_ALL, STAYS_OUT, GETS_DATA, SEES_READINESS, SEES_STATE = (
     "may log in", "may do what his rules say", "may do everything", "is not let in", "gets all data", "sees if a node is ready",
     "may see the state of the cluster")
+ASKS = "may ask for the master"
 
 
 def try_client_port(cluster, port, who):
@@ -154,6 +159,14 @@ def try_client_port(cluster, port, who):
         found = LOGS_IN if may(client, "auth", "") else STAYS_OUT
     else:
         found = DOES_ALL if may(client, "acl|list", "") else FOLLOWS_RULES
+    client.close()
+    return found
+
+
+def try_sentinel_port(cluster, port, who):
+    client = Client(cluster, port, WHO[who])
+    assert client.ask("get", "shop:a").startswith("ERR unknown command")
+    found = ASKS if may(client, "sentinel|masters", "") else LOGS_IN if may(client, "auth", "") else STAYS_OUT
     client.close()
     return found
 
@@ -206,7 +219,8 @@ def try_http(cluster, port, who):
     return {(200, 200): SEES_STATE, (200, 401): SEES_READINESS}[tuple(codes)]
 
 
-TRIES = {**dict.fromkeys(CLIENT_PORTS, try_client_port), "admin-socket": try_admin_socket, "bus-listen": try_bus,
+TRIES = {**dict.fromkeys(CLIENT_PORTS, try_client_port), **dict.fromkeys(SENTINEL_PORTS, try_sentinel_port),
+         "admin-socket": try_admin_socket, "bus-listen": try_bus,
          "http-listen": try_http, "tls-http-listen": try_http}
 
 

@@ -21,9 +21,12 @@ struct cluster_client *cluster_connect(struct cluster_node *node, uint32_t liste
     assert_true(node->running && !node->paused);
     struct cluster_client *client = calloc(1, sizeof *client);
     assert_non_null(client);
+    const struct bus_plain_listeners *plain = &replica_options(node->replica)->plain;
+    const uint32_t number = listener - CLUSTER_LISTENERS;
     struct client_info info = {.id = ++cluster->next_client_id,
                                .listener = listener,
-                               .is_plain = listener >= CLUSTER_ADMIN_LISTENER,
+                               .is_plain = listener >= CLUSTER_ADMIN_LISTENER || number < plain->count,
+                               .is_sentinel = number < plain->count && plain->list[number].is_sentinel,
                                .is_administrator = listener == CLUSTER_ADMIN_LISTENER};
     (void)snprintf(info.address, sizeof info.address, "10.0.0.1:%u", (unsigned)info.id);
     static const struct resp_limits limits = {64 << 10, 1 << 20, 16 << 20, 16 << 20, 0};

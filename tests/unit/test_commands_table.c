@@ -90,6 +90,7 @@ static const struct {
     {314, "monitor"},
     {401, "ping"},
     {313, "acl"},
+    {330, "sentinel"},
     {402, "echo"},
     {403, "hello"},
     {404, "auth"},

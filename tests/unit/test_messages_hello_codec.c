@@ -34,6 +34,66 @@ static void a_hello_comes_back_whole(void **state)
     byte_buffer_deinit(&frame);
 }
 
+static void plain_listeners_are_told_from_version_10_on(void **state)
+{
+    struct bus_message sent = bus_frame_hello(), got;
+    struct byte_buffer frame = bus_frame_encode(sent);
+
+    (void)state;
+    assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
+    assert_int_equal(got.hello.plain.count, 2);
+    assert_false(got.hello.plain.list[0].has_tls || got.hello.plain.list[0].is_sentinel);
+    assert_true(got.hello.plain.list[1].has_tls && got.hello.plain.list[1].is_sentinel);
+    assert_string_equal(got.hello.plain.list[1].host, "asked1");
+    assert_int_equal(got.hello.plain.list[1].port, 26379);
+    byte_buffer_deinit(&frame);
+    sent.hello.protocol_version = 9;
+    frame = bus_frame_encode(sent);
+    assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
+    assert_int_equal(got.hello.plain.count, 0);
+    byte_buffer_deinit(&frame);
+}
+
+static void strange_plain_listeners_are_refused(void **state)
+{
+    static const struct {
+        int before_host;
+        uint8_t value;
+    } changes[] = {{3, BUS_PLAIN_LISTENERS_MAX + 1}, {3, 3}, {2, 4}, {0, '\n'}}; /* count, flags, host */
+
+    (void)state;
+    for (size_t i = 0; i < sizeof changes / sizeof *changes; i++) {
+        struct byte_buffer frame = bus_frame_encode(bus_frame_hello());
+        uint8_t *host =
+            memmem(bus_frame_body(&frame), byte_buffer_size(&frame) - BUS_FRAME_HEADER_BYTES, "plain1", 6);
+
+        assert_non_null(host);
+        *(host - changes[i].before_host) = changes[i].value;
+        bus_frame_expect_refused(&frame);
+    }
+}
+
+/* Older nodes take no more than 4096 bytes from one who has not been accepted yet. */
+static void the_longest_hello_fits_into_a_handshake(void **state)
+{
+    struct bus_message sent = bus_frame_hello();
+    struct bus_hello *hello = &sent.hello;
+
+    (void)state;
+    memset(hello->bus_host, 'h', BUS_HOST_BYTES_MAX);
+    for (hello->listeners_count = 0; hello->listeners_count < BUS_LISTENERS_MAX; hello->listeners_count++) {
+        memset(hello->listeners[hello->listeners_count].name, 'n', BUS_NAME_BYTES_MAX);
+        memset(hello->listeners[hello->listeners_count].host, 'h', BUS_HOST_BYTES_MAX);
+    }
+    for (hello->plain.count = 0; hello->plain.count < BUS_PLAIN_LISTENERS_MAX; hello->plain.count++) {
+        memset(hello->plain.list[hello->plain.count].host, 'h', BUS_HOST_BYTES_MAX);
+    }
+    struct byte_buffer frame = bus_frame_encode(sent);
+
+    assert_in_range(byte_buffer_size(&frame), 3000, 4096);
+    byte_buffer_deinit(&frame);
+}
+
 /* It says nothing of rules but the newest. */
 static void a_hello_of_version_3_is_understood(void **state)
 {
@@ -137,6 +197,9 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_hello_comes_back_whole),
+        cmocka_unit_test(plain_listeners_are_told_from_version_10_on),
+        cmocka_unit_test(strange_plain_listeners_are_refused),
+        cmocka_unit_test(the_longest_hello_fits_into_a_handshake),
         cmocka_unit_test(a_hello_of_version_1_is_understood),
         cmocka_unit_test(a_hello_of_version_3_is_understood),
         cmocka_unit_test(a_hello_whose_oldest_rules_are_newer_than_its_newest_is_refused),

@@ -1,0 +1,193 @@
+/* sentinel.c: which node Sentinel's clients are told to use.
+ *
+ * Each plain listener serves everything, so no answer can lose a write: the leader is only the shortest way.
+ * What matters is that the node which is named serves. So this node names
+ *
+ * - the leader, while it hears of it;
+ * - else itself: commands wait here for the next leader, and a dead one would cost the client errors;
+ * - another member, once it sends its plain clients away (plain_clients.c). Clients take the first answer
+ *   that they get, and several give up after a nil or an error.
+ */
+#include "sentinel.h"
+
+#include "client.h"
+#include "membership.h"
+#include "peers.h"
+#include "plain_clients.h"
+#include "replica_state.h"
+
+enum { GUESS_MS = 1000 }; /* for so long one guess is named */
+
+/* ---- addresses ----------------------------------------------------------------------------------- */
+
+/* Of a peer that has not said hello there are none. */
+static const struct bus_plain_listeners *listeners_of(const struct replica *replica, const struct peer *peer)
+{
+    return peer->is_self ? &replica->options.plain : &peer->hello.plain;
+}
+
+static bool are_alike(const struct bus_plain_address *one, bool is_sentinel, bool has_tls)
+{
+    return one->is_sentinel == is_sentinel && one->has_tls == has_tls;
+}
+
+/* Of those of one kind, the one at this place, or the last. NULL: there is none. */
+static const struct bus_plain_address *find_alike(const struct bus_plain_listeners *plain, bool is_sentinel,
+                                                  bool has_tls, uint32_t place)
+{
+    const struct bus_plain_address *found = NULL;
+    for (uint32_t i = 0, seen = 0; i < plain->count && seen <= place; i++) {
+        if (are_alike(&plain->list[i], is_sentinel, has_tls)) {
+            found = &plain->list[i];
+            seen++;
+        }
+    }
+    return found;
+}
+
+/* A client is told of listeners like the one that it came by, and at the same place among them: that is the
+ * same network. The administrator counts as a client of the first one. */
+static const struct bus_plain_address *find_address(const struct replica *replica,
+                                                    const struct client_info *client, const struct peer *peer,
+                                                    enum sentinel_role role)
+{
+    const struct bus_plain_listeners *own = &replica->options.plain;
+    const uint32_t number = client->listener - replica->options.listeners_count;
+    const struct bus_plain_address *door = &own->list[number < own->count ? number : 0];
+    uint32_t place = 0;
+    for (const struct bus_plain_address *before = own->list; before < door; before++) {
+        place += are_alike(before, door->is_sentinel, door->has_tls);
+    }
+    if (role == SENTINEL_FOR_QUESTIONS) {
+        return find_alike(listeners_of(replica, peer), door->is_sentinel, door->has_tls, place);
+    }
+    /* Some clients can use TLS for data and not for sentinels. */
+    const bool has_tls = find_alike(own, false, door->has_tls, 0) != NULL ? door->has_tls : !door->has_tls;
+    return find_alike(listeners_of(replica, peer), false, has_tls, place);
+}
+
+bool sentinel_can_name(const struct replica *replica, const struct peer *peer)
+{
+    return listeners_of(replica, peer)->count > 0 && (peer->standing == PEER_MEMBER || peer->is_self);
+}
+
+bool sentinel_is_down(const struct replica *replica, const struct peer *peer)
+{
+    return peer->is_self ? !plain_clients_are_taken(replica)
+                         : !(peer->dialled || peer->accepted) || peers_has_failed(replica, peer);
+}
+
+bool sentinel_describe(const struct replica *replica, const struct client_info *client,
+                       const struct peer *peer, enum sentinel_role role, struct sentinel_view_node *node)
+{
+    const struct bus_plain_address *address = find_address(replica, client, peer, role);
+    if (address == NULL) {
+        return false;
+    }
+    *node = (struct sentinel_view_node){
+        .host = address->host,
+        .port = address->port,
+        .is_down = sentinel_is_down(replica, peer),
+        .silent_ms = peer->is_self ? 0 : replica->now_ms - peer->heard_ms,
+        .applied_index = !peer->is_self         ? peer->vitals.said.applied_index
+                         : replica->map == NULL ? 0
+                                                : map_get_meta(replica->map)->applied_index,
+    };
+    peers_write_hex_id(replica, peer->member.node_id, node->hex_id);
+    return true;
+}
+
+/* ---- the master ---------------------------------------------------------------------------------- */
+
+static bool votes(const struct replica *replica, const struct peer *peer)
+{
+    return replica->raft != NULL && membership_is_voter(replica, peer->member.node_id);
+}
+
+/* This node cannot know which of the others serve. But a majority of them has one among the first few: of
+ * three voters that is the first, of five one of two. These take turns, so that a client which asks again
+ * finds it. NULL: it knows of no other. */
+static const struct peer *guess(const struct replica *replica)
+{
+    const struct peer *others[PEERS_MAX];
+    uint32_t count = 0, voters = 0;
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        voters += votes(replica, peer);
+        if (!peer->is_self && votes(replica, peer) && sentinel_can_name(replica, peer)) {
+            others[count++] = peer;
+        }
+    }
+    const uint32_t enough =
+        voters - votes(replica, peers_find_const(replica, replica->options.node_id)) - voters / 2;
+    const uint32_t few = enough == 0 ? 1 : enough;
+    return count == 0 ? NULL : others[replica->now_ms / GUESS_MS % (few < count ? few : count)];
+}
+
+bool sentinel_clients_are_taken(const struct replica *replica)
+{
+    return plain_clients_are_taken(replica) || guess(replica) != NULL;
+}
+
+const struct peer *sentinel_master(const struct replica *replica)
+{
+    const struct peer *other = !plain_clients_are_taken(replica) ? guess(replica)
+                               : replica->raft != NULL && replica_has_fresh_leader(replica)
+                                   ? peers_find_const(replica, raft_leader(replica->raft))
+                                   : NULL;
+    return other != NULL && sentinel_can_name(replica, other)
+               ? other
+               : peers_find_const(replica, replica->options.node_id);
+}
+
+/* ---- the view ------------------------------------------------------------------------------------ */
+
+static void fill_others(const struct replica *replica, const struct client_info *client,
+                        const struct peer *master, struct sentinel_view *view)
+{
+    uint32_t voters = 0;
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        voters += votes(replica, peer);
+        view->voters_up += votes(replica, peer) && (peer->is_self || !sentinel_is_down(replica, peer));
+        if (!sentinel_can_name(replica, peer)) {
+            continue;
+        }
+        if (peer != master && view->replicas_count < SENTINEL_VIEW_NODES_MAX) {
+            view->replicas_count += sentinel_describe(replica, client, peer, SENTINEL_FOR_DATA,
+                                                      &view->replicas[view->replicas_count]);
+        }
+        if (!peer->is_self && view->sentinels_count < SENTINEL_VIEW_NODES_MAX) {
+            view->sentinels_count += sentinel_describe(replica, client, peer, SENTINEL_FOR_QUESTIONS,
+                                                       &view->sentinels[view->sentinels_count]);
+        }
+    }
+    view->quorum = voters / 2 + 1;
+}
+
+void sentinel_fill_view(struct replica *replica, const struct client_info *client, struct sentinel_view *view)
+{
+    *view = (struct sentinel_view){0};
+    if (!client->is_plain || replica->options.plain.count == 0) {
+        return;
+    }
+    const struct peer *master = sentinel_master(replica);
+    if (!sentinel_describe(replica, client, master, SENTINEL_FOR_DATA, &view->master)) {
+        master = peers_find_const(
+            replica, replica->options.node_id); /* the other has none with TLS, or none without */
+        const bool has_listener =
+            sentinel_describe(replica, client, master, SENTINEL_FOR_DATA, &view->master);
+        assert(has_listener);
+    }
+    view->master.is_down = false; /* else clients do not try it */
+    view->name = replica->options.sentinel_master_name;
+    peers_write_hex_id(replica, replica->options.node_id, view->own_hex_id);
+    view->term = replica->seen.term;
+    view->election_timeout_ms = replica->options.election_timeout_ms;
+    view->down_after_ms = PEER_SILENCE_MS + view->election_timeout_ms;
+    view->is_open = replica->options.sentinel_is_open;
+    view->has_leader = replica->leaderless_since_ms == 0;
+    fill_others(replica, client, master, view);
+    replica->sessions->sentinel.has_named_itself |=
+        master->is_self && sentinel_master(replica) == master && replica->seen.role != RAFT_LEADER;
+}

@@ -1,0 +1,13 @@
+/* sentinel_access.h: what Sentinel's clients may ask. See sentinel_access.c. */
+#ifndef SENTINEL_ACCESS_H
+#define SENTINEL_ACCESS_H
+
+#include "client.h"
+
+/* The command is known at a listener for Sentinel's clients. */
+bool sentinel_access_knows(const struct command *command);
+/* The client may run it, whatever the users say. */
+bool sentinel_access_is_free(const struct replica_client *client, const struct command *command,
+                             const struct argument *arguments, uint32_t count);
+
+#endif

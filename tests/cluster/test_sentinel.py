@@ -1,0 +1,113 @@
+"""Nodes that are asked as Sentinels: their answers beside those of Redis, their addresses, and what their subscribers hear. Real clients
+are in tests/applications, and nodes that are cut off in tests/unit/test_session_sentinel.c too."""
+
+import contextlib
+import os
+
+import pytest
+
+from kvd_cluster import EXIT_USAGE, STEADY, Cluster, free_ports, run_kvd, spawn, wait_until
+from redis_reference import RedisReference
+from resp import Connection, ConnectionLost, ErrorReply
+from sentinels import listen_as_sentinels, named
+
+
+def sentinel_cluster(**settings):
+    return Cluster(plain=True, configure=listen_as_sentinels, settings={**STEADY, **settings})
+
+
+@pytest.fixture(scope="module")
+def sentinels():
+    with sentinel_cluster() as cluster:
+        yield cluster
+
+
+@contextlib.contextmanager
+def redis_sentinel(directory, master):
+    port, = free_ports(1)
+    path = os.path.join(directory, "sentinel-%d.conf" % port)
+    with open(path, "w", encoding="ascii") as file:
+        file.write("bind 127.0.0.1\nport %d\ndir %s\nsentinel monitor mymaster 127.0.0.1 %d 2\n" % (port, directory, master.port))
+    process = spawn(["redis-server", path, "--sentinel"], path + ".log")
+
+    def connect():
+        with contextlib.suppress(ConnectionLost):
+            return Connection("127.0.0.1:%d" % port)
+
+    try:
+        with wait_until(connect, 30, "Redis' Sentinel") as connection:
+            yield connection
+    finally:
+        process.kill()
+        process.wait()
+
+
+def form(reply):
+    """What does not depend on the cluster: types, errors, and the names of fields in their order."""
+    if isinstance(reply, list) and reply[:1] in ([b"name"], [b"server"]):
+        return "flat", form(dict(zip(reply[::2], reply[1::2])))
+    if isinstance(reply, dict):
+        return [(name, value if name in (b"flags", b"mode", b"role-reported") else type(value)) for name, value in reply.items()]
+    if isinstance(reply, list):
+        return [form(item) for item in (reply if isinstance(reply[0], bytes) else reply[:1])]
+    return reply if isinstance(reply, ErrorReply) else type(reply)
+
+
+QUESTIONS = ["SENTINEL masters", "SENTINEL myid", "SENTINEL", "SENTINEL master", "SENTINEL nothing", "ROLE", "PING", "GET a", "SELECT 0",
+             *("SENTINEL %s %s" % (question, name) for name in ("mymaster", "MYMASTER", "other")
+               for question in ("master", "replicas", "slaves", "sentinels", "get-master-addr-by-name", "ckquorum"))]
+
+
+@pytest.mark.without_tls
+def test_answers_have_the_form_of_those_of_redis(sentinels, scratch):
+    with RedisReference(scratch) as master, RedisReference(scratch) as replica:
+        with Connection(master.address) as first, Connection(replica.address) as second:
+            assert first.command("CONFIG", "SET", "repl-diskless-sync-delay", 0) == second.command("REPLICAOF", "127.0.0.1", master.port)
+            wait_until(lambda: b"state=online" in first.command("INFO", "replication"), 30, "Redis' replica")
+        with redis_sentinel(scratch, master) as theirs, redis_sentinel(scratch, master), \
+                Connection(sentinels.nodes[0].sentinel_address) as ours:
+            wait_until(lambda: all(any(table[9] == flags for table in theirs.command("SENTINEL", question, "mymaster"))
+                                   for question, flags in (("replicas", b"slave"), ("sentinels", b"sentinel"))), 60, "them to meet")
+            for question in ["HELLO 2", *QUESTIONS, "HELLO 3", *QUESTIONS]:
+                assert form(ours.command(*question.split())) == form(theirs.command(*question.split())), question
+
+
+@pytest.mark.tls
+def test_every_node_names_the_plain_listener_of_the_leader(sentinels):
+    leader = sentinels.wait_for_leader()
+    for node in sentinels.nodes:
+        for address in (node.plain_address, node.sentinel_address):
+            with Connection(address) as connection:
+                wait_until(lambda: named(connection) == leader.plain_address, 30, "the leader's address")
+
+
+def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
+    """Node 1 is told what to say. Node 2 listens everywhere, and says the host of `listen`."""
+    def configure(cluster):
+        listen_as_sentinels(cluster)
+        first, second = cluster.nodes
+        first.settings["plain-listen"] += "@one.example.org:6379"
+        first.settings["sentinel-listen"] += "@one.example.org:26379"
+        second.listeners = second.address + "@two.example.org:7000"
+        second.settings["plain-listen"] = "0.0.0.0:%d" % second.plain_port
+
+    with Cluster(2, {**STEADY, "sentinel-master-name": "shop", "protected-mode": "yes"}, plain=True, configure=configure) as cluster, \
+            Connection(cluster.nodes[1].sentinel_address) as connection:
+        replica, = connection.command("SENTINEL", "replicas", "shop")
+        assert {named(connection, "shop"), replica[1].decode()} == {"one.example.org:6379", "two.example.org:%d" % cluster.nodes[1].plain_port}
+        other, = connection.command("SENTINEL", "sentinels", "shop")
+        assert other[2:6] == [b"ip", b"one.example.org", b"port", b"26379"]
+        assert connection.command("SENTINEL", "get-master-addr-by-name", "mymaster") is None
+
+
+@pytest.mark.parametrize("flags, words", [
+    ("--sentinel-listen=127.0.0.1:1", "set plain-listen or tls-plain-listen too"),
+    ("--plain-listen=127.0.0.1:1 --sentinel-listen=127.0.0.1:1", "has port 1 already"),
+    ("--plain-listen=127.0.0.1:1@0.0.0.0:1", "is not of the form HOST:PORT[@HOST:PORT]"),
+    ("--plain-listen=127.0.0.1:1 --tls-sentinel-listen=127.0.0.1:2", "tls-cert-file"),
+    ("--plain-listen=" + ",".join("127.0.0.1:%d" % port for port in range(1, 10)), "more than 8 listeners"),
+    ("--sentinel-master-name=a,b", "without blanks and commas"),
+    ("--sentinel-master-name=" + "a" * 129, "1 to 128 characters")])
+def test_settings_that_make_no_sense_are_refused(flags, words):
+    result = run_kvd("--check-config", *flags.split())
+    assert result.returncode == EXIT_USAGE and words in result.stderr, result

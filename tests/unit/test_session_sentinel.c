@@ -1,0 +1,223 @@
+/* test_session_sentinel.c: which node Sentinel's clients are told to use, and what they may ask. */
+#include "plain_clients.h"
+#include "sentinel_cluster.h"
+
+#define ADDRESS "SENTINEL get-master-addr-by-name shop"
+#define NOAUTH  "-NOAUTH Authentication required."
+
+static void assert_has(const char *reply, const char *part)
+{
+    if (strstr(reply, part) == NULL) {
+        fail_msg("\"%s\" is not in \"%s\"", part, reply);
+    }
+}
+
+static void every_node_names_the_leader_by_the_clients_network(void **state)
+{
+    static const struct {
+        uint32_t listener;
+        const char *host;
+        int port, sentinel_port;
+    } cases[] = {{PLAIN, "in", 6379, 6379},
+                 {PLAIN_OUTSIDE, "out", 6380, 6380},
+                 {PLAIN_TLS, "tls", 6381, 6381},
+                 {SENTINEL, "in", 6379, 26379},
+                 {SENTINEL_OUTSIDE, "out", 6380, 26380},
+                 {SENTINEL_TLS, "tls", 6381, 26381},
+                 {CLUSTER_ADMIN_LISTENER, "in", 6379, 6379}};
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
+    const unsigned leader = (unsigned)cluster_find_leader(cluster)->id;
+    for (unsigned id = 1; id <= 3; id++) {
+        struct cluster_node *node = cluster_node(cluster, id);
+        for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+            assert_string_equal(sentinel_ask(node, cases[i].listener, ADDRESS),
+                                sentinel_text("*2 %s%u %d", cases[i].host, leader, cases[i].port));
+            const char *others = sentinel_ask(node, cases[i].listener, "SENTINEL sentinels shop");
+            assert_memory_equal(others, "*2 ", 3);
+            assert_has(others,
+                       sentinel_text(" ip %s%u port %d ", cases[i].host, id % 3 + 1, cases[i].sentinel_port));
+            assert_null(strstr(others, sentinel_text(" ip %s%u ", cases[i].host, id)));
+        }
+        assert_has(sentinel_ask(node, 0, ADDRESS), "-ERR SENTINEL is answered at");
+        assert_has(sentinel_ask(node, SENTINEL, "SENTINEL ckquorum shop"), "+OK 3 usable");
+    }
+    cluster_destroy(cluster);
+}
+
+static void a_node_names_itself_between_two_leaders(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 2, sentinel_listen);
+    struct cluster_node *old = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+    cluster_crash(old);
+    cluster_run(cluster, 5);
+    assert_null(cluster_find_leader(cluster));
+    assert_int_equal(sentinel_named(node), node->id);
+    const struct cluster_node *leader = cluster_await_leader(cluster);
+    cluster_run(cluster, 100);
+    assert_int_equal(sentinel_named(node), leader->id);
+    const char *replicas = sentinel_ask(node, SENTINEL, "SENTINEL replicas shop");
+    assert_has(replicas, " flags slave ");
+    assert_has(strstr(replicas, sentinel_text(" name in%u:6379 ", (unsigned)old->id)),
+               " flags s_down,slave,disconnected ");
+    cluster_destroy(cluster);
+}
+
+static void a_node_that_is_cut_off_names_another(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 3, sentinel_listen);
+    for (uint64_t id = 1; id <= 3; id++) {
+        struct cluster_node *node = cluster_node(cluster, id);
+        struct cluster_client *asks = cluster_connect(node, SENTINEL);
+        cluster_isolate(cluster, id);
+        cluster_run(cluster, SENT_AWAY_MS);
+        const uint64_t named = sentinel_named(node);
+        assert_int_not_equal(named, id);
+        for (int second = 0; second < 3; second++) { /* its clients do not jump to and fro */
+            cluster_run(cluster, 1000);
+            assert_int_equal(sentinel_named(node), named);
+        }
+        assert_has(sentinel_say(asks, "SENTINEL masters"), " flags master ");
+        assert_has(sentinel_say(asks, "SENTINEL ckquorum shop"), "-NOQUORUM 1 usable");
+        assert_null(strstr(sentinel_say(asks, "SENTINEL replicas shop"), " flags slave "));
+        cluster_heal(cluster);
+        cluster_run(cluster, 3000);
+        assert_int_equal(sentinel_named(node), cluster_find_leader(cluster)->id);
+    }
+    cluster_destroy(cluster);
+}
+
+static void who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(5, 4, sentinel_listen);
+    for (uint64_t other = 2; other <= 5; other++) {
+        cluster_isolate(cluster, 1);
+        cluster_isolate(cluster, other);
+        cluster_run(cluster, SENT_AWAY_MS);
+        const uint64_t first = sentinel_named(cluster_node(cluster, 1));
+        cluster_run(cluster, 1000);
+        const uint64_t second = sentinel_named(cluster_node(cluster, 1));
+        assert_true(first != 1 && second != 1 && (first != other || second != other));
+        cluster_heal(cluster);
+        cluster_run(cluster, 3000);
+    }
+    cluster_destroy(cluster);
+}
+
+/* Its clients must ask the next one. */
+static void a_node_that_knows_no_other_address_answers_no_more(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 5, sentinel_listen);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    cluster_crash(node);
+    cluster_isolate(cluster, node->id);
+    assert_true(cluster_start_node(node));
+    struct cluster_client *client = cluster_connect(node, SENTINEL);
+    cluster_run(cluster, SENT_AWAY_MS);
+    assert_false(sentinel_clients_are_taken(node->replica));
+    assert_null(client->client);
+    cluster_destroy(cluster);
+}
+
+/* As one of an older version, too. */
+static void listen_but_for_node_1(struct cluster_node *node, struct replica_options *options)
+{
+    if (node->id != 1) {
+        sentinel_listen(node, options);
+        options->plain.count--; /* no TLS for data */
+    }
+}
+
+static void a_leader_without_a_plain_listener_is_not_named(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 6, listen_but_for_node_1);
+    (void)replica_transfer_leadership(cluster_find_leader(cluster)->replica, 1);
+    cluster_run(cluster, 1000);
+    assert_int_equal(cluster_find_leader(cluster)->id, 1);
+    assert_int_equal(sentinel_named(cluster_node(cluster, 2)), 2);
+    assert_has(sentinel_ask(cluster_node(cluster, 2), PLAIN, "SENTINEL master shop"),
+               " num-slaves 1 num-other-sentinels 1 quorum 2 ");
+    assert_string_equal(sentinel_ask(cluster_node(cluster, 2), SENTINEL_TLS, ADDRESS), "*2 in2 6379");
+    assert_has(sentinel_ask(cluster_node(cluster, 1), CLUSTER_ADMIN_LISTENER, ADDRESS),
+               "-ERR SENTINEL is answered at");
+    cluster_destroy(cluster);
+}
+
+static void a_listener_for_sentinels_has_no_data(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(1, 7, sentinel_listen);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    static const char *const unknown[] = {"GET a",   "SET a 1",     "MULTI",          "EVAL x 0",
+                                          "MONITOR", "RAFT STATUS", "ONCE t 1 INCR a"};
+    for (size_t i = 0; i < sizeof unknown / sizeof *unknown; i++) {
+        assert_has(sentinel_ask(node, SENTINEL, unknown[i]), "-ERR unknown command");
+    }
+    assert_string_equal(sentinel_ask(node, SENTINEL, "ROLE"), "*2 sentinel *1 shop");
+    assert_has(sentinel_ask(node, SENTINEL, "INFO"),
+               " master0:name=shop,status=ok,address=in1:6379,slaves=0,sentinels=1");
+    assert_null(strstr(sentinel_ask(node, SENTINEL, "INFO all"), "Keyspace"));
+    assert_null(strstr(sentinel_ask(node, PLAIN, "INFO sentinel"), "sentinel"));
+    struct cluster_client *client = cluster_connect(node, PLAIN);
+    assert_string_equal(sentinel_say(client, "MULTI"),
+                        "+OK"); /* older members could not read it in the log */
+    assert_string_equal(sentinel_say(client, ADDRESS), "-ERR Command not allowed inside a transaction");
+    cluster_destroy(cluster);
+}
+
+static void listen_with_password(struct cluster_node *node, struct replica_options *options)
+{
+    sentinel_listen(node, options);
+    memset(options->default_password, 'a', sizeof options->default_password - 1);
+    options->sentinel_is_open = node->id == 1;
+}
+
+static void questions_need_a_login_unless_they_are_opened(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 8, listen_with_password);
+    static const struct {
+        uint32_t listener;
+        const char *line;
+        bool is_opened;
+    } cases[] = {{SENTINEL, ADDRESS, true},        {SENTINEL, "PING", true},
+                 {SENTINEL, "HELLO 3", true},      {SENTINEL, "CLIENT SETNAME a", true},
+                 {SENTINEL, "CLIENT LIST", false}, {SENTINEL, "CLIENT KILL ID 1", false},
+                 {SENTINEL, "INFO", false},        {PLAIN, ADDRESS, true},
+                 {PLAIN, "PING", false},           {PLAIN, "HELLO 3", false},
+                 {PLAIN, "GET a", false},          {PLAIN, "ONCE t 1 SENTINEL myid", false}};
+    for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
+        for (uint64_t id = 1; id <= 2; id++) {
+            struct cluster_client *client = cluster_connect(cluster_node(cluster, id), cases[i].listener);
+            cluster_send(client, cases[i].line);
+            cluster_run(cluster, 200);
+            const char *reply = sentinel_take(client);
+            const bool is_right = id == 1 && cases[i].is_opened ? reply[0] != '-' && reply[0] != '\0'
+                                                                : strncmp(reply, NOAUTH, 7) == 0;
+            if (!is_right) {
+                fail_msg("%s at node %d: %s", cases[i].line, (int)id, reply);
+            }
+        }
+    }
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(every_node_names_the_leader_by_the_clients_network),
+        cmocka_unit_test(a_node_names_itself_between_two_leaders),
+        cmocka_unit_test(a_node_that_is_cut_off_names_another),
+        cmocka_unit_test(who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off),
+        cmocka_unit_test(a_node_that_knows_no_other_address_answers_no_more),
+        cmocka_unit_test(a_leader_without_a_plain_listener_is_not_named),
+        cmocka_unit_test(a_listener_for_sentinels_has_no_data),
+        cmocka_unit_test(questions_need_a_login_unless_they_are_opened),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
