@@ -1,6 +1,7 @@
 /* cluster_client.c: executes commands on a cluster. */
 #include "cluster_client.h"
 
+#include "blocking_time.h"
 #include "request.h"
 #include "server_error.h"
 #include "text.h"
@@ -458,12 +459,15 @@ static enum attempt_end execution_attempt(struct execution *execution)
     result->attempts++;
     answer_deinit(&result->answer);
     struct deadline wait = execution_answer_deadline(execution);
+    const uint64_t blocks_ms = blocking_time_ms(execution->arguments, execution->count);
+    wait.at_ms += blocks_ms;
     did = node_connection_receive(&client->connection, &result->answer, &wait);
     if (did != NODE_CONNECTION_OK) {
         return early ? execution_lose_node(execution, did) : execution_lose_answer(execution, did);
     }
     enum attempt_end end = execution_judge(execution);
     execution_note_time(execution, end, begun_ms);
+    execution->deadline.at_ms += blocks_ms > 0 && end == ATTEMPT_MOVED ? deadline_clock_ms() - begun_ms : 0;
     if (early) {
         cluster_client_disconnect(client); /* half a request is in it */
     }

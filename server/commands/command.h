@@ -85,6 +85,7 @@ enum command_flag {
     COMMAND_TAKES_TURNS = 1 << 24,
     /* A write that often changes nothing, and then needs no entry in the log: SADD, HDEL. */
     COMMAND_MAY_CHANGE_NOTHING = 1 << 25,
+    COMMAND_BLOCKS = 1 << 26, /* a pop that may wait for items: types/blocking_pop.h */
 };
 
 /* What RAFT ADD and its like ask of the leader. They only say so: the replica does it, on the leader, and
@@ -152,6 +153,8 @@ struct command_context {
     /* A write with COMMAND_MAY_CHANGE_NOTHING that is run as a read. Out: it would have changed something,
      * and its reply is thrown away. */
     bool is_trial, would_change;
+    /* A command with COMMAND_BLOCKS whose client can wait. Out: it has found nothing, and runs again. */
+    bool may_block, blocks;
     /* The reply becomes a part of the map: it must be what earlier versions of kvd answer, to the byte. */
     bool keeps_reply;
     const struct encoding_settings *encodings; /* of this node; NULL: the defaults */
@@ -175,6 +178,7 @@ struct command_context {
     bool counts_elsewhere; /* on the node whose client gets the reply */
     /* local commands */
     struct client_info *client;
+    int64_t copies;               /* WAIT: other members that have the writes of this connection */
     const struct node_view *node; /* COMMAND_NEEDS_VIEW */
     struct byte_buffer
         *watched; /* WATCH and its like: the connection's keys, as transaction_walk.h writes them */
@@ -340,6 +344,9 @@ enum { COMMAND_OPCODE_ADD_USERS = 909, COMMAND_OPCODE_REPLACE_USERS = 910 };
 enum { COMMAND_OPCODE_LED_ACL = 911 };
 /* Internal: a CONFIG SET of settings of the whole cluster (cluster_settings.h). */
 enum { COMMAND_OPCODE_CLUSTER_CONFIG = 912 };
+
+/* Internal: a pop whose client can wait, in the form of a transaction (types/blocking_pop.h). */
+enum { COMMAND_OPCODE_POP = 913 };
 
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */

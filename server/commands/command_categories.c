@@ -96,6 +96,7 @@ uint32_t command_categories(const struct command *command, const struct command_
         {COMMAND_CATEGORY_ADMIN, is_admin},
         {COMMAND_CATEGORY_FAST, (flags & COMMAND_FAST) != 0},
         {COMMAND_CATEGORY_SLOW, (flags & COMMAND_FAST) == 0},
+        {COMMAND_CATEGORY_BLOCKING, (flags & COMMAND_BLOCKS) != 0},
         {COMMAND_CATEGORY_DANGEROUS, is_admin || flushes || (flags & COMMAND_DANGEROUS) != 0},
         {COMMAND_CATEGORY_CONNECTION, (flags & COMMAND_CONNECTION) != 0},
     };

@@ -23,6 +23,7 @@ void command_watch(struct command_context *context);
 void command_unwatch(struct command_context *context);
 void command_exec(struct command_context *context);
 void command_transaction(struct command_context *context);
+void command_ticketed_pop(struct command_context *context);
 void command_read_transaction(struct command_context *context);
 void command_effects(struct command_context *context);
 void command_script_elsewhere(struct command_context *context);
@@ -196,6 +197,8 @@ extern const struct command_subcommand COMMAND_CLUSTER_SUBCOMMANDS[];
 
 /* commands_replication.c */
 void command_role(struct command_context *context);
+/* The arguments of WAIT. NULL, or the error. */
+const char *command_read_wait(const struct argument *arguments, int64_t *wanted, int64_t *timeout_ms);
 void command_wait(struct command_context *context);
 
 /* commands_sentinel.c */

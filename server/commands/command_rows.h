@@ -387,10 +387,10 @@ COMMAND_ROW(unwatch, 413, 1,
                 COMMAND_ALLOW_BUSY,
             0, 0, 0, command_unwatch, NULL, "transactions", "2.2.0", "O(1)", "Forgets all watched keys.", "",
             NULL, NULL, NULL)
-COMMAND_ROW(wait, 415, 3, COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_NOSCRIPT | COMMAND_CONNECTION, 0, 0, 0,
-            command_wait, NULL, "generic", "3.0.0", "O(1)",
-            "Tells how many other nodes have this connection's writes on disk, at least.",
-            "numreplicas timeout", NULL, "request_policy:all_shards response_policy:agg_min", NULL)
+COMMAND_ROW(wait, 415, 3, COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_CONNECTION, 0, 0, 0, command_wait, NULL,
+            "generic", "3.0.0", "O(1)",
+            "Waits until so many other nodes have this connection's writes on disk.", "numreplicas timeout",
+            NULL, "request_policy:all_shards response_policy:agg_min", NULL)
 COMMAND_ROW(watch, 414, -2,
             COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST | COMMAND_ALLOW_BUSY, 1, -1, 1,
             command_watch, NULL, "transactions", "2.2.0", "O(1) for every key",
@@ -399,6 +399,7 @@ COMMAND_ROW(watch, 414, -2,
 
 #include "type_row.h"
 
+#include "blocking_rows.h"
 #include "geo_rows.h"
 #include "hash_rows.h"
 #include "list_rows.h"

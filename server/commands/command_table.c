@@ -5,6 +5,7 @@
  * COMMAND, INFO and LATENCY list this table, which has them as rows: so these files call each other in a
  * circle.
  */
+#include "blocking_pop.h"
 #include "command_functions.h"
 #include "command_text.h"
 #include "geo_commands.h"
@@ -103,6 +104,16 @@ static const struct command READ_TRANSACTION = {
     .rules_of = command_rules_of_transaction,
 };
 
+static const struct command POP = {
+    .name = "blocking pop",
+    .opcode = COMMAND_OPCODE_POP,
+    .arity = -2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
+    .run = command_ticketed_pop,
+    .group = "transactions",
+    .rules = COMMAND_RULES_VERSION_OF_COLLECTIONS,
+};
+
 static const struct command ORIGIN = {
     .name = "kvd.origin",
     .opcode = COMMAND_OPCODE_ORIGIN,
@@ -199,9 +210,10 @@ static const struct command CLUSTER_CONFIG = {
 };
 
 static const struct command *const INTERNAL[] = {
-    &PURGE,         &CLOCK,       &TRANSACTION,     &READ_TRANSACTION, &ORIGIN,
-    &EFFECTS,       &ADD_SCRIPTS, &REPLACE_SCRIPTS, &LED_TRANSACTION,  &ADD_USERS,
-    &REPLACE_USERS, &LED_ACL,     &CLUSTER_CONFIG};
+    &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
+    &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
+    &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
+    &CLUSTER_CONFIG,  &POP};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

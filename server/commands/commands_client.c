@@ -119,15 +119,20 @@ static void client_reply(struct command_context *context)
     }
 }
 
+static void refuse_arguments(struct command_context *context)
+{
+    reply_error_format(context->reply,
+                       "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try CLIENT HELP.",
+                       (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
+}
+
 static void client_pause(struct command_context *context)
 {
     const struct argument *word = &context->arguments[2];
     int64_t ms;
     bool is_for_all = true;
     if (context->arguments_count > 4) {
-        reply_error_format(context->reply,
-                           "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try CLIENT HELP.",
-                           (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
+        refuse_arguments(context);
         return;
     }
     if (context->arguments_count == 4) {
@@ -155,6 +160,24 @@ static void client_unpause(struct command_context *context)
     reply_simple(context->reply, "OK");
 }
 
+static void client_unblock(struct command_context *context)
+{
+    const struct argument *arguments = context->arguments;
+    const bool has_reason = context->arguments_count > 3;
+    const bool with_error = has_reason && command_word_is(&arguments[3], "error");
+    int64_t id;
+    if (context->arguments_count > 4) {
+        refuse_arguments(context);
+    } else if (has_reason && !with_error && !command_word_is(&arguments[3], "timeout")) {
+        reply_error(context->reply, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
+    } else if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &id)) {
+        reply_error(context->reply, ERROR_NOT_AN_INTEGER);
+    } else {
+        reply_integer(context->reply,
+                      context->node->unblock_client(context->node->clients, (uint64_t)id, with_error));
+    }
+}
+
 /* ---- LIST, INFO ---- */
 
 struct client_listing {
@@ -174,8 +197,8 @@ static const char *user_name(const struct client_info *client)
     return client->user == NULL ? "default" : client->user;
 }
 
-/* As in Redis: O monitor, x in a transaction, r may read from a follower, N none of these. */
-static void write_flags(const struct client_info *client, char flags[4])
+/* As in Redis: O monitor, x in a transaction, b blocked, r may read from a follower, N none of these. */
+static void write_flags(const struct client_info *client, char flags[8])
 {
     size_t size = 0;
     if (client->is_monitor) {
@@ -183,6 +206,9 @@ static void write_flags(const struct client_info *client, char flags[4])
     }
     if (client->transaction_commands >= 0) {
         flags[size++] = 'x';
+    }
+    if (client->is_blocked) {
+        flags[size++] = 'b';
     }
     if (client->readonly) {
         flags[size++] = 'r';
@@ -195,7 +221,7 @@ static void write_flags(const struct client_info *client, char flags[4])
 
 void command_describe_client(struct byte_buffer *text, const struct client_info *client, uint64_t now_ms)
 {
-    char flags[4];
+    char flags[8];
     write_flags(client, flags);
     command_text_append(
         text, "id=%llu addr=%s laddr=%s fd=%d name=%s age=%llu idle=%llu flags=%s db=%u sub=0 psub=0 ssub=0",
@@ -428,6 +454,8 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
      "Stores the client library's name or version.", "<LIB-NAME libname | LIB-VER libver>", NULL},
     {"setname", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_setname,
      "Names the connection.", "connection-name", NULL},
+    {"unblock", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+     client_unblock, "Ends the waiting of a client of this node.", "client-id [TIMEOUT | ERROR]", NULL},
     {"unpause", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_unpause, "Ends a pause.", "", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},

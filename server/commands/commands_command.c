@@ -44,6 +44,7 @@ static void list_flags(uint32_t flags, struct word_list *list)
     /* ROLE, the only fast one, has the category without the flag. */
     add_word_if(list, (flags & COMMAND_ADMIN) != 0 && (flags & COMMAND_FAST) == 0, "admin");
     add_word_if(list, (flags & (COMMAND_NOSCRIPT | COMMAND_NO_AUTH)) != 0, "noscript");
+    add_word_if(list, (flags & COMMAND_BLOCKS) != 0, "blocking");
     add_word_if(list, (flags & COMMAND_LOADING) != 0, "loading");
     add_word_if(list, (flags & COMMAND_STALE) != 0, "stale");
     add_word_if(list, (flags & COMMAND_FAST) != 0, "fast");

@@ -120,7 +120,7 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
                         "client_recent_max_input_buffer:%llu\r\nclient_recent_max_output_buffer:%llu\r\n",
                         (ull)largest.input, (ull)largest.output);
     command_text_append(text, "io_threads:%u\r\nblocked_clients:%u\r\n", node->io_threads,
-                        node->clients_held);
+                        node->clients_held + node->clients_blocked);
     append_constants(text, "tracking_clients:0\r\nclients_in_timeout_table:0\r\n");
     append(text, node, "commands_parked", METRIC_REQUESTS_WAITING);
     append(text, node, "reads_pending", METRIC_READS_PENDING);

@@ -3,8 +3,6 @@
 #include "command_text.h"
 #include "number_parse.h"
 
-#include <string.h>
-
 static void reply_master(struct reply *reply, const struct node_view *node)
 {
     reply_array(reply, 3);
@@ -50,26 +48,21 @@ void command_role(struct command_context *context)
     reply_integer(context->reply, (int64_t)node->applied_index);
 }
 
-/* The writes of this connection have been answered, so a majority has them on disk: that many others at
- * least. There is nothing to wait for. */
+const char *command_read_wait(const struct argument *arguments, int64_t *wanted, int64_t *timeout_ms)
+{
+    if (!number_parse_int64(arguments[1].bytes, arguments[1].size, wanted)) {
+        return ERROR_NOT_AN_INTEGER;
+    }
+    if (!number_parse_int64(arguments[2].bytes, arguments[2].size, timeout_ms)) {
+        return "ERR timeout is not an integer or out of range";
+    }
+    return *timeout_ms < 0 ? "ERR timeout is negative" : NULL;
+}
+
+/* The session has waited, if there was a reason to. */
 void command_wait(struct command_context *context)
 {
-    const struct argument *arguments = context->arguments;
-    int64_t wanted, timeout_ms, voters_count = 0;
-    if (!number_parse_int64(arguments[1].bytes, arguments[1].size, &wanted)) {
-        reply_error(context->reply, ERROR_NOT_AN_INTEGER);
-        return;
-    }
-    if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &timeout_ms)) {
-        reply_error(context->reply, "ERR timeout is not an integer or out of range");
-        return;
-    }
-    if (timeout_ms < 0) {
-        reply_error(context->reply, "ERR timeout is negative");
-        return;
-    }
-    for (uint32_t i = 0; i < context->node->members_count; i++) {
-        voters_count += strcmp(context->node->members[i].kind, "voter") == 0;
-    }
-    reply_integer(context->reply, voters_count / 2);
+    int64_t wanted, timeout_ms;
+    context->refusal = command_read_wait(context->arguments, &wanted, &timeout_ms);
+    reply_integer(context->reply, context->copies);
 }

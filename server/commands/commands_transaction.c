@@ -345,6 +345,7 @@ static void run_one(struct command_context *context, const struct transaction_wa
         *items = inner.items;
     }
     context->met_due_key = inner.met_due_key;
+    context->blocks = inner.blocks;
     context->keys_found += inner.keys_found;
     context->keys_missed += inner.keys_missed;
     context->keys_expired += inner.keys_expired;
@@ -435,7 +436,9 @@ static void carry_out_once(struct command_context *context, const struct once *o
     context->keeps_reply = true;
     carry_out(context);
     context->reply = reply;
-    once_keep(context, once, &answer, map_digest(context->map) != digest);
+    if (!context->blocks) {
+        once_keep(context, once, &answer, map_digest(context->map) != digest);
+    }
     byte_buffer_deinit(&answer);
 }
 
@@ -461,6 +464,19 @@ void command_transaction(struct command_context *context)
     } else if (!once_answer(context, &once)) {
         carry_out_once(context, &once);
     }
+}
+
+/* One command alone has its own reply, without an array around it. */
+void command_ticketed_pop(struct command_context *context)
+{
+    struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
+    context->may_block = true;
+    if (walk.left > 1) {
+        command_transaction(context);
+    } else if (transaction_walk_next(&walk)) {
+        run_one(context, &walk, NULL);
+    }
+    transaction_end_walk(&walk);
 }
 
 bool transaction_answer_again(struct command_context *context)

@@ -53,6 +53,8 @@ METRIC_SERIES(GAUGE, metric_series_certificate_whole, "certificate_lifetime_seco
 
 /* ---- clients ---- */
 METRIC_ROW(CLIENTS, GAUGE, PLAIN, node->clients_connected, "clients", "Connections of clients")
+METRIC_ROW(CLIENTS_BLOCKED, GAUGE, PLAIN, node->clients_blocked, "clients_blocked",
+           "Clients that wait in a blocking command")
 METRIC_ROW(CLIENTS_MAX, GAUGE, PLAIN, node->clients_max, "clients_max", "How many connections there may be")
 METRIC_ROW(CONNECTIONS, COUNTER, PLAIN, COUNTED(clients_total), "connections_total",
            "Connections of clients that were accepted")
@@ -73,6 +75,8 @@ METRIC_SERIES(HISTOGRAM, metric_series_write_times, "write_duration_seconds",
               "Time from the arrival of a write to its reply")
 METRIC_ROW(REDIRECTS, COUNTER, PLAIN, COUNTED(redirects_total), "redirects_total",
            "Requests that were sent to the leader (MOVED)")
+METRIC_ROW(ITEMS_PUT_BACK, COUNTER, PLAIN, COUNTED(items_put_back_total), "items_put_back_total",
+           "Items that a blocking command took for a client that was gone, and that went back")
 METRIC_ROW(UNKNOWN_OUTCOMES, COUNTER, PLAIN, COUNTED(unknown_total), "unknown_outcomes_total",
            "Writes of which nobody could tell in time whether they happened (UNKNOWN)")
 METRIC_ROW(READS_PENDING, GAUGE, PLAIN, node->reads_pending, "reads_pending", "Reads that are under way")

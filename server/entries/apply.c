@@ -52,6 +52,25 @@ static void maybe_pause(void *context)
     }
 }
 
+/* `kept`: the reply, if it is not with the client yet. */
+static void end_request(struct replica *replica, struct requester requester, const struct command_call *call,
+                        const struct byte_buffer *kept, bool runs_again)
+{
+    struct byte_buffer *out =
+        kept == NULL ? NULL : replica->requesters->begin_answer(replica, requester).reply.out;
+    if (out != NULL) {
+        byte_buffer_append(out, byte_buffer_front(kept), byte_buffer_size(kept));
+    }
+    if (runs_again) {
+        replica->requesters->give_back(replica, requester, NULL);
+        return;
+    }
+    if (replica->has_monitors) {
+        replica->requesters->was_run(replica, requester, call, replica->application->batch != NULL);
+    }
+    replica->requesters->end_answer(replica, requester);
+}
+
 /* `number`: the command's place in the entry; 0 for a read. */
 static void run_command(struct replica *replica, const struct command_call *call, struct requester requester,
                         uint32_t number)
@@ -64,7 +83,8 @@ static void run_command(struct replica *replica, const struct command_call *call
     /* Where a reply belongs may be elsewhere after a pause. */
     struct byte_buffer kept = {0};
     const bool may_pause = application->step.is_long;
-    if (may_pause && answer.reply.out != NULL) {
+    const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
+    if (is_pop || (may_pause && answer.reply.out != NULL)) {
         answer.reply.out = &kept;
     }
     struct command_context context = {
@@ -94,21 +114,15 @@ static void run_command(struct replica *replica, const struct command_call *call
     } else {
         statistics_run(replica, &context, answer.info);
     }
-    if (may_pause && requester.client != NULL) {
-        struct byte_buffer *out = replica->requesters->begin_answer(replica, requester).reply.out;
-        if (out != NULL) {
-            byte_buffer_append(out, byte_buffer_front(&kept), byte_buffer_size(&kept));
-        }
+    if (replica->has_blocked_clients) {
+        replica->requesters->note_write(replica, call);
+    }
+    if (is_pop) {
+        replica->requesters->end_pop(replica, requester, call, context.blocks ? NULL : &kept);
+    } else if (requester.client != NULL) {
+        end_request(replica, requester, call, may_pause ? &kept : NULL, context.runs_again);
     }
     byte_buffer_deinit(&kept);
-    if (requester.client != NULL && replica->has_monitors && !context.runs_again) {
-        replica->requesters->was_run(replica, requester, call, application->batch != NULL);
-    }
-    if (requester.client != NULL && context.runs_again) {
-        replica->requesters->give_back(replica, requester, NULL);
-    } else if (requester.client != NULL) {
-        replica->requesters->end_answer(replica, requester);
-    }
 }
 
 /* A read that this node runs at a place of the entry. Valid until the next call. */
@@ -376,6 +390,9 @@ static void end_commands(struct replica *replica)
     raft_payload_unref(application->entry.payload);
     replica->is_within_entry = false;
     replica->checkpointing->last_write_ms = replica->now_ms;
+    if (replica->has_blocked_clients) {
+        replica->requesters->end_entry(replica);
+    }
 }
 
 static void note_applied(struct replica *replica)

@@ -108,7 +108,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->rules_needed = 0;
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;
-    batch->changes_users = false;
+    batch->changes_users = batch->may_fill = false;
     memset(&batch->origin, 0, sizeof batch->origin);
     copy_weight_forget(replica, &batch->large_values);
     batch->id = (struct raft_entry_id){0, 0};
@@ -171,6 +171,7 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->payload->size = (uint32_t)needed;
     batch->commands_count++;
     batch->weight += weight;
+    batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0;
     copy_weight_note_command(replica, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     const uint32_t rules = versions_needed(replica, call);
@@ -383,8 +384,9 @@ void batch_seal(struct replica *replica)
         case RAFT_PROPOSE_OK:
             proposal_pace_note(replica, batch->payload->size);
             commit_times_begin(replica, batch->id);
-            if (batch->origin.end != 0 || batch->changes_users) { /* other nodes wait to hear of it */
-                raft_await_commit(replica->raft, batch->id.index);
+            if (batch->origin.end != 0 || batch->changes_users ||
+                (batch->may_fill && replica->has_blocked_clients)) {
+                raft_await_commit(replica->raft, batch->id.index); /* other nodes wait to hear of it */
             }
             note_large_entry(replica, batch->payload->size);
             list_append(&replica->batches->in_flight, list_take_first(&replica->batches->unsealed));

@@ -51,6 +51,13 @@ struct requester_functions {
     void (*was_run)(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_own);
     void (*end_answer)(struct replica *replica, struct requester requester);
+    /* In place of was_run() and end_answer(), for COMMAND_OPCODE_POP, whoever waits for it. `reply` is not
+     * with the client yet; NULL: there was nothing to pop. */
+    void (*end_pop)(struct replica *replica, struct requester requester, const struct command_call *call,
+                    const struct byte_buffer *reply);
+    /* Any command has run; an entry is applied. Called only with replica.has_blocked_clients. */
+    void (*note_write)(struct replica *replica, const struct command_call *call);
+    void (*end_entry)(struct replica *replica);
     /* The command is certainly not in the log, and may be tried again. `encoded` is NULL for scripts. */
     void (*give_back)(struct replica *replica, struct requester requester, const uint8_t *encoded);
     /* The command was never proposed, and its time is over. */

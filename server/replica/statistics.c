@@ -154,7 +154,7 @@ void statistics_run(struct replica *replica, struct command_context *context,
     uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
     command_run(context);
     uint64_t nanoseconds = is_timed ? statistics_clock_ns(replica) - begun_ns : 0;
-    if (context->met_due_key || context->would_change || context->asks_for_users) {
+    if (context->met_due_key || context->would_change || context->asks_for_users || context->blocks) {
         return; /* it will be run again */
     }
     if (context->counts_elsewhere) {

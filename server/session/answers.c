@@ -1,6 +1,7 @@
 /* answers.c: what a client is told of its command in the log. See requester.h. */
 #include "answers.h"
 
+#include "blocking.h"
 #include "client.h"
 #include "local_command.h"
 #include "monitors.h"
@@ -94,6 +95,9 @@ const struct requester_functions CLIENT_ANSWERS = {
     .begin_answer = begin_answer,
     .was_run = monitors_on_run,
     .end_answer = end_answer,
+    .end_pop = blocking_on_pop,
+    .note_write = blocking_on_write,
+    .end_entry = blocking_serve,
     .give_back = give_back,
     .refuse = refuse,
     .leave_unknown = leave_unknown,

@@ -33,6 +33,7 @@ struct client_info *client_describe(struct replica_client *client)
     info->queued_commands = client->end_slot - client->first_slot;
     info->transaction_commands = transaction->is_open ? (int64_t)transaction->count : -1;
     info->transaction_bytes = byte_buffer_size(&transaction->commands);
+    info->is_blocked = client->blocked != NULL && blocked_has_waited(client->blocked);
     info->output_bytes = byte_buffer_size(&client->output);
     info->output_room_bytes = client->output.capacity;
     info->pending_bytes = client->pending_bytes;
@@ -118,8 +119,7 @@ struct slot *client_push_slot(struct replica *replica, struct replica_client *cl
     return slot;
 }
 
-/* Changes what the slot counts for in the limits. */
-static void count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
+void client_count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
                        size_t bytes)
 {
     assert(client->pending_bytes >= slot->bytes && replica->pending_bytes >= slot->bytes);
@@ -209,11 +209,14 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     }
     /* A reply that waits for earlier ones goes on counting. */
     bool waits = number != client->first_slot && client_takes_replies(client);
-    count_slot(replica, client, slot, waits ? sizeof *slot + byte_buffer_size(&slot->reply) : 0);
+    client_count_slot(replica, client, slot, waits ? sizeof *slot + byte_buffer_size(&slot->reply) : 0);
     if (number == client->first_slot) {
         /* Its reply is in the output already. The replies that waited behind it follow. */
         assert(byte_buffer_size(&slot->reply) == 0);
         byte_buffer_deinit(&slot->reply);
+        if (client->blocked != NULL) {
+            client_end_blocking(replica, client);
+        }
         drop_front_slot(client);
         while (client->first_slot < client->end_slot) {
             struct slot *front = client_slot(client, client->first_slot);
@@ -225,7 +228,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
             if (front->state != SLOT_DONE) {
                 break;
             }
-            count_slot(replica, client, front, 0);
+            client_count_slot(replica, client, front, 0);
             drop_front_slot(client);
         }
         if (client->first_slot < client->end_slot && was_served) {
@@ -308,8 +311,10 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
         client->reading_count--;
     }
     slot->state = SLOT_PROPOSED;
-    if (!command_runs_script(
-            slot->command)) { /* a script that was lost runs again, from what the client sent */
+    /* Scripts and blocking commands run again from what the client sent. */
+    if (client->blocked != NULL) {
+        client->blocked->was_sent = true;
+    } else if (!command_runs_script(slot->command)) {
         drop_encoded(slot);
     }
     client->proposed_count++;
@@ -434,7 +439,7 @@ static void drop_unbegun_slots(struct replica *replica, struct replica_client *c
         if (slot->state == SLOT_QUEUED || slot->state == SLOT_DONE) {
             drop_encoded(slot);
             slot->state = SLOT_DONE;
-            count_slot(replica, client, slot, 0);
+            client_count_slot(replica, client, slot, 0);
         }
     }
     client->next_slot = client->end_slot;
@@ -447,9 +452,10 @@ void client_drop_behind(struct replica *replica, struct replica_client *client, 
         assert(slot->state == SLOT_QUEUED || slot->state == SLOT_DONE);
         drop_encoded(slot);
         byte_buffer_deinit(&slot->reply);
-        count_slot(replica, client, slot, 0);
+        client_count_slot(replica, client, slot, 0);
     }
     client->end_slot = number + 1;
+    client->next_slot = client->next_slot < client->end_slot ? client->next_slot : client->end_slot;
 }
 
 void client_maybe_free(struct replica *replica, struct replica_client *client)

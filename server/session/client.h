@@ -11,6 +11,7 @@
 #include "requester.h"
 #include "silence.h"
 #include "transaction.h"
+#include "waiting_lines.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -81,17 +82,19 @@ struct replica_client {
     uint64_t proposed_term;
     uint64_t pending_bytes; /* of unanswered requests */
     struct byte_buffer output;
-    size_t output_counted;    /* the part of `output` that is counted in output_bytes of all clients */
-    uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
-    bool open;                /* the connection is there */
-    bool closing;             /* it takes no more requests: QUIT, or an error */
-    bool cut_off;             /* it did not read its replies: write nothing more, close the connection */
-    bool ready;               /* it is on the ready list */
-    bool throttled;           /* it was told to stop sending */
-    bool parked;              /* it is on the parked list: requests wait to begin */
-    bool awaits_room;         /* its next request waited for room when dispatch.c looked last */
-    bool is_held;             /* its next request waits for the end of a pause: see pause.c */
-    uint64_t backup_index;    /* RAFT BACKUP waits until the map on disk has this entry; 0: no backup waits */
+    size_t output_counted;     /* the part of `output` that is counted in output_bytes of all clients */
+    uint64_t output_moved_ms;  /* when the client last took some of it, or when it became empty */
+    bool open;                 /* the connection is there */
+    bool closing;              /* it takes no more requests: QUIT, or an error */
+    bool cut_off;              /* it did not read its replies: write nothing more, close the connection */
+    bool ready;                /* it is on the ready list */
+    bool throttled;            /* it was told to stop sending */
+    bool parked;               /* it is on the parked list: requests wait to begin */
+    bool awaits_room;          /* its next request waited for room when dispatch.c looked last */
+    bool is_held;              /* its next request waits for the end of a pause: see pause.c */
+    struct blocked *blocked;   /* its first request is a blocking command; NULL: it is none */
+    uint64_t patient_until_ms; /* until then, that request waits for the cluster without a limit */
+    uint64_t backup_index; /* RAFT BACKUP waits until the map on disk has this entry; 0: no backup waits */
     struct replica_client *ready_next, *parked_next;
     struct replica_client *monitors_next; /* the next one after MONITOR: see monitors.c */
     bool is_told;                         /* it is in that list, and sees all commands */
@@ -111,6 +114,17 @@ struct sentinel {
     uint64_t look_ms;      /* when the other members are looked at next */
 };
 
+/* See blocking.c. */
+struct blocking {
+    struct waiting_lines lines;
+    uint64_t last_number;    /* of this process' tickets */
+    uint32_t turns_count;    /* clients of this node whose turn it is */
+    uint64_t pop_us;         /* how long their pops take, smoothed */
+    uint64_t snapshots_seen; /* of those that were installed */
+    uint64_t shed_ms;        /* when it may be looked again who holds too much memory */
+    bool leads;              /* this node, when it was looked last */
+};
+
 /* All clients of this node. */
 struct sessions {
     struct argument_list arguments; /* of the request that is looked at */
@@ -126,10 +140,12 @@ struct sessions {
     struct replica_client *monitors_first;
     struct pause pause;
     struct sentinel sentinel;
-    uint64_t parked_next_ms;       /* when the time of the first parked command is over */
-    uint64_t output_bytes;         /* replies of all clients that are not sent yet */
-    uint64_t output_full_since_ms; /* since when there is no room for replies; 0: there is room */
-    uint64_t output_check_ms;      /* when clients_shed_output() must look again; UINT64_MAX: never */
+    struct blocking blocking;
+    struct replica_client *errands; /* see errands.h; NULL: there are none */
+    uint64_t parked_next_ms;        /* when the time of the first parked command is over */
+    uint64_t output_bytes;          /* replies of all clients that are not sent yet */
+    uint64_t output_full_since_ms;  /* since when there is no room for replies; 0: there is room */
+    uint64_t output_check_ms;       /* when clients_shed_output() must look again; UINT64_MAX: never */
     bool output_is_overdue; /* it has looked once; the next time it cuts off clients that take nothing */
     bool anybody_throttled;
     uint64_t gathered_bytes; /* commands between MULTI and EXEC, of all clients */
@@ -144,6 +160,9 @@ struct slot *client_slot(const struct replica_client *client, uint64_t number);
 struct slot *client_push_slot(struct replica *replica, struct replica_client *client);
 /* False: the connection is gone, or the client was cut off. */
 bool client_takes_replies(const struct replica_client *client);
+/* Changes what the slot counts for in the limits. */
+void client_count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
+                       size_t bytes);
 /* Its transaction has grown or shrunk. */
 void client_count_gathered(struct replica *replica, struct replica_client *client);
 /* Its output has grown or shrunk. */
@@ -176,6 +195,10 @@ struct replica_client *clients_take_parked(struct replica *replica);
 void clients_announce_ready(struct replica *replica);
 void client_join_monitors(struct replica *replica, struct replica_client *client);
 void client_leave_monitors(struct replica *replica, struct replica_client *client);
+/* Its requests have waited for its own sake: their time begins anew. */
+void client_give_new_time(const struct replica *replica, struct replica_client *client);
+/* Its blocking command is over. blocking.c sees to the rest. */
+void client_end_blocking(struct replica *replica, struct replica_client *client);
 /* Its connection is gone. */
 void client_leave_lists(struct replica *replica, struct replica_client *client);
 

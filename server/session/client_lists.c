@@ -41,6 +41,7 @@ void client_mark_parked(struct replica *replica, struct replica_client *client)
     if (client->next_slot < client->end_slot && client->next_slot == client->first_slot) {
         uint64_t due_ms =
             client_slot(client, client->next_slot)->waiting_since_ms + client_leader_wait_ms(replica, client);
+        due_ms = due_ms > client->patient_until_ms ? due_ms : client->patient_until_ms;
         if (due_ms < replica->sessions->parked_next_ms) {
             replica->sessions->parked_next_ms = due_ms;
         }
@@ -79,6 +80,27 @@ void clients_announce_ready(struct replica *replica)
     }
 }
 
+void client_give_new_time(const struct replica *replica, struct replica_client *client)
+{
+    for (uint64_t n = client->next_slot; n < client->end_slot; n++) {
+        struct slot *slot = client_slot(client, n);
+        slot->waiting_since_ms = replica->now_ms;
+        slot->arrived_ns = 0;
+    }
+}
+
+void client_end_blocking(struct replica *replica, struct replica_client *client)
+{
+    struct blocked *blocked = client->blocked;
+    if (blocked_has_waited(blocked)) {
+        client_give_new_time(replica, client);
+    }
+    waiting_lines_set_due(&replica->sessions->blocking.lines, blocked, replica->now_ms);
+    blocked->client = NULL;
+    client->blocked = NULL;
+    client->patient_until_ms = 0;
+}
+
 /* ---- monitors ------------------------------------------------------------------------------------ */
 
 void client_join_monitors(struct replica *replica, struct replica_client *client)
@@ -107,6 +129,13 @@ void client_leave_monitors(struct replica *replica, struct replica_client *clien
 void client_leave_lists(struct replica *replica, struct replica_client *client)
 {
     client_leave_monitors(replica, client);
+    if (client->blocked != NULL) {
+        client_end_blocking(replica, client);
+    }
+    if (replica->sessions->errands == client) {
+        replica->sessions->errands = NULL;
+        client->patient_until_ms = 0;
+    }
     replica->sessions->pause.clients_held -= client->is_held;
     client->is_held = false;
     /* Either list would lead to freed memory; both are short-lived, so taking it out by walking is cheap

@@ -16,8 +16,10 @@
 #include "audit.h"
 #include "backup.h"
 #include "batch.h"
+#include "blocking.h"
 #include "client.h"
 #include "client_description.h"
+#include "command_functions.h"
 #include "databases.h"
 #include "disk_space.h"
 #include "forwarding.h"
@@ -131,6 +133,10 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     if (request->number != client->first_slot || client_output_is_full(replica, client, false)) {
         return WAIT_ORDER;
     }
+    if (request->call.command->run == command_wait &&
+        blocking_awaits_copies(replica, client, &request->call)) {
+        return WAIT_ORDER;
+    }
     if (old_rights_may_mislead(client, request->call.arguments, request->call.count)) {
         return await_read_index(replica, request);
     }
@@ -188,6 +194,12 @@ static enum begin_result redirect(struct replica *replica, const struct request 
 
 /* ---- writes and reads ---------------------------------------------------------------------------- */
 
+/* An item has to go back even if there is no room for new ones. */
+static bool is_errand(const struct request *request)
+{
+    return request->client == request->client->replica->sessions->errands;
+}
+
 /* A plain client knows no other node: its command travels. */
 static enum begin_result forward(struct replica *replica, const struct request *request)
 {
@@ -199,7 +211,7 @@ static enum begin_result forward(struct replica *replica, const struct request *
     if (!forwarding_has_room(replica)) {
         return WAIT_ROOM;
     }
-    const char *refusal = forwarding_refuses(replica, &request->call, buffer);
+    const char *refusal = is_errand(request) ? NULL : forwarding_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
         return refuse(replica, request, refusal);
     }
@@ -246,7 +258,7 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         return WAIT_ORDER;
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal = admission_refuses(replica, &request->call, buffer);
+    const char *refusal = is_errand(request) ? NULL : admission_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
         return refuse(replica, request, refusal);
     }
@@ -254,6 +266,19 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     batch_add_write(replica, (struct requester){client, request->number}, &request->call);
     client_note_proposed(replica, client, request->number);
     return BEGUN;
+}
+
+static enum begin_result begin_blocking(struct replica *replica, const struct request *request)
+{
+    struct replica_client *client = request->client;
+    struct ticketed_pop pop;
+    if (request->number != client->first_slot) {
+        return WAIT_ORDER;
+    }
+    dispatch_keep(client_slot(client, request->number), request);
+    return blocking_begin(replica, client, &request->call, &pop)
+               ? begin_write(replica, &(struct request){client, request->number, pop.call})
+               : BEGUN;
 }
 
 static enum begin_result await_read_index(struct replica *replica, const struct request *request)
@@ -414,7 +439,8 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
         return begin_local(replica, request);
     }
     if ((request->call.command->flags & COMMAND_WRITE) != 0) {
-        return begin_write(replica, request);
+        return pop_ticket_is_needed(&request->call) ? begin_blocking(replica, request)
+                                                    : begin_write(replica, request);
     }
     return begin_read(replica, request);
 }

@@ -4,6 +4,8 @@
 #include "acl.h"
 #include "apply.h"
 #include "client.h"
+#include "command_functions.h"
+#include "copies.h"
 #include "login.h"
 #include "peers.h"
 #include "replica_state.h"
@@ -27,6 +29,10 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->session = client;
     context->map = replica->map; /* for the settings of the cluster */
     context->watched = &client->transaction.watched;
+    if (context->command->run == command_wait) {
+        context->copies = copies_count(replica, client->blocked != NULL ? client->blocked->index
+                                                                        : copies_index_now(replica));
+    }
     if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0) {
         struct node_view *view = &replica->sessions->view;
 

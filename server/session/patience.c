@@ -13,6 +13,8 @@
  * a leader, nobody is given up while large entries are committed one after the other (up to a limit), nor
  * before what is on its way has had the time that it needs on a slow link. What has not begun, because too
  * much is on its way, waits as long as there is a leader.
+ *
+ * A plain client that is willing to wait for items also waits for the cluster (patient_until_ms).
  */
 #include "patience.h"
 
@@ -75,6 +77,9 @@ uint64_t patience_due_ms(const struct replica *replica, const struct replica_cli
     uint64_t limit_ms = replica->options.command_timeout_ms;
     uint64_t due_ms = client_slot(client, number)->waiting_since_ms + limit_ms;
     bool could_be_answered = !client->open || number == client->first_slot;
+    if (replica->now_ms < client->patient_until_ms) {
+        return replica->now_ms + LATE_LOOK_MS;
+    }
     if (due_ms <= replica->now_ms && may_be_late(replica, due_ms)) {
         return replica->now_ms + LATE_LOOK_MS;
     }
@@ -86,12 +91,13 @@ bool patience_with_leader_is_over(const struct replica *replica, const struct re
 {
     /* A removed node will not hear of a leader any more. */
     return replica->membership->left ||
-           (next_could_be_answered(client) &&
+           (next_could_be_answered(client) && replica->now_ms >= client->patient_until_ms &&
             waited_ms(replica, client) >= client_leader_wait_ms(replica, client));
 }
 
 bool patience_is_over(const struct replica *replica, const struct replica_client *client)
 {
     return client_slot(client, client->next_slot)->was_begun && next_could_be_answered(client) &&
+           replica->now_ms >= client->patient_until_ms &&
            waited_ms(replica, client) >= replica->options.command_timeout_ms;
 }

@@ -49,16 +49,6 @@ static bool may_write(struct replica *replica, const struct command *command,
 
 /* ---- clients ------------------------------------------------------------------------------------- */
 
-/* All that it has sent has waited because of the pause. */
-static void give_new_time(const struct replica *replica, struct replica_client *client)
-{
-    for (uint64_t n = client->next_slot; n < client->end_slot; n++) {
-        struct slot *slot = client_slot(client, n);
-        slot->waiting_since_ms = replica->now_ms;
-        slot->arrived_ns = 0;
-    }
-}
-
 bool pause_holds(struct replica *replica, struct replica_client *client, const struct command *command,
                  const struct argument *arguments, uint32_t count)
 {
@@ -73,7 +63,7 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
     const bool holds =
         is_meant && (pause->is_for_all || (runs_here && may_write(replica, command, arguments, count)));
     if (!holds && client->is_held) {
-        give_new_time(replica, client);
+        client_give_new_time(replica, client);
     }
     pause->clients_held += (uint32_t)holds - (uint32_t)client->is_held;
     client->is_held = holds;

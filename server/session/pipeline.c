@@ -6,6 +6,7 @@
 #include "pipeline.h"
 
 #include "answer_times.h"
+#include "blocking.h"
 #include "client.h"
 #include "databases.h"
 #include "dispatch.h"
@@ -49,6 +50,9 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
         if (slot->state != SLOT_QUEUED) {
             client->next_slot++;
             continue;
+        }
+        if (blocking_holds(client, number)) {
+            return;
         }
         if (bytes >= bytes_max) {
             client_mark_parked(replica, client);
@@ -110,7 +114,7 @@ void pipelines_resume(struct replica *replica)
 void pipeline_add(struct replica *replica, struct replica_client *client, const struct command *command,
                   const struct argument *arguments, uint32_t count)
 {
-    bool is_next = client->next_slot == client->end_slot;
+    bool is_next = client->next_slot == client->end_slot && client->blocked == NULL;
     struct slot *slot = client_push_slot(replica, client);
     uint64_t number = client->end_slot - 1;
     const uint8_t database = client->info.selection.database;

@@ -15,6 +15,7 @@
  */
 #include "reads.h"
 #include "access.h"
+#include "blocking.h"
 
 #include "batch.h"
 #include "client.h"
@@ -341,9 +342,9 @@ static void run(struct replica *replica, struct reader reader)
     client_finish_slot(replica, client, number);
 }
 
-/* An earlier request of its client is unanswered, slow reads have had their share, or its script waits for
- * the log. Scripts of other nodes run in the order in which they came, so they also wait until this node
- * leads again or is known not to. */
+/* An earlier request of its client is unanswered, clients that waited for its key pop first, slow reads have
+ * had their share, or its script waits for the log. Scripts of other nodes run in the order in which they
+ * came, so they also wait until this node leads again or is known not to. */
 static bool waits_for_turn(struct replica *replica, struct reader reader)
 {
     if (!client_takes_replies(reader.client)) {
@@ -352,6 +353,8 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     const struct command *command = client_slot(reader.client, reader.slot)->command;
     if (!command_runs_script(command)) {
         return reader.slot != reader.client->first_slot ||
+               (replica->sessions->blocking.turns_count > 0 &&
+                blocking_goes_first(replica, reader.client, client_slot(reader.client, reader.slot))) ||
                (is_slow(command) && slow_share_is_used_up(replica));
     }
     if (reader.client->origin.process_id != 0 && !replica_leads(replica)) {

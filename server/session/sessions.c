@@ -4,7 +4,9 @@
 #include "access.h"
 #include "answers.h"
 #include "audit.h"
+#include "blocking.h"
 #include "client.h"
+#include "errands.h"
 #include "held_logins.h"
 #include "old_rights.h"
 #include "pause.h"
@@ -40,6 +42,8 @@ void replica_tell_of_logins(struct replica *replica)
 
 void sessions_destroy(struct replica *replica)
 {
+    sessions_close(replica); /* the end of an entry may have brought errands */
+    waiting_lines_deinit(&replica->sessions->blocking.lines);
     reads_destroy(replica);
     held_logins_destroy(replica);
     argument_list_deinit(&replica->sessions->arguments);
@@ -57,6 +61,7 @@ void sessions_dispatch(struct replica *replica)
     held_logins_tick(replica);
     old_rights_tick(replica);
     pause_tick(replica);
+    blocking_tick(replica);
     pipelines_resume(replica);
 }
 
@@ -80,8 +85,10 @@ void sessions_end_turn(struct replica *replica)
 {
     plain_clients_tick(replica);
     remote_scripts_end(replica);
+    errands_tick(replica);
     audit_tick(replica, false);
     clients_shed_output(replica);
+    blocking_tick(replica); /* for connections that end */
     clients_release_throttled(replica);
     clients_announce_ready(replica);
 }
@@ -95,6 +102,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
         replica->sessions->parked_next_ms,
         replica->sessions->pause.until_ms == 0 ? UINT64_MAX : replica->sessions->pause.until_ms,
         held_logins_deadline_ms(replica),
+        blocking_deadline_ms(replica),
         replica->sessions->access->old_rights.due_ms,
         plain_clients_deadline_ms(replica),
         replica->sessions->login_log.due_ms == 0 ? UINT64_MAX : replica->sessions->login_log.due_ms,

@@ -1,4 +1,5 @@
 /* view.c: fills in struct node_view, the numbers that INFO, CLUSTER and RAFT STATUS show. */
+#include "blocking.h"
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
@@ -44,6 +45,16 @@ static void close_client(void *clients, const struct client_info *info)
     struct replica_client *client =
         (struct replica_client *)((uintptr_t)info - offsetof(struct replica_client, info));
     client_cut_off(replica, client);
+}
+
+static bool unblock_client(void *clients, uint64_t id, bool with_error)
+{
+    struct replica *replica = clients;
+    struct replica_client *client = replica->sessions->clients_first;
+    while (client != NULL && client->info.id != id) {
+        client = client->next;
+    }
+    return client != NULL && blocking_unblock(replica, client, with_error);
 }
 
 static void reset(void *clients, enum node_view_reset what)
@@ -328,7 +339,10 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
          client = client->next) {
         view->reads_pending += client->reading_count;
         view->writes_pending += client->proposed_count;
-        view->commands_parked += client->end_slot - client->next_slot;
+        const bool is_blocked =
+            client->blocked != NULL && blocked_has_waited(client->blocked) && !client->is_held;
+        view->clients_blocked += is_blocked;
+        view->commands_parked += is_blocked ? 0 : client->end_slot - client->next_slot;
     }
 }
 
@@ -363,6 +377,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->clients_connected = replica->sessions->clients_count;
     view->for_each_client = visit_clients;
     view->close_client = close_client;
+    view->unblock_client = unblock_client;
     view->reset = reset;
     view->pause_clients = pause_clients;
     view->clients_held = replica->sessions->pause.clients_held;

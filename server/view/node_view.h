@@ -134,6 +134,7 @@ struct node_view_member {
 struct node_view_counts {
     uint64_t clients_total, clients_refused, input_bytes_total, output_bytes_total;
     uint64_t commands_total, redirects_total, unknown_total, error_replies_total;
+    uint64_t items_put_back_total;
     uint64_t keys_found_total, keys_missed_total, keys_expired_total;
 };
 
@@ -227,8 +228,9 @@ struct node_view {
     uint64_t requests_per_second, input_bytes_per_second, output_bytes_per_second;
     uint64_t input_events_total, output_events_total; /* times that something was read, or written */
     uint64_t clients_connected, clients_max;
-    uint32_t clients_held; /* by CLIENT PAUSE */
-    uint32_t io_threads;   /* that serve clients' sockets; 0: the thread that carries out commands does */
+    uint32_t clients_held;    /* by CLIENT PAUSE */
+    uint32_t clients_blocked; /* by BLPOP and its like, or WAIT */
+    uint32_t io_threads;      /* that serve clients' sockets; 0: the thread that carries out commands does */
     uint64_t commands_parked, reads_pending, writes_pending;
     uint64_t entries_applied_total, elections_total;
     uint64_t memory_resident_bytes, client_memory_bytes, buffer_bytes;
@@ -271,6 +273,7 @@ struct node_view {
                             void *context);
     /* Closes a connection, another than the one that asks, at once: no reply leaves any more. */
     void (*close_client)(void *clients, const struct client_info *client);
+    bool (*unblock_client)(void *clients, uint64_t id, bool with_error); /* false: it does not wait */
     void (*reset)(void *clients, enum node_view_reset what);
     /* Requests of clients, or only writes, wait for so long; 0: they go on. */
     void (*pause_clients)(void *clients, uint64_t ms, bool is_for_all);

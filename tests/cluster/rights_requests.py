@@ -15,7 +15,7 @@ REQUESTS = """
     append KEY a | asking | auth shop PASSWORD
     bitcount KEY | bitfield KEY get u8 0 | bitfield_ro KEY get u8 0 | bitop and KEY KEY | bitpos KEY 1
     client getname | client help | client id | client info | client kill id 999999 | client list | client no-evict off
-    client pause 0 | client unpause
+    client pause 0 | client unpause | client unblock 999999
     client reply on | client setinfo lib-name tests | client setname tests
     cluster countkeysinslot 1 | cluster getkeysinslot 1 1 | cluster help | cluster info | cluster keyslot a | cluster myid
     cluster myshardid | cluster nodes | cluster replicas 1 | cluster shards | cluster slaves 1 | cluster slots
@@ -53,6 +53,8 @@ REQUESTS = """
     hexpire KEY 100 fields 1 a | hexpireat KEY 9000000000 fields 1 a | hexpiretime KEY fields 1 a | hgetdel KEY fields 1 a
     hgetex KEY fields 1 a | hpersist KEY fields 1 a | hpexpire KEY 100000 fields 1 a | hpexpireat KEY 9000000000000 fields 1 a
     hpexpiretime KEY fields 1 a | hpttl KEY fields 1 a | hsetex KEY fields 1 a 1 | httl KEY fields 1 a
+    blmove KEY KEY left right 0.001 | blmpop 0.001 1 KEY left | blpop KEY 0.001 | brpop KEY 0.001 | brpoplpush KEY KEY 0.001
+    bzmpop 0.001 1 KEY min | bzpopmax KEY 0.001 | bzpopmin KEY 0.001
     lindex KEY 0 | linsert KEY before a b | llen KEY | lmove KEY KEY left right | lmpop 1 KEY left | lpop KEY | lpos KEY a
     lpush KEY a | lpushx KEY a | lrange KEY 0 1 | lrem KEY 0 a | lset KEY 0 a | ltrim KEY 0 1 | rpop KEY | rpoplpush KEY KEY
     rpush KEY a | rpushx KEY a

@@ -18,12 +18,9 @@ static void role_names_the_leader_or_the_followers(void **state)
     expect(testing, "ROLE", "*3\r\n$6\r\nmaster\r\n:75\r\n*0\r\n");
 }
 
-static void wait_tells_who_has_the_writes_at_least(void **state)
+static void wait_checks_its_arguments(void **state)
 {
     struct commands_testing *testing = *state;
-    expect(testing, "WAIT 2 1000", ":1\r\n"); /* a majority of three is the leader and one more */
-    testing->node.members_count = 1;
-    expect(testing, "WAIT 0 0", ":0\r\n");
     expect(testing, "WAIT x 0", "-ERR value is not an integer or out of range\r\n");
     expect(testing, "WAIT 0 x", "-ERR timeout is not an integer or out of range\r\n");
     expect(testing, "WAIT 0 -1", "-ERR timeout is negative\r\n");
@@ -33,7 +30,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         commands_test(role_names_the_leader_or_the_followers),
-        commands_test(wait_tells_who_has_the_writes_at_least),
+        commands_test(wait_checks_its_arguments),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -227,6 +227,14 @@ static const struct {
     {810, "geosearchstore"},
     {821, "sort"},
     {822, "sort_ro"},
+    {841, "blmove"},
+    {842, "blmpop"},
+    {843, "blpop"},
+    {844, "brpop"},
+    {845, "brpoplpush"},
+    {846, "bzmpop"},
+    {847, "bzpopmax"},
+    {848, "bzpopmin"},
 
 };
 

@@ -86,11 +86,11 @@ static bool reply_popped(struct open_key *open, const struct list_pop *pop, uint
     const uint64_t outermost = first_at(open, pop->end, 1);
     struct collection_walk walk;
     struct item item;
-    if (pop->reply == LIST_POP_KEY_AND_ELEMENTS) {
+    if (pop->reply == LIST_POP_KEY_AND_ELEMENT || pop->reply == LIST_POP_KEY_AND_ELEMENTS) {
         reply_array(reply, 2);
         reply_bulk(reply, open->key->bytes, open->key->size);
     }
-    if (pop->reply != LIST_POP_ELEMENT) {
+    if (pop->reply == LIST_POP_ELEMENTS || pop->reply == LIST_POP_KEY_AND_ELEMENTS) {
         return item_reply_range(open, ITEM_FORM_NAMES, outermost, count, pop->end == LIST_RIGHT);
     }
     collection_walk_begin(&walk, &open->it, outermost, false);

@@ -13,6 +13,7 @@ enum list_end { LIST_LEFT, LIST_RIGHT };
 enum list_pop_reply {
     LIST_POP_ELEMENT,          /* the only one */
     LIST_POP_ELEMENTS,         /* an array */
+    LIST_POP_KEY_AND_ELEMENT,  /* the key, and the only one */
     LIST_POP_KEY_AND_ELEMENTS, /* the key, and an array */
 };
 

@@ -29,7 +29,10 @@ static bool reply_popped(struct open_key *open, const struct sorted_set_pop *pop
         if (!items_may_read(context, item.a.size + item.b.size)) {
             return false;
         }
-        reply_array(context->reply, 2);
+        reply_array(context->reply, pop->form == SORTED_SET_POP_KEY_ONE ? 3 : 2);
+        if (pop->form == SORTED_SET_POP_KEY_ONE) {
+            reply_bulk(context->reply, open->key->bytes, open->key->size);
+        }
         reply_bulk(context->reply, item.a.bytes, item.a.size);
         reply_double(context->reply, score_read(item.b.bytes));
     }

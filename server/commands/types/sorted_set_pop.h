@@ -6,6 +6,7 @@
 
 enum sorted_set_pop_form {
     SORTED_SET_POP_ONE,       /* member and score */
+    SORTED_SET_POP_KEY_ONE,   /* key, member and score */
     SORTED_SET_POP_PAIRS,     /* see reply_pairs() */
     SORTED_SET_POP_KEY_PAIRS, /* the key, and an array with an array for each member */
 };

@@ -1,0 +1,33 @@
+/* blocking_time.c: see blocking_time.h. */
+#include "blocking_time.h"
+
+#include <stdlib.h>
+#include <strings.h>
+
+static const struct {
+    const char *name;
+    bool is_first; /* its time-out, or else the last argument */
+    double unit_ms;
+} COMMANDS[] = {
+    {"blmove", false, 1000},   {"blmpop", true, 1000},      {"blpop", false, 1000},
+    {"brpop", false, 1000},    {"brpoplpush", false, 1000}, {"bzmpop", true, 1000},
+    {"bzpopmax", false, 1000}, {"bzpopmin", false, 1000},   {"wait", false, 1},
+};
+
+uint64_t blocking_time_ms(const struct command_argument *arguments, size_t count)
+{
+    enum { ONCE_WORDS = 3 };
+    const double for_ever_ms = 1e13;
+    if (count > ONCE_WORDS && strcasecmp(arguments[0].bytes, "once") == 0) {
+        arguments += ONCE_WORDS;
+        count -= ONCE_WORDS;
+    }
+    for (size_t i = 0; i < sizeof COMMANDS / sizeof COMMANDS[0] && count > 1; i++) {
+        if (strcasecmp(arguments[0].bytes, COMMANDS[i].name) == 0) {
+            const double ms =
+                strtod(arguments[COMMANDS[i].is_first ? 1 : count - 1].bytes, NULL) * COMMANDS[i].unit_ms;
+            return (uint64_t)(ms > 0 && ms < for_ever_ms ? ms + 1 : for_ever_ms);
+        }
+    }
+    return 0;
+}

@@ -1,0 +1,527 @@
+/* blocking.c: clients that wait for items: BLPOP and its like.
+ *
+ * A blocking command is an ordinary write, with a ticket. Applied, it pops or finds nothing. If it finds
+ * nothing, every node puts the ticket into a line for each key while it applies that entry. A later push has a
+ * higher index, so no wake-up is lost, and all nodes have the waiters of the cluster in the same order.
+ *
+ * After each entry, the first ones of a line that has items get their *turn*. A waiter of this node then sends
+ * its command again, and keeps its place if it finds nothing. A waiter of another node is given a moment for
+ * that. If its pop does not come, its node is taken for dead, and all of that node's leave the line.
+ *
+ * The lines decide only who asks, never what the answer is. So they are no replicated state: a node that has
+ * started anew knows fewer waiters of the others, and its own ask early.
+ *
+ * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
+ * - Its time ends only while no pop is on its way.
+ * - A client that has closed its side is gone. What a pop took for it is put back (errands.h).
+ */
+#include "blocking.h"
+
+#include "copies.h"
+#include "errands.h"
+#include "monitors.h"
+#include "patience.h"
+#include "replica_state.h"
+#include "rules.h"
+#include "statistics.h"
+
+#include "command_functions.h"
+
+enum {
+    KEYS_MAX = 10 * 1000, /* that one command waits for */
+    TURN_MS_MIN = 5,      /* for the pop of another node; and POP_TIMES times what one takes */
+    POP_TIMES = 3,
+    POP_MS_MAX = 50,                     /* one that took longer has met a failover */
+    OTHERS_KEPT_MS_MAX = 60 * 60 * 1000, /* their node may have died */
+    COPIES_LOOK_MS_MAX = 100,
+    SHED_LOOK_MS = 100,
+};
+
+static struct waiting_lines *lines_of(const struct replica *replica)
+{
+    return &replica->sessions->blocking.lines;
+}
+
+static uint64_t min_ms(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
+static uint64_t turn_ms(const struct replica *replica)
+{
+    return TURN_MS_MIN + POP_TIMES * replica->sessions->blocking.pop_us / 1000;
+}
+
+static bool is_own(const struct replica *replica, struct ticket ticket)
+{
+    return ticket.process_id == replica->process_id;
+}
+
+static bool is_gone(const struct replica_client *client)
+{
+    return !client_takes_replies(client) || client->closing;
+}
+
+/* Its request is in its client's queue, and CLIENT PAUSE does not hold it there. */
+static bool has_no_pop_on_way(const struct replica_client *client)
+{
+    return client_slot(client, client->first_slot)->state == SLOT_QUEUED && !client->is_held;
+}
+
+/* ---- the end of waiting -------------------------------------------------------------------------- */
+
+static void end_turn(struct replica *replica, struct blocked *blocked)
+{
+    replica->sessions->blocking.turns_count -= blocked->turn != NULL && is_own(replica, blocked->ticket);
+    blocked->turn = NULL;
+}
+
+static void forget(struct replica *replica, struct blocked *blocked)
+{
+    if (blocked->client != NULL) {
+        client_end_blocking(replica, blocked->client);
+    }
+    end_turn(replica, blocked);
+    waiting_lines_remove(lines_of(replica), blocked);
+}
+
+/* Its command has ended in another way than by a pop. Other nodes know its time-out. */
+static void tell_of_leaving(struct replica *replica, struct blocked *blocked)
+{
+    if (blocked->was_sent && replica->now_ms < blocked->ends_ms && !replica->shutting_down &&
+        rules_in_force(replica) >= command_by_opcode(COMMAND_OPCODE_POP)->rules) {
+        struct ticketed_pop leaving;
+        pop_ticket_write(&leaving, blocked->ticket, 0, NULL, NULL);
+        errands_add(replica, &leaving.call);
+    }
+    forget(replica, blocked);
+}
+
+/* The connection ends at its first request, which gets no answer. */
+static void end_connection(struct replica *replica, struct replica_client *client)
+{
+    client_drop_behind(replica, client, client->first_slot);
+    client->closing = true;
+    client_finish_slot(replica, client, client->first_slot);
+}
+
+static void time_out(struct replica *replica, struct replica_client *client)
+{
+    const uint64_t number = client->first_slot;
+    if (client->blocked->unblocking == BLOCKED_ENDS_WITH_ERROR) {
+        client_answer_error(replica, client, number, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        return;
+    }
+    struct reply reply = {client_reply_target(client, number), client->info.protocol};
+    if (client->blocked->index != 0) {
+        reply_integer(&reply, copies_count(replica, client->blocked->index));
+    } else {
+        reply_null_array(&reply);
+    }
+    statistics_note_done(replica, client_slot(client, number)->command);
+    client_finish_slot(replica, client, number);
+}
+
+static bool time_is_over(const struct replica *replica, const struct blocked *blocked)
+{
+    return replica->now_ms >= blocked->ends_ms || blocked->unblocking != BLOCKED_GOES_ON;
+}
+
+bool blocking_unblock(struct replica *replica, struct replica_client *client, bool with_error)
+{
+    struct blocked *blocked = client->blocked;
+    if (blocked == NULL || blocked->unblocking != BLOCKED_GOES_ON) {
+        return false;
+    }
+    blocked->unblocking = with_error ? BLOCKED_ENDS_WITH_ERROR : BLOCKED_ENDS_WITH_NIL;
+    client->patient_until_ms = 0;
+    waiting_lines_set_due(lines_of(replica), blocked, replica->now_ms);
+    replica_wake(replica, WAKE_ORDER);
+    return true;
+}
+
+/* ---- the beginning ------------------------------------------------------------------------------- */
+
+static struct blocked *add_own(struct replica *replica, struct replica_client *client, uint64_t timeout_ms)
+{
+    const struct ticket ticket = {replica->process_id, ++replica->sessions->blocking.last_number};
+    struct blocked *blocked = waiting_lines_add(lines_of(replica), ticket);
+    blocked->client = client;
+    blocked->begun_ms = replica->now_ms;
+    blocked->ends_ms =
+        timeout_ms == 0 ? UINT64_MAX : replica->now_ms + timeout_ms + 1; /* now is rounded down */
+    client->blocked = blocked;
+    return blocked;
+}
+
+static const char *check(const struct ticketed_pop *pop, uint64_t *timeout_ms)
+{
+    struct pop_content content;
+    const char *error = pop_ticket_read(&content, &pop->call);
+    *timeout_ms = content.pop.timeout_ms;
+    pop_ticket_end(&content);
+    return error == NULL && content.pop.keys_count > KEYS_MAX
+               ? "ERR too many keys: a command can wait for 10000"
+               : error;
+}
+
+bool blocking_begin(struct replica *replica, struct replica_client *client, const struct command_call *call,
+                    struct ticketed_pop *pop)
+{
+    const uint8_t *encoded = client_slot(client, client->first_slot)->encoded;
+    if (is_gone(client)) {
+        end_connection(replica, client);
+        return false;
+    }
+    if (client->blocked == NULL) {
+        uint64_t timeout_ms;
+        pop_ticket_write(pop, (struct ticket){0}, 0, call, encoded);
+        const char *error = check(pop, &timeout_ms);
+        if (error != NULL) {
+            client_answer_error(replica, client, client->first_slot, error);
+            return false;
+        }
+        const struct blocked *added = add_own(replica, client, timeout_ms);
+        client->patient_until_ms = client->info.is_plain ? added->ends_ms : 0;
+    }
+    const struct blocked *blocked = client->blocked;
+    if (blocked->places != NULL && time_is_over(replica, blocked)) { /* its pop was lost, or held up */
+        time_out(replica, client);
+        return false;
+    }
+    pop_ticket_write(pop, blocked->ticket, blocked->ends_ms - min_ms(blocked->ends_ms, replica->now_ms), call,
+                     encoded);
+    return true;
+}
+
+static void wake(struct replica *replica, struct blocked *blocked)
+{
+    if (blocked->is_asleep) {
+        blocked->is_asleep = false;
+        client_give_new_time(replica, blocked->client);
+        client_mark_parked(replica, blocked->client);
+        replica_wake(replica, WAKE_ORDER);
+    }
+}
+
+bool blocking_awaits_copies(struct replica *replica, struct replica_client *client,
+                            const struct command_call *call)
+{
+    int64_t wanted, timeout_ms;
+    struct blocked *blocked = client->blocked;
+    const uint64_t index = blocked != NULL ? blocked->index : copies_index_now(replica);
+    if (command_read_wait(call->arguments, &wanted, &timeout_ms) != NULL || is_gone(client) ||
+        copies_are_enough(replica, index, wanted) || (blocked != NULL && time_is_over(replica, blocked))) {
+        return false;
+    }
+    blocked = blocked != NULL ? blocked : add_own(replica, client, (uint64_t)timeout_ms);
+    blocked->index = index;
+    blocked->is_asleep = true;
+    const uint64_t look_ms = min_ms(1 + (replica->now_ms - blocked->begun_ms) / 4, COPIES_LOOK_MS_MAX);
+    waiting_lines_set_due(lines_of(replica), blocked, min_ms(replica->now_ms + look_ms, blocked->ends_ms));
+    return true;
+}
+
+/* ---- what the log says --------------------------------------------------------------------------- */
+
+/* It has found nothing: it keeps its place, or takes the last one. */
+static void stand_in_line(struct replica *replica, struct blocked *blocked, uint8_t database,
+                          const struct pop_content *content)
+{
+    if (blocked->places == NULL) {
+        waiting_lines_join(lines_of(replica), blocked, database, content->pop.keys, content->pop.keys_count,
+                           content->pop.type, content->is_once ? &content->token : NULL);
+    }
+    blocked->takes = content->pop.count;
+    end_turn(replica, blocked);
+    waiting_lines_set_due(lines_of(replica), blocked, blocked->ends_ms);
+    replica->has_blocked_clients = true;
+}
+
+static void on_pop_of_other(struct replica *replica, uint8_t database, const struct pop_content *content,
+                            bool waits)
+{
+    struct blocked *blocked = waiting_lines_find(lines_of(replica), content->ticket);
+    /* It is forgotten a little early, so that nobody waits for one whose time is over. */
+    const uint64_t early_ms = turn_ms(replica);
+    if (waits && content->left_ms > early_ms) {
+        blocked = blocked != NULL ? blocked : waiting_lines_add(lines_of(replica), content->ticket);
+        blocked->ends_ms = replica->now_ms + min_ms(content->left_ms - early_ms, OTHERS_KEPT_MS_MAX);
+        stand_in_line(replica, blocked, database, content);
+    } else if (blocked != NULL) {
+        forget(replica, blocked);
+    }
+}
+
+static void note_own_pop(struct replica *replica, struct replica_client *client)
+{
+    uint64_t *pop_us = &replica->sessions->blocking.pop_us;
+    *pop_us = (7 * *pop_us + 1000 * min_ms(replica->now_ms - client->blocked->begun_ms, POP_MS_MAX)) / 8;
+    if (replica->has_monitors && client->blocked->places == NULL) {
+        const struct slot *slot = client_slot(client, client->first_slot);
+        const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
+        monitors_tell(
+            replica, client,
+            &(struct command_call){slot->command, sent->items, sent->count, client->info.selection.database});
+    }
+}
+
+static void fall_asleep(struct replica *replica, struct replica_client *client, uint8_t database,
+                        const struct pop_content *content)
+{
+    struct blocked *blocked = client->blocked;
+    client_requeue_slot(replica, client, client->first_slot, NULL);
+    stand_in_line(replica, blocked, database, content);
+    blocked->is_asleep = true;
+    replica->sessions->blocking.leads |= replica_leads(replica);
+    if (time_is_over(replica, blocked)) {
+        time_out(replica, client);
+    } else if (!client->info.is_plain && !replica_leads(replica)) {
+        wake(replica, blocked); /* to be redirected */
+    }
+}
+
+/* `client`: NULL if nobody waits for it any more. */
+static void on_own_pop(struct replica *replica, struct requester requester, uint8_t database,
+                       const struct pop_content *content, const struct byte_buffer *reply)
+{
+    struct replica_client *client = requester.client;
+    const bool is_there = client != NULL && !is_gone(client);
+    const bool is_undone =
+        reply != NULL && !is_there && !content->is_once && content->pop.destination == NULL;
+    if (is_undone) {
+        errands_put_back(replica, database, &content->pop, reply);
+    }
+    if (client == NULL) {
+        return;
+    }
+    if (!is_there && (reply == NULL || is_undone || !client->open)) {
+        end_connection(replica, client);
+        return;
+    }
+    note_own_pop(replica, client);
+    if (reply == NULL) {
+        fall_asleep(replica, client, database, content);
+        return;
+    }
+    struct byte_buffer *out = client_reply_target(client, requester.number);
+    if (out != NULL) {
+        byte_buffer_append(out, byte_buffer_front(reply), byte_buffer_size(reply));
+    }
+    forget(replica, client->blocked);
+    client_finish_slot(replica, client, requester.number);
+    client_limit_output(replica, client);
+}
+
+void blocking_on_pop(struct replica *replica, struct requester requester, const struct command_call *call,
+                     const struct byte_buffer *reply)
+{
+    struct pop_content content;
+    const bool has_command = pop_ticket_read(&content, call) == NULL;
+    if (!is_own(replica, content.ticket)) {
+        on_pop_of_other(replica, call->database, &content, has_command && reply == NULL);
+    } else if (has_command) {
+        on_own_pop(replica, requester, call->database, &content, reply);
+    } else if (requester.client != NULL) { /* the errand of tell_of_leaving() */
+        client_finish_slot(replica, requester.client, requester.number);
+    }
+    if (requester.client != NULL) {
+        client_maybe_free(replica, requester.client);
+    }
+    pop_ticket_end(&content);
+}
+
+void blocking_on_write(struct replica *replica, const struct command_call *call)
+{
+    const struct command *command = call->command;
+    struct waiting_lines *lines = lines_of(replica);
+    if (lines->count == 0) {
+        return;
+    }
+    if (transaction_is(command)) {
+        struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
+        while (transaction_walk_next(&walk)) {
+            blocking_on_write(replica, &walk.call);
+        }
+    } else if (command->run == command_swapdb || command->run == command_move ||
+               (command->run == command_copy && call->count > 4)) { /* into another database */
+        waiting_lines_change_all(lines);
+    } else if (!command_only_replaces(command, call->count)) {
+        for (uint32_t i = 0; (i = command_next_key(command, call->arguments, call->count, i)) != 0;) {
+            struct waiting_line *line = waiting_lines_of_key(lines, call->database, &call->arguments[i]);
+            if (line != NULL) {
+                waiting_lines_note_change(lines, line);
+            }
+        }
+    }
+}
+
+/* ---- turns --------------------------------------------------------------------------------------- */
+
+static void give_turn(struct replica *replica, const struct waiting_place *place)
+{
+    struct blocked *blocked = place->blocked;
+    blocked->turn = place;
+    if (is_own(replica, blocked->ticket)) {
+        replica->sessions->blocking.turns_count++;
+        blocked->begun_ms = replica->now_ms;
+        wake(replica, blocked);
+    } else {
+        waiting_lines_set_due(lines_of(replica), blocked,
+                              min_ms(replica->now_ms + turn_ms(replica), blocked->ends_ms));
+    }
+}
+
+static void serve_line(struct replica *replica, const struct waiting_line *line)
+{
+    enum map_value_type type = MAP_VALUE_STRING;
+    uint64_t items = blocking_pop_items(replica->map, line->database, &line->key, &type);
+    for (const struct waiting_place *place = line->first; place != NULL && items > 0; place = place->next) {
+        const struct blocked *blocked = place->blocked;
+        const bool is_over = blocked->client == NULL && is_own(replica, blocked->ticket);
+        if (place->type != type || is_over) {
+            continue;
+        }
+        if (blocked->turn == NULL) {
+            give_turn(replica, place);
+        }
+        if (blocked->turn == place && type != MAP_VALUE_ANSWER) {
+            items -= blocked->takes < items ? blocked->takes : items;
+        }
+    }
+}
+
+void blocking_serve(struct replica *replica)
+{
+    const struct waiting_line *line;
+    while ((line = waiting_lines_take_changed(lines_of(replica))) != NULL) {
+        serve_line(replica, line);
+    }
+}
+
+static void forget_silent_node(struct replica *replica, const struct blocked *silent)
+{
+    const uint64_t process_id = silent->ticket.process_id;
+    for (const struct waiting_place *place = silent->turn->line->first; place != NULL; place = place->next) {
+        if (place->blocked->ticket.process_id == process_id) {
+            place->blocked->ends_ms = replica->now_ms;
+            waiting_lines_set_due(lines_of(replica), place->blocked, replica->now_ms);
+        }
+    }
+}
+
+/* In Redis a push and the pops that it causes are one step. So who has pushed does not find the item again. */
+bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
+                         const struct slot *read)
+{
+    if (replica->now_ms - read->read_begun_ms >= turn_ms(replica)) {
+        return false;
+    }
+    if (transaction_is(read->command) || read->command->first_key == 0) {
+        return read->ends_watch;
+    }
+    const struct argument_list *sent = client_decode(replica, read->command, read->encoded);
+    const uint8_t database = client->info.selection.database;
+    uint32_t key = 0;
+    do {
+        key = command_next_key(read->command, sent->items, sent->count, key);
+    } while (key != 0 && waiting_lines_of_key(lines_of(replica), database, &sent->items[key]) == NULL);
+    return key != 0;
+}
+
+/* ---- once in a round ----------------------------------------------------------------------------- */
+
+static void on_due(struct replica *replica, struct blocked *blocked)
+{
+    if (!is_own(replica, blocked->ticket)) {
+        if (replica->now_ms < blocked->ends_ms) {
+            forget_silent_node(replica, blocked);
+        }
+        forget(replica, blocked);
+    } else if (blocked->client == NULL) {
+        tell_of_leaving(replica, blocked);
+    } else if (time_is_over(replica, blocked) && has_no_pop_on_way(blocked->client) &&
+               blocked_has_waited(blocked)) {
+        time_out(replica, blocked->client);
+    } else {
+        waiting_lines_set_due(lines_of(replica), blocked, UINT64_MAX);
+        wake(replica, blocked); /* WAIT looks again */
+    }
+}
+
+/* A pop that is on its way ends first. */
+static void send_away(struct replica *replica, struct replica_client *client)
+{
+    client->patient_until_ms = 0;
+    if (client->blocked->index != 0) {
+        client->blocked->ends_ms = replica->now_ms; /* WAIT answers what it knows */
+        wake(replica, client->blocked);
+    } else if (client_slot(client, client->first_slot)->state == SLOT_QUEUED) {
+        end_connection(replica, client);
+    }
+}
+
+/* Requests that wait may take half of the memory for all requests. Otherwise nobody could push any more. */
+static void look_at_all(struct replica *replica, bool sheds)
+{
+    const uint64_t bytes_max = replica->options.pending_bytes_max / 2 / replica->sessions->clients_count;
+    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
+         client = client->next) {
+        if (client->blocked == NULL) {
+            continue;
+        }
+        if (replica->now_ms >= replica->input_ends_ms) {
+            send_away(replica, client);
+        } else if (sheds && client->blocked->is_asleep && client->pending_bytes > bytes_max) {
+            client_answer_error(replica, client, client->first_slot,
+                                "UNBLOCKED too many requests wait on this node: send fewer behind a "
+                                "blocking command");
+        } else if (!client->info.is_plain && !replica_leads(replica) && client->blocked->index == 0) {
+            wake(replica, client->blocked); /* to be redirected */
+        }
+    }
+}
+
+static bool must_shed(const struct replica *replica)
+{
+    return replica->pending_bytes >= replica->options.pending_bytes_max;
+}
+
+void blocking_tick(struct replica *replica)
+{
+    struct blocking *blocking = &replica->sessions->blocking;
+    const bool has_led = blocking->leads;
+    if (blocking->lines.count == 0 && blocking->lines.first_changed == NULL) {
+        return;
+    }
+    blocking->leads = replica_leads(replica);
+    for (struct replica_client *client = replica->sessions->ready_first; client != NULL;
+         client = client->ready_next) {
+        if (client->blocked != NULL && is_gone(client)) {
+            send_away(replica, client);
+        }
+    }
+    const bool sheds = must_shed(replica) && replica->now_ms >= blocking->shed_ms;
+    blocking->shed_ms = sheds ? replica->now_ms + SHED_LOOK_MS : blocking->shed_ms;
+    if (replica->sessions->clients_count > 0 &&
+        (sheds || (has_led && !blocking->leads) || replica->now_ms >= replica->input_ends_ms)) {
+        look_at_all(replica, sheds);
+    }
+    struct blocked *first;
+    while ((first = waiting_lines_first_due(&blocking->lines)) != NULL && first->due_ms <= replica->now_ms) {
+        on_due(replica, first);
+    }
+    if (blocking->snapshots_seen != replica->statistics->snapshots_installed_total) {
+        blocking->snapshots_seen = replica->statistics->snapshots_installed_total;
+        waiting_lines_change_all(&blocking->lines);
+    }
+    if (!replica->is_within_entry) {
+        blocking_serve(replica);
+    }
+}
+
+uint64_t blocking_deadline_ms(const struct replica *replica)
+{
+    const struct blocked *first = waiting_lines_first_due(lines_of(replica));
+    return first == NULL ? UINT64_MAX : first->due_ms;
+}

@@ -1,0 +1,22 @@
+/* errands.h: writes that this node has to make for clients that are gone.
+ *
+ * They are the requests of a client without a connection. So they keep their order, travel to the leader, and
+ * are carried out once, as those of any plain client. Nothing refuses them, and they wait for as long as it
+ * takes. They are lost if the process ends, and may be if a snapshot overtakes them.
+ */
+#ifndef ERRANDS_H
+#define ERRANDS_H
+
+#include "blocking_pop.h"
+#include "byte_buffer.h"
+#include "command_call.h"
+
+struct replica;
+
+void errands_add(struct replica *replica, const struct command_call *call);
+/* Undoes a pop, which is no move, by the reply that nobody has taken. */
+void errands_put_back(struct replica *replica, uint8_t database, const struct blocking_pop *pop,
+                      const struct byte_buffer *reply);
+void errands_tick(struct replica *replica);
+
+#endif

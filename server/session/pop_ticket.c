@@ -1,0 +1,71 @@
+/* pop_ticket.c: see pop_ticket.h. */
+#include "pop_ticket.h"
+
+#include "once.h"
+#include "storage_bytes.h"
+
+#include <string.h>
+
+static bool is_once_alone(const struct command_call *call)
+{
+    struct once once;
+    return once_is(call->command) && once_read(&once, call->arguments, call->count) == NULL && once.is_alone;
+}
+
+bool pop_ticket_is_needed_inside(const struct command_call *call)
+{
+    if (call->command->opcode != COMMAND_OPCODE_TRANSACTION || call->count != TRANSACTION_FIRST_COMMAND + 2) {
+        return false;
+    }
+    struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
+    const bool is_needed = transaction_walk_next(&walk) && is_once_alone(&walk.call) &&
+                           transaction_walk_next(&walk) && (walk.call.command->flags & COMMAND_BLOCKS) != 0;
+    transaction_end_walk(&walk);
+    return is_needed;
+}
+
+void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, uint64_t left_ms,
+                      const struct command_call *call, const uint8_t *encoded)
+{
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_POP);
+    storage_put_u64(pop->ticket, ticket.process_id);
+    storage_put_u64(pop->ticket + 8, ticket.number);
+    storage_put_u64(pop->ticket + 16, left_ms);
+    pop->arguments[0] = command_name_argument(command);
+    pop->arguments[1] = (struct argument){.bytes = pop->ticket, .size = sizeof pop->ticket};
+    pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND,
+                                      call == NULL ? 0 : call->database};
+    if (call != NULL && transaction_is(call->command)) {
+        pop->arguments[pop->call.count++] = call->arguments[TRANSACTION_FIRST_COMMAND];
+        pop->arguments[pop->call.count++] = call->arguments[TRANSACTION_FIRST_COMMAND + 1];
+    } else if (call != NULL) {
+        pop->arguments[pop->call.count++] =
+            (struct argument){.bytes = encoded, .size = command_codec_whole_size(encoded)};
+    }
+}
+
+const char *pop_ticket_read(struct pop_content *content, const struct command_call *call)
+{
+    static const char NO_COMMAND[] = "ERR no blocking command";
+    *content = (struct pop_content){.walk = transaction_begin_walk(call->arguments, call->count)};
+    const struct command_call *inner = &content->walk.call;
+    if (call->count < TRANSACTION_FIRST_COMMAND || call->arguments[1].size != POP_TICKET_BYTES) {
+        return NO_COMMAND;
+    }
+    const uint8_t *ticket = call->arguments[1].bytes;
+    content->ticket = (struct ticket){storage_get_u64(ticket), storage_get_u64(ticket + 8)};
+    content->left_ms = storage_get_u64(ticket + 16);
+    while (transaction_walk_next(&content->walk) && command_arity_fits(inner->command->arity, inner->count)) {
+        if ((inner->command->flags & COMMAND_BLOCKS) != 0) {
+            return blocking_pop_read(&content->pop, inner->command, inner->arguments, inner->count);
+        }
+        content->is_once = once_is(inner->command);
+        content->token = content->is_once ? inner->arguments[1] : (struct argument){0};
+    }
+    return NO_COMMAND;
+}
+
+void pop_ticket_end(struct pop_content *content)
+{
+    transaction_end_walk(&content->walk);
+}

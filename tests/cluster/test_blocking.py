@@ -1,0 +1,122 @@
+"""Blocking commands over real connections: the replies of redis-server, clients that go, and a leader that dies."""
+
+import random
+import shutil
+import socket
+import subprocess
+import tempfile
+import time
+
+import pytest
+
+from kvcli import KVCLI
+from kvd_cluster import STEADY, Cluster, test_directory_root as directory_root
+from redis_reference import RedisReference
+from resp import Connection
+from two_servers import TwoServers, with_scores_as_numbers
+
+KEYS = ["list", "other", "sorted", "string", "none", ""]
+TIMEOUTS = [0.001] * 12 + ["1e-3", ".002", "0x1p-9", -1, "-0.5", "x", "", " 1", "nan"]
+
+
+def plain(node):
+    return "127.0.0.1:%d" % node.plain_port
+
+
+def await_blocked(node, count):
+    with Connection(plain(node), 10) as connection:
+        for _ in range(1000):
+            if b"blocked_clients:%d\r\n" % count in connection.command("INFO", "clients"):
+                return
+            time.sleep(0.01)
+    raise AssertionError("not %d clients wait" % count)
+
+
+@pytest.fixture(scope="module")
+def steady():
+    with Cluster(settings=STEADY, plain=True) as cluster:
+        cluster.wait_for_leader()
+        yield cluster
+        cluster.wait_until_equal()
+
+
+def any_pop(choose):
+    keys, timeout = choose.choices(KEYS, k=choose.randint(1, 3)), choose.choice(TIMEOUTS)
+    ends = choose.choices(["LEFT", "right"] * 5 + ["up"], k=2)
+    number = choose.choice([len(keys)] * 8 + [0, 9, "x"])
+    count = choose.choice([(), (), ("COUNT", 2), ("count", 100), ("COUNT", 0), ("COUNT",)])
+    return choose.choice([
+        *((name, *keys, timeout) for name in ("BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX")),
+        ("BRPOPLPUSH", keys[0], keys[-1], timeout), ("BLMOVE", keys[0], keys[-1], *ends, timeout),
+        ("BLMPOP", timeout, number, *keys, ends[0], *count), ("BZMPOP", timeout, number, *keys, choose.choice(["MIN", "max"]), *count),
+    ])
+
+
+@pytest.mark.parametrize("protocol", [2, 3])
+def test_replies_are_those_of_redis(steady, protocol):
+    seed = random.SystemRandom().randrange(1 << 32)
+    print("seed", seed)
+    choose = random.Random(seed)
+    directory = tempfile.mkdtemp(prefix="kvd-test-", dir=directory_root())
+    with RedisReference(directory) as redis, TwoServers(plain(steady.nodes[protocol - 1]), redis.address, protocol) as both:
+        both.do(("SET", "string", 1))
+        both.theirs.command("CONFIG", "SET", "hz", 500)  # it ends waits so often
+        for i in range(300):
+            if i % 6 == 0:
+                both.ask(("RPUSH", choose.choice(["list", ""]), i, "a", "b"), ("ZADD", "sorted", i / 4, i, -1, "a"))
+            request = any_pop(choose)
+            if i % 5 == 0:
+                both.ask_in_transaction(request)
+            elif i % 5 == 1:
+                both.ask_in_scripts(request)
+            elif i % 5 == 2:
+                replies = both.ours.command("ONCE", "once:%d" % i, 100, *request), both.theirs.command(*request)
+                assert with_scores_as_numbers(replies[0]) == with_scores_as_numbers(replies[1]), request
+            else:
+                both.ask(request)
+        both.compare_keys()
+    shutil.rmtree(directory)
+
+
+def test_no_item_goes_to_clients_that_have_closed(steady):
+    """Each closes without reading, just when its item is pushed. A reply that has left is there to be counted."""
+    taken = []
+    with Connection(plain(steady.nodes[0]), 10) as pusher:
+        for i in range(150):
+            with socket.create_connection(("127.0.0.1", steady.nodes[i % 3].plain_port), 10) as worker:
+                worker.sendall(b"BLPOP closing 0\r\n")
+                pusher.command("RPUSH", "closing", i)
+                worker.shutdown(socket.SHUT_WR)
+                taken += worker.makefile("rb").read().split()[4:]
+        for _ in range(500):
+            if len(taken) + pusher.command("LLEN", "closing") >= 150:
+                break
+            time.sleep(0.01)
+        assert sorted(int(item) for item in taken + pusher.command("LRANGE", "closing", 0, -1)) == list(range(150))
+
+
+def test_kvcli_waits_longer_than_its_own_time_limit(steady):
+    node = steady.nodes[0]
+    with subprocess.Popen([KVCLI, "--timeout", "1s", "-p", str(node.plain_port), "BLPOP", "slow", "0"], stdout=subprocess.PIPE) as worker:
+        await_blocked(node, 1)
+        time.sleep(1.5)
+        with Connection(plain(node), 10) as pusher:
+            pusher.command("RPUSH", "slow", "job")
+        assert b"job" in worker.communicate(timeout=10)[0] and worker.returncode == 0
+
+
+def test_plain_clients_wait_through_a_failover():
+    with Cluster(plain=True) as cluster:
+        leader = cluster.wait_for_leader()
+        followers = cluster.followers()
+        workers = [socket.create_connection(("127.0.0.1", node.plain_port), 30) for node in [leader, *followers]]
+        for worker, node in zip(workers, [leader, *followers]):
+            worker.sendall(b"BLPOP jobs 0\r\n")
+            await_blocked(node, 1)
+        cluster.kill(leader)
+        cluster.wait_for_leader()
+        with Connection(plain(followers[0]), 10) as pusher:
+            assert pusher.command("RPUSH", "jobs", "a", "b") == 2
+        assert {worker.recv(100) for worker in workers[1:]} == {b"*2\r\n$4\r\njobs\r\n$1\r\n%s\r\n" % job for job in (b"a", b"b")}
+        for worker in workers:
+            worker.close()

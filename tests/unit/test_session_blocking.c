@@ -1,0 +1,419 @@
+/* test_session_blocking.c: clients that wait for items, at all nodes and through failures. */
+#include "replica_cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define POPPED(key, item) "*2\r\n$1\r\n" key "\r\n$1\r\n" item "\r\n"
+#define NIL               "*-1\r\n"
+
+static struct cluster_client *connect_plain(struct cluster_node *node)
+{
+    return cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+}
+
+/* A plain client that has sent this, and waits. */
+static struct cluster_client *waiting(struct cluster_node *node, const char *line)
+{
+    struct cluster_client *client = connect_plain(node);
+    cluster_send(client, line);
+    cluster_expect_nothing(client, 50);
+    return client;
+}
+
+static const char *ask_leader(struct cluster *cluster, const char *line)
+{
+    return cluster_ask(cluster_await_leader(cluster), line);
+}
+
+static void expect_blocked(struct cluster_node *node, int count)
+{
+    char line[64];
+    (void)snprintf(line, sizeof line, "\r\nblocked_clients:%d\r\n", count);
+    assert_non_null(strstr(cluster_ask(node, "INFO clients"), line));
+}
+
+/* How long it takes from a push until this client has the item. */
+static uint64_t push_for(struct cluster *cluster, struct cluster_client *client)
+{
+    const uint64_t begun_ms = cluster->now_ms;
+    struct cluster_client *pusher = connect_plain(cluster_find_leader(cluster));
+    cluster_send(pusher, "RPUSH q x");
+    cluster_expect(client, POPPED("q", "x"));
+    cluster_disconnect(pusher);
+    return cluster->now_ms - begun_ms;
+}
+
+static void the_longest_waiter_of_the_cluster_is_served_first(void **state)
+{
+    (void)state;
+    enum { CLIENTS = 7 };
+    static const uint64_t NODES[CLIENTS] = {2, 3, 1, 1, 3, 2, 2};
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_client *clients[CLIENTS];
+    for (int i = 0; i < CLIENTS; i++) {
+        clients[i] = waiting(cluster_node(cluster, NODES[i]), i % 2 == 0 ? "BLPOP q 0" : "BRPOP p q 100");
+    }
+    const uint64_t last_index = cluster_last_index(cluster_find_leader(cluster));
+    for (int i = 0; i < 3 * CLIENTS; i++) {
+        (void)push_for(cluster, clients[i % CLIENTS]);
+        cluster_send(clients[i % CLIENTS], "BLPOP q 0");
+        cluster_run(cluster, 50);
+    }
+    /* A push, one pop, and the next command: nobody has asked in vain. */
+    assert_int_equal(cluster_last_index(cluster_find_leader(cluster)) - last_index, 3 * 3 * CLIENTS);
+    cluster_destroy(cluster);
+}
+
+static void waiting_writes_nothing_and_ends_at_its_time(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 2);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *client = waiting(node, "BLMOVE q p LEFT RIGHT 20");
+    cluster_send_lines(client, (const char *const[]){"SET k v", "PING", NULL});
+    const uint64_t last_index = cluster_last_index(node);
+    cluster_expect_nothing(client, 19900);
+    assert_int_equal(cluster_last_index(node), last_index);
+    expect_blocked(node, 1);
+    assert_non_null(strstr(cluster_ask(node, "CLIENT LIST"), " flags=b "));
+    cluster_expect(client, NIL "+OK\r\n+PONG\r\n");
+    expect_blocked(node, 0);
+    assert_non_null(strstr(cluster_ask(node, "INFO commandstats"), "cmdstat_blmove:calls=1,"));
+    cluster_destroy(cluster);
+}
+
+static void nobody_waits_for_one_that_has_left(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 3);
+    struct cluster_node *leader = cluster_find_leader(cluster), *other = cluster_follower(cluster, 0);
+    const uint64_t usual_ms = push_for(cluster, waiting(leader, "BLPOP q 0"));
+    struct cluster_client *closes = waiting(other, "BLPOP q 0"), *ends = waiting(other, "BLPOP q 0.2");
+    struct cluster_client *stays = waiting(leader, "BLPOP q 0");
+    cluster_disconnect(closes);
+    cluster_expect(ends, NIL);
+    assert_true(push_for(cluster, stays) <= usual_ms);
+    cluster_destroy(cluster);
+}
+
+static void waiters_of_a_dead_node_cost_one_moment(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 4);
+    struct cluster_node *dies = cluster_follower(cluster, 0), *lives = cluster_follower(cluster, 1);
+    for (int i = 0; i < 30; i++) {
+        (void)waiting(dies, "BLPOP q 0");
+    }
+    struct cluster_client *client = waiting(lives, "BLPOP q 0");
+    cluster_crash(dies);
+    assert_true(push_for(cluster, client) < 50);
+    cluster_destroy(cluster);
+}
+
+static void whatever_fills_a_key_wakes_its_waiters(void **state)
+{
+    (void)state;
+    static const char *const WAYS[][5] = {
+        {"RPUSH p x", "RENAME p q"},
+        {"RPUSH p x", "LMOVE p q LEFT LEFT"},
+        {"RPUSH p x", "SORT p ALPHA STORE q"},
+        {"RPUSH p x", "COPY p q"},
+        {"SELECT 1", "RPUSH q x", "MOVE q 0"},
+        {"SELECT 1", "RPUSH q x", "COPY q q DB 0"},
+        {"SELECT 1", "RPUSH q x", "SWAPDB 0 1"},
+        {"MULTI", "RPUSH q y x", "LPOP q", "EXEC"},
+        {"EVAL \"redis.call('rpush', 'q', 'x')\" 0"},
+        {"ONCE token 10 RPUSH q x"},
+    };
+    struct cluster *cluster = cluster_create_led(3, 5);
+    for (size_t i = 0; i < sizeof WAYS / sizeof WAYS[0]; i++) {
+        cluster_tell_leader(cluster, "FLUSHALL", "+OK");
+        struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
+        cluster_send_lines(connect_plain(cluster_follower(cluster, 1)), WAYS[i]);
+        cluster_expect(client, POPPED("q", "x"));
+    }
+    cluster_destroy(cluster);
+}
+
+static void another_type_or_database_wakes_nobody(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 6);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = waiting(node, "BZPOPMIN q 0"), *other = connect_plain(node);
+    cluster_send_lines(other, (const char *const[]){"RPUSH q x", "SET q v", "SELECT 1", "ZADD q 1 x", NULL});
+    cluster_expect_nothing(client, 1000);
+    cluster_tell_leader(cluster, "DEL q", ":1");
+    cluster_tell_leader(cluster, "ZADD q 2.5 y", ":1");
+    cluster_expect(client, "*3\r\n$1\r\nq\r\n$1\r\ny\r\n$3\r\n2.5\r\n");
+    cluster_destroy(cluster);
+}
+
+static void who_has_pushed_does_not_find_the_item_again(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *first = waiting(node, "BRPOPLPUSH q p 0"), *second = waiting(node, "BLPOP p 0");
+    assert_string_equal(cluster_ask(node, "RPUSH q x"), ":1\r\n");
+    assert_string_equal(cluster_ask(node, "EXISTS q p"), ":0\r\n");
+    cluster_expect(first, "$1\r\nx\r\n");
+    cluster_expect(second, POPPED("p", "x"));
+    cluster_destroy(cluster);
+}
+
+/* ---- failures ---- */
+
+static void plain_clients_go_on_waiting_and_others_are_redirected(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *plain = waiting(leader, "BLPOP q 0"), *knowing = cluster_connect(leader, 0);
+    struct cluster_client *far = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
+    cluster_send(knowing, "BLPOP q 0");
+    cluster_expect_nothing(knowing, 50);
+    cluster_tell_leader(cluster, "RAFT TRANSFER", "+");
+    cluster_expect_prefix(knowing, "-MOVED ");
+    cluster_run(cluster, 500);
+    (void)push_for(cluster, plain);
+    (void)push_for(cluster, far);
+    cluster_destroy(cluster);
+}
+
+static void a_pop_on_its_way_outlasts_a_long_failover(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 9);
+    struct cluster_node *leader = cluster_find_leader(cluster), *slow = cluster_follower(cluster, 1);
+    struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
+    cluster_tell_leader(cluster, "RPUSH q x", ":1");
+    cluster_run(cluster, 100);
+    cluster_crash(leader);
+    cluster_pause(slow);
+    replica_options(client->node->replica)->command_timeout_ms = 1500;
+    cluster_send(client, "BLPOP q 30");
+    cluster_expect_nothing(client, 3000);
+    cluster_resume(slow);
+    cluster_expect(client, POPPED("q", "x"));
+    cluster_destroy(cluster);
+}
+
+static void hold_disks(struct cluster *cluster, bool hold)
+{
+    for (uint64_t id = 1; id <= cluster->nodes_count; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, hold);
+    }
+}
+
+static void the_time_does_not_end_while_a_pop_is_on_its_way(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 10);
+    struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
+    cluster_tell_leader(cluster, "RPUSH q x", ":1");
+    hold_disks(cluster, true);
+    cluster_send(client, "BLPOP q 0.01");
+    cluster_expect_nothing(client, 200);
+    hold_disks(cluster, false);
+    cluster_expect(client, POPPED("q", "x"));
+    cluster_destroy(cluster);
+}
+
+/* The client goes while its pop is on its way. */
+static void pop_for_nobody(struct cluster *cluster, struct cluster_node *node, const char *line,
+                           bool is_reset)
+{
+    struct cluster_client *client = connect_plain(node);
+    hold_disks(cluster, true);
+    cluster_send_lines(client, (const char *const[]){line, "SET behind 1", NULL});
+    cluster_run(cluster, 20);
+    if (is_reset) {
+        cluster_disconnect(client);
+    } else {
+        replica_client_end_of_input(node->replica, client->client);
+    }
+    hold_disks(cluster, false);
+    cluster_run(cluster, 200);
+    assert_true(is_reset || (client->ended_by_node && cluster_received(client)[0] == '\0'));
+}
+
+static void what_nobody_takes_goes_back_to_its_place(void **state)
+{
+    (void)state;
+    static const char *const POPS[] = {"BLPOP p q 0",
+                                       "BRPOP q 0",
+                                       "BLMPOP 0 1 q LEFT COUNT 2",
+                                       "BZPOPMAX z 0",
+                                       "BLPOP z 0",
+                                       "BLMPOP 0 1 q RIGHT COUNT 9",
+                                       "BZMPOP 0 1 z MIN COUNT 9"};
+    struct cluster *cluster = cluster_create_led(3, 11);
+    cluster_tell_leader(cluster, "RPUSH q a \"\" \"$1\\r\\n\"", ":3");
+    cluster_tell_leader(cluster, "ZADD z 0.1 a -inf b 1e300 c", ":3");
+    char *list = strdup(ask_leader(cluster, "LRANGE q 0 -1"));
+    char *sorted = strdup(ask_leader(cluster, "ZRANGE z 0 -1 WITHSCORES"));
+    for (size_t i = 0; i < 6 * sizeof POPS / sizeof POPS[0]; i++) {
+        pop_for_nobody(cluster, cluster_node(cluster, 1 + i % 3), POPS[i / 6], i % 2 == 0);
+        assert_string_equal(ask_leader(cluster, "LRANGE q 0 -1"), list);
+        assert_string_equal(ask_leader(cluster, "ZRANGE z 0 -1 WITHSCORES"), sorted);
+    }
+    assert_string_equal(ask_leader(cluster, "EXISTS behind"), ":0\r\n");
+    free(list);
+    free(sorted);
+    cluster_destroy(cluster);
+}
+
+static void many_items_go_back_even_if_there_is_no_room(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 12);
+    cluster_tell_leader(cluster, "EVAL \"for i = 1, 1000 do redis.call('rpush', 'q', i) end\" 0", "$-1");
+    char *list = strdup(ask_leader(cluster, "LRANGE q 0 -1"));
+    replica_options(cluster_find_leader(cluster)->replica)->data_bytes_max = 1;
+    cluster_run(cluster, 1000);
+    cluster_tell_leader(cluster, "RPUSH q x", "-OOM");
+    pop_for_nobody(cluster, cluster_find_leader(cluster), "BLMPOP 0 1 q LEFT COUNT 900", true);
+    assert_string_equal(ask_leader(cluster, "LRANGE q 0 -1"), list);
+    free(list);
+    cluster_destroy(cluster);
+}
+
+static void an_item_goes_back_after_its_client_was_told_unknown(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 13);
+    struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
+    cluster_tell_leader(cluster, "RPUSH q x", ":1");
+    cluster_run(cluster, 100);
+    cluster_send(client, "BLPOP q 0.1");
+    cluster_hold_links_to(cluster, client->node->id);
+    cluster_expect_prefix(client, "-UNKNOWN");
+    assert_string_equal(cluster_ask(cluster_find_leader(cluster), "LLEN q"), ":0\r\n");
+    cluster_heal(cluster);
+    cluster_run(cluster, 1000);
+    assert_string_equal(ask_leader(cluster, "LLEN q"), ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+static void once_gives_the_same_item_again(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 14);
+    struct cluster_client *ends = waiting(cluster_node(cluster, 1), "ONCE t 60 BLPOP q 0.1");
+    cluster_expect(ends, NIL); /* which is not kept */
+    struct cluster_client *old = waiting(cluster_node(cluster, 2), "ONCE t 60 BLPOP q 0");
+    struct cluster_client *fresh = waiting(cluster_node(cluster, 3), "ONCE t 60 BLPOP q 0");
+    (void)push_for(cluster, old);
+    cluster_expect(fresh, POPPED("q", "x"));
+    cluster_tell_leader(cluster, "RPUSH q y z", ":2");
+    pop_for_nobody(cluster, cluster_node(cluster, 1), "ONCE u 60 BLPOP q 0", true);
+    assert_string_equal(ask_leader(cluster, "ONCE u 60 BLPOP q 0"), POPPED("q", "y"));
+    assert_string_equal(ask_leader(cluster, "LLEN q"), ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_node_that_stops_or_is_cut_off_lets_its_waiters_go(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(5, 15);
+    struct cluster_node *stops = cluster_follower(cluster, 0), *alone = cluster_follower(cluster, 1);
+    struct cluster_client *clients[] = {waiting(stops, "BLPOP q 0"), waiting(alone, "BLPOP q 0"),
+                                        connect_plain(alone)};
+    replica_begin_shutdown(stops->replica);
+    cluster_run_until(cluster, cluster_has_stopped, stops, 1000);
+    cluster_isolate(cluster, alone->id);
+    cluster_send(clients[2], "BLPOP q 0");
+    cluster_run(cluster, 10000);
+    assert_true(clients[1]->ended_by_node && clients[2]->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void waiters_cannot_take_all_memory_for_requests(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 16);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    replica_options(node->replica)->pending_bytes_max = 100 * 1000;
+    struct cluster_client *modest = waiting(node, "BLPOP q 0"), *greedy = waiting(node, "BLPOP q 0");
+    cluster_send_set(greedy, "k", 200 * 1000);
+    cluster_expect_prefix(greedy, "-UNBLOCKED too many requests");
+    (void)push_for(cluster, modest);
+    cluster_destroy(cluster);
+}
+
+/* ---- CLIENT UNBLOCK, WAIT ---- */
+
+static void client_unblock_ends_the_waiting(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 17);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = waiting(node, "BLPOP q 0");
+    char line[64];
+    const unsigned long long id = replica_client_info(client->client)->id;
+    (void)snprintf(line, sizeof line, "CLIENT UNBLOCK %llu ERROR", id);
+    assert_string_equal(cluster_ask(node, line), ":1\r\n");
+    cluster_expect(client, "-UNBLOCKED client unblocked via CLIENT UNBLOCK\r\n");
+    assert_string_equal(cluster_ask(node, line), ":0\r\n");
+    cluster_send(client, "BZMPOP 0 1 z MAX");
+    cluster_expect_nothing(client, 50);
+    (void)snprintf(line, sizeof line, "CLIENT UNBLOCK %llu", id);
+    assert_string_equal(cluster_ask(node, line), ":1\r\n");
+    cluster_expect(client, NIL);
+    cluster_destroy(cluster);
+}
+
+static void wait_waits_for_more_than_a_majority(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 18);
+    struct cluster_node *slow = cluster_follower(cluster, 1);
+    struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
+    for (int i = 0; i < 2; i++) {
+        struct cluster_client *client = connect_plain(nodes[i]);
+        cluster_hold_disk(slow, DISK_QUEUE_LOG, true);
+        cluster_send_lines(client, (const char *const[]){"SET k v", "WAIT 1 0", "WAIT 2 100", "MULTI",
+                                                         "WAIT 2 0", "EXEC", "WAIT 9 0", NULL});
+        cluster_expect(client, "+OK\r\n:1\r\n:1\r\n+OK\r\n+QUEUED\r\n*1\r\n:1\r\n");
+        cluster_expect_nothing(client, 500);
+        expect_blocked(nodes[i], 1);
+        cluster_hold_disk(slow, DISK_QUEUE_LOG, false);
+        cluster_expect(client, ":2\r\n");
+    }
+    cluster_destroy(cluster);
+    cluster = cluster_create_led(1, 18);
+    assert_string_equal(ask_leader(cluster, "WAIT 1 0"), ":0\r\n");
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(the_longest_waiter_of_the_cluster_is_served_first),
+        cmocka_unit_test(waiting_writes_nothing_and_ends_at_its_time),
+        cmocka_unit_test(nobody_waits_for_one_that_has_left),
+        cmocka_unit_test(waiters_of_a_dead_node_cost_one_moment),
+        cmocka_unit_test(whatever_fills_a_key_wakes_its_waiters),
+        cmocka_unit_test(another_type_or_database_wakes_nobody),
+        cmocka_unit_test(who_has_pushed_does_not_find_the_item_again),
+        cmocka_unit_test(plain_clients_go_on_waiting_and_others_are_redirected),
+        cmocka_unit_test(a_pop_on_its_way_outlasts_a_long_failover),
+        cmocka_unit_test(the_time_does_not_end_while_a_pop_is_on_its_way),
+        cmocka_unit_test(what_nobody_takes_goes_back_to_its_place),
+        cmocka_unit_test(many_items_go_back_even_if_there_is_no_room),
+        cmocka_unit_test(an_item_goes_back_after_its_client_was_told_unknown),
+        cmocka_unit_test(once_gives_the_same_item_again),
+        cmocka_unit_test(a_node_that_stops_or_is_cut_off_lets_its_waiters_go),
+        cmocka_unit_test(waiters_cannot_take_all_memory_for_requests),
+        cmocka_unit_test(client_unblock_ends_the_waiting),
+        cmocka_unit_test(wait_waits_for_more_than_a_majority),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
