@@ -8,7 +8,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
-enum { ONCE_ANSWER_BYTES_MAX = 64 * 1024 }; /* that are kept */
+enum { ONCE_ANSWER_BYTES_MAX = 64 * 1024 }; /* that are kept; of a blocking pop, as many as a value has */
 
 /* How the first command of a transaction says that all of it is to be carried out once. */
 struct once {

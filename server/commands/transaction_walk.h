@@ -1,8 +1,8 @@
 /* transaction_walk.h: the commands between MULTI and EXEC as one command, and watched keys.
  *
  * Its first argument is empty, with three exceptions: what a script did has the script's reply there (none:
- * it has to be tried again), an EXEC that travels to the leader to be run has the watched keys, and a blocking
- * pop has its ticket. Then comes each command as command_codec.h writes it.
+ * it has to be tried again), an EXEC that travels to the leader to be run has the watched keys, and a
+ * blocking pop has its ticket. Then comes each command as command_codec.h writes it.
  *
  * The watched keys of a connection are {u16 size | u8 database | u8 zero | key | u64 index | u32 command}*,
  * with the version that the key had. If it was not there, `command` is UINT32_MAX and `index` a moment of the

@@ -1,12 +1,13 @@
 /* blocking.c: clients that wait for items: BLPOP and its like.
  *
  * A blocking command is an ordinary write, with a ticket. Applied, it pops or finds nothing. If it finds
- * nothing, every node puts the ticket into a line for each key while it applies that entry. A later push has a
- * higher index, so no wake-up is lost, and all nodes have the waiters of the cluster in the same order.
+ * nothing, every node puts the ticket into a line for each key while it applies that entry. A later push has
+ * a higher index, so no wake-up is lost, and all nodes have the waiters of the cluster in the same order.
  *
- * After each entry, the first ones of a line that has items get their *turn*. A waiter of this node then sends
- * its command again, and keeps its place if it finds nothing. A waiter of another node is given a moment for
- * that. If its pop does not come, its node is taken for dead, and all of that node's leave the line.
+ * After each entry, the first ones of a line that has items get their *turn*. A waiter of this node then
+ * sends its command again, and keeps its place if it finds nothing. A waiter of another node is given a
+ * moment for that. If its pop does not come, its node is taken for dead, and all of that node's leave the
+ * line.
  *
  * The lines decide only who asks, never what the answer is. So they are no replicated state: a node that has
  * started anew knows fewer waiters of the others, and its own ask early.
@@ -410,7 +411,8 @@ static void forget_silent_node(struct replica *replica, const struct blocked *si
     }
 }
 
-/* In Redis a push and the pops that it causes are one step. So who has pushed does not find the item again. */
+/* In Redis a push and the pops that it causes are one step. So who has pushed does not find the item
+ * again. */
 bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
                          const struct slot *read)
 {

@@ -113,7 +113,7 @@ def test_plain_clients_wait_through_a_failover():
         for worker, node in zip(workers, [leader, *followers]):
             worker.sendall(b"BLPOP jobs 0\r\n")
             await_blocked(node, 1)
-        cluster.kill(leader)
+        leader.kill9()
         cluster.wait_for_leader()
         with Connection(plain(followers[0]), 10) as pusher:
             assert pusher.command("RPUSH", "jobs", "a", "b") == 2

@@ -316,6 +316,10 @@ static void once_gives_the_same_item_again(void **state)
     pop_for_nobody(cluster, cluster_node(cluster, 1), "ONCE u 60 BLPOP q 0", true);
     assert_string_equal(ask_leader(cluster, "ONCE u 60 BLPOP q 0"), POPPED("q", "y"));
     assert_string_equal(ask_leader(cluster, "LLEN q"), ":1\r\n");
+    cluster_tell_leader(cluster, "EVAL \"redis.call('rpush', 'large', string.rep('x', 70000))\" 0", "$-1");
+    for (int i = 0; i < 2; i++) {
+        cluster_tell_leader(cluster, "ONCE v 60 BLPOP large 0", "*2\r\n$5\r\nlarge\r\n$70000\r\n");
+    }
     cluster_destroy(cluster);
 }
 
