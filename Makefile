@@ -102,7 +102,8 @@ INCLUDE_rights := -Iserver/rights $(INCLUDE_commands)
 INCLUDE_messages := -Iserver/messages -Iserver/protocol $(INCLUDE_format) -Iraft
 INCLUDE_replica := -Iserver/replica $(INCLUDE_messages) $(INCLUDE_commands)
 INCLUDE_members := -Iserver/members $(INCLUDE_replica)
-INCLUDE_disk := -Iserver/disk $(INCLUDE_members)
+INCLUDE_channels := -Iserver/channels $(INCLUDE_members)
+INCLUDE_disk := -Iserver/disk $(INCLUDE_channels)
 INCLUDE_entries := -Iserver/entries $(INCLUDE_disk)
 INCLUDE_session := -Iserver/session -Iserver/scripts -Iserver/rights $(INCLUDE_entries)
 INCLUDE_turn := -Iserver/turn $(INCLUDE_session)
@@ -133,6 +134,7 @@ DIRECTORY_rights := server/rights
 DIRECTORY_messages := server/messages
 DIRECTORY_replica := server/replica
 DIRECTORY_members := server/members
+DIRECTORY_channels := server/channels
 DIRECTORY_disk := server/disk
 DIRECTORY_entries := server/entries
 DIRECTORY_session := server/session
@@ -149,7 +151,7 @@ DIRECTORY_sim := tests/sim
 
 STORAGE_LIBRARIES := storage storage_map storage_log storage_lmdb format
 # A whole node without sockets, threads and clocks.
-NODE_LIBRARIES := turn session entries disk members replica messages scripts rights commands collections view protocol $(STORAGE_LIBRARIES) raft
+NODE_LIBRARIES := turn session entries disk channels members replica messages scripts rights commands collections view protocol $(STORAGE_LIBRARIES) raft
 RUNTIME_LIBRARIES := runtime settings clients bus system tls http
 LIBRARIES := $(NODE_LIBRARIES) $(RUNTIME_LIBRARIES) client world sim
 SERVER_LIBRARIES := $(foreach l,$(RUNTIME_LIBRARIES) $(NODE_LIBRARIES),$(B)/lib$(l).a)

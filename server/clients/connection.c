@@ -384,7 +384,8 @@ static void write_output(struct connection *connection)
     if (sent > 0) {
         note_sent(connection, sent);
     }
-    if (taken == some && some < size && connection->leaving < CONNECTION_WRITE_BYTES_MAX) {
+    if (taken == some && connection->leaving < CONNECTION_WRITE_BYTES_MAX &&
+        byte_buffer_size(replica_client_output(connection->client)) > connection->leaving) {
         connection_on_ready(connection); /* after the others */
     }
 }

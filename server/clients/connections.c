@@ -152,18 +152,54 @@ bool connections_have_work(const struct connections *connections)
     return connections->resume_first != NULL || connections->ready_first != NULL;
 }
 
-void connections_flush(struct connections *connections)
+static bool is_subscriber(const struct connection *connection)
+{
+    return client_info_is_subscriber(replica_client_info(connection->client));
+}
+
+/* One message may be for thousands of subscribers. Those for whom there is no time keep their place in the line.
+ * All others get something in each turn. */
+static void flush_each_once(struct connections *connections)
 {
     const struct connection *last = connections->ready_last;
-    bool all_had_some = connections->ready_first == NULL;
+    struct connection *passed_first = NULL, *passed_last = NULL;
+    bool is_last = connections->ready_first == NULL, is_over = false;
 
-    loop_begin_share(connections->loop);
-    while (connections->ready_first != NULL && !(all_had_some && loop_share_is_over(connections->loop))) {
+    while (!is_last) {
         struct connection *connection = pop_ready(connections);
 
-        all_had_some = all_had_some || connection == last;
-        connection_flush(connection);
+        is_last = connection == last;
+        if (!is_subscriber(connection)) {
+            connection_flush(connection);
+        } else if (!is_over) {
+            connection_flush(connection);
+            is_over = loop_share_is_over(connections->loop);
+        } else {
+            connection->on_ready_list = true;
+            *(passed_first == NULL ? &passed_first : &passed_last->ready_next) = connection;
+            passed_last = connection;
+        }
     }
+    if (passed_last != NULL) {
+        passed_last->ready_next = connections->ready_first;
+        connections->ready_last = connections->ready_first == NULL ? passed_last : connections->ready_last;
+        connections->ready_first = passed_first;
+    }
+}
+
+void connections_flush(struct connections *connections)
+{
+    loop_begin_share(connections->loop);
+    flush_each_once(connections);
+    while (connections->ready_first != NULL && !loop_share_is_over(connections->loop)) {
+        connection_flush(pop_ready(connections));
+    }
+    const struct connection *left = connections->ready_first;
+
+    while (left != NULL && !is_subscriber(left)) {
+        left = left->ready_next;
+    }
+    replica_set_subscribers_lag(connections->loop->replica, left != NULL);
     io_threads_send_orders(connections->io);
 }
 

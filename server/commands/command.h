@@ -36,7 +36,8 @@ enum {
     COMMAND_RULES_VERSION_OF_USERS = 6,
     COMMAND_RULES_VERSION_OF_DATABASES = 7,
     COMMAND_RULES_VERSION_OF_COLLECTIONS = 8,
-    COMMAND_RULES_VERSION_MIN = 1, /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_MESSAGES = 8, /* PUBLISH and PUBSUB within an entry */
+    COMMAND_RULES_VERSION_MIN = 1,         /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024,
@@ -85,7 +86,10 @@ enum command_flag {
     COMMAND_TAKES_TURNS = 1 << 24,
     /* A write that often changes nothing, and then needs no entry in the log: SADD, HDEL. */
     COMMAND_MAY_CHANGE_NOTHING = 1 << 25,
-    COMMAND_BLOCKS = 1 << 26, /* a pop that may wait for items: types/blocking_pop.h */
+    COMMAND_BLOCKS = 1 << 26,     /* a pop that may wait for items: types/blocking_pop.h */
+    COMMAND_PUBSUB = 1 << 28,     /* is about channels (commands_pubsub.h) */
+    COMMAND_SUBSCRIBES = 1 << 29, /* ... and changes what its connection listens to: also UNSUBSCRIBE */
+    COMMAND_PUBLISHES = 1 << 30,  /* ... and sends a message */
 };
 
 /* What RAFT ADD and its like ask of the leader. They only say so: the replica does it, on the leader, and
@@ -122,6 +126,7 @@ struct command_items {
 
 struct encoding_settings;
 struct key_events;
+struct pubsub_functions;
 struct user_store;
 
 struct command_context {
@@ -184,6 +189,7 @@ struct command_context {
         *watched; /* WATCH and its like: the connection's keys, as transaction_walk.h writes them */
     /* For a transaction, on the node that answers: runs a command that is inside, and counts it. */
     void (*run_inside)(struct command_context *context);
+    const struct pubsub_functions *pubsub;               /* NULL: there are no channels here */
     void (*run_script)(struct command_context *context); /* EVAL and its like; NULL: they cannot run here */
     void (*run_acl)(struct command_context *context);    /* ACL; the same */
     struct byte_buffer *users_change; /* out: what the log is to change for it; only the leader has a place */
@@ -195,7 +201,7 @@ struct command_context {
     bool knows_all_users; /* as of when the command arrived: what is unknown now is wrong */
     bool asks_for_users;  /* out: it has to know that, and runs again when it does */
     bool is_held;         /* ... or later: too many wrong passwords have come from there */
-    void *session;        /* for these three */
+    void *session;        /* for these functions */
     /* Set when users were changed for the client that gets the answer. NULL: nobody does. */
     bool *has_changed_users;
     bool close_client;            /* out: QUIT: close after the reply */
@@ -306,7 +312,7 @@ bool command_lengthens(const struct command *command);
 void command_run(struct command_context *context);
 
 /* A number of its own for each command of the table, and each subcommand (or NULL). */
-enum { COMMAND_SUBCOMMANDS_MAX = 15, COMMAND_NUMBERS_MAX = 256 * (COMMAND_SUBCOMMANDS_MAX + 1) };
+enum { COMMAND_SUBCOMMANDS_MAX = 15, COMMAND_NUMBERS_MAX = 320 * (COMMAND_SUBCOMMANDS_MAX + 1) };
 uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand);
 
 /* Adds the line of CLIENT LIST. */

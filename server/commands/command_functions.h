@@ -41,6 +41,12 @@ void command_add_users(struct command_context *context);
 void command_replace_users(struct command_context *context);
 extern const struct command_subcommand COMMAND_ACL_SUBCOMMANDS[];
 
+/* commands_pubsub.c */
+void command_subscribe(struct command_context *context);
+void command_unsubscribe(struct command_context *context);
+void command_publish(struct command_context *context);
+extern const struct command_subcommand COMMAND_PUBSUB_SUBCOMMANDS[];
+
 /* once.c */
 void command_once(struct command_context *context);
 COMMAND_CHECK(command_check_once);

@@ -9,7 +9,7 @@
  * of its options came later, `.rules_of = function` tells.
  *
  * Opcodes are on disk and travel between nodes: a number is never changed and never used again (the unit test
- * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 501.. cluster, 601..
+ * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 451.. channels, 501.. cluster, 601..
  * collections, 900.. kvd's own.
  *
  * No include guard: it is included several times.
@@ -396,6 +396,8 @@ COMMAND_ROW(watch, 414, -2,
             command_watch, NULL, "transactions", "2.2.0", "O(1) for every key",
             "The next EXEC does nothing if one of the keys has changed by then.", "key [key ...]", "RO", NULL,
             NULL)
+
+#include "pubsub_rows.h"
 
 #include "type_row.h"
 

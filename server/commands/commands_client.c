@@ -1,7 +1,7 @@
 /* commands_client.c: the CLIENT command.
  *
  * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows; what it does not have
- * (pub/sub, tracking) says none.
+ * (tracking) says none.
  */
 #include "command_functions.h"
 #include "command_text.h"
@@ -180,7 +180,16 @@ static void client_unblock(struct command_context *context)
 
 /* ---- LIST, INFO ---- */
 
+/* Bits. kvd has no clients of Redis' other types. */
+enum { TYPE_NORMAL = 1, TYPE_PUBSUB = 2, TYPE_ANY = TYPE_NORMAL | TYPE_PUBSUB };
+
+static bool is_of_type(const struct client_info *client, unsigned types)
+{
+    return (types & (client_info_is_subscriber(client) ? TYPE_PUBSUB : TYPE_NORMAL)) != 0;
+}
+
 struct client_listing {
+    unsigned types;
     struct byte_buffer text;
     uint64_t now_ms;
     const struct argument *ids; /* NULL: all */
@@ -197,12 +206,15 @@ static const char *user_name(const struct client_info *client)
     return client->user == NULL ? "default" : client->user;
 }
 
-/* As in Redis: O monitor, x in a transaction, b blocked, r may read from a follower, N none of these. */
+/* As in Redis: O monitor, P subscriber, x in a transaction, b blocked, r may read from a follower, N none of these. */
 static void write_flags(const struct client_info *client, char flags[8])
 {
     size_t size = 0;
     if (client->is_monitor) {
         flags[size++] = 'O';
+    }
+    if (client_info_is_subscriber(client)) {
+        flags[size++] = 'P';
     }
     if (client->transaction_commands >= 0) {
         flags[size++] = 'x';
@@ -224,11 +236,13 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
     char flags[8];
     write_flags(client, flags);
     command_text_append(
-        text, "id=%llu addr=%s laddr=%s fd=%d name=%s age=%llu idle=%llu flags=%s db=%u sub=0 psub=0 ssub=0",
+        text,
+        "id=%llu addr=%s laddr=%s fd=%d name=%s age=%llu idle=%llu flags=%s db=%u sub=%u psub=%u ssub=%u",
         (unsigned long long)client->id, client->address, client->local_address, client->file_descriptor,
         client->name, (unsigned long long)seconds_since(now_ms, client->created_ms),
         (unsigned long long)seconds_since(now_ms, client->last_command_ms), flags,
-        (unsigned)client->selection.database);
+        (unsigned)client->selection.database, (unsigned)client->channels, (unsigned)client->patterns,
+        (unsigned)client->shard_channels);
     command_text_append(
         text, " multi=%lld qbuf=%llu qbuf-free=%llu argv-mem=%llu multi-mem=%llu rbs=%llu rbp=%llu obl=%llu",
         (long long)client->transaction_commands, (unsigned long long)client->query_bytes,
@@ -263,17 +277,20 @@ static void list_visit(void *listing_pointer, const struct client_info *client)
         wanted = number_parse_int64(listing->ids[i].bytes, listing->ids[i].size, &id) &&
                  (uint64_t)id == client->id;
     }
-    if (wanted) {
+    if (wanted && is_of_type(client, listing->types)) {
         command_describe_client(&listing->text, client, listing->now_ms);
     }
 }
 
-/* True when kvd may have clients of that type: "normal" only. */
-static bool list_parse_type(struct command_context *context, const struct argument *word, bool *is_normal)
+/* Leaves in *types only the one that the word names. False: the error was sent. */
+static bool list_parse_type(struct command_context *context, const struct argument *word, unsigned *types)
 {
-    *is_normal = command_word_is(word, "normal");
-    if (*is_normal || command_word_is(word, "master") || command_word_is(word, "replica") ||
-        command_word_is(word, "slave") || command_word_is(word, "pubsub")) {
+    const unsigned type = command_word_is(word, "normal")   ? TYPE_NORMAL
+                          : command_word_is(word, "pubsub") ? TYPE_PUBSUB
+                                                            : 0;
+    *types &= type;
+    if (type != 0 || command_word_is(word, "master") || command_word_is(word, "replica") ||
+        command_word_is(word, "slave")) {
         return true;
     }
     int size = word->size > 128 ? 128 : (int)word->size;
@@ -285,10 +302,9 @@ static void client_list(struct command_context *context)
 {
     uint32_t count = context->arguments_count;
     const struct argument *arguments = context->arguments;
-    struct client_listing listing = {.now_ms = context->node->now_ms};
-    bool any = true;
+    struct client_listing listing = {.types = TYPE_ANY, .now_ms = context->node->now_ms};
     if (count == 4 && command_word_is(&arguments[2], "type")) {
-        if (!list_parse_type(context, &arguments[3], &any)) {
+        if (!list_parse_type(context, &arguments[3], &listing.types)) {
             return;
         }
     } else if (count > 3 && command_word_is(&arguments[2], "id")) {
@@ -309,9 +325,7 @@ static void client_list(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    if (any) {
-        context->node->for_each_client(context->node->clients, list_visit, &listing);
-    }
+    context->node->for_each_client(context->node->clients, list_visit, &listing);
     if (byte_buffer_size(&listing.text) == 0) {
         reply_verbatim_text(context->reply, "", 0);
     } else {
@@ -329,7 +343,7 @@ struct client_killing {
     const struct argument *address;       /* NULL: any */
     const struct argument *local_address; /* NULL: any */
     const struct argument *user;          /* NULL: any */
-    bool nobody;                          /* clients of another type are meant */
+    unsigned types;
     bool spares_self;
     uint64_t count;
 };
@@ -344,7 +358,7 @@ static void kill_visit(void *killing_pointer, const struct client_info *client)
     struct client_killing *killing = killing_pointer;
     const struct command_context *context = killing->context;
     bool is_self = client->id == context->client->id;
-    if (killing->nobody || (killing->id != 0 && killing->id != client->id) ||
+    if (!is_of_type(client, killing->types) || (killing->id != 0 && killing->id != client->id) ||
         (killing->address != NULL && !is_text(killing->address, client->address)) ||
         (killing->local_address != NULL && !is_text(killing->local_address, client->local_address)) ||
         (killing->user != NULL && !is_text(killing->user, user_name(client))) ||
@@ -364,7 +378,6 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
                        const struct argument *value)
 {
     struct reply *reply = killing->context->reply;
-    bool is_normal = true;
     if (command_word_is(word, "id")) {
         int64_t id;
         if (!number_parse_int64(value->bytes, value->size, &id) || id < 1) {
@@ -377,10 +390,9 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
     } else if (command_word_is(word, "laddr")) {
         killing->local_address = value;
     } else if (command_word_is(word, "type")) {
-        if (!list_parse_type(killing->context, value, &is_normal)) {
+        if (!list_parse_type(killing->context, value, &killing->types)) {
             return false;
         }
-        killing->nobody = killing->nobody || !is_normal;
     } else if (command_word_is(word, "user")) {
         if (!killing->context->node->has_user(killing->context->node->clients, value)) {
             reply_error_format(reply, "ERR No such user '%.*s'", value->size > 128 ? 128 : (int)value->size,
@@ -402,7 +414,7 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
 static void client_kill(struct command_context *context)
 {
     const struct argument *arguments = context->arguments;
-    struct client_killing killing = {.context = context, .spares_self = true};
+    struct client_killing killing = {.context = context, .types = TYPE_ANY, .spares_self = true};
     bool is_old_form = context->arguments_count == 3;
     if (is_old_form) {
         killing.address = &arguments[2];

@@ -8,6 +8,7 @@
 #include "command_functions.h"
 #include "command_key_use.h"
 #include "command_text.h"
+#include "commands_pubsub.h"
 #include "glob.h"
 
 #include <stdio.h>
@@ -43,6 +44,7 @@ static void list_flags(uint32_t flags, struct word_list *list)
     add_word_if(list, (flags & COMMAND_GROWS) != 0, "denyoom");
     /* ROLE, the only fast one, has the category without the flag. */
     add_word_if(list, (flags & COMMAND_ADMIN) != 0 && (flags & COMMAND_FAST) == 0, "admin");
+    add_word_if(list, (flags & COMMAND_PUBSUB) != 0, "pubsub");
     add_word_if(list, (flags & (COMMAND_NOSCRIPT | COMMAND_NO_AUTH)) != 0, "noscript");
     add_word_if(list, (flags & COMMAND_BLOCKS) != 0, "blocking");
     add_word_if(list, (flags & COMMAND_LOADING) != 0, "loading");
@@ -195,17 +197,32 @@ static void write_full_name(char to[FULL_NAME_BYTES_MAX], const struct command *
              subcommand == NULL ? "" : subcommand->name);
 }
 
+/* Shard channels are no keys, but cluster clients choose a node by them. */
+static const struct command *with_shard_channels(const struct command *command, struct command *room)
+{
+    if ((command->flags & (COMMAND_SUBSCRIBES | COMMAND_PUBLISHES)) == 0 ||
+        command_channel_kind(command) != CHANNEL_SHARD) {
+        return command;
+    }
+    *room = *command;
+    room->first_key = room->key_step = 1;
+    room->last_key = command->arity < 0 ? -1 : 1;
+    room->key_flags = "not_key";
+    return room;
+}
+
 /* All but the subcommands. */
 static void reply_description(struct reply *reply, const struct command *row,
                               const struct command_subcommand *subcommand)
 {
     struct command room;
-    const struct command *command = command_with_named_keys(row, &room);
+    const struct command *command = with_shard_channels(command_with_named_keys(row, &room), &room);
     char name[FULL_NAME_BYTES_MAX];
     struct word_list flags = {0};
     uint32_t bits = command_told_flags(command, subcommand);
     uint32_t runs_with = subcommand != NULL ? bits : command->run == NULL ? 0 : command->flags;
-    bool has_keys = command->first_key != 0 && (runs_with & (COMMAND_READ | COMMAND_WRITE)) != 0;
+    bool has_keys =
+        command->first_key != 0 && (runs_with & (COMMAND_READ | COMMAND_WRITE | COMMAND_PUBSUB)) != 0;
     write_full_name(name, command, subcommand);
     list_flags(bits, &flags);
     add_word_if(&flags,

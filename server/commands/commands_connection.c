@@ -2,6 +2,7 @@
  * they touch nothing but what is known of the connection. */
 #include "command_functions.h"
 #include "command_text.h"
+#include "commands_pubsub.h"
 #include "number_parse.h"
 
 #include <stdio.h>
@@ -28,7 +29,14 @@ const char *command_check_ping(const struct command *command, const struct argum
 
 void command_ping(struct command_context *context)
 {
-    if (context->arguments_count == 1) {
+    const bool listens = context->client != NULL && client_info_is_subscriber(context->client);
+    if (listens && context->reply->protocol == 2 && context->arguments_count <= 2) { /* as a message */
+        const struct argument text =
+            context->arguments_count == 2 ? context->arguments[1] : (struct argument){(const uint8_t *)"", 0};
+        reply_array(context->reply, 2);
+        reply_bulk_text(context->reply, "pong");
+        reply_bulk(context->reply, text.bytes, text.size);
+    } else if (context->arguments_count == 1) {
         reply_simple(context->reply, "PONG");
     } else if (context->arguments_count == 2) {
         reply_bulk(context->reply, context->arguments[1].bytes, context->arguments[1].size);
@@ -162,6 +170,9 @@ void command_reset(struct command_context *context)
 {
     if (context->watched != NULL) {
         byte_buffer_deinit(context->watched);
+    }
+    if (context->pubsub != NULL) {
+        context->pubsub->reset(context);
     }
     struct client_info *client = context->client;
     client->name[0] = '\0';

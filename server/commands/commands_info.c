@@ -2,7 +2,7 @@
  *
  * The role is that of Redis: the leader is the master, all others are slaves of it. Some checks fail if a
  * field is missing, so those of Redis 7.0 are all there (test_against_redis.py has the exceptions). What kvd
- * has not, as publish and subscribe, is 0 or what an idle Redis says. The log stands for the append-only
+ * has not, as tracking of keys, is 0 or what an idle Redis says. The log stands for the append-only
  * file, and a checkpoint for an RDB file.
  *
  * Numbers that are metrics come from their table (metric_rows.h).
@@ -122,6 +122,7 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
     command_text_append(text, "io_threads:%u\r\nblocked_clients:%u\r\n", node->io_threads,
                         node->clients_held + node->clients_blocked);
     append_constants(text, "tracking_clients:0\r\nclients_in_timeout_table:0\r\n");
+    append(text, node, "pubsub_clients", METRIC_SUBSCRIBERS);
     append(text, node, "commands_parked", METRIC_REQUESTS_WAITING);
     append(text, node, "reads_pending", METRIC_READS_PENDING);
     append(text, node, "writes_pending", METRIC_WRITES_PENDING);
@@ -236,8 +237,11 @@ static void write_traffic(struct byte_buffer *text, const struct node_view *node
 static void write_stats(struct byte_buffer *text, const struct node_view *node)
 {
     write_traffic(text, node);
+    command_text_append(text, "pubsub_channels:%llu\r\npubsub_patterns:%llu\r\npubsubshard_channels:%llu\r\n",
+                        (ull)node->messages.channels, (ull)node->messages.patterns,
+                        (ull)node->messages.shard_channels);
     append_constants(
-        text, "pubsub_channels:0\r\npubsub_patterns:0\r\npubsubshard_channels:0\r\nsync_partial_ok:0\r\n"
+        text, "sync_partial_ok:0\r\n"
               "sync_partial_err:0\r\nlatest_fork_usec:0\r\ntotal_forks:0\r\nmigrate_cached_sockets:0\r\n"
               "expired_stale_perc:0.00\r\nexpired_time_cap_reached_count:0\r\n"
               "expire_cycle_cpu_milliseconds:0\r\nevicted_clients:0\r\ntotal_eviction_exceeded_time:0\r\n"

@@ -57,7 +57,7 @@ struct argument *transaction_arguments(const struct command *transaction, struct
 }
 
 /* What of it members have to know. A SELECT inside only matters to who waits for it. But older members stop
- * reading at any command that has a database. */
+ * reading at any command that has a database, or that they do not know. */
 uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t count)
 {
     uint32_t rules = 0;
@@ -65,7 +65,10 @@ uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t
     while (transaction_walk_next(&walk)) {
         const bool is_local = (walk.call.command->flags & COMMAND_LOCAL) != 0;
         const uint32_t of_database = walk.call.database != 0 ? COMMAND_RULES_VERSION_OF_DATABASES : 0;
-        const uint32_t needed = is_local ? of_database : command_call_rules(&walk.call);
+        const uint32_t needed = (walk.call.command->flags & COMMAND_PUBSUB) != 0
+                                    ? COMMAND_RULES_VERSION_OF_MESSAGES
+                                : is_local ? of_database
+                                           : command_call_rules(&walk.call);
         rules = needed > rules ? needed : rules;
     }
     return rules;

@@ -94,6 +94,21 @@ METRIC_SERIES(COUNTER, metric_series_processing, "command_processing_seconds_tot
 METRIC_SERIES(HISTOGRAM, metric_series_command_times, "command_duration_seconds",
               "Time from a command's arrival to its reply")
 
+/* ---- messages ---- */
+METRIC_ROW(SUBSCRIBERS, GAUGE, PLAIN, node->messages.subscribers, "subscribers",
+           "Connections that have subscribed to a channel or pattern")
+METRIC_ROW(SUBSCRIPTIONS, GAUGE, PLAIN, node->messages.subscriptions, "subscriptions",
+           "Subscriptions of these connections")
+METRIC_ROW(PUBLISHED, COUNTER, PLAIN, node->messages.published_total, "messages_published_total",
+           "Messages that clients of this node have published")
+METRIC_ROW(DELIVERED, COUNTER, PLAIN, node->messages.delivered_total, "messages_delivered_total",
+           "Messages for subscribers of this node, counted for each of them")
+METRIC_ROW(MESSAGES_WAITING, GAUGE, PLAIN, node->messages.waiting_bytes, "messages_waiting_bytes",
+           "Memory of messages that subscribers have not taken yet")
+METRIC_ROW(SUBSCRIBERS_DROPPED, COUNTER, PLAIN, node->messages.dropped_subscribers_total,
+           "subscribers_dropped_total",
+           "Subscribers that were closed: they read too slowly, or may have missed messages")
+
 /* ---- keys ---- */
 METRIC_ROW(KEYS, GAUGE, PLAIN, node->key_count, "keys", "Keys")
 METRIC_SERIES(GAUGE, metric_series_databases, "database_keys", "Keys of each database that has any")

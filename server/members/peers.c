@@ -277,6 +277,7 @@ void replica_on_peer_unreachable(struct replica *replica, uint64_t node_id)
     }
     peer->dialled = false;
     peer->accepted = false;
+    peer->breaks++;
     if (replica->raft != NULL) {
         raft_peer_unreachable(replica->raft, node_id);
     }

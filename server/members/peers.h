@@ -42,6 +42,7 @@ struct peer {
     bool hello_known;
     bool dialled;           /* our connection to it is open */
     bool accepted;          /* its connection to us is open */
+    uint32_t breaks;        /* how often either has broken, or could not be made */
     struct bus_hello hello; /* the last accepted one */
     /* Another process with the same disk came while this one was connected; 0: none. */
     uint64_t rival_process_id, rival_since_ms;

@@ -14,6 +14,7 @@
  *   REPORT     u32 flags (1 low on space) | u32 zero | u64 digest index | u64 digest
  *   STATE      u64 term | u64 index | u64 log time
  *   VITALS     see vitals_codec.c
+ *   CHANNELS   see channels_codec.c
  *
  * Entries carry no index: they follow log.index one by one, so that a gap cannot be said.
  *
@@ -23,6 +24,7 @@
 #include "bus_codec.h"
 
 #include "bus_fields.h"
+#include "channels_codec.h"
 #include "hello_codec.h"
 #include "vitals_codec.h"
 
@@ -202,6 +204,9 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
         return;
     case BUS_MESSAGE_VITALS:
         vitals_codec_encode(out, &message->vitals);
+        return;
+    case BUS_MESSAGE_CHANNELS:
+        channels_codec_encode(out, &message->channels);
         return;
     case BUS_MESSAGE_COMMANDS:
         encode_commands(out, message);
@@ -503,6 +508,8 @@ static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message
         return !cursor->failed;
     case BUS_MESSAGE_VITALS:
         return vitals_codec_decode(cursor, &message->vitals);
+    case BUS_MESSAGE_CHANNELS:
+        return channels_codec_decode(cursor, &message->channels);
     case BUS_MESSAGE_COMMANDS:
         return decode_commands(cursor, type, &message->commands);
     case BUS_MESSAGE_JOIN_ANSWER:
@@ -572,6 +579,8 @@ void bus_message_deinit(struct bus_message *message)
         raft_message_deinit(&message->raft);
     } else if (message->type == BUS_MESSAGE_COMMANDS) {
         raft_payload_unref(message->commands.payload);
+    } else if (message->type == BUS_MESSAGE_CHANNELS) {
+        raft_payload_unref(message->channels.payload);
     } else if (message->type == BUS_MESSAGE_SNAPSHOT_BEGIN) {
         raft_payload_unref(message->snapshot_begin.membership);
     }

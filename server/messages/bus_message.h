@@ -17,7 +17,7 @@ enum {
     /* 2: hellos tell the node's address and how new its membership is; joining. 3: reports. 4: hellos tell
      * the oldest rules. 5: nodes tell their state; hellos tell the process, and what is on its disk. 6:
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
-     * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients */
+     * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients; publish and subscribe */
     BUS_PROTOCOL_VERSION = 10,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
@@ -25,7 +25,8 @@ enum {
     BUS_PROTOCOL_VERSION_OF_VITALS = 8,  /* the same */
     BUS_PROTOCOL_VERSION_OF_URGENT = 5,  /* nodes hear urgent messages on the connection that they dialled */
     BUS_PROTOCOL_VERSION_OF_NUMBERS = 9, /* one without an id speaks only with nodes that can give it one */
-    BUS_PROTOCOL_VERSION_MIN = 1,        /* the oldest that we still understand */
+    BUS_PROTOCOL_VERSION_OF_CHANNELS = 10, /* publish and subscribe, among nodes of this version and later */
+    BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,
@@ -60,7 +61,8 @@ enum {
     ROW(BUS_MESSAGE_SNAPSHOT_END, 9, BUS_FOR_CONNECTION)                                                     \
     ROW(BUS_MESSAGE_STATE, 10, BUS_FOR_REPLICA)                                                              \
     ROW(BUS_MESSAGE_COMMANDS, 11, BUS_FOR_REPLICA)                                                           \
-    ROW(BUS_MESSAGE_VITALS, 13, BUS_FOR_REPLICA)
+    ROW(BUS_MESSAGE_VITALS, 13, BUS_FOR_REPLICA)                                                             \
+    ROW(BUS_MESSAGE_CHANNELS, 14, BUS_FOR_REPLICA)
 
 enum bus_message_type {
 #define BUS_MESSAGE_NUMBER(type, number, taker) type = number,
@@ -244,6 +246,16 @@ struct bus_commands {
     struct raft_payload *payload; /* the commands, back to back. Owned */
 };
 
+/* A piece of what a member tells of subscribers and messages: server/channels/relay.c. */
+struct bus_channels {
+    uint64_t process_id;          /* of the sender */
+    uint64_t session;             /* from 1 */
+    uint64_t position;            /* of the piece, in the sender's stream */
+    uint64_t acknowledged;        /* so much of the receiver's stream has arrived, ... */
+    uint64_t handed;              /* ... and so much is with the subscribers */
+    struct raft_payload *payload; /* may be empty. Owned */
+};
+
 struct bus_snapshot_begin {
     struct raft_entry_id upto;
     uint64_t keys_count; /* about: for people */
@@ -271,6 +283,7 @@ struct bus_message {
         struct bus_state state;
         struct bus_vitals vitals;
         struct bus_commands commands;
+        struct bus_channels channels;
         struct bus_join_answer join_answer;
         struct bus_snapshot_begin snapshot_begin;
         struct bus_snapshot_end snapshot_end;

@@ -168,6 +168,11 @@ void reply_set(struct reply *reply, size_t count)
     reply_number(reply, reply->protocol >= 3 ? '~' : '*', (int64_t)count);
 }
 
+void reply_push(struct reply *reply, size_t count)
+{
+    reply_number(reply, reply->protocol >= 3 ? '>' : '*', (int64_t)count);
+}
+
 void reply_pairs(struct reply *reply, size_t pairs)
 {
     if (reply->protocol == REPLY_PROTOCOL_KEPT) {

@@ -38,6 +38,7 @@ void reply_null_array(struct reply *reply);                     /* *-1 or _ */
 void reply_array(struct reply *reply, size_t count);
 void reply_map(struct reply *reply, size_t pairs); /* an array of 2 * pairs in RESP2 */
 void reply_set(struct reply *reply, size_t count);
+void reply_push(struct reply *reply, size_t count); /* what comes unasked; an array in RESP2 */
 /* So many pairs follow, each behind reply_pair(). In RESP3 each is an array; in RESP2 all are one. */
 void reply_pairs(struct reply *reply, size_t pairs);
 void reply_pair(struct reply *reply);

@@ -32,6 +32,7 @@ enum wake_reason {
     WAKE_MAP,        /* a checkpoint is written, or a snapshot loaded */
     WAKE_USERS,      /* who may do what */
     WAKE_PAUSE,      /* CLIENT PAUSE is over */
+    WAKE_CHANNELS,   /* there is room for messages, or a subscription is confirmed */
     WAKE_ORDER,      /* it was not their turn, and may be now */
 };
 
@@ -77,6 +78,7 @@ struct replica {
     struct application *application;
     struct backups *backups;
     struct batches *batches;
+    struct channels *channels;
     struct checkpointing *checkpointing;
     struct clocks *clocks;
     struct formation *formation;

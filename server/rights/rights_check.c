@@ -3,6 +3,7 @@
 
 #include "command_key_use.h"
 #include "command_text.h"
+#include "commands_pubsub.h"
 #include "once.h"
 #include "sort_commands.h"
 
@@ -16,7 +17,7 @@ struct question {
     const struct argument *arguments;
     uint32_t count;
     uint64_t *steps;
-    uint32_t key;    /* out: the position of the first key that is refused */
+    uint32_t key;    /* out: the position of the first key or channel that is refused */
     bool is_pattern; /* out: ... it is a pattern of SORT */
 };
 
@@ -56,11 +57,33 @@ static bool allows_keys(const struct user_selector *selector, struct question *q
     return option == 0 || reads_all_keys(selector);
 }
 
+static bool allows_channel(const struct user_selector *selector, const struct argument *channel,
+                           bool is_pattern, uint64_t *steps)
+{
+    return selector->all_channels ||
+           (is_pattern ? pattern_list_has(&selector->channels, channel)
+                       : pattern_list_matches(&selector->channels, channel, 0, steps));
+}
+
+static bool allows_channels(const struct user_selector *selector, struct question *question)
+{
+    const uint32_t count = command_count_channels(question->command, question->count);
+    const bool is_pattern = count > 0 && command_channel_kind(question->command) == CHANNEL_PATTERN;
+    for (uint32_t i = 1; i <= count; i++) {
+        if (!allows_channel(selector, &question->arguments[i], is_pattern, question->steps)) {
+            question->key = i;
+            return false;
+        }
+    }
+    return true;
+}
+
 /* Of several selectors that refuse, the one counts that comes furthest: a key stands before the command,
  * and a later key before an earlier one. */
 static bool is_allowed(const struct user *user, struct question *question, struct rights_denial *denial)
 {
     const bool is_open = (question->command->flags & COMMAND_NO_AUTH) != 0;
+    const bool has_channels = (question->command->flags & COMMAND_PUBSUB) != 0;
     uint32_t refused_key = 0;
     bool is_pattern = false;
     for (uint32_t i = 0; i < user->selectors_count; i++) {
@@ -69,7 +92,8 @@ static bool is_allowed(const struct user *user, struct question *question, struc
                                               question->arguments, question->count)) {
             continue;
         }
-        if (selector->all_keys || !has_keys(question) || allows_keys(selector, question)) {
+        if (has_channels ? allows_channels(selector, question)
+                         : selector->all_keys || !has_keys(question) || allows_keys(selector, question)) {
             return true;
         }
         if (question->key > refused_key) {
@@ -78,7 +102,9 @@ static bool is_allowed(const struct user *user, struct question *question, struc
         }
     }
     *denial = (struct rights_denial){
-        .reason = refused_key == 0 ? RIGHTS_COMMAND : RIGHTS_KEY,
+        .reason = refused_key == 0 ? RIGHTS_COMMAND
+                  : has_channels   ? RIGHTS_CHANNEL
+                                   : RIGHTS_KEY,
         .command = question->command,
         .subcommand = question->subcommand,
         .object = refused_key == 0 ? (struct argument){0} : question->arguments[refused_key],
@@ -123,10 +149,7 @@ bool rights_check_channel(const struct user *user, const struct argument *channe
 {
     uint64_t steps = 0;
     for (uint32_t i = 0; i < user->selectors_count; i++) {
-        const struct user_selector *selector = &user->selectors[i];
-        if (selector->all_channels ||
-            (is_pattern ? pattern_list_has(&selector->channels, channel)
-                        : pattern_list_matches(&selector->channels, channel, 0, &steps))) {
+        if (allows_channel(&user->selectors[i], channel, is_pattern, &steps)) {
             return true;
         }
     }

@@ -44,7 +44,7 @@ const struct command *script_call_find(const struct script_call *call)
         error = "ERR Wrong number of args calling Redis command from script";
     } else if ((called.flags & FORBIDDEN) != 0) {
         error = "ERR This Redis command is not allowed from script";
-    } else if (call->read_only && (called.flags & COMMAND_WRITE) != 0) {
+    } else if (call->read_only && (called.flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
         error = "ERR Write commands are not allowed from read-only scripts.";
     } else {
         error =

@@ -59,17 +59,46 @@ static void judge_monitor(struct replica_client *client)
         client->info.is_monitor && access_allows(client, command_find(name.bytes, name.size), &name, 1);
 }
 
+static bool may_listen(const struct replica_client *client)
+{
+    struct user_account *account = client->access.account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
+        const struct subscription *subscription = LIST_FIRST(&client->mail->subscriber.subscriptions[kind]);
+        for (; subscription != NULL; subscription = LIST_NEXT(subscription, of_subscriber)) {
+            const struct argument name = channel_name(subscription->channel);
+            if (user == NULL || !rights_check_channel(user, &name, kind == CHANNEL_PATTERN)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* So may a subscriber. False: it has, and its connection ends, as in Redis. */
+static bool judge_subscriber(struct replica_client *client)
+{
+    if (client->mail == NULL || !client->access.is_limited || may_listen(client)) {
+        return true;
+    }
+    client_unsubscribe_all(client->replica, client);
+    client->closing = true;
+    return false;
+}
+
 void access_welcome(struct replica_client *client)
 {
     client_access_welcome(client->replica->sessions->access, &client->access, &client->info,
                           access_needs_password(client->replica));
     judge_monitor(client);
+    (void)judge_subscriber(client);
 }
 
 void access_become(struct replica_client *client, struct user_account *account)
 {
     client_access_become(client->replica->sessions->access, &client->access, &client->info, account);
     judge_monitor(client);
+    (void)judge_subscriber(client);
 }
 
 /* ---- what it may do ------------------------------------------------------------------------------ */
@@ -222,7 +251,8 @@ void access_follow(struct replica *replica)
         client_access_look(access, &client->access, &client->info);
         judge_monitor(client);
         const bool is_elsewhere = client->origin.process_id != 0; /* its own node closes it */
-        if (client->access.account != NULL && client->access.account->is_removed && !is_elsewhere) {
+        if (!judge_subscriber(client) ||
+            (client->access.account != NULL && client->access.account->is_removed && !is_elsewhere)) {
             close_removed(replica, client);
         }
     }

@@ -18,6 +18,7 @@
 #include "scripting.h"
 #include "sentinel_access.h"
 #include "statistics.h"
+#include "subscribers.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -99,6 +100,9 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
     }
     const char *error =
         !client->access.is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
+    if (error == NULL && client->uses_channels) {
+        error = subscribers_refuse(client, command, arguments, count, buffer);
+    }
     if (error == NULL) {
         error = client->transaction.is_open
                     ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
@@ -305,6 +309,10 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     statistics_note_request(replica);
     client->info.last_command_ms = replica->now_ms;
     client->capitals = command_capitals(&arguments[0]);
+    if (command != NULL && (command->flags & (COMMAND_SUBSCRIBES | COMMAND_PUBLISHES)) != 0) {
+        client->uses_channels = true;
+        client->access.is_changing |= (command->flags & COMMAND_SUBSCRIBES) != 0; /* what it may send next */
+    }
     if (command == NULL || (command->flags & (COMMAND_TAKES_PASSWORDS | COMMAND_NO_AUTH)) == 0) {
         arrive(replica, client, command, arguments, count, USERS_OF_NOW);
         return false;

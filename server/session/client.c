@@ -34,7 +34,7 @@ struct client_info *client_describe(struct replica_client *client)
     info->transaction_commands = transaction->is_open ? (int64_t)transaction->count : -1;
     info->transaction_bytes = byte_buffer_size(&transaction->commands);
     info->is_blocked = client->blocked != NULL && blocked_has_waited(client->blocked);
-    info->output_bytes = byte_buffer_size(&client->output);
+    info->output_bytes = client_mail_bytes(client) + byte_buffer_size(&client->output);
     info->output_room_bytes = client->output.capacity;
     info->pending_bytes = client->pending_bytes;
     info->memory_bytes = sizeof *client + client->output.capacity + client->pending_bytes +
@@ -490,6 +490,7 @@ void replica_client_close(struct replica *replica, struct replica_client *client
     transaction_reset(&client->transaction);
     client_count_gathered(replica, client);
     client_access_leave(&client->access, &client->info);
+    client_close_mail(replica, client);
     client_leave_lists(replica, client);
     client_maybe_free(replica, client);
 }
@@ -498,12 +499,18 @@ void replica_client_close(struct replica *replica, struct replica_client *client
 
 struct byte_buffer *replica_client_output(struct replica_client *client)
 {
-    return &client->output;
+    return client_mail_bytes(client) > 0 ? client_mail_front(client) : &client->output;
 }
 
 void replica_client_sent(struct replica *replica, struct replica_client *client, size_t bytes)
 {
-    byte_buffer_consume(&client->output, bytes);
+    if (client_mail_bytes(client) > 0) {
+        (void)client_mail_front(client); /* they may have left `output` while they were on their way */
+        mailbox_take(&client->mail->box, bytes);
+        client->output_moved_ms = replica->now_ms;
+    } else {
+        byte_buffer_consume(&client->output, bytes);
+    }
     client_count_output(replica, client);
     byte_buffer_shrink(&client->output, OUTPUT_KEEP_BYTES);
     trim_slots(client);
@@ -519,7 +526,8 @@ void replica_client_sent(struct replica *replica, struct replica_client *client,
 bool replica_client_output_waits(const struct replica_client *client)
 {
     enum { BYTES_MAX = 1024 }; /* more is worth sending */
-    if (client->first_slot == client->end_slot || byte_buffer_size(&client->output) > BYTES_MAX) {
+    if (client->first_slot == client->end_slot || byte_buffer_size(&client->output) > BYTES_MAX ||
+        client_mail_bytes(client) > 0) {
         return false;
     }
     const struct slot *slot = client_slot(client, client->first_slot);
@@ -528,7 +536,8 @@ bool replica_client_output_waits(const struct replica_client *client)
 
 bool replica_client_is_closing(const struct replica_client *client)
 {
-    return client->cut_off || (client->closing && client->first_slot == client->end_slot);
+    const bool awaits_gate = client->mail != NULL && client->mail->gate != 0;
+    return client->cut_off || (client->closing && client->first_slot == client->end_slot && !awaits_gate);
 }
 
 bool replica_client_is_cut_off(const struct replica_client *client)

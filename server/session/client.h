@@ -2,11 +2,13 @@
 #ifndef REPLICA_CLIENT_H
 #define REPLICA_CLIENT_H
 
+#include "channels.h"
 #include "client_access.h"
 #include "client_info.h"
 #include "command.h"
 #include "command_codec.h"
 #include "login_log.h"
+#include "mailbox.h"
 #include "node_view.h"
 #include "requester.h"
 #include "silence.h"
@@ -49,6 +51,17 @@ struct slot {
     uint8_t *encoded;       /* as command_codec.h writes it, in `room` if it fits; NULL: none */
     struct byte_buffer reply;
     uint8_t room[SLOT_ROOM_BYTES]; /* its content only counts while `encoded` points to it */
+};
+
+/* Of a client that has subscribed: see client_mail.c. */
+struct client_mail {
+    struct subscriber subscriber; /* first: the table's pointer to it leads here */
+    struct replica_client *client;
+    struct mailbox box;
+    uint64_t gate;    /* the highest one in the box that is closed; 0: none */
+    uint64_t since;   /* the change (relay.h) by which it became a subscriber; 0: it is none */
+    uint64_t awaited; /* its next request waits until so many messages are handed out; 0: it does not */
+    LIST_ENTRY(client_mail) of_unconfirmed;
 };
 
 struct replica_client {
@@ -95,6 +108,9 @@ struct replica_client {
     struct blocked *blocked;   /* its first request is a blocking command; NULL: it is none */
     uint64_t patient_until_ms; /* until then, that request waits for the cluster without a limit */
     uint64_t backup_index; /* RAFT BACKUP waits until the map on disk has this entry; 0: no backup waits */
+    bool uses_channels;    /* it has subscribed or published, or tried to */
+    struct channels_share published;
+    struct client_mail *mail; /* NULL: it has never subscribed */
     struct replica_client *ready_next, *parked_next;
     struct replica_client *monitors_next; /* the next one after MONITOR: see monitors.c */
     bool is_told;                         /* it is in that list, and sees all commands */
@@ -125,6 +141,17 @@ struct blocking {
     bool leads;              /* this node, when it was looked last */
 };
 
+/* Publish and subscribe: see subscribers.c. */
+struct subscribers {
+    uint64_t count;
+    uint64_t memory_bytes;                /* of parcels and mailboxes */
+    LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */
+    bool anybody_waits;                   /* for room, or until messages are handed out */
+    struct byte_buffer packing;           /* the next parcel */
+    struct byte_buffer kept_back;         /* see pubsub_end_read() */
+    uint64_t delivered_total, dropped_total;
+};
+
 /* All clients of this node. */
 struct sessions {
     struct argument_list arguments; /* of the request that is looked at */
@@ -146,6 +173,7 @@ struct sessions {
     uint64_t output_bytes;          /* replies of all clients that are not sent yet */
     uint64_t output_full_since_ms;  /* since when there is no room for replies; 0: there is room */
     uint64_t output_check_ms;       /* when clients_shed_output() must look again; UINT64_MAX: never */
+    struct subscribers subscribers;
     bool output_is_overdue; /* it has looked once; the next time it cuts off clients that take nothing */
     bool anybody_throttled;
     uint64_t gathered_bytes; /* commands between MULTI and EXEC, of all clients */
@@ -182,7 +210,29 @@ bool client_output_is_full(const struct replica *replica, const struct replica_c
 /* If all clients together have too many unsent replies, cuts off those with the most. Clients that read
  * nothing at all come first. */
 void clients_shed_output(struct replica *replica);
+/* Cuts off a subscriber that has left too much in its mailbox. True: it did. */
+bool client_limit_mail(struct replica *replica, struct replica_client *client);
+/* If all mailboxes together take too much memory, cuts off those who are furthest behind. */
+void clients_shed_mail(struct replica *replica);
 uint64_t clients_deadline_ms(const struct replica *replica);
+
+/* ---- client_mail.c ---- */
+
+/* Makes client->mail if there is none. */
+struct client_mail *client_open_mail(struct replica *replica, struct replica_client *client);
+/* For one that has it: the parcel follows all replies that are written. No command may be half way through
+ * one. */
+void client_post(struct replica *replica, struct replica_client *client, struct parcel *parcel);
+struct byte_buffer *client_mail_front(struct replica_client *client);
+/* After its subscriptions have changed. */
+void client_count_subscriptions(struct replica *replica, struct replica_client *client);
+void client_unsubscribe_all(struct replica *replica, struct replica_client *client);
+void client_close_mail(struct replica *replica, struct replica_client *client);
+
+static inline uint64_t client_mail_bytes(const struct replica_client *client)
+{
+    return client->mail == NULL ? 0 : client->mail->box.bytes;
+}
 
 /* ---- client_lists.c ---- */
 

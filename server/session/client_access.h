@@ -17,7 +17,7 @@ struct client_access {
     /* Held. NULL: the client has to log in first, or it is the administrator. */
     struct user_account *account;
     bool is_limited;  /* it may not do everything: access_refuses() tells */
-    bool is_changing; /* an AUTH or the like has come, and may not be answered */
+    bool is_changing; /* an AUTH, SUBSCRIBE or the like has come, and may not be answered */
     /* It gave a password. Otherwise it is the default user only while he needs none: see
      * client_access_look(). */
     bool has_logged_in;

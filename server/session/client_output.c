@@ -14,6 +14,9 @@ enum {
 
 void client_cut_off(struct replica *replica, struct replica_client *client)
 {
+    if (client->mail != NULL) {
+        mailbox_clear(&client->mail->box);
+    }
     byte_buffer_deinit(&client->output);
     client_count_output(replica, client);
     client->cut_off = true;
@@ -110,4 +113,42 @@ void clients_shed_output(struct replica *replica)
 uint64_t clients_deadline_ms(const struct replica *replica)
 {
     return replica->sessions->output_check_ms;
+}
+
+/* ---- subscribers ---- */
+
+bool client_limit_mail(struct replica *replica, struct replica_client *client)
+{
+    if (client_mail_bytes(client) <= replica->options.client_pending_bytes_max * OUTPUT_LIMIT_FACTOR) {
+        return false;
+    }
+    replica->sessions->subscribers.dropped_total++;
+    cut_off(replica, client);
+    return true;
+}
+
+/* Mailboxes share their parcels: memory is freed only when all are gone who are about as far behind. One
+ * message of any size is never too much. */
+void clients_shed_mail(struct replica *replica)
+{
+    struct subscribers *subscribers = &replica->sessions->subscribers;
+    while (subscribers->memory_bytes > replica->options.pending_bytes_max + COMMAND_REQUEST_BYTES_MAX) {
+        uint64_t most = 0, count = 0;
+        struct replica_client *client;
+        for (client = replica->sessions->clients_first; client != NULL; client = client->next) {
+            most = client_mail_bytes(client) > most ? client_mail_bytes(client) : most;
+        }
+        if (most == 0) {
+            return;
+        }
+        for (client = replica->sessions->clients_first; client != NULL; client = client->next) {
+            if (client_mail_bytes(client) >= most - most / 4) {
+                client_cut_off(replica, client);
+                count++;
+            }
+        }
+        subscribers->dropped_total += count;
+        replica_log(replica, REPLICA_LOG_WARNING, "subscribers-too-slow", "closed=%llu",
+                    (unsigned long long)count);
+    }
 }

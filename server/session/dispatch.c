@@ -36,6 +36,7 @@
 #include "replica_state.h"
 #include "scripting.h"
 #include "statistics.h"
+#include "subscribers.h"
 #include "transaction_walk.h"
 #include "transaction_work.h"
 #include "trials.h"
@@ -457,6 +458,9 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     }
     if (pause_holds(replica, request->client, request->call.command, request->call.arguments,
                     request->call.count)) {
+        return WAIT_ORDER;
+    }
+    if (request->client->uses_channels && subscribers_hold(replica, request->client, request->call.command)) {
         return WAIT_ORDER;
     }
     const bool has_order = client_slot(request->client, request->number)->has_order;

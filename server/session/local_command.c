@@ -8,6 +8,7 @@
 #include "copies.h"
 #include "login.h"
 #include "peers.h"
+#include "pubsub.h"
 #include "replica_state.h"
 #include "sentinel.h"
 #include "statistics.h"
@@ -26,6 +27,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->client = client_describe(client);
     context->log_in = login_run;
     context->run_acl = acl_run;
+    context->pubsub = &PUBSUB_FUNCTIONS;
     context->session = client;
     context->map = replica->map; /* for the settings of the cluster */
     context->watched = &client->transaction.watched;

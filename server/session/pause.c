@@ -28,7 +28,7 @@ static bool writes(struct replica *replica, const struct command *command, const
             count < 2 ? NULL : command_find_subcommand(command, &arguments[1]);
         return subcommand != NULL && (subcommand->flags & COMMAND_WRITE) != 0;
     }
-    return (command->flags & COMMAND_WRITE) != 0 ||
+    return (command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0 ||
            (command_runs_script(command) && !scripting_only_reads(replica, arguments, count));
 }
 
@@ -59,7 +59,8 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
     const bool is_meant = pause->until_ms != 0 && client->origin.process_id == 0 &&
                           !client->info.is_administrator && !replica->shutting_down;
     /* A follower sends clients that know the cluster to the leader. */
-    const bool runs_here = client->info.is_plain || replica_leads(replica);
+    const bool runs_here =
+        client->info.is_plain || replica_leads(replica) || (command->flags & COMMAND_PUBLISHES) != 0;
     const bool holds =
         is_meant && (pause->is_for_all || (runs_here && may_write(replica, command, arguments, count)));
     if (!holds && client->is_held) {

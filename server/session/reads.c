@@ -16,6 +16,7 @@
 #include "reads.h"
 #include "access.h"
 #include "blocking.h"
+#include "pubsub.h"
 
 #include "batch.h"
 #include "client.h"
@@ -330,6 +331,9 @@ static void run(struct replica *replica, struct reader reader)
     uint64_t *work = is_slow(slot->command) ? &replica->reads->slow_work : &replica->reads->waiting_turn.work;
     statistics_run(replica, &context, &client->info);
     *work += map_work_bytes(replica->map) - work_before;
+    if (client->uses_channels) {
+        pubsub_end_read(client, context.met_due_key);
+    }
     if (context.met_due_key || context.would_change) {
         out->end = out->start + out_bytes;
         run_in_log(replica, client, number, &context);

@@ -92,6 +92,16 @@ static const char *refuse_growth(const struct scripting *scripting)
                : disk_space_refuses_growth(scripting->replica);
 }
 
+/* By itself it needs no rules, for it is not in the log. */
+static const char *refuse_publish(const struct replica *replica, struct command_call call,
+                                  char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    struct command in_log = *call.command;
+    in_log.rules = COMMAND_RULES_VERSION_OF_MESSAGES;
+    call.command = &in_log;
+    return versions_refuse_command(replica, &call, buffer);
+}
+
 /* Why the script may not call it now; NULL: it may. */
 static const char *find_refusal(struct scripting *scripting, const struct command_call *call,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
@@ -109,7 +119,10 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     if (refusal == NULL && (refusal = versions_refuse_command(replica, call, buffer)) != NULL) {
         scripting->script_selection.was_refused |= (flags & COMMAND_LOCAL) != 0; /* SELECT */
     }
-    if ((flags & COMMAND_WRITE) == 0 || refusal != NULL) {
+    if (refusal == NULL && (flags & COMMAND_PUBLISHES) != 0) {
+        refusal = refuse_publish(replica, *call, buffer);
+    }
+    if ((flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0 || refusal != NULL) {
         return refusal;
     }
     if ((flags & COMMAND_GROWS) != 0) {
@@ -208,12 +221,13 @@ static void run_call(void *context, const struct script_call *asked)
         local_command_fill(scripting->client, &run);
     }
     run.capitals = command_capitals(&call.arguments[0]);
+    run.is_trial = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
     run_counted(scripting, &run);
     scripting->job.saw_draft = scripting->job.saw_draft || run.is_ahead_of_map;
     if (!scripting->job.was_counted) {
         monitors_tell_call(scripting->replica, &call);
     }
-    if ((command->flags & COMMAND_WRITE) != 0) {
+    if ((command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
         if (command->run == command_del && call.count == 2) {
             add_removal(&scripting->writes, &call);
         } else {

@@ -5,6 +5,7 @@
 #include "answers.h"
 #include "audit.h"
 #include "blocking.h"
+#include "channels.h"
 #include "client.h"
 #include "errands.h"
 #include "held_logins.h"
@@ -17,6 +18,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "subscribers.h"
 
 void sessions_start(struct replica *replica)
 {
@@ -47,6 +49,7 @@ void sessions_destroy(struct replica *replica)
     reads_destroy(replica);
     held_logins_destroy(replica);
     argument_list_deinit(&replica->sessions->arguments);
+    byte_buffer_deinit(&replica->sessions->subscribers.packing);
     scripting_destroy(replica->sessions->scripting);
     access_destroy(replica->sessions->access);
 }
@@ -87,6 +90,7 @@ void sessions_end_turn(struct replica *replica)
     remote_scripts_end(replica);
     errands_tick(replica);
     audit_tick(replica, false);
+    subscribers_end_turn(replica);
     clients_shed_output(replica);
     blocking_tick(replica); /* for connections that end */
     clients_release_throttled(replica);
@@ -101,6 +105,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
         scripting_deadline_ms(replica),
         replica->sessions->parked_next_ms,
         replica->sessions->pause.until_ms == 0 ? UINT64_MAX : replica->sessions->pause.until_ms,
+        relay_deadline_ms(&replica->channels->relay),
         held_logins_deadline_ms(replica),
         blocking_deadline_ms(replica),
         replica->sessions->access->old_rights.due_ms,
@@ -115,7 +120,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
 
 bool sessions_are_busy(const struct replica *replica)
 {
-    return (replica->wakes != 0 && replica->sessions->parked_first != NULL) ||
+    return (replica->wakes != 0 && replica->sessions->parked_first != NULL) || channels_are_busy(replica) ||
            (replica->raft != NULL && reads_are_left(replica));
 }
 
@@ -123,9 +128,10 @@ bool sessions_have_requests(const struct replica *replica)
 {
     for (const struct replica_client *client = replica->sessions->clients_first; client != NULL;
          client = client->next) {
-        if (client->first_slot != client->end_slot || byte_buffer_size(&client->output) > 0) {
+        if (client->first_slot != client->end_slot || byte_buffer_size(&client->output) > 0 ||
+            client_mail_bytes(client) > 0) {
             return true;
         }
     }
-    return false;
+    return replica->channels->is_behind || relay_has_unsent(&replica->channels->relay);
 }

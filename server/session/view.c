@@ -1,5 +1,6 @@
 /* view.c: fills in struct node_view, the numbers that INFO, CLUSTER and RAFT STATUS show. */
 #include "blocking.h"
+#include "channels.h"
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
@@ -346,6 +347,23 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
     }
 }
 
+static struct node_view_messages describe_messages(const struct replica *replica)
+{
+    const struct subscribers *subscribers = &replica->sessions->subscribers;
+    const struct channels *channels = replica->channels;
+    return (struct node_view_messages){
+        .subscribers = subscribers->count,
+        .subscriptions = channels->table.subscriptions.count,
+        .channels = channels->table.here_counts[CHANNEL_PLAIN],
+        .patterns = channels->table.here_counts[CHANNEL_PATTERN],
+        .shard_channels = channels->table.here_counts[CHANNEL_SHARD],
+        .waiting_bytes = subscribers->memory_bytes + byte_buffer_size(&channels->delivery.queue),
+        .published_total = channels->published_total,
+        .delivered_total = subscribers->delivered_total,
+        .dropped_subscribers_total = subscribers->dropped_total,
+    };
+}
+
 void replica_fill_view(struct replica *replica, uint32_t listener, struct node_view *view)
 {
     memset(view, 0, sizeof *view);
@@ -371,6 +389,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     fill_counters(replica, view);
     fill_forced(replica, view);
     fill_members(replica, listener, &status, view);
+    view->messages = describe_messages(replica);
     view->history = &replica->history->shown;
     view->story = replica->story;
     scripting_fill_view(replica, view);

@@ -4,6 +4,7 @@
 #include "apply.h"
 #include "backup.h"
 #include "batch.h"
+#include "channels.h"
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
@@ -213,6 +214,7 @@ struct replica_parts {
     struct application application;
     struct backups backups;
     struct batches batches;
+    struct channels channels;
     struct checkpointing checkpointing;
     struct clocks clocks;
     struct formation formation;
@@ -252,6 +254,7 @@ static struct replica *allocate_parts(void)
     replica->application = &parts->application;
     replica->backups = &parts->backups;
     replica->batches = &parts->batches;
+    replica->channels = &parts->channels;
     replica->checkpointing = &parts->checkpointing;
     replica->clocks = &parts->clocks;
     replica->formation = &parts->formation;
@@ -296,6 +299,7 @@ static struct replica *allocate(const struct replica_options *options, const str
     replica->forwarding->look_ms = UINT64_MAX;
     /* Not the seed itself, from which can be told when it will stand for election. */
     replica->process_id = (options->seed * UINT64_C(0x9e3779b97f4a7c15)) >> 8 | 1;
+    channels_start(replica);
     sessions_start(replica);
     assert(options->listeners_count <= BUS_LISTENERS_MAX && options->identity.disk_id != 0);
     for (uint32_t i = 0; i < options->listeners_count; i++) {
@@ -338,6 +342,7 @@ void replica_destroy(struct replica *replica)
     batches_destroy(replica);
     forwarding_destroy(replica);
     sessions_destroy(replica);
+    channels_destroy(replica);
     persist_destroy(replica);
     snapshot_destroy(replica);
     raft_destroy(replica->raft);

@@ -1,4 +1,5 @@
 /* incoming_messages.c: hands each message of another node to its part. */
+#include "channels.h"
 #include "clocks.h"
 #include "formation.h"
 #include "forwarding.h"
@@ -79,6 +80,9 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         return;
     case BUS_MESSAGE_VITALS:
         vitals_on_message(replica, peer, &message->vitals);
+        return;
+    case BUS_MESSAGE_CHANNELS:
+        relay_on_frame(replica, &replica->channels->relay, peer, &message->channels);
         return;
     case BUS_MESSAGE_HELLO: /* the connection took them: see BUS_MESSAGES */
     case BUS_MESSAGE_REFUSED:

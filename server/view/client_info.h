@@ -47,8 +47,9 @@ struct client_info {
     bool is_stranger;      /* it has to log in first */
     bool is_monitor;       /* MONITOR: it sees the commands of others */
     bool asking;
-    uint64_t query_bytes;      /* input from the present request on */
-    uint64_t query_room_bytes; /* memory that is kept for more of it */
+    uint32_t channels, patterns, shard_channels; /* to which it has subscribed */
+    uint64_t query_bytes;                        /* input from the present request on */
+    uint64_t query_room_bytes;                   /* memory that is kept for more of it */
     /* Filled when they are asked for: */
     bool is_blocked; /* BLPOP and its like, WAIT */
     uint64_t queued_commands;
@@ -59,5 +60,10 @@ struct client_info {
     uint64_t pending_bytes; /* of requests that are not answered, and of replies that wait for earlier ones */
     uint64_t memory_bytes;  /* all that the client takes beside its input */
 };
+
+static inline bool client_info_is_subscriber(const struct client_info *client)
+{
+    return client->channels > 0 || client->patterns > 0 || client->shard_channels > 0;
+}
 
 #endif

@@ -138,6 +138,14 @@ struct node_view_counts {
     uint64_t keys_found_total, keys_missed_total, keys_expired_total;
 };
 
+/* Publish and subscribe, at this node. */
+struct node_view_messages {
+    uint64_t subscribers, subscriptions;
+    uint64_t channels, patterns, shard_channels; /* that have subscribers */
+    uint64_t waiting_bytes;                      /* of memory, for what they have not taken yet */
+    uint64_t published_total, delivered_total, dropped_subscribers_total;
+};
+
 /* As the system says. */
 struct node_view_usage {
     uint64_t memory_peak_bytes; /* resident */
@@ -231,6 +239,7 @@ struct node_view {
     uint32_t clients_held;    /* by CLIENT PAUSE */
     uint32_t clients_blocked; /* by BLPOP and its like, or WAIT */
     uint32_t io_threads;      /* that serve clients' sockets; 0: the thread that carries out commands does */
+    struct node_view_messages messages;
     uint64_t commands_parked, reads_pending, writes_pending;
     uint64_t entries_applied_total, elections_total;
     uint64_t memory_resident_bytes, client_memory_bytes, buffer_bytes;

@@ -44,6 +44,8 @@ REQUESTS = """
     set KEY 1 | setbit KEY 1 1 | setex KEY 100 1 | setnx KEY 1 | setrange KEY 0 1 | slowlog get | slowlog help | slowlog len
     slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1
     time | touch KEY | ttl KEY | type KEY | unlink KEY | unwatch | wait 0 0 | watch KEY
+    psubscribe a | publish a b | pubsub channels | pubsub help | pubsub numpat | pubsub numsub | pubsub shardchannels
+    pubsub shardnumsub | punsubscribe | spublish a b | ssubscribe a | subscribe a | sunsubscribe | unsubscribe
 
     geoadd KEY 1 1 a | geodist KEY a b | geohash KEY a | geopos KEY a | georadius KEY 1 1 1 m | georadius_ro KEY 1 1 1 m
     georadiusbymember KEY a 1 m | georadiusbymember_ro KEY a 1 m | geosearch KEY frommember a byradius 1 m

@@ -19,7 +19,7 @@ pytestmark = pytest.mark.without_tls
 CLIENT_PORTS = ("listen", "plain-listen", "tls-listen", "tls-plain-listen")
 SENTINEL_PORTS = ("sentinel-listen", "tls-sentinel-listen")
 # After these, a connection is not what it was.
-CHANGES_CONNECTION = re.compile(r"auth|hello|quit|reset|multi|monitor|client\|reply|raft\|backup")
+CHANGES_CONNECTION = re.compile(r"auth|hello|quit|reset|multi|monitor|[ps]?subscribe|client\|reply|raft\|backup")
 WRONG_REQUEST = re.compile("ERR (wrong number|syntax error|unknown (sub)?command)", re.IGNORECASE)
 
 

@@ -80,9 +80,9 @@ void cluster_clients_destroy(struct cluster *cluster)
 
 static void take_output(struct cluster_client *client)
 {
-    struct byte_buffer *output = replica_client_output(client->client);
-    size_t size = byte_buffer_size(output);
-    if (client->takes_output && size > 0) {
+    while (client->takes_output && byte_buffer_size(replica_client_output(client->client)) > 0) {
+        const struct byte_buffer *output = replica_client_output(client->client);
+        const size_t size = byte_buffer_size(output);
         const char *received = (const char *)byte_buffer_front(output);
         byte_buffer_append(&client->received, received, size);
         for (size_t i = 0; i < size && client->repeats != NULL; i++) {

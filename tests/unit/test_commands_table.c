@@ -236,6 +236,15 @@ static const struct {
     {847, "bzpopmax"},
     {848, "bzpopmin"},
 
+    {451, "psubscribe"},
+    {452, "publish"},
+    {453, "pubsub"},
+    {454, "punsubscribe"},
+    {455, "spublish"},
+    {456, "ssubscribe"},
+    {457, "subscribe"},
+    {458, "sunsubscribe"},
+    {459, "unsubscribe"},
 };
 
 static void opcodes_are_for_ever(void **state)
@@ -266,8 +275,8 @@ static void rows_are_whole_and_sorted(void **state)
     for (uint32_t i = 0; i < count; i++) {
         const struct command *row = &table[i];
         unsigned kinds = row->flags & (COMMAND_WRITE | COMMAND_READ | COMMAND_LOCAL);
-        const bool begins_file =
-            i == 0 || ((row->flags & COMMAND_COLLECTION) != 0 && strcmp(table[i - 1].group, row->group) != 0);
+        const bool begins_file = i == 0 || ((row->flags & (COMMAND_COLLECTION | COMMAND_PUBSUB)) != 0 &&
+                                            strcmp(table[i - 1].group, row->group) != 0);
         assert_true(begins_file || strcmp(table[i - 1].name, row->name) < 0);
         assert_true(kinds == COMMAND_WRITE || kinds == COMMAND_READ || kinds == COMMAND_LOCAL);
         assert_true(((row->flags & COMMAND_CONTAINER) != 0) == (row->subcommands != NULL));

@@ -1,0 +1,95 @@
+/* channel_table.h: all channels and patterns to which somebody listens: with their subscribers at this node,
+ * and with the number of those at each other member. Plain data: it knows no client and no bus.
+ *
+ * A channel is there as long as it has subscribers anywhere, or is held. A function that takes the last one
+ * away frees it.
+ */
+#ifndef CHANNEL_TABLE_H
+#define CHANNEL_TABLE_H
+
+#include "commands_pubsub.h"
+#include "hash_chains.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+/* The subscribers of a channel at another member. */
+struct channel_interest {
+    uint32_t member; /* a small number that stands for it */
+    uint32_t count;  /* not 0 */
+};
+
+struct channel {
+    struct hash_link link;
+    TAILQ_ENTRY(channel) of_kind;
+    struct subscription **here;
+    struct channel_interest *elsewhere;
+    uint32_t here_count, here_capacity, elsewhere_count;
+    uint32_t holds;
+    enum channel_kind kind;
+    uint32_t name_size;
+    uint8_t name[];
+};
+
+struct subscription {
+    struct hash_link link;
+    LIST_ENTRY(subscription) of_subscriber;
+    struct channel *channel;
+    struct subscriber *subscriber;
+    uint32_t place; /* in channel->here */
+};
+
+/* {0}: one without subscriptions. It must not move while it has some. */
+struct subscriber {
+    LIST_HEAD(, subscription) subscriptions[CHANNEL_KINDS];
+    uint32_t counts[CHANNEL_KINDS];
+};
+
+struct channel_table {
+    uint64_t seed;
+    struct hash_chains channels, subscriptions;
+    TAILQ_HEAD(, channel) of_kind[CHANNEL_KINDS]; /* the oldest first */
+    uint32_t here_counts[CHANNEL_KINDS];          /* of channels with subscribers at this node */
+    uint64_t here_name_bytes;                     /* ... and of their names */
+    uint64_t additions;                           /* how many subscriptions there have been here */
+};
+
+/* It must not move afterwards. It holds no memory when its last channel is gone. */
+void channel_table_init(struct channel_table *table, uint64_t seed);
+struct channel *channel_table_find(const struct channel_table *table, enum channel_kind kind,
+                                   struct argument name);
+
+/* NULL: it has no such subscription. */
+struct subscription *channel_table_find_subscription(const struct channel_table *table,
+                                                     const struct subscriber *subscriber,
+                                                     enum channel_kind kind, struct argument name);
+/* It has no such subscription yet. */
+struct subscription *channel_table_subscribe(struct channel_table *table, struct subscriber *subscriber,
+                                             enum channel_kind kind, struct argument name);
+void channel_table_unsubscribe(struct channel_table *table, struct subscription *subscription);
+
+/* So many subscribers are at that member from now on; it may be 0. */
+void channel_table_set_interest(struct channel_table *table, enum channel_kind kind, struct argument name,
+                                struct channel_interest interest);
+/* It has none any more. Walks all channels. */
+void channel_table_forget_member(struct channel_table *table, uint32_t member);
+
+/* A channel that is held stays, and keeps its place among those of its kind. */
+static inline void channel_hold(struct channel *channel)
+{
+    channel->holds++;
+}
+void channel_table_release(struct channel_table *table, struct channel *channel);
+
+static inline struct argument channel_name(const struct channel *channel)
+{
+    return (struct argument){.bytes = channel->name, .size = channel->name_size};
+}
+
+/* In the whole cluster. */
+uint64_t channel_count_subscribers(const struct channel *channel);
+/* Adds to *steps how much work it was: see glob_match_counted(). */
+bool channel_matches(const struct channel *pattern, struct argument name, uint64_t *steps);
+
+#endif

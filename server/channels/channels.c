@@ -1,0 +1,197 @@
+/* channels.c: see channels.h.
+ *
+ * Nothing is dropped for lack of room or time: publishers wait, for this node or another one, but never for a
+ * subscriber that does not read.
+ *
+ * What a transaction or a script publishes cannot
+ * wait, and may be much. So there are two ways out. When patterns have taken too long in a turn, a message goes
+ * to all members, which match it in their own time, and the answer lacks those subscribers. And when very much
+ * waits to be handed out, that goes on beyond the budget.
+ */
+#include "channels.h"
+
+enum {
+    WAITING_BYTES_MAX = 1024 * 1024, /* to be handed out: then publishers wait */
+    SHARE_BYTES = 256 * 1024,        /* of one publisher in a round */
+    MESSAGE_FRAME_BYTES = 32,        /* that a subscriber gets beside channel and text, about */
+    MATCHING_WORK_MAX = 4 * CHANNELS_WORK_PER_TURN,
+};
+
+void channels_start(struct replica *replica)
+{
+    struct channels *channels = replica->channels;
+    channel_table_init(&channels->table, replica->options.seed);
+    channels->relay.table = &channels->table;
+    channels->relay.delivery = &channels->delivery;
+}
+
+void channels_destroy(struct replica *replica)
+{
+    struct channels *channels = replica->channels;
+    relay_deinit(&channels->relay);
+    delivery_deinit(&channels->delivery, &channels->table);
+    assert(channels->table.channels.count == 0);
+}
+
+/* ---- subscribers --------------------------------------------------------------------------------- */
+
+const char *channels_refuse(const struct replica *replica, const struct subscriber *subscriber,
+                            enum channel_kind kind, const struct argument *names, uint32_t count)
+{
+    const struct channel_table *table = &replica->channels->table;
+    uint64_t subscriptions = table->subscriptions.count, patterns = table->here_counts[CHANNEL_PATTERN];
+    uint64_t bytes = table->here_name_bytes;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct channel *channel = channel_table_find(table, kind, names[i]);
+        const bool is_new = channel == NULL || channel->here_count == 0;
+        subscriptions += is_new || channel_table_find_subscription(table, subscriber, kind, names[i]) == NULL;
+        patterns += is_new && kind == CHANNEL_PATTERN;
+        bytes += is_new ? names[i].size : 0;
+    }
+    return subscriptions > CHANNELS_SUBSCRIPTIONS_MAX || patterns > CHANNELS_PATTERNS_MAX ||
+                   bytes > CHANNELS_NAME_BYTES_MAX
+               ? "ERR too many subscriptions at this node: 1000000 are possible, to 100000 patterns and 128 "
+                 "MiB of names"
+               : NULL;
+}
+
+void channels_subscribe(struct replica *replica, struct subscriber *subscriber, enum channel_kind kind,
+                        struct argument name)
+{
+    struct channels *channels = replica->channels;
+    if (channel_table_find_subscription(&channels->table, subscriber, kind, name) == NULL) {
+        const struct subscription *added = channel_table_subscribe(&channels->table, subscriber, kind, name);
+        relay_tell_interest(replica, &channels->relay, added->channel);
+    }
+}
+
+void channels_unsubscribe(struct replica *replica, struct subscription *subscription)
+{
+    struct channels *channels = replica->channels;
+    struct channel *channel = subscription->channel;
+    channel_hold(channel);
+    channel_table_unsubscribe(&channels->table, subscription);
+    relay_tell_interest(replica, &channels->relay, channel);
+    channel_table_release(&channels->table, channel);
+}
+
+void channels_unsubscribe_all(struct replica *replica, struct subscriber *subscriber)
+{
+    for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
+        while (!LIST_EMPTY(&subscriber->subscriptions[kind])) {
+            channels_unsubscribe(replica, LIST_FIRST(&subscriber->subscriptions[kind]));
+        }
+    }
+}
+
+/* ---- messages ------------------------------------------------------------------------------------ */
+
+struct audience {
+    uint64_t count;
+    bool is_here;
+    relay_members members;
+};
+
+static void add_audience(struct audience *audience, const struct channel *channel)
+{
+    audience->count += channel_count_subscribers(channel);
+    audience->is_here = audience->is_here || channel->here_count > 0;
+    for (uint32_t i = 0; i < channel->elsewhere_count; i++) {
+        audience->members |= (relay_members)1 << channel->elsewhere[i].member;
+    }
+}
+
+static struct audience find_audience(struct channels *channels, const struct published *message)
+{
+    struct audience audience = {0};
+    const struct channel *channel = channel_table_find(&channels->table, message->kind, message->channel);
+    if (channel != NULL) {
+        add_audience(&audience, channel);
+    }
+    const struct channel *pattern =
+        message->kind == CHANNEL_PLAIN ? TAILQ_FIRST(&channels->table.of_kind[CHANNEL_PATTERN]) : NULL;
+    for (; pattern != NULL && channels->work < MATCHING_WORK_MAX; pattern = TAILQ_NEXT(pattern, of_kind)) {
+        if (channel_matches(pattern, message->channel, &channels->work)) {
+            add_audience(&audience, pattern);
+        }
+    }
+    if (pattern != NULL) {
+        audience.is_here = true;
+        audience.members = RELAY_ALL_MEMBERS;
+    }
+    return audience;
+}
+
+uint64_t channels_count_audience(struct replica *replica, const struct published *message)
+{
+    return find_audience(replica->channels, message).count;
+}
+
+uint64_t channels_publish(struct replica *replica, struct channels_share *share,
+                          const struct published *message)
+{
+    struct channels *channels = replica->channels;
+    const struct audience audience = find_audience(channels, message);
+    if (audience.is_here) {
+        delivery_add(&channels->delivery, message);
+        share->bytes = (share->round == channels->round ? share->bytes : 0) + MESSAGE_FRAME_BYTES +
+                       message->channel.size + message->text.size;
+        share->round = channels->round;
+    }
+    relay_publish(replica, &channels->relay, message, audience.members);
+    channels->published_total++;
+    return audience.count;
+}
+
+void channels_tell_here(struct replica *replica, struct argument channel, struct argument message)
+{
+    struct channels *channels = replica->channels;
+    const struct channel *found = channel_table_find(&channels->table, CHANNEL_PLAIN, channel);
+    if (channels->table.here_counts[CHANNEL_PATTERN] > 0 || (found != NULL && found->here_count > 0)) {
+        delivery_add(&channels->delivery, &(struct published){CHANNEL_PLAIN, channel, message});
+    }
+}
+
+bool channels_have_room(const struct replica *replica, const struct channels_share *share)
+{
+    const struct channels *channels = replica->channels;
+    if (share != NULL && share->round == channels->round && share->bytes >= SHARE_BYTES) {
+        return false;
+    }
+    /* Before the first turn has ended, the relay does not know for whom to wait. */
+    return channels->relay.peers_generation != 0 && !channels->is_behind &&
+           channels->work < CHANNELS_WORK_PER_TURN &&
+           byte_buffer_size(&channels->delivery.queue) < WAITING_BYTES_MAX &&
+           relay_has_room(&channels->relay);
+}
+
+bool channels_next_handout(struct replica *replica, struct handout *handout)
+{
+    struct channels *channels = replica->channels;
+    const bool is_too_much = byte_buffer_size(&channels->delivery.queue) > replica->options.pending_bytes_max;
+    const uint64_t work_max = (is_too_much ? channels->delivery.work : 0) + CHANNELS_WORK_PER_TURN;
+    return delivery_next(&channels->delivery, &channels->table, work_max, handout);
+}
+
+/* ---- the turn ------------------------------------------------------------------------------------ */
+
+void channels_end_turn(struct replica *replica)
+{
+    struct channels *channels = replica->channels;
+    channels->is_behind = !delivery_is_empty(&channels->delivery);
+    channels->have_lagged = channels->writes_lag;
+    channels->round += !channels->have_lagged;
+    channels->work = channels->delivery.work = 0;
+    relay_end_turn(replica, &channels->relay, !channels->is_behind && !channels->have_lagged);
+}
+
+bool channels_are_busy(const struct replica *replica)
+{
+    const struct channels *channels = replica->channels;
+    return channels->is_behind || (channels->have_lagged && !channels->writes_lag);
+}
+
+void replica_set_subscribers_lag(struct replica *replica, bool they_lag)
+{
+    replica->channels->writes_lag = they_lag;
+}

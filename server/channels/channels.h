@@ -1,0 +1,83 @@
+/* channels.h: publish and subscribe, for the whole cluster. The promises are in docs/messages.md. */
+#ifndef CHANNELS_H
+#define CHANNELS_H
+
+#include "channel_table.h"
+#include "delivery.h"
+#include "relay.h"
+#include "replica_state.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum {
+    /* At one node: */
+    CHANNELS_SUBSCRIPTIONS_MAX = 1000 * 1000,
+    CHANNELS_PATTERNS_MAX = 100 * 1000,
+    CHANNELS_NAME_BYTES_MAX = 128 * 1024 * 1024,
+    /* Of publishing in a turn, and as much of handing out; in steps of glob.h: about 4 ms. */
+    CHANNELS_WORK_PER_TURN = 2 * 1000 * 1000,
+};
+
+struct channels {
+    struct channel_table table;
+    struct delivery delivery;
+    struct relay relay;
+    uint64_t work;  /* of publishing in this turn */
+    bool is_behind; /* the last turn could not hand out all messages */
+    /* The runtime had no time to write to all subscribers that would take something: as it said last, and as
+     * the last turn knew. A round ends with each turn in which that is not so. */
+    bool writes_lag, have_lagged;
+    uint64_t round;
+    uint64_t published_total;
+};
+
+/* What one publisher has published in a round. */
+struct channels_share {
+    uint64_t round, bytes;
+};
+
+void channels_start(struct replica *replica);
+/* No subscriber is left. */
+void channels_destroy(struct replica *replica);
+
+/* ---- subscribers ---- */
+
+/* The error if this node has no room for subscriptions to these names; else NULL. */
+const char *channels_refuse(const struct replica *replica, const struct subscriber *subscriber,
+                            enum channel_kind kind, const struct argument *names, uint32_t count);
+/* Nothing happens if it has that subscription. All members know of a change when relay.confirmed has come to
+ * what relay.changes is after it. */
+void channels_subscribe(struct replica *replica, struct subscriber *subscriber, enum channel_kind kind,
+                        struct argument name);
+void channels_unsubscribe(struct replica *replica, struct subscription *subscription);
+void channels_unsubscribe_all(struct replica *replica, struct subscriber *subscriber);
+
+/* ---- messages ---- */
+
+/* To all subscribers in the cluster. Returns their number. Copies, and may be called anywhere: the message is
+ * handed out later in the turn, behind the replies that are written by then. */
+uint64_t channels_publish(struct replica *replica, struct channels_share *share,
+                          const struct published *message);
+/* The same number; nothing is sent. */
+uint64_t channels_count_audience(struct replica *replica, const struct published *message);
+/* As channels_publish(), to the subscribers of this node only. */
+void channels_tell_here(struct replica *replica, struct argument channel, struct argument message);
+/* False: this publisher (NULL: every one) should wait for a later turn. */
+bool channels_have_room(const struct replica *replica, const struct channels_share *share);
+/* False: there is none, or no more time in this turn. See delivery_next(). */
+bool channels_next_handout(struct replica *replica, struct handout *handout);
+
+static inline bool channels_have_subscribers_here(const struct replica *replica)
+{
+    return replica->channels->table.subscriptions.count > 0;
+}
+
+/* ---- the turn ---- */
+
+/* After the last handout. */
+void channels_end_turn(struct replica *replica);
+/* The next turn should come at once. */
+bool channels_are_busy(const struct replica *replica);
+
+#endif

@@ -1,0 +1,220 @@
+/* delivery.c: see delivery.h.
+ *
+ * A subscriber costs the same for one message as for many. So messages of one channel that follow each other
+ * are handed out as one *run*. Not if a pattern matches too: who has both must get them in their order.
+ */
+#include "delivery.h"
+
+#include "storage_memory.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    RUN_BYTES_MAX = 64 * 1024,
+    QUEUE_KEEP_BYTES = 256 * 1024,
+    STEPS_OF_MESSAGE = 32,
+    STEPS_OF_SUBSCRIBER = 16,
+    BYTES_PER_STEP = 4,
+};
+
+/* In the queue, before channel and text. */
+struct head {
+    uint32_t kind, channel_size, text_size;
+};
+
+void delivery_add(struct delivery *delivery, const struct published *message)
+{
+    const struct head head = {message->kind, (uint32_t)message->channel.size, (uint32_t)message->text.size};
+    (void)byte_buffer_reserve(&delivery->queue, sizeof head + head.channel_size + head.text_size);
+    byte_buffer_append(&delivery->queue, &head, sizeof head);
+    byte_buffer_append(&delivery->queue, message->channel.bytes, message->channel.size);
+    byte_buffer_append(&delivery->queue, message->text.bytes, message->text.size);
+    delivery->added++;
+}
+
+/* Returns its size in the queue. */
+static size_t read_message(const uint8_t *bytes, struct published *message)
+{
+    struct head head;
+    memcpy(&head, bytes, sizeof head);
+    *message = (struct published){
+        .kind = (enum channel_kind)head.kind,
+        .channel = {bytes + sizeof head, head.channel_size},
+        .text = {bytes + sizeof head + head.channel_size, head.text_size},
+    };
+    return sizeof head + head.channel_size + head.text_size;
+}
+
+static bool have_same_channel(const struct published *one, const struct published *other)
+{
+    return one->kind == other->kind && one->channel.size == other->channel.size &&
+           memcmp(one->channel.bytes, other->channel.bytes, one->channel.size) == 0;
+}
+
+/* ---- who gets the first message ------------------------------------------------------------------ */
+
+static void add_target(struct delivery *delivery, struct channel *channel)
+{
+    if (delivery->targets_count == delivery->targets_capacity) {
+        delivery->targets_capacity = 2 * delivery->targets_capacity + 1;
+        delivery->targets =
+            storage_reallocate(delivery->targets, delivery->targets_capacity * sizeof(struct channel *));
+    }
+    delivery->targets[delivery->targets_count++] = channel;
+    channel_hold(channel);
+}
+
+static void set_next_pattern(struct delivery *delivery, struct channel_table *table, struct channel *pattern)
+{
+    if (pattern != NULL) {
+        channel_hold(pattern);
+    }
+    if (delivery->next_pattern != NULL) {
+        channel_table_release(table, delivery->next_pattern);
+    }
+    delivery->next_pattern = pattern;
+}
+
+static void drop_targets(struct delivery *delivery, struct channel_table *table)
+{
+    while (delivery->targets_count > 0) {
+        channel_table_release(table, delivery->targets[--delivery->targets_count]);
+    }
+    set_next_pattern(delivery, table, NULL);
+    delivery->state = DELIVERY_UNMATCHED;
+}
+
+static void begin_matching(struct delivery *delivery, struct channel_table *table,
+                           const struct published *message)
+{
+    struct channel *channel = channel_table_find(table, message->kind, message->channel);
+    if (channel != NULL && channel->here_count > 0) {
+        add_target(delivery, channel);
+    }
+    if (message->kind == CHANNEL_PLAIN && table->here_counts[CHANNEL_PATTERN] > 0) {
+        set_next_pattern(delivery, table, TAILQ_FIRST(&table->of_kind[CHANNEL_PATTERN]));
+    }
+    delivery->additions = table->additions;
+    delivery->state = DELIVERY_MATCHING;
+}
+
+static void go_on_matching(struct delivery *delivery, struct channel_table *table, struct argument name,
+                           uint64_t work_max)
+{
+    struct channel *pattern = delivery->next_pattern;
+    for (; pattern != NULL && delivery->work < work_max; pattern = TAILQ_NEXT(pattern, of_kind)) {
+        delivery->work++;
+        if (pattern->here_count > 0 && channel_matches(pattern, name, &delivery->work)) {
+            add_target(delivery, pattern);
+        }
+    }
+    set_next_pattern(delivery, table, pattern);
+    delivery->state = pattern == NULL ? DELIVERY_MATCHED : DELIVERY_MATCHING;
+}
+
+/* ---- runs ---------------------------------------------------------------------------------------- */
+
+static void begin_run(struct delivery *delivery, const struct channel_table *table)
+{
+    const uint8_t *front = byte_buffer_front(&delivery->queue);
+    struct published first, next;
+    size_t bytes = read_message(front, &first);
+    uint32_t count = 1;
+    /* A pattern is written out with each message. */
+    const size_t extra = delivery->targets_count == 1 ? delivery->targets[0]->name_size : 0;
+    const bool may_go_on = delivery->targets_count <= 1 && delivery->additions == table->additions;
+    while (may_go_on && bytes < byte_buffer_size(&delivery->queue)) {
+        const size_t size = read_message(front + bytes, &next);
+        if (bytes + size + count * extra > RUN_BYTES_MAX || !have_same_channel(&first, &next)) {
+            break;
+        }
+        bytes += size;
+        count++;
+    }
+    delivery->run.count = count;
+    delivery->run.bytes = bytes;
+    delivery->next_target = 0;
+    delivery->work += (uint64_t)count * STEPS_OF_MESSAGE;
+}
+
+static void end_run(struct delivery *delivery, struct channel_table *table)
+{
+    const uint8_t *front = byte_buffer_front(&delivery->queue);
+    struct published first, next;
+    bool keeps_targets =
+        delivery->run.bytes < byte_buffer_size(&delivery->queue) && delivery->additions == table->additions;
+    if (keeps_targets) {
+        (void)read_message(front, &first);
+        (void)read_message(front + delivery->run.bytes, &next);
+        keeps_targets = have_same_channel(&first, &next);
+    }
+    if (!keeps_targets) {
+        drop_targets(delivery, table);
+    }
+    byte_buffer_consume(&delivery->queue, delivery->run.bytes);
+    byte_buffer_trim(&delivery->queue, QUEUE_KEEP_BYTES);
+    delivery->handed += delivery->run.count;
+    delivery->run.count = 0;
+}
+
+bool delivery_next(struct delivery *delivery, struct channel_table *table, uint64_t work_max,
+                   struct handout *handout)
+{
+    for (;;) {
+        if (delivery->run.count > 0 && delivery->next_target == delivery->targets_count) {
+            end_run(delivery, table);
+        }
+        if (delivery_is_empty(delivery) || delivery->work >= work_max) {
+            return false;
+        }
+        struct published first;
+        (void)read_message(byte_buffer_front(&delivery->queue), &first);
+        if (delivery->state == DELIVERY_UNMATCHED) {
+            begin_matching(delivery, table, &first);
+        } else if (delivery->state == DELIVERY_MATCHING) {
+            go_on_matching(delivery, table, first.channel, work_max);
+        } else if (delivery->run.count == 0) {
+            begin_run(delivery, table);
+        } else {
+            *handout = (struct handout){delivery->targets[delivery->next_target++],
+                                        byte_buffer_front(&delivery->queue), delivery->run.count};
+            delivery->work += (uint64_t)handout->to->here_count * STEPS_OF_SUBSCRIBER +
+                              delivery->run.bytes / BYTES_PER_STEP;
+            return true;
+        }
+    }
+}
+
+void delivery_deinit(struct delivery *delivery, struct channel_table *table)
+{
+    drop_targets(delivery, table);
+    free(delivery->targets);
+    byte_buffer_deinit(&delivery->queue);
+}
+
+/* ---- as subscribers get it ----------------------------------------------------------------------- */
+
+void delivery_write_message(const struct published *message, const struct channel *pattern,
+                            struct reply *reply)
+{
+    reply_push(reply, pattern != NULL ? 4 : 3);
+    if (pattern != NULL) {
+        reply_bulk_text(reply, "pmessage");
+        reply_bulk(reply, pattern->name, pattern->name_size);
+    } else {
+        reply_bulk_text(reply, message->kind == CHANNEL_SHARD ? "smessage" : "message");
+    }
+    reply_bulk(reply, message->channel.bytes, message->channel.size);
+    reply_bulk(reply, message->text.bytes, message->text.size);
+}
+
+void delivery_write(const struct handout *handout, struct reply *reply)
+{
+    const uint8_t *at = handout->messages;
+    for (uint32_t i = 0; i < handout->count; i++) {
+        struct published message;
+        at += read_message(at, &message);
+        delivery_write_message(&message, handout->to->kind == CHANNEL_PATTERN ? handout->to : NULL, reply);
+    }
+}

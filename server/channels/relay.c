@@ -1,0 +1,403 @@
+/* relay.c: what members tell each other about channels.
+ *
+ * Two members have a *session*: a stream of records in each direction (channels_codec.h). Each side says
+ *
+ *   OPEN
+ *   INTEREST ... TOLD   when its OPEN is acknowledged, which shows that both directions work. Later changes
+ *                       follow as INTEREST
+ *   READY               when it has the other's TOLD. From then on it sends a MESSAGE for whatever is published
+ *                       here and has subscribers there
+ *
+ * A subscription is confirmed to its client when every member has acknowledged it. So whatever is published
+ * afterwards, anywhere, is sent here. A member that is not reachable, or silent, is not *awaited* for that.
+ *
+ * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
+ * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
+ * follow. Between two sessions messages are lost. So READY says whether its sender has ever published. If so,
+ * the subscribers that were confirmed before are dismissed: they learn of the gap as they do with Redis, by the
+ * end of their connection. A node that has just started has no such subscribers and has not published, so a
+ * restart disturbs nobody.
+ */
+#include "relay.h"
+
+#include "channels_codec.h"
+#include "replica_state.h"
+#include "versions.h"
+
+enum {
+    UNHANDED_BYTES_MAX = 1024 * 1024, /* for one member: then publishers wait */
+    SILENCE_MS = 1000,                /* and an election timeout */
+    GRACE_MS = 2 * RELAY_ANSWER_MS,   /* ... and then this, in case both nodes stood still */
+};
+
+_Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
+_Static_assert((int)CHANNEL_NAME_BYTES_MAX <= (int)CHANNELS_RECORD_NAME_BYTES_MAX &&
+                   (int)COMMAND_REQUEST_BYTES_MAX <= (int)CHANNELS_RECORD_TEXT_BYTES_MAX,
+               "all that can be published can travel");
+
+static uint32_t place_of(const struct relay *relay, const struct relay_link *link)
+{
+    return (uint32_t)(link - relay->links);
+}
+
+/* ---- patience ------------------------------------------------------------------------------------ */
+
+static bool owes_answer(const struct relay_link *link)
+{
+    const struct relay_stream *stream = &link->now.stream;
+    return link->now.is_open ? !link->now.knows_us || stream->handed < relay_stream_end(stream)
+                             : link->is_awaited;
+}
+
+static void renew_patience(const struct replica *replica, struct relay_link *link)
+{
+    link->due_ms = replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms;
+    link->is_overdue = false;
+}
+
+static void say(const struct replica *replica, struct relay_link *link, const struct channels_record *record)
+{
+    if (!owes_answer(link)) {
+        renew_patience(replica, link);
+    }
+    channels_codec_write_record(&link->now.stream.out, record);
+}
+
+/* ---- sessions ------------------------------------------------------------------------------------ */
+
+static void end_session(struct relay *relay, struct relay_link *link)
+{
+    if (link->now.has_told) {
+        channel_table_forget_member(relay->table, place_of(relay, link));
+    }
+    relay_stream_deinit(&link->now.stream);
+    link->now = (struct relay_session){0};
+}
+
+static void begin_session(const struct replica *replica, struct relay *relay, struct relay_link *link,
+                          uint64_t number)
+{
+    if (!owes_answer(link)) {
+        renew_patience(replica, link);
+    }
+    end_session(relay, link);
+    link->session = number;
+    link->now.is_open = true;
+    say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
+}
+
+static void give_up(struct relay *relay, struct relay_link *link)
+{
+    end_session(relay, link);
+    link->is_awaited = false;
+}
+
+void relay_deinit(struct relay *relay)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        end_session(relay, &relay->links[i]);
+    }
+}
+
+/* ---- with whom ----------------------------------------------------------------------------------- */
+
+/* With 0: a free place. */
+static struct relay_link *find_link(struct relay *relay, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].node_id == node_id) {
+            return &relay->links[i];
+        }
+    }
+    return NULL;
+}
+
+static void add_link(const struct replica *replica, struct relay *relay, const struct peer *peer)
+{
+    struct relay_link *link = find_link(relay, 0);
+    if (link == NULL) {
+        assert(relay->links_end < PEERS_MAX);
+        link = &relay->links[relay->links_end++];
+    }
+    /* A node that starts waits for the others. One that is in use does not wait for a new member. */
+    *link = (struct relay_link){.node_id = peer->member.node_id, .is_awaited = !relay->has_published};
+    renew_patience(replica, link);
+}
+
+static void follow_members(const struct replica *replica, struct relay *relay)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        struct relay_link *link = &relay->links[i];
+        if (link->node_id != 0 && peers_find_const(replica, link->node_id) == NULL) {
+            give_up(relay, link);
+            link->node_id = 0;
+        }
+    }
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        if (!peer->is_self && find_link(relay, peer->member.node_id) == NULL) {
+            add_link(replica, relay, peer);
+        }
+    }
+}
+
+static void follow_peer(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    const struct peer *peer = peers_find_const(replica, link->node_id);
+    const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
+    const bool is_older =
+        versions_bus() < BUS_PROTOCOL_VERSION_OF_CHANNELS ||
+        (peer->hello_known && peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_CHANNELS);
+    if (is_older || peer->breaks != link->breaks ||
+        (link->process_id != 0 && process_id != link->process_id)) {
+        give_up(relay, link);
+    }
+    link->breaks = peer->breaks;
+    link->process_id = process_id;
+    if (!link->now.is_open && peer->dialled && !is_older) {
+        begin_session(replica, relay, link, link->session + 1);
+    }
+}
+
+void relay_follow_peers(struct replica *replica, struct relay *relay)
+{
+    if (relay->peers_generation != replica->peers->generation + 1) {
+        relay->peers_generation = replica->peers->generation + 1;
+        follow_members(replica, relay);
+    }
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].node_id != 0) {
+            follow_peer(replica, relay, &relay->links[i]);
+        }
+    }
+}
+
+/* ---- what this node says ------------------------------------------------------------------------- */
+
+static void say_interest(const struct replica *replica, struct relay_link *link,
+                         const struct channel *channel)
+{
+    const struct channels_record record = {.type = CHANNELS_RECORD_INTEREST,
+                                           .kind = (uint8_t)channel->kind,
+                                           .name = channel_name(channel),
+                                           .number = channel->here_count};
+    say(replica, link, &record);
+}
+
+static void tell_all_interest(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
+        for (const struct channel *channel = TAILQ_FIRST(&relay->table->of_kind[kind]); channel != NULL;
+             channel = TAILQ_NEXT(channel, of_kind)) {
+            if (channel->here_count > 0) {
+                say_interest(replica, link, channel);
+            }
+        }
+    }
+    say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_TOLD});
+    link->now.last = link->now.asked =
+        (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
+    link->now.is_told = link->is_awaited = true; /* it will rely on knowing all */
+}
+
+void relay_tell_interest(struct replica *replica, struct relay *relay, const struct channel *channel)
+{
+    relay->changes++;
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        struct relay_link *link = &relay->links[i];
+        if (link->now.is_told) {
+            say_interest(replica, link, channel);
+            link->now.last = (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
+        }
+    }
+}
+
+void relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
+                   relay_members to)
+{
+    const struct channels_record record = {.type = CHANNELS_RECORD_MESSAGE,
+                                           .kind = (uint8_t)message->kind,
+                                           .name = message->channel,
+                                           .number = (uint32_t)message->text.size,
+                                           .text = message->text.bytes};
+    relay->has_published = true;
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if ((to >> i & 1) != 0 && relay->links[i].now.is_known) {
+            say(replica, &relay->links[i], &record);
+        }
+    }
+}
+
+bool relay_has_room(const struct relay *relay)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        const struct relay_link *link = &relay->links[i];
+        /* The first message waits a little, so that the subscribers there need not be dismissed. */
+        if (link->now.is_known
+                ? relay_stream_end(&link->now.stream) - link->now.stream.handed >= UNHANDED_BYTES_MAX
+                : link->is_awaited && !relay->has_published) {
+            return false;
+        }
+    }
+    return true;
+}
+
+bool relay_has_unsent(const struct relay *relay)
+{
+    bool has_some = false;
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        const struct relay_session *session = &relay->links[i].now;
+        has_some = has_some || (session->is_known && byte_buffer_size(&session->stream.out) > 0);
+    }
+    return has_some;
+}
+
+/* ---- what it hears ------------------------------------------------------------------------------- */
+
+static void take_record(const struct replica *replica, struct relay *relay, struct relay_link *link,
+                        const struct channels_record *record)
+{
+    const enum channel_kind kind = (enum channel_kind)record->kind;
+    switch (record->type) {
+    case CHANNELS_RECORD_MESSAGE:
+        delivery_add(relay->delivery,
+                     &(struct published){kind, record->name, {record->text, record->number}});
+        return;
+    case CHANNELS_RECORD_OPEN:
+        break;
+    case CHANNELS_RECORD_INTEREST:
+        link->now.has_told = true;
+        channel_table_set_interest(relay->table, kind, record->name,
+                                   (struct channel_interest){place_of(relay, link), record->number});
+        break;
+    case CHANNELS_RECORD_TOLD:
+        link->now.is_known = true;
+        say(replica, link,
+            &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = relay->has_published});
+        break;
+    case CHANNELS_RECORD_READY:
+        link->now.knows_us = true;
+        if (record->number != 0) {
+            relay->missed_upto = relay->confirmed;
+            relay->missed_of = link->node_id;
+        }
+        break;
+    }
+    link->now.stream.answer_ms = replica->now_ms; /* somebody waits for that */
+}
+
+/* False: the bytes are no records. */
+static bool take_records(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    struct byte_buffer *in = &link->now.stream.in;
+    struct channels_record record;
+    size_t size;
+    enum channels_codec_result result;
+    while ((result = channels_codec_read_record(byte_buffer_front(in), byte_buffer_size(in), &record,
+                                                &size)) == CHANNELS_CODEC_RECORD) {
+        take_record(replica, relay, link, &record);
+        byte_buffer_consume(in, size);
+    }
+    return result == CHANNELS_CODEC_NEED_MORE;
+}
+
+/* While changes never end, those up to `asked` are confirmed first. */
+static void note_acknowledged(struct relay_session *session)
+{
+    if (session->stream.acknowledged >= session->asked.end) {
+        session->confirmed =
+            session->stream.acknowledged >= session->last.end ? session->last.change : session->asked.change;
+        session->asked = session->last;
+    }
+}
+
+void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_id,
+                    const struct bus_channels *frame)
+{
+    relay_follow_peers(replica, relay);
+    struct relay_link *link = find_link(relay, node_id);
+    if (link == NULL || frame->process_id != link->process_id) {
+        return;
+    }
+    if (frame->session > link->session) {
+        begin_session(replica, relay, link, frame->session);
+    }
+    if (!link->now.is_open) {
+        return;
+    }
+    if (frame->session < link->session) {
+        link->now.stream.answer_ms = replica->now_ms; /* it hears of ours */
+        return;
+    }
+    if (!relay_stream_receive(&link->now.stream, frame, replica->now_ms) ||
+        !take_records(replica, relay, link)) {
+        begin_session(replica, relay, link, link->session + 1);
+        return;
+    }
+    if (link->now.stream.acknowledged > 0) { /* else it may not hear us */
+        renew_patience(replica, link);
+        if (!link->now.is_told) {
+            tell_all_interest(replica, relay, link);
+        }
+        note_acknowledged(&link->now);
+    }
+}
+
+/* ---- the turn ------------------------------------------------------------------------------------ */
+
+static void look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    if (!owes_answer(link) || replica->now_ms < link->due_ms) {
+        return;
+    }
+    if (!link->is_overdue) {
+        link->is_overdue = true;
+        link->due_ms = replica->now_ms + GRACE_MS;
+        return;
+    }
+    give_up(relay, link);
+    follow_peer(replica, relay, link);
+}
+
+static void send_frames(struct replica *replica, struct relay_link *link, bool is_handed)
+{
+    struct relay_stream *stream = &link->now.stream;
+    struct bus_channels frame = {.process_id = replica->process_id, .session = link->session};
+    if (!peers_find_const(replica, link->node_id)->dialled) {
+        stream->answer_ms = 0; /* our OPEN is still here, and takes the answer along */
+        return;
+    }
+    while (relay_stream_next_frame(stream, is_handed, replica->now_ms, &frame)) {
+        const struct bus_message message = {.type = BUS_MESSAGE_CHANNELS, .channels = frame};
+        replica->io.send(replica->io.context, link->node_id, &message);
+        raft_payload_unref(frame.payload);
+    }
+}
+
+void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed)
+{
+    uint64_t confirmed = relay->changes;
+    relay_follow_peers(replica, relay);
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        struct relay_link *link = &relay->links[i];
+        look_at_time(replica, relay, link);
+        if (link->now.is_open && !replica->stopping) {
+            send_frames(replica, link, is_handed);
+        }
+        const uint64_t there = link->now.knows_us ? link->now.confirmed : 0;
+        confirmed = link->is_awaited && there < confirmed ? there : confirmed;
+    }
+    relay->confirmed = confirmed > relay->confirmed ? confirmed : relay->confirmed;
+}
+
+uint64_t relay_deadline_ms(const struct relay *relay)
+{
+    uint64_t deadline_ms = UINT64_MAX;
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        const struct relay_link *link = &relay->links[i];
+        const uint64_t answer_ms = link->now.stream.answer_ms;
+        deadline_ms = owes_answer(link) && link->due_ms < deadline_ms ? link->due_ms : deadline_ms;
+        deadline_ms = answer_ms != 0 && answer_ms < deadline_ms ? answer_ms : deadline_ms;
+    }
+    return deadline_ms;
+}

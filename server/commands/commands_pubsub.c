@@ -1,0 +1,118 @@
+/* commands_pubsub.c: see commands_pubsub.h. */
+#include "commands_pubsub.h"
+
+#include "command_functions.h"
+#include "command_text.h"
+
+#include <string.h>
+
+enum channel_kind command_channel_kind(const struct command *command)
+{
+    const char *name = command->name;
+    if (strcmp(name, "publish") == 0 || strcmp(name, "subscribe") == 0 || name[0] == 'u') {
+        return CHANNEL_PLAIN;
+    }
+    return name[0] == 'p' ? CHANNEL_PATTERN : CHANNEL_SHARD;
+}
+
+uint32_t command_count_channels(const struct command *command, uint32_t arguments_count)
+{
+    if (arguments_count < 2) {
+        return 0;
+    }
+    return command->run == command_subscribe ? arguments_count - 1 : command->run == command_publish ? 1 : 0;
+}
+
+/* False: the error is written. */
+static bool check_names(struct command_context *context, enum channel_kind kind)
+{
+    const int bytes_max =
+        kind == CHANNEL_PATTERN ? (int)COMMAND_PATTERN_BYTES_MAX : (int)CHANNEL_NAME_BYTES_MAX;
+    const uint32_t count = command_count_channels(context->command, context->arguments_count);
+    for (uint32_t i = 1; i <= count; i++) {
+        if (context->arguments[i].size > (size_t)bytes_max) {
+            reply_error_format(context->reply, "ERR %s is too long: %zu bytes, at most %d are possible",
+                               kind == CHANNEL_PATTERN ? "pattern" : "channel name",
+                               context->arguments[i].size, bytes_max);
+            return false;
+        }
+    }
+    return true;
+}
+
+void command_subscribe(struct command_context *context)
+{
+    const enum channel_kind kind = command_channel_kind(context->command);
+    if (check_names(context, kind)) {
+        context->pubsub->subscribe(context, kind);
+    }
+}
+
+void command_unsubscribe(struct command_context *context)
+{
+    context->pubsub->unsubscribe(context, command_channel_kind(context->command));
+}
+
+void command_publish(struct command_context *context)
+{
+    const enum channel_kind kind = command_channel_kind(context->command);
+    if (check_names(context, kind)) {
+        context->pubsub->publish(context, kind);
+    }
+}
+
+/* ---- PUBSUB ---- */
+
+static void list_channels(struct command_context *context, enum channel_kind kind)
+{
+    if (context->arguments_count > 3) {
+        reply_error_format(context->reply,
+                           "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try PUBSUB HELP.",
+                           (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
+    } else if (context->arguments_count == 3 && context->arguments[2].size > COMMAND_PATTERN_BYTES_MAX) {
+        reply_error(context->reply, ERROR_PATTERN_TOO_LONG);
+    } else {
+        context->pubsub->list_channels(context, kind);
+    }
+}
+
+static void pubsub_channels(struct command_context *context)
+{
+    list_channels(context, CHANNEL_PLAIN);
+}
+
+static void pubsub_shardchannels(struct command_context *context)
+{
+    list_channels(context, CHANNEL_SHARD);
+}
+
+static void pubsub_numpat(struct command_context *context)
+{
+    context->pubsub->count_channels(context, CHANNEL_PATTERN);
+}
+
+static void pubsub_numsub(struct command_context *context)
+{
+    context->pubsub->count_subscribers(context, CHANNEL_PLAIN);
+}
+
+static void pubsub_shardnumsub(struct command_context *context)
+{
+    context->pubsub->count_subscribers(context, CHANNEL_SHARD);
+}
+
+enum { ASKS = COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE };
+
+const struct command_subcommand COMMAND_PUBSUB_SUBCOMMANDS[] = {
+    {"channels", -2, ASKS, pubsub_channels, "Lists the channels that have subscribers at any node.",
+     "[pattern]", NULL},
+    {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"numpat", 2, ASKS, pubsub_numpat, "Counts the patterns that have subscribers at any node.", "", NULL},
+    {"numsub", -2, ASKS, pubsub_numsub, "Counts the subscribers of channels at all nodes, without patterns.",
+     "[channel [channel ...]]", NULL},
+    {"shardchannels", -2, ASKS, pubsub_shardchannels,
+     "Lists the shard channels that have subscribers at any node.", "[pattern]", NULL},
+    {"shardnumsub", -2, ASKS, pubsub_shardnumsub, "Counts the subscribers of shard channels at all nodes.",
+     "[shardchannel [shardchannel ...]]", NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+};

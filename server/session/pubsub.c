@@ -1,0 +1,209 @@
+/* pubsub.c: SUBSCRIBE, PUBLISH, PUBSUB and their like, for a client.
+ *
+ * They are local commands: any node runs them, when all earlier requests of the connection are answered. A
+ * message leaves once, and from the node of its client:
+ * - In a transaction with writes, PUBLISH runs when the entry is applied, where somebody waits for the reply.
+ * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
+ * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes, and runs
+ *   as in the first case.
+ */
+#include "pubsub.h"
+
+#include "channels.h"
+#include "client.h"
+#include "command_text.h"
+#include "glob.h"
+
+/* As in Redis, shard channels are counted apart. */
+static uint32_t count_subscriptions(const struct subscriber *subscriber, enum channel_kind kind)
+{
+    const uint32_t *counts = subscriber->counts;
+    return kind == CHANNEL_SHARD ? counts[CHANNEL_SHARD] : counts[CHANNEL_PLAIN] + counts[CHANNEL_PATTERN];
+}
+
+/* `name`: NULL if there is none. */
+static void write_change(struct reply *reply, const struct command *command, const struct argument *name,
+                         uint32_t count)
+{
+    reply_push(reply, 3);
+    reply_bulk_text(reply, command->name);
+    if (name == NULL) {
+        reply_null(reply);
+    } else {
+        reply_bulk(reply, name->bytes, name->size);
+    }
+    reply_integer(reply, count);
+}
+
+/* These replies go by the mailbox, and so also after CLIENT REPLY OFF, as in Redis. */
+static void confirm(struct replica_client *client, struct byte_buffer *replies)
+{
+    struct replica *replica = client->replica;
+    struct parcel *parcel = parcel_create(client->mail->box.memory, replies);
+    parcel->gate = replica->channels->relay.changes;
+    client_count_subscriptions(replica, client);
+    client_post(replica, client, parcel);
+    parcel_unref(parcel);
+    byte_buffer_deinit(replies);
+}
+
+static void subscribe(struct command_context *context, enum channel_kind kind)
+{
+    struct replica_client *client = context->session;
+    struct subscriber *subscriber = &client_open_mail(client->replica, client)->subscriber;
+    const char *refusal = channels_refuse(client->replica, subscriber, kind, context->arguments + 1,
+                                          context->arguments_count - 1);
+    if (refusal != NULL) {
+        reply_error(context->reply, refusal);
+        return;
+    }
+    struct byte_buffer replies = {0};
+    struct reply reply = {&replies, client->info.protocol};
+    for (uint32_t i = 1; i < context->arguments_count; i++) {
+        channels_subscribe(client->replica, subscriber, kind, context->arguments[i]);
+        write_change(&reply, context->command, &context->arguments[i], count_subscriptions(subscriber, kind));
+    }
+    confirm(client, &replies);
+}
+
+static void unsubscribe(struct command_context *context, enum channel_kind kind)
+{
+    struct replica_client *client = context->session;
+    struct replica *replica = client->replica;
+    struct subscriber *subscriber = &client_open_mail(replica, client)->subscriber;
+    struct byte_buffer replies = {0};
+    struct reply reply = {&replies, client->info.protocol};
+    for (uint32_t i = 1; i < context->arguments_count; i++) {
+        const struct argument *name = &context->arguments[i];
+        struct subscription *subscription =
+            channel_table_find_subscription(&replica->channels->table, subscriber, kind, *name);
+        if (subscription != NULL) {
+            channels_unsubscribe(replica, subscription);
+        }
+        write_change(&reply, context->command, name, count_subscriptions(subscriber, kind));
+    }
+    while (context->arguments_count == 1 && subscriber->counts[kind] > 0) {
+        struct subscription *subscription = LIST_FIRST(&subscriber->subscriptions[kind]);
+        const struct argument name = channel_name(subscription->channel);
+        write_change(&reply, context->command, &name, count_subscriptions(subscriber, kind) - 1);
+        channels_unsubscribe(replica, subscription);
+    }
+    if (byte_buffer_size(&replies) == 0) {
+        write_change(&reply, context->command, NULL, count_subscriptions(subscriber, kind));
+    }
+    confirm(client, &replies);
+}
+
+static void reset(struct command_context *context)
+{
+    struct replica_client *client = context->session;
+    client_unsubscribe_all(client->replica, client);
+}
+
+/* ---- PUBLISH ------------------------------------------------------------------------------------- */
+
+static void publish(struct command_context *context, enum channel_kind kind)
+{
+    struct replica_client *client = context->session;
+    struct replica *replica = client->replica;
+    const struct published message = {kind, context->arguments[1], context->arguments[2]};
+    client->uses_channels = true; /* its next script waits for room */
+    if (context->can_wait) {
+        struct byte_buffer *kept = &replica->sessions->subscribers.kept_back;
+        const struct command_call call = command_call_of(context);
+        const size_t size = command_call_size(&call);
+        command_call_write(byte_buffer_reserve(kept, size), &call);
+        byte_buffer_commit(kept, size);
+    }
+    const uint64_t count = context->can_wait || context->is_trial
+                               ? channels_count_audience(replica, &message)
+                               : channels_publish(replica, &client->published, &message);
+    reply_integer(context->reply, (int64_t)count);
+}
+
+void pubsub_end_read(struct replica_client *client, bool runs_again)
+{
+    struct replica *replica = client->replica;
+    struct byte_buffer *kept = &replica->sessions->subscribers.kept_back;
+    struct argument_list arguments = {0};
+    while (!runs_again && byte_buffer_size(kept) > 0) {
+        struct command_call call;
+        const size_t size =
+            command_call_read(byte_buffer_front(kept), byte_buffer_size(kept), &arguments, &call);
+        assert(size > 0); /* this node wrote it */
+        (void)channels_publish(
+            replica, &client->published,
+            &(struct published){command_channel_kind(call.command), call.arguments[1], call.arguments[2]});
+        byte_buffer_consume(kept, size);
+    }
+    argument_list_deinit(&arguments);
+    byte_buffer_deinit(kept);
+}
+
+/* ---- PUBSUB -------------------------------------------------------------------------------------- */
+
+static const struct channel_table *table_of(const struct command_context *context)
+{
+    const struct replica_client *client = context->session;
+    return &client->replica->channels->table;
+}
+
+static void list_channels(struct command_context *context, enum channel_kind kind)
+{
+    enum { STEPS_MAX = 100 * 1000 * 1000 }; /* about 0.2 s */
+    const struct argument *pattern = context->arguments_count == 3 ? &context->arguments[2] : NULL;
+    struct byte_buffer names = {0};
+    uint64_t steps = 0;
+    size_t count = 0;
+    const struct channel *channel = TAILQ_FIRST(&table_of(context)->of_kind[kind]);
+    for (; channel != NULL && steps <= STEPS_MAX && byte_buffer_size(&names) <= COMMAND_REPLY_BYTES_MAX;
+         channel = TAILQ_NEXT(channel, of_kind)) {
+        steps += pattern == NULL ? 0 : pattern->size / 4;
+        if (channel_count_subscribers(channel) > 0 &&
+            (pattern == NULL || glob_match_counted(pattern->bytes, pattern->size, channel->name,
+                                                   channel->name_size, false, &steps))) {
+            reply_bulk(&(struct reply){&names, 2}, channel->name, channel->name_size);
+            count++;
+        }
+    }
+    if (steps > STEPS_MAX) {
+        reply_error(context->reply, "ERR it takes too long to compare all channels with this pattern");
+    } else if (byte_buffer_size(&names) > COMMAND_REPLY_BYTES_MAX) {
+        reply_error_format(context->reply, ERROR_REPLY_TOO_LONG, COMMAND_REPLY_BYTES_MAX);
+    } else if (context->reply->out != NULL) {
+        reply_array(context->reply, count);
+        byte_buffer_append(context->reply->out, byte_buffer_front(&names), byte_buffer_size(&names));
+    }
+    byte_buffer_deinit(&names);
+}
+
+static void count_subscribers(struct command_context *context, enum channel_kind kind)
+{
+    reply_array(context->reply, 2 * ((size_t)context->arguments_count - 2));
+    for (uint32_t i = 2; i < context->arguments_count; i++) {
+        const struct argument *name = &context->arguments[i];
+        const struct channel *channel = channel_table_find(table_of(context), kind, *name);
+        reply_bulk(context->reply, name->bytes, name->size);
+        reply_integer(context->reply, channel == NULL ? 0 : (int64_t)channel_count_subscribers(channel));
+    }
+}
+
+static void count_channels(struct command_context *context, enum channel_kind kind)
+{
+    int64_t count = 0;
+    for (const struct channel *channel = TAILQ_FIRST(&table_of(context)->of_kind[kind]); channel != NULL;
+         channel = TAILQ_NEXT(channel, of_kind)) {
+        count += channel_count_subscribers(channel) > 0;
+    }
+    reply_integer(context->reply, count);
+}
+
+const struct pubsub_functions PUBSUB_FUNCTIONS = {
+    .subscribe = subscribe,
+    .unsubscribe = unsubscribe,
+    .publish = publish,
+    .list_channels = list_channels,
+    .count_subscribers = count_subscribers,
+    .count_channels = count_channels,
+    .reset = reset,
+};

@@ -1,0 +1,172 @@
+/* subscribers.c: clients that subscribe or publish, beside their commands (pubsub.c).
+ *
+ * SUBSCRIBE and UNSUBSCRIBE take effect at once. Their replies wait in the mailbox, behind a gate, until all
+ * members know of the change (server/channels/relay.c). So a pipeline of them waits for the members once. Other
+ * requests of that client wait too: what they cause may be published anywhere.
+ */
+#include "subscribers.h"
+
+#include "channels.h"
+#include "client.h"
+#include "rights_check.h"
+#include "transaction_walk.h"
+
+#include <stdio.h>
+#include <string.h>
+
+/* ---- handing out --------------------------------------------------------------------------------- */
+
+static void dismiss_who_missed(struct replica *replica)
+{
+    struct relay *relay = &replica->channels->relay;
+    uint32_t count = 0;
+    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
+         client = client->next) {
+        const uint64_t since = client->mail == NULL ? 0 : client->mail->since;
+        if (since != 0 && since <= relay->missed_upto && !client->cut_off) {
+            client_cut_off(replica, client);
+            count++;
+        }
+    }
+    if (count > 0) {
+        replica->sessions->subscribers.dropped_total += count;
+        replica_log(replica, REPLICA_LOG_WARNING, "subscribers-missed-messages", "peer=%llu closed=%u",
+                    (unsigned long long)relay->missed_of, (unsigned)count);
+    }
+    relay->missed_upto = 0;
+}
+
+static struct parcel *pack(struct subscribers *subscribers, const struct handout *handout, int protocol)
+{
+    enum { KEEP_BYTES = 256 * 1024 };
+    struct byte_buffer *bytes = &subscribers->packing;
+    delivery_write(handout, &(struct reply){bytes, protocol});
+    struct parcel *parcel = parcel_create(&subscribers->memory_bytes, bytes);
+    byte_buffer_consume(bytes, byte_buffer_size(bytes));
+    byte_buffer_trim(bytes, KEEP_BYTES);
+    return parcel;
+}
+
+static void hand_to_all(struct replica *replica, const struct handout *handout)
+{
+    struct subscribers *subscribers = &replica->sessions->subscribers;
+    struct parcel *parcels[2] = {NULL, NULL}; /* RESP2, RESP3 */
+    for (uint32_t i = 0; i < handout->to->here_count; i++) {
+        struct replica_client *client = ((struct client_mail *)handout->to->here[i]->subscriber)->client;
+        if (client->closing) {
+            continue;
+        }
+        struct parcel **parcel = &parcels[client->info.protocol == 3];
+        if (*parcel == NULL) {
+            *parcel = pack(subscribers, handout, client->info.protocol);
+        }
+        client_post(replica, client, *parcel);
+        subscribers->delivered_total += handout->count;
+    }
+    parcel_unref(parcels[0]);
+    parcel_unref(parcels[1]);
+}
+
+/* No command may be writing a reply. */
+static void hand_out(struct replica *replica)
+{
+    struct handout handout;
+    if (replica->channels->relay.missed_upto != 0) {
+        dismiss_who_missed(replica);
+    }
+    while (channels_next_handout(replica, &handout)) {
+        hand_to_all(replica, &handout);
+        clients_shed_mail(replica);
+    }
+}
+
+/* ---- requests ------------------------------------------------------------------------------------ */
+
+const char *subscribers_refuse(const struct replica_client *client, const struct command *command,
+                               const struct argument *arguments, uint32_t count,
+                               char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
+    if (subscribes ? !client->transaction.is_open
+                   : client->info.protocol != 2 || !client_info_is_subscriber(&client->info) ||
+                         strcmp(command->name, "ping") == 0 || strcmp(command->name, "quit") == 0 ||
+                         strcmp(command->name, "reset") == 0) {
+        return NULL;
+    }
+    const char *error = command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    if (error != NULL || subscribes) {
+        return error != NULL ? error : "ERR Command not allowed inside a transaction";
+    }
+    char name[RIGHTS_NAME_BYTES_MAX];
+    rights_write_name(command, count > 1 ? command_find_subcommand(command, &arguments[1]) : NULL, name);
+    (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX,
+                   "ERR Can't execute '%s': only (P|S)SUBSCRIBE / (P|S)UNSUBSCRIBE / PING / QUIT / RESET are "
+                   "allowed in this context",
+                   name);
+    return buffer;
+}
+
+/* What was published here before a request is handed out before it runs. So PING comes behind those messages,
+ * UNSUBSCRIBE loses none of them, and SUBSCRIBE gets none. */
+static bool waits_for_earlier_messages(struct replica *replica, struct replica_client *client)
+{
+    const struct delivery *delivery = &replica->channels->delivery;
+    struct client_mail *mail = client_open_mail(replica, client);
+    if (mail->awaited == 0) {
+        mail->awaited = delivery->added;
+    }
+    hand_out(replica);
+    if (delivery->handed >= mail->awaited) {
+        mail->awaited = 0;
+    }
+    return mail->awaited != 0;
+}
+
+bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command)
+{
+    const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
+    if (!subscribes && client->mail != NULL && client->mail->gate != 0) {
+        return true;
+    }
+    const bool may_publish =
+        (command->flags & (COMMAND_PUBLISHES | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT)) != 0;
+    const bool listens = subscribes || client_info_is_subscriber(&client->info);
+    const bool waits = (may_publish && !channels_have_room(replica, &client->published)) ||
+                       (listens && waits_for_earlier_messages(replica, client));
+    replica->sessions->subscribers.anybody_waits |= waits;
+    return waits || client->cut_off; /* by a message, just now */
+}
+
+/* ---- the turn ------------------------------------------------------------------------------------ */
+
+static void open_gates(struct replica *replica)
+{
+    for (struct client_mail *mail = LIST_FIRST(&replica->sessions->subscribers.unconfirmed), *next;
+         mail != NULL; mail = next) {
+        next = LIST_NEXT(mail, of_unconfirmed);
+        client_mark_ready(replica, mail->client);
+        if (mail->gate <= replica->channels->relay.confirmed) {
+            mail->gate = 0;
+            LIST_REMOVE(mail, of_unconfirmed);
+            replica_wake(replica, WAKE_CHANNELS);
+        }
+    }
+}
+
+void subscribers_end_turn(struct replica *replica)
+{
+    struct subscribers *subscribers = &replica->sessions->subscribers;
+    const struct channels *channels = replica->channels;
+    const uint64_t confirmed = channels->relay.confirmed;
+    hand_out(replica);
+    clients_shed_mail(replica);
+    const bool has_handed_out = channels->delivery.work > 0;
+    channels_end_turn(replica);
+    if (channels->relay.confirmed != confirmed) {
+        open_gates(replica);
+    }
+    if (subscribers->anybody_waits && (has_handed_out || channels_have_room(replica, NULL))) {
+        subscribers->anybody_waits = false;
+        replica_wake(replica, WAKE_CHANNELS);
+    }
+}

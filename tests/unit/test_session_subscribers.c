@@ -1,0 +1,303 @@
+/* test_session_subscribers.c: when messages leave, their order among replies, rights and limits. The forms of
+ * replies are compared with Redis in tests/cluster/test_messages_against_redis.py. */
+#include "channels_testing.h"
+
+#include "channels.h"
+
+static void hold_logs(struct cluster *cluster, bool hold)
+{
+    for (uint64_t id = 1; id <= cluster->nodes_count; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, hold);
+    }
+}
+
+static void a_message_leaves_once_and_after_the_writes_before_it(void **state)
+{
+    static const struct {
+        const char *lines[6], *replies;
+    } WAYS[] = {
+        {{"SET k v", "PUBLISH c m"}, "+OK\r\n:1\r\n"},
+        {{"MULTI", "PUBLISH c m", "SET k v", "EXEC"}, "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n+OK\r\n"},
+        {{"WATCH w", "MULTI", "PUBLISH c m", "SET k v", "EXEC"},
+         "+OK\r\n+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n+OK\r\n"},
+        {{"EVAL \"redis.call('SET', 'k', 'v') return redis.call('PUBLISH', 'c', 'm')\" 0"}, ":1\r\n"},
+        {{"EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0"}, ":1\r\n"},
+        {{"MULTI", "EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0", "EXEC"},
+         "+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"},
+    };
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_client *subscriber = subscriber_at(cluster_follower(cluster, 0));
+    for (size_t i = 0; i < 3 * sizeof WAYS / sizeof WAYS[0]; i++) {
+        struct cluster_client *client = plain_client(cluster_node(cluster, 1 + i % 3));
+        hold_logs(cluster, true);
+        cluster_send_lines(client, WAYS[i / 3].lines);
+        cluster_expect_nothing(subscriber, 200);
+        hold_logs(cluster, false);
+        cluster_expect(client, WAYS[i / 3].replies);
+        cluster_run(cluster, 200);
+        cluster_expect(subscriber, MESSAGE("c", "m"));
+    }
+    cluster_crash(cluster_follower(cluster, 1));
+    cluster_expect_nothing(subscriber, 500);
+    cluster_destroy(cluster);
+}
+
+static void what_is_not_carried_out_publishes_nothing(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 2);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *subscriber = subscriber_at(leader), *client = plain_client(leader);
+    ask(client, "WATCH k", "+OK\r\n");
+    cluster_tell_leader(cluster, "SET k changed", "+OK");
+    cluster_send_lines(client, LINES("MULTI", "PUBLISH c m", "EXEC", "MULTI", "PUBLISH c m", "DISCARD"));
+    cluster_expect(client, "+OK\r\n+QUEUED\r\n*-1\r\n+OK\r\n+QUEUED\r\n+OK\r\n");
+    leader->clock_step_ns = 100 * 1000 * 1000;
+    cluster_send(client, "EVAL \"redis.call('PUBLISH', 'c', 'm') while true do end\" 0");
+    cluster_expect_prefix(client, "-ERR Script ran for too long");
+    leader->clock_step_ns = 0;
+    cluster_expect_nothing(subscriber, 200);
+    for (int i = 0; i < 2; i++) {
+        ask(client, "ONCE token 100 EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0", ":1\r\n");
+    }
+    cluster_run(cluster, 200);
+    cluster_expect(subscriber, MESSAGE("c", "m"));
+    cluster_destroy(cluster);
+}
+
+/* It meets a key whose time is over, and waits for the log. */
+static void a_transaction_that_runs_again_publishes_once(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 3);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *subscriber = subscriber_at(node), *client = plain_client(node);
+    ask(client, "SET k v PX 100", "+OK\r\n");
+    hold_logs(cluster, true);
+    cluster_run(cluster, 200);
+    cluster_send_lines(client, LINES("MULTI", "PUBLISH c m", "GET k", "EXEC"));
+    cluster_expect_nothing(subscriber, 100);
+    hold_logs(cluster, false);
+    cluster_expect(client, "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n$-1\r\n");
+    cluster_send_lines(client, LINES("MULTI", "PUBLISH c n", "EXEC"));
+    cluster_run(cluster, 100);
+    cluster_expect(subscriber, MESSAGE("c", "m") MESSAGE("c", "n"));
+    cluster_destroy(cluster);
+}
+
+static void know_rules_before_messages(struct cluster_node *node, struct replica_options *options)
+{
+    (void)node;
+    options->rules_version_max = COMMAND_RULES_VERSION_OF_MESSAGES - 1;
+}
+
+/* It would stop reading the transaction there, and miss the writes behind. */
+static void publish_gets_into_no_entry_that_an_older_member_reads(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 4);
+    cluster_node(cluster, 3)->adjust = know_rules_before_messages;
+    cluster_start_all(cluster);
+    struct cluster_client *client = plain_client(cluster_await_leader(cluster));
+    cluster_run(cluster, 1000);
+    ask(client, "PUBLISH c m", ":0\r\n");
+    cluster_send_lines(client, LINES("MULTI", "PUBLISH c m", "SET k v", "EXEC"));
+    cluster_run(cluster, 3000);
+    assert_non_null(strstr(cluster_received(client), "needs rules version 8"));
+    cluster_forget_received(client);
+    cluster_send(client, "EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0");
+    cluster_expect_prefix(client, "-ERR 'publish' needs rules version 8");
+    ask(client, "GET k", "$-1\r\n");
+    cluster_destroy(cluster);
+}
+
+static void requests_behind_subscribe_are_judged_by_it(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_client *client = plain_client(cluster_follower(cluster, 0));
+    cluster_send_lines(client, LINES("SET k v", "SUBSCRIBE c", "MULTI", "UNSUBSCRIBE", "GET k"));
+    cluster_expect(client,
+                   "+OK\r\n" SUBSCRIBED(
+                       "c", "1") "-ERR Can't execute 'multi': only (P|S)SUBSCRIBE / "
+                                 "(P|S)UNSUBSCRIBE / PING / QUIT / RESET are allowed in this context\r\n"
+                                 "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n$1\r\nv\r\n");
+    cluster_send_lines(client, LINES("MULTI", "SUBSCRIBE c", "EXEC"));
+    cluster_expect(client, "+OK\r\n-ERR Command not allowed inside a transaction\r\n"
+                           "-EXECABORT Transaction discarded because of previous errors.\r\n");
+    cluster_destroy(cluster);
+}
+
+static void own_messages_stand_between_whole_replies(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 6);
+    struct cluster_client *client = plain_client(cluster_find_leader(cluster));
+    cluster_send_lines(client, LINES("HELLO 3", "SUBSCRIBE c"));
+    cluster_run(cluster, 100);
+    cluster_forget_received(client);
+    cluster_send_lines(client,
+                       LINES("MULTI", "PUBLISH c 1", "SET k v", "EXEC", "PUBLISH c 2", "UNSUBSCRIBE"));
+    cluster_expect(
+        client, "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n+OK\r\n"
+                ">3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n1\r\n:1\r\n"
+                ">3\r\n$7\r\nmessage\r\n$1\r\nc\r\n$1\r\n2\r\n>3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
+    cluster_destroy(cluster);
+}
+
+static void who_loses_the_right_to_a_channel_is_closed_at_every_node(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_client *clients[2];
+    cluster_tell_leader(cluster, "ACL SETUSER u on >p +@all &c &d", "+OK");
+    for (uint32_t i = 0; i < 2; i++) {
+        clients[i] = plain_client(cluster_follower(cluster, i));
+        ask(clients[i], "AUTH u p", "+OK\r\n");
+        cluster_send(clients[i], "SUBSCRIBE c e");
+        cluster_expect_prefix(clients[i], "-NOPERM");
+    }
+    ask(clients[0], "SUBSCRIBE c", SUBSCRIBED("c", "1"));
+    ask(clients[1], "SUBSCRIBE d", SUBSCRIBED("d", "1"));
+    cluster_tell_leader(cluster, "ACL SETUSER u resetchannels &d", "+OK");
+    cluster_run(cluster, 200);
+    assert_true(clients[0]->ended_by_node);
+    cluster_tell_leader(cluster, "PUBLISH d m", ":1");
+    cluster_expect(clients[1], MESSAGE("d", "m"));
+    struct cluster_client *unnamed = subscriber_at(cluster_follower(cluster, 0));
+    cluster_tell_leader(cluster, "ACL SETUSER default >secret", "+OK");
+    cluster_run(cluster, 200);
+    assert_true(unnamed->ended_by_node && !clients[1]->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void who_logs_in_as_somebody_without_the_right_is_closed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 8);
+    struct cluster_client *client = plain_client(cluster_find_leader(cluster));
+    cluster_tell_leader(cluster, "ACL SETUSER u on >p +@all", "+OK");
+    cluster_send_lines(client, LINES("HELLO 3", "SUBSCRIBE c", "AUTH u p"));
+    cluster_run(cluster, 200);
+    assert_true(client->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void a_subscriber_that_does_not_read_is_closed_at_its_limit(void **state)
+{
+    enum { BYTES = 1 << 20, LIMIT = 16 }; /* times client_pending_bytes_max */
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 9);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *reader = subscriber_at(node), *publisher = plain_client(node), *deaf[300];
+    for (size_t i = 0; i < 300; i++) {
+        deaf[i] = subscriber_at(node);
+        deaf[i]->takes_output = false;
+    }
+    for (unsigned i = 0; i <= LIMIT; i++) {
+        assert_false(deaf[0]->ended_by_node);
+        assert_in_range(messages_of(node).waiting_bytes, (uint64_t)i * BYTES,
+                        (i + 1ULL) * BYTES); /* one copy */
+        publish_numbered(publisher, i, BYTES);
+        cluster_expect(publisher, ":301\r\n");
+    }
+    cluster_run(cluster, 10);
+    assert_true(deaf[0]->ended_by_node && deaf[299]->ended_by_node);
+    assert_int_equal(count_numbered(reader, 0), LIMIT + 1);
+    assert_int_equal(messages_of(node).dropped_subscribers_total, 300);
+    assert_in_range(messages_of(node).waiting_bytes, 0, 1000);
+    cluster_destroy(cluster);
+}
+
+static void all_subscribers_together_have_a_limit(void **state)
+{
+    enum { BYTES = 1 << 20, EACH = 10, COUNT = 4 };
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 10);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *reader = subscriber_at(node), *publisher = plain_client(node);
+    replica_options(node->replica)->pending_bytes_max = 4 << 20;
+    for (int i = 0; i < COUNT; i++) { /* each has parcels of its own */
+        struct cluster_client *deaf = plain_client(node);
+        const char *const lines[COUNT] = {"PSUBSCRIBE c", "PSUBSCRIBE ?", "PSUBSCRIBE *", "PSUBSCRIBE c*"};
+        cluster_send(deaf, lines[i]);
+        deaf->takes_output = false;
+    }
+    cluster_run(cluster, 10);
+    for (unsigned i = 0; i < EACH; i++) {
+        publish_numbered(publisher, i, BYTES);
+        cluster_expect_prefix(publisher, ":");
+        assert_in_range(messages_of(node).waiting_bytes, 0, 21 << 20);
+    }
+    assert_true(cluster_has_event(node, "subscribers-too-slow"));
+    assert_int_equal(count_numbered(reader, 0), EACH);
+    cluster_destroy(cluster);
+}
+
+static void slow_patterns_take_many_turns_and_lose_nothing(void **state)
+{
+    enum { PATTERNS = 200, NAME_BYTES = 30000 };
+    static char line[NAME_BYTES + 100];
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster_node *from = cluster_node(cluster, 1), *to = cluster_node(cluster, 2);
+    struct cluster_client *subscriber = plain_client(to), *publisher = plain_client(from);
+    for (int i = 0; i < PATTERNS; i++) {
+        (void)snprintf(line, sizeof line, "PSUBSCRIBE *aaaa%d", i);
+        cluster_send(subscriber, line);
+    }
+    cluster_send(subscriber, "PSUBSCRIBE *a");
+    cluster_run(cluster, 200);
+    cluster_forget_received(subscriber);
+    const uint64_t rounds = to->replica->channels->round;
+    (void)snprintf(line, sizeof line, "PUBLISH %0*d #0#", NAME_BYTES, 0);
+    memset(line + strlen("PUBLISH "), 'a', NAME_BYTES);
+    ask(publisher, line, ":0\r\n"); /* it has not come to the last pattern */
+    cluster_run_until(cluster, has_received, subscriber, 1000);
+    assert_true(to->replica->channels->round - rounds > 10);
+    assert_int_equal(count_numbered(subscriber, 0), 1);
+    cluster_destroy(cluster);
+}
+
+static void names_and_subscriptions_have_limits(void **state)
+{
+    static char line[COMMAND_PATTERN_BYTES_MAX + 100];
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 12);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = plain_client(node);
+    (void)snprintf(line, sizeof line, "PSUBSCRIBE a %0*d", COMMAND_PATTERN_BYTES_MAX + 1, 0);
+    ask(client, line, "-ERR pattern is too long: 1025 bytes, at most 1024 are possible\r\n");
+    for (int i = 0; i < CHANNELS_PATTERNS_MAX; i++) {
+        (void)snprintf(line, sizeof line, "PSUBSCRIBE %d", i);
+        cluster_send(client, line);
+    }
+    cluster_run(cluster, 100);
+    cluster_forget_received(client);
+    cluster_send(client, "PSUBSCRIBE 0 more");
+    cluster_expect_prefix(client, "-ERR too many subscriptions at this node");
+    ask(client, "PSUBSCRIBE 0", "*3\r\n$10\r\npsubscribe\r\n$1\r\n0\r\n:100000\r\n");
+    ask(client, "RESET", "+RESET\r\n");
+    assert_int_equal(messages_of(node).subscriptions + messages_of(node).subscribers, 0);
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(a_message_leaves_once_and_after_the_writes_before_it),
+        cmocka_unit_test(what_is_not_carried_out_publishes_nothing),
+        cmocka_unit_test(a_transaction_that_runs_again_publishes_once),
+        cmocka_unit_test(publish_gets_into_no_entry_that_an_older_member_reads),
+        cmocka_unit_test(requests_behind_subscribe_are_judged_by_it),
+        cmocka_unit_test(own_messages_stand_between_whole_replies),
+        cmocka_unit_test(who_loses_the_right_to_a_channel_is_closed_at_every_node),
+        cmocka_unit_test(who_logs_in_as_somebody_without_the_right_is_closed),
+        cmocka_unit_test(a_subscriber_that_does_not_read_is_closed_at_its_limit),
+        cmocka_unit_test(all_subscribers_together_have_a_limit),
+        cmocka_unit_test(slow_patterns_take_many_turns_and_lose_nothing),
+        cmocka_unit_test(names_and_subscriptions_have_limits),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
