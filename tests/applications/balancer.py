@@ -11,8 +11,9 @@ import threading
 class Address:
     """Where one client connects."""
 
-    def __init__(self, balancer):
+    def __init__(self, balancer, home):
         self.balancer = balancer
+        self.home = home  # the node that is tried first; None: all take turns
         self.port = None
         self.node = None  # that serves the newest connection
         self.broken = 0   # connections that a node ended
@@ -30,8 +31,8 @@ class Address:
 
     async def _connect(self):
         while True:
-            for _ in self.balancer.nodes:
-                self.node = next(self.balancer.turns)
+            turns = itertools.islice(self.balancer.turns, len(self.balancer.nodes))
+            for self.node in itertools.chain([self.home] if self.home else [], turns):
                 try:
                     return await asyncio.open_connection(self.node.host, self.node.plain_port)
                 except OSError:
@@ -69,12 +70,20 @@ class Balancer:
         return self
 
     def __exit__(self, *_):
+        asyncio.run_coroutine_threadsafe(self._end_connections(), self.loop).result()
         self.loop.call_soon_threadsafe(self.loop.stop)
         self.thread.join()
 
-    def address(self):
+    @staticmethod
+    async def _end_connections():
+        """Those of programs that have ended close by themselves."""
+        others = asyncio.all_tasks() - {asyncio.current_task()}
+        if others:
+            await asyncio.wait(others, timeout=2)
+
+    def address(self, home=None):
         """A new one."""
-        address = Address(self)
+        address = Address(self, home)
         server = asyncio.run_coroutine_threadsafe(asyncio.start_server(address.serve, "127.0.0.1"), self.loop).result()
         address.port = server.sockets[0].getsockname()[1]
         return address

@@ -14,8 +14,9 @@ class Program:
     def __init__(self, name, command, address, options=(), environment=None):
         self.name = name
         self.address = address  # of the balancer
-        self.process = subprocess.Popen([*command, "127.0.0.1", str(address.port), *options],
-                                        stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1, env=environment)
+        self.spawn = lambda: subprocess.Popen([*command, "127.0.0.1", str(address.port), *options],
+                                              stdin=subprocess.PIPE, stdout=subprocess.PIPE, text=True, bufsize=1, env=environment)
+        self.process = self.spawn()
         self.acknowledged = collections.Counter()  # by the first word of the operation
         self.failed = collections.Counter()
         self.errors = []
@@ -68,6 +69,19 @@ class Program:
             self.process.stdin.close()
         self.process.wait(30)
         self.process.stdout.close()
+
+    def close(self):
+        """For one that was only asked, and not started. It ends with its input."""
+        with contextlib.suppress(BrokenPipeError, subprocess.TimeoutExpired):
+            self.process.communicate(timeout=20)
+        self.process.kill()
+        self.process.wait()
+
+    def start_again_if_ended(self):
+        """As a service manager does."""
+        if self.process.poll() is not None:
+            self.close()
+            self.process = self.spawn()
 
     def check(self):
         """It has worked to the end. Each connection that broke may have cost one error; others are only -UNKNOWN."""
