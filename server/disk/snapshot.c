@@ -17,6 +17,7 @@
 
 #include "map_readers.h"
 #include "membership.h"
+#include "notifications.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -275,6 +276,7 @@ bool snapshot_take_over(struct replica *replica)
         replica_stop_for_storage(replica, status, error.text);
         return false;
     }
+    notifications_note_snapshot(replica, opened);
     map_readers_retire(replica);
     replica->map = opened;
     const struct map_meta *meta = map_get_meta(replica->map);

@@ -6,6 +6,7 @@
 #include "apply.h"
 
 #include "batch.h"
+#include "channels.h"
 #include "checkpoint.h"
 #include "command_preload.h"
 #include "disk_space.h"
@@ -97,6 +98,7 @@ static void run_command(struct replica *replica, const struct command_call *call
         .log_time_ms = application->log_time_ms,
         .clock_ms = application->log_time_ms,
         .version = {.index = application->entry.id.index, .command = number},
+        .events = replica->channels->notifications.heard,
         .watched = answer.watched,
         .selection = answer.selection,
         .run_inside = answer.run_inside,
@@ -253,6 +255,7 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     checkpoint_note_commands(replica, log_time_ms);
     map_begin_entry(replica->map, entry->id.index, entry->id.term, log_time_ms);
     raise_rules(replica, entry, header->rules_version);
+    notifications_begin_entry(replica, entry->id);
     raft_payload_ref(entry->payload);
     replica->is_within_entry = true;
     application->entry = *entry;
@@ -404,6 +407,13 @@ static void note_applied(struct replica *replica)
     report_note_applied(replica, applied_index, replica->shown_digest);
 }
 
+/* False: the turn's work is used up before all have left. */
+static bool send_events(struct replica *replica, uint64_t work_end)
+{
+    return !key_events_wait(&replica->channels->notifications.events) ||
+           notifications_send(replica, work_end);
+}
+
 /* True: the whole entry is applied. False: it goes on in the next turn. */
 static bool continue_entry(struct replica *replica, uint64_t work_end)
 {
@@ -412,7 +422,8 @@ static bool continue_entry(struct replica *replica, uint64_t work_end)
     if (replica->is_within_command) {
         replica->is_within_command = !fiber_go_on(application->step.fiber);
     }
-    while (!replica->is_within_command && run_riding_reads(replica, work_end)) {
+    while (!replica->is_within_command && send_events(replica, work_end) &&
+           run_riding_reads(replica, work_end)) {
         if (application->next_command == application->commands.count) {
             end_commands(replica);
             note_applied(replica);

@@ -129,7 +129,8 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     replica->returning_clients->arrived++;
     slot->state = SLOT_QUEUED;
     slot->ends_watch = transaction_is(command) && client->transaction.has_watched;
-    slot->has_order = command_clears(command) || (transaction_is(command) && client->transaction.has_clear);
+    slot->has_order = command_clears(command) || command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
+                      (transaction_is(command) && client->transaction.has_clear);
     slot->selects = transaction_is(command) && client->transaction.has_select;
     /* The client may do this: arrival.c has looked. Whether it may do a transaction is still to be judged. */
     slot->judged = transaction_is(command) ? 0 : client->access.version;

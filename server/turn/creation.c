@@ -161,6 +161,8 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     };
     struct raft_config config = make_raft_config(replica);
     replica->raft = raft_create(&config, &restore, replica->now_ms);
+    replica->channels->notifications.last_at_start =
+        (struct raft_entry_id){.term = state.last.term, .index = state.last.index};
     replica->membership->was_here = memberships.names_this_disk;
     for (uint32_t i = 0; i < memberships.count; i++) { /* uncommitted ones may be undone yet */
         if (memberships.entries[i].id.index <= restore.commit) {

@@ -26,10 +26,11 @@ def fill(node, keys, first=0, value_bytes=1000):
             assert connection.command("MSET", *pairs) == "OK"
 
 
-def leave_behind(cluster, node, keys=4000):
+def leave_behind(cluster, node, keys=4000, meanwhile=lambda: None):
     """The node is killed, and what it needs is dropped by all others."""
     last = node.status()["last_index"]
     node.kill9()
+    meanwhile()
     written = [keys]
 
     def is_compacted():

@@ -305,10 +305,12 @@ def test_nothing_new_reaches_the_last_release_and_its_first_use_ends_the_way_bac
             for commands in ([("MULTI",), ("SELECT", 1), ("SELECT", 0), ("INCR", "a"), ("EXEC",)],
                              [("COPY", "a", "b", "DB", 1, "DB", 0)],
                              [("MULTI",), read, ("INCR", "a"), ("EXEC",)],
+                             [("CONFIG", "SET", "notify-keyspace-events", "Ex")],
                              [write]):
                 with plain(new) as client:
                     assert "which member 3 does not know yet" in client.pipeline(commands)[-1], commands
         with plain(new) as client:
+            assert client.command("CONFIG", "SET", "notify-keyspace-events", "") == "OK"
             exec_ = [("MULTI",), ("INCR", "a"), ("EXEC",)]
             assert "which member 3 does not know yet" in client.pipeline([("WATCH", LONG_KEY), *exec_])[-1]
             assert client.pipeline([("WATCH", "a"), *exec_])[-1] == [2]

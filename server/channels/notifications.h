@@ -1,0 +1,30 @@
+/* notifications.h: the events of keys (key_events.h) become messages to the subscribers of this node. The
+ * promises are in docs/notifications.md.
+ *
+ * Each node makes its own, while it applies entries: none travels. Those of a command leave when it has ended,
+ * so behind its reply, and before the next command runs. None is dropped: applying waits instead.
+ */
+#ifndef NOTIFICATIONS_H
+#define NOTIFICATIONS_H
+
+#include "key_events.h"
+#include "raft.h"
+
+struct replica;
+
+struct notifications {
+    struct key_events events;
+    struct key_events *heard; /* the same, for the commands of this entry; NULL: nobody hears of them */
+    struct raft_entry_id last_at_start; /* of the log. Its events, and earlier ones, may have left before */
+    struct byte_buffer channel;         /* room for a name */
+};
+
+void notifications_deinit(struct notifications *notifications);
+void notifications_begin_entry(struct replica *replica, struct raft_entry_id id);
+/* False: some wait for a later turn, because map_work_bytes() has reached `work_end`, or subscribers are
+ * behind. */
+bool notifications_send(struct replica *replica, uint64_t work_end);
+/* A snapshot is about to take the place of entries. If events were wanted, subscribers learn of the gap. */
+void notifications_note_snapshot(struct replica *replica, const struct map *new_map);
+
+#endif
