@@ -29,7 +29,6 @@ void channels_destroy(struct replica *replica)
 {
     struct channels *channels = replica->channels;
     relay_deinit(&channels->relay);
-    notifications_deinit(&channels->notifications);
     delivery_deinit(&channels->delivery, &channels->table);
     assert(channels->table.channels.count == 0);
 }

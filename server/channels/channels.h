@@ -4,7 +4,6 @@
 
 #include "channel_table.h"
 #include "delivery.h"
-#include "notifications.h"
 #include "relay.h"
 #include "replica_state.h"
 
@@ -24,7 +23,6 @@ struct channels {
     struct channel_table table;
     struct delivery delivery;
     struct relay relay;
-    struct notifications notifications;
     uint64_t work;  /* of publishing in this turn */
     bool is_behind; /* the last turn could not hand out all messages */
     /* The runtime had no time to write to all subscribers that would take something: as it said last, and as

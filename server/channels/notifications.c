@@ -9,6 +9,11 @@
 
 enum { MESSAGE_WORK = 128 }; /* in map_work_bytes(), beside its bytes */
 
+void notifications_start(struct replica *replica, struct raft_entry_id last)
+{
+    replica->notifications->last_at_start = last;
+}
+
 void notifications_deinit(struct notifications *notifications)
 {
     byte_buffer_deinit(&notifications->events.waiting);
@@ -18,7 +23,7 @@ void notifications_deinit(struct notifications *notifications)
 /* An entry of a later term has taken the place of one that was in the log at the start. */
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id)
 {
-    struct notifications *notifications = &replica->channels->notifications;
+    struct notifications *notifications = replica->notifications;
     const struct raft_entry_id old = notifications->last_at_start;
     notifications->heard = NULL;
     if (channels_have_subscribers_here(replica) && (id.index > old.index || id.term > old.term)) {
@@ -31,7 +36,7 @@ void notifications_begin_entry(struct replica *replica, struct raft_entry_id id)
 static void tell(struct replica *replica, const char *prefix, uint8_t database, struct argument end,
                  struct argument message)
 {
-    struct byte_buffer *channel = &replica->channels->notifications.channel;
+    struct byte_buffer *channel = &replica->notifications->channel;
     char number[NUMBER_TEXT_BYTES_MAX];
     byte_buffer_append(channel, prefix, strlen(prefix));
     byte_buffer_append(channel, number, number_write_uint64(number, database));
@@ -51,7 +56,7 @@ static bool has_room(const struct replica *replica)
 
 bool notifications_send(struct replica *replica, uint64_t work_end)
 {
-    struct key_events *events = &replica->channels->notifications.events;
+    struct key_events *events = &replica->notifications->events;
     while (key_events_wait(events) && map_work_bytes(replica->map) < work_end && has_room(replica)) {
         const struct key_event event = key_events_first(events);
         const struct argument name = {(const uint8_t *)event.name, strlen(event.name)};

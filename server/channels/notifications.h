@@ -19,6 +19,8 @@ struct notifications {
     struct byte_buffer channel;         /* room for a name */
 };
 
+/* `last`: of the log. */
+void notifications_start(struct replica *replica, struct raft_entry_id last);
 void notifications_deinit(struct notifications *notifications);
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id);
 /* False: some wait for a later turn, because map_work_bytes() has reached `work_end`, or subscribers are

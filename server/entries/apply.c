@@ -6,13 +6,13 @@
 #include "apply.h"
 
 #include "batch.h"
-#include "channels.h"
 #include "checkpoint.h"
 #include "command_preload.h"
 #include "disk_space.h"
 #include "fiber.h"
 #include "forwarding.h"
 #include "membership.h"
+#include "notifications.h"
 #include "replica_state.h"
 #include "report.h"
 #include "rules.h"
@@ -98,7 +98,7 @@ static void run_command(struct replica *replica, const struct command_call *call
         .log_time_ms = application->log_time_ms,
         .clock_ms = application->log_time_ms,
         .version = {.index = application->entry.id.index, .command = number},
-        .events = replica->channels->notifications.heard,
+        .events = replica->notifications->heard,
         .watched = answer.watched,
         .selection = answer.selection,
         .run_inside = answer.run_inside,
@@ -410,8 +410,7 @@ static void note_applied(struct replica *replica)
 /* False: the turn's work is used up before all have left. */
 static bool send_events(struct replica *replica, uint64_t work_end)
 {
-    return !key_events_wait(&replica->channels->notifications.events) ||
-           notifications_send(replica, work_end);
+    return !key_events_wait(&replica->notifications->events) || notifications_send(replica, work_end);
 }
 
 /* True: the whole entry is applied. False: it goes on in the next turn. */

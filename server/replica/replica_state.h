@@ -91,6 +91,7 @@ struct replica {
     struct map_readers *map_readers;
     struct member_story *member_story;
     struct membership *membership;
+    struct notifications *notifications;
     struct peers *peers;
     struct persistence *persist;
     struct promises *promises;

@@ -20,6 +20,7 @@
 #include "map_readers.h"
 #include "member_story.h"
 #include "membership.h"
+#include "notifications.h"
 #include "peers.h"
 #include "persist.h"
 #include "promises.h"
@@ -161,8 +162,7 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     };
     struct raft_config config = make_raft_config(replica);
     replica->raft = raft_create(&config, &restore, replica->now_ms);
-    replica->channels->notifications.last_at_start =
-        (struct raft_entry_id){.term = state.last.term, .index = state.last.index};
+    notifications_start(replica, (struct raft_entry_id){.term = state.last.term, .index = state.last.index});
     replica->membership->was_here = memberships.names_this_disk;
     for (uint32_t i = 0; i < memberships.count; i++) { /* uncommitted ones may be undone yet */
         if (memberships.entries[i].id.index <= restore.commit) {
@@ -217,6 +217,7 @@ struct replica_parts {
     struct backups backups;
     struct batches batches;
     struct channels channels;
+    struct notifications notifications;
     struct checkpointing checkpointing;
     struct clocks clocks;
     struct formation formation;
@@ -257,6 +258,7 @@ static struct replica *allocate_parts(void)
     replica->backups = &parts->backups;
     replica->batches = &parts->batches;
     replica->channels = &parts->channels;
+    replica->notifications = &parts->notifications;
     replica->checkpointing = &parts->checkpointing;
     replica->clocks = &parts->clocks;
     replica->formation = &parts->formation;
@@ -345,6 +347,7 @@ void replica_destroy(struct replica *replica)
     forwarding_destroy(replica);
     sessions_destroy(replica);
     channels_destroy(replica);
+    notifications_deinit(replica->notifications);
     persist_destroy(replica);
     snapshot_destroy(replica);
     raft_destroy(replica->raft);

@@ -111,7 +111,7 @@ def test_an_event_comes_behind_the_reply_to_its_command(shared, client):
     """Also that of a command which takes many turns."""
     for node in shared.nodes:
         with Connection(plain(node)) as both:
-            both.pipeline([("HELLO", 3), ("SUBSCRIBE", "__keyspace@0__:k"), config_set("KA")])
+            both.pipeline([("HELLO", 3), config_set("KA"), ("SUBSCRIBE", "__keyspace@0__:k")])  # earlier writes are applied
             for request, reply, event in ((("SET", "k", 1), "OK", b"set"), (("DEL", "k", *range(20000)), 1, b"del"),
                                           (("EVAL", "return redis.call('INCR', 'k')", 0), 1, b"incrby")):
                 assert [both.command(*request), both.read_reply()[2]] == [reply, event]
