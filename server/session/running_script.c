@@ -74,7 +74,7 @@ const char *scripting_refuses_as_busy(const struct replica_client *client, const
     const bool is_busy = running->count > 0 && !scripting->job.is_killed &&
                          replica->now_ms - running->begun_ms >= replica->options.busy_reply_ms;
     if (!is_busy || client == scripting->client || client->info.is_administrator ||
-        is_allowed(running, command, arguments, count)) {
+        client->info.is_sentinel || is_allowed(running, command, arguments, count)) {
         return NULL;
     }
     return is_function(running) ? "BUSY Redis is busy running a script. You can only call FUNCTION KILL."

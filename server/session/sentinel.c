@@ -71,10 +71,9 @@ bool sentinel_can_name(const struct replica *replica, const struct peer *peer)
     return listeners_of(replica, peer)->count > 0 && (peer->standing == PEER_MEMBER || peer->is_self);
 }
 
-bool sentinel_is_down(const struct replica *replica, const struct peer *peer)
+static bool is_down(const struct replica *replica, const struct peer *peer)
 {
-    return peer->is_self ? !plain_clients_are_taken(replica)
-                         : !(peer->dialled || peer->accepted) || peers_has_failed(replica, peer);
+    return !peer->is_self && (!(peer->dialled || peer->accepted) || peers_has_failed(replica, peer));
 }
 
 bool sentinel_describe(const struct replica *replica, const struct client_info *client,
@@ -87,11 +86,8 @@ bool sentinel_describe(const struct replica *replica, const struct client_info *
     *node = (struct sentinel_view_node){
         .host = address->host,
         .port = address->port,
-        .is_down = sentinel_is_down(replica, peer),
+        .is_down = is_down(replica, peer),
         .silent_ms = peer->is_self ? 0 : replica->now_ms - peer->heard_ms,
-        .applied_index = !peer->is_self         ? peer->vitals.said.applied_index
-                         : replica->map == NULL ? 0
-                                                : map_get_meta(replica->map)->applied_index,
     };
     peers_write_hex_id(replica, peer->member.node_id, node->hex_id);
     return true;
@@ -143,21 +139,15 @@ const struct peer *sentinel_master(const struct replica *replica)
 /* ---- the view ------------------------------------------------------------------------------------ */
 
 static void fill_others(const struct replica *replica, const struct client_info *client,
-                        const struct peer *master, struct sentinel_view *view)
+                        struct sentinel_view *view)
 {
     uint32_t voters = 0;
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
         voters += votes(replica, peer);
-        view->voters_up += votes(replica, peer) && (peer->is_self || !sentinel_is_down(replica, peer));
-        if (!sentinel_can_name(replica, peer)) {
-            continue;
-        }
-        if (peer != master && view->replicas_count < SENTINEL_VIEW_NODES_MAX) {
-            view->replicas_count += sentinel_describe(replica, client, peer, SENTINEL_FOR_DATA,
-                                                      &view->replicas[view->replicas_count]);
-        }
-        if (!peer->is_self && view->sentinels_count < SENTINEL_VIEW_NODES_MAX) {
+        view->voters_up += votes(replica, peer) && !is_down(replica, peer);
+        if (!peer->is_self && sentinel_can_name(replica, peer) &&
+            view->sentinels_count < SENTINEL_VIEW_NODES_MAX) {
             view->sentinels_count += sentinel_describe(replica, client, peer, SENTINEL_FOR_QUESTIONS,
                                                        &view->sentinels[view->sentinels_count]);
         }
@@ -187,7 +177,7 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     view->down_after_ms = PEER_SILENCE_MS + view->election_timeout_ms;
     view->is_open = replica->options.sentinel_is_open;
     view->has_leader = replica->leaderless_since_ms == 0;
-    fill_others(replica, client, master, view);
+    fill_others(replica, client, view);
     replica->sessions->sentinel.has_named_itself |=
         master->is_self && sentinel_master(replica) == master && replica->seen.role != RAFT_LEADER;
 }

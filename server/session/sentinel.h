@@ -15,8 +15,6 @@ struct replica;
 const struct peer *sentinel_master(const struct replica *replica);
 /* A member with a plain listener. */
 bool sentinel_can_name(const struct replica *replica, const struct peer *peer);
-/* One that clients should not use. */
-bool sentinel_is_down(const struct replica *replica, const struct peer *peer);
 
 enum sentinel_role { SENTINEL_FOR_DATA, SENTINEL_FOR_QUESTIONS };
 /* False: the member has no such listener for this client, who is a plain one. */

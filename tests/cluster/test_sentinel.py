@@ -49,7 +49,7 @@ def form(reply):
     if isinstance(reply, dict):
         return [(name, value if name in (b"flags", b"mode", b"role-reported") else type(value)) for name, value in reply.items()]
     if isinstance(reply, list):
-        return [form(item) for item in (reply if isinstance(reply[0], bytes) else reply[:1])]
+        return [form(item) for item in (reply[:1] if reply and not isinstance(reply[0], bytes) else reply)]
     return reply if isinstance(reply, ErrorReply) else type(reply)
 
 
@@ -60,16 +60,11 @@ QUESTIONS = ["SENTINEL masters", "SENTINEL myid", "SENTINEL", "SENTINEL master",
 
 @pytest.mark.without_tls
 def test_answers_have_the_form_of_those_of_redis(sentinels, scratch):
-    with RedisReference(scratch) as master, RedisReference(scratch) as replica:
-        with Connection(master.address) as first, Connection(replica.address) as second:
-            assert first.command("CONFIG", "SET", "repl-diskless-sync-delay", 0) == second.command("REPLICAOF", "127.0.0.1", master.port)
-            wait_until(lambda: b"state=online" in first.command("INFO", "replication"), 30, "Redis' replica")
-        with redis_sentinel(scratch, master) as theirs, redis_sentinel(scratch, master), \
-                Connection(sentinels.nodes[0].sentinel_address) as ours:
-            wait_until(lambda: all(any(table[9] == flags for table in theirs.command("SENTINEL", question, "mymaster"))
-                                   for question, flags in (("replicas", b"slave"), ("sentinels", b"sentinel"))), 60, "them to meet")
-            for question in ["HELLO 2", *QUESTIONS, "HELLO 3", *QUESTIONS]:
-                assert form(ours.command(*question.split())) == form(theirs.command(*question.split())), question
+    with RedisReference(scratch) as master, redis_sentinel(scratch, master) as theirs, redis_sentinel(scratch, master), \
+            Connection(sentinels.nodes[0].sentinel_address) as ours:
+        wait_until(lambda: any(table[9] == b"sentinel" for table in theirs.command("SENTINEL", "sentinels", "mymaster")), 60, "them to meet")
+        for question in ["HELLO 2", *QUESTIONS, "HELLO 3", *QUESTIONS]:
+            assert form(ours.command(*question.split())) == form(theirs.command(*question.split())), question
 
 
 @pytest.mark.tls
@@ -93,8 +88,10 @@ def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
 
     with Cluster(2, {**STEADY, "sentinel-master-name": "shop", "protected-mode": "yes"}, plain=True, configure=configure) as cluster, \
             Connection(cluster.nodes[1].sentinel_address) as connection:
-        replica, = connection.command("SENTINEL", "replicas", "shop")
-        assert {named(connection, "shop"), replica[1].decode()} == {"one.example.org:6379", "two.example.org:%d" % cluster.nodes[1].plain_port}
+        for node, address in zip(cluster.nodes, ("one.example.org:6379", "two.example.org:%d" % cluster.nodes[1].plain_port)):
+            if cluster.wait_for_leader() is not node:
+                assert cluster.wait_for_leader().command("RAFT", "TRANSFER", node.id) == "OK"
+            wait_until(lambda: cluster.find_leader() is node and named(connection, "shop") == address, 30, address)
         other, = connection.command("SENTINEL", "sentinels", "shop")
         assert other[2:6] == [b"ip", b"one.example.org", b"port", b"26379"]
         assert connection.command("SENTINEL", "get-master-addr-by-name", "mymaster") is None

@@ -39,6 +39,8 @@ static void every_node_names_the_leader_by_the_clients_network(void **state)
                        sentinel_text(" ip %s%u port %d ", cases[i].host, id % 3 + 1, cases[i].sentinel_port));
             assert_null(strstr(others, sentinel_text(" ip %s%u ", cases[i].host, id)));
         }
+        assert_string_equal(sentinel_ask(node, SENTINEL, "SENTINEL slaves shop"),
+                            "*0"); /* or Predis cannot read */
         assert_has(sentinel_ask(node, 0, ADDRESS), "-ERR SENTINEL is answered at");
         assert_has(sentinel_ask(node, SENTINEL, "SENTINEL ckquorum shop"), "+OK 3 usable");
     }
@@ -57,10 +59,10 @@ static void a_node_names_itself_between_two_leaders(void **state)
     const struct cluster_node *leader = cluster_await_leader(cluster);
     cluster_run(cluster, 100);
     assert_int_equal(sentinel_named(node), leader->id);
-    const char *replicas = sentinel_ask(node, SENTINEL, "SENTINEL replicas shop");
-    assert_has(replicas, " flags slave ");
-    assert_has(strstr(replicas, sentinel_text(" name in%u:6379 ", (unsigned)old->id)),
-               " flags s_down,slave,disconnected ");
+    const char *others = sentinel_ask(node, SENTINEL, "SENTINEL sentinels shop");
+    assert_has(others, " flags sentinel ");
+    assert_has(strstr(others, sentinel_text(" ip in%u ", (unsigned)old->id)),
+               " flags s_down,sentinel,disconnected ");
     cluster_destroy(cluster);
 }
 
@@ -81,7 +83,7 @@ static void a_node_that_is_cut_off_names_another(void **state)
         }
         assert_has(sentinel_say(asks, "SENTINEL masters"), " flags master ");
         assert_has(sentinel_say(asks, "SENTINEL ckquorum shop"), "-NOQUORUM 1 usable");
-        assert_null(strstr(sentinel_say(asks, "SENTINEL replicas shop"), " flags slave "));
+        assert_null(strstr(sentinel_say(asks, "SENTINEL sentinels shop"), " flags sentinel "));
         cluster_heal(cluster);
         cluster_run(cluster, 3000);
         assert_int_equal(sentinel_named(node), cluster_find_leader(cluster)->id);
@@ -141,7 +143,7 @@ static void a_leader_without_a_plain_listener_is_not_named(void **state)
     assert_int_equal(cluster_find_leader(cluster)->id, 1);
     assert_int_equal(sentinel_named(cluster_node(cluster, 2)), 2);
     assert_has(sentinel_ask(cluster_node(cluster, 2), PLAIN, "SENTINEL master shop"),
-               " num-slaves 1 num-other-sentinels 1 quorum 2 ");
+               " num-slaves 0 num-other-sentinels 1 quorum 2 ");
     assert_string_equal(sentinel_ask(cluster_node(cluster, 2), SENTINEL_TLS, ADDRESS), "*2 in2 6379");
     assert_has(sentinel_ask(cluster_node(cluster, 1), CLUSTER_ADMIN_LISTENER, ADDRESS),
                "-ERR SENTINEL is answered at");
