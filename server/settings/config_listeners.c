@@ -89,18 +89,24 @@ static bool parse_listener(const char *text, size_t size, struct config_listener
     return set_name(listener, name, name_size) && parse_addresses(text, end, listener);
 }
 
-/* One that listens on every interface is reached by the same host as the first of `listen`, unless that is
- * for this machine only. */
+/* One that listens on every interface is reached by the same host as the first of `listen`, unless that is for
+ * this machine only. With TLS, `tls-listen` comes first: its host is in the certificate. */
 static bool parse_plain_listener(const struct config *config, const char *text, size_t size,
                                  struct config_listener *listener)
 {
-    const struct config_listener *first = &config->listeners[0];
     if (!parse_addresses(text, text + size, listener)) {
         return false;
     }
-    if (memchr(text, '@', size) == NULL && config_host_is_any(listener->bind_host) &&
-        config->listeners_count > 0 && !first->is_plain && !config_host_is_loopback(first->announced.host)) {
-        memcpy(listener->announced.host, first->announced.host, sizeof listener->announced.host);
+    const struct config_listener *model = NULL;
+    for (uint32_t i = 0; i < config->listeners_count && !config->listeners[i].is_plain; i++) {
+        const struct config_listener *other = &config->listeners[i];
+        if (model == NULL || (listener->is_encrypted && other->is_encrypted && !model->is_encrypted)) {
+            model = other;
+        }
+    }
+    if (memchr(text, '@', size) == NULL && config_host_is_any(listener->bind_host) && model != NULL &&
+        !config_host_is_loopback(model->announced.host)) {
+        memcpy(listener->announced.host, model->announced.host, sizeof listener->announced.host);
     }
     return members_host_is_valid(listener->announced.host);
 }

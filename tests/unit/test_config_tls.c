@@ -122,6 +122,18 @@ static void expect_listeners(const char *folder, const char *settings, const cha
     end(&trial);
 }
 
+static void plain_listeners_on_every_interface_tell_the_host_of_their_like(void **state)
+{
+    struct trial trial;
+    begin(&trial, *state, ALL "listen=a:1,x=b:2 tls-listen=c:3 plain-listen=*:4,d:5 tls-plain-listen=*:6");
+    assert_true(trial.fine);
+    assert_string_equal(trial.config.listeners[3].announced.host, "a");
+    assert_string_equal(trial.config.listeners[4].announced.host, "d");
+    assert_string_equal(trial.config.listeners[5].announced.host, "c");
+    assert_int_equal(trial.config.listeners[5].announced.port, 6);
+    end(&trial);
+}
+
 static void listeners_with_tls_have_names_of_their_own(void **state)
 {
     const char *folder = *state;
@@ -218,6 +230,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(listeners_with_tls_have_names_of_their_own),
+        cmocka_unit_test(plain_listeners_on_every_interface_tell_the_host_of_their_like),
         cmocka_unit_test(whoever_wants_tls_gets_no_other_port_unasked),
         cmocka_unit_test(listeners_need_certificates),
         cmocka_unit_test(members_need_certificates_and_their_authority),
