@@ -5,7 +5,8 @@
 #
 # The secret `kvd` has two keys. `members` is what the members prove to each other, and `password` is that of the user `default`.
 ---
-# The names of the pods: kvd-0.kvd.NAMESPACE.svc and so on. Clients that know clusters connect here too, to port 7000.
+# The names of the pods: kvd-0.kvd.NAMESPACE.svc and so on. Clients that know clusters connect here too, to port 7000, and
+# those of Sentinel to port 26379: they need the password there too, and the name mymaster.
 apiVersion: v1
 kind: Service
 metadata:
@@ -17,6 +18,7 @@ spec:
   selector: {app.kubernetes.io/name: kvd}
   ports:
     - {name: clients, port: 7000}
+    - {name: sentinel, port: 26379}
     - {name: members, port: 17000}
     - {name: http, port: 8000}
 ---
@@ -86,7 +88,8 @@ spec:
               value: "1=kvd-0.kvd.$(POD_NAMESPACE).svc:17000,2=kvd-1.kvd.$(POD_NAMESPACE).svc:17000,3=kvd-2.kvd.$(POD_NAMESPACE).svc:17000"
             - {name: KVD_BUS_LISTEN, value: "0.0.0.0:17000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:17000"}
             - {name: KVD_LISTEN, value: "0.0.0.0:7000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:7000"}
-            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"}
+            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these two tell the host of KVD_LISTEN
+            - {name: KVD_SENTINEL_LISTEN, value: "0.0.0.0:26379"}
             - {name: KVD_HTTP_LISTEN, value: "0.0.0.0:8000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:8000"}
             - {name: KVD_DATA, value: /var/lib/kvd/node} # the top of a volume may have a folder lost+found
             - {name: KVD_SECRET_FILE, value: /etc/kvd/members}
@@ -96,6 +99,7 @@ spec:
           ports:
             - {name: clients, containerPort: 7000}
             - {name: plain, containerPort: 6379}
+            - {name: sentinel, containerPort: 26379}
             - {name: members, containerPort: 17000}
             - {name: http, containerPort: 8000}
           lifecycle: # a pod that stops serves on until no service sends it clients any more
