@@ -44,6 +44,7 @@ struct subscription {
 struct subscriber {
     LIST_HEAD(, subscription) subscriptions[CHANNEL_KINDS];
     uint32_t counts[CHANNEL_KINDS];
+    bool is_apart; /* for good: see channels.apart */
 };
 
 struct channel_table {

@@ -21,6 +21,7 @@ void channels_start(struct replica *replica)
 {
     struct channels *channels = replica->channels;
     channel_table_init(&channels->table, replica->options.seed);
+    channel_table_init(&channels->apart, replica->options.seed);
     channels->relay.table = &channels->table;
     channels->relay.delivery = &channels->delivery;
 }
@@ -35,9 +36,24 @@ void channels_destroy(struct replica *replica)
 
 /* ---- subscribers --------------------------------------------------------------------------------- */
 
+static const char *refuse_apart(const struct subscriber *subscriber, const struct argument *names,
+                                uint32_t count)
+{
+    bool fits = subscriber->counts[CHANNEL_PLAIN] + subscriber->counts[CHANNEL_PATTERN] + count <=
+                CHANNELS_APART_SUBSCRIPTIONS_MAX;
+    for (uint32_t i = 0; i < count; i++) {
+        fits = fits && names[i].size <= CHANNELS_APART_NAME_BYTES_MAX;
+    }
+    return fits ? NULL
+                : "ERR a client of a Sentinel may have 64 subscriptions, with names of up to 256 bytes";
+}
+
 const char *channels_refuse(const struct replica *replica, const struct subscriber *subscriber,
                             enum channel_kind kind, const struct argument *names, uint32_t count)
 {
+    if (subscriber->is_apart) {
+        return refuse_apart(subscriber, names, count);
+    }
     const struct channel_table *table = &replica->channels->table;
     uint64_t subscriptions = table->subscriptions.count, patterns = table->here_counts[CHANNEL_PATTERN];
     uint64_t bytes = table->here_name_bytes;
@@ -58,10 +74,12 @@ const char *channels_refuse(const struct replica *replica, const struct subscrib
 void channels_subscribe(struct replica *replica, struct subscriber *subscriber, enum channel_kind kind,
                         struct argument name)
 {
-    struct channels *channels = replica->channels;
-    if (channel_table_find_subscription(&channels->table, subscriber, kind, name) == NULL) {
-        const struct subscription *added = channel_table_subscribe(&channels->table, subscriber, kind, name);
-        relay_tell_interest(replica, &channels->relay, added->channel);
+    struct channel_table *table = channels_table_of(replica, subscriber);
+    if (channel_table_find_subscription(table, subscriber, kind, name) == NULL) {
+        const struct subscription *added = channel_table_subscribe(table, subscriber, kind, name);
+        if (!subscriber->is_apart) {
+            relay_tell_interest(replica, &replica->channels->relay, added->channel);
+        }
     }
 }
 
@@ -69,6 +87,10 @@ void channels_unsubscribe(struct replica *replica, struct subscription *subscrip
 {
     struct channels *channels = replica->channels;
     struct channel *channel = subscription->channel;
+    if (subscription->subscriber->is_apart) {
+        channel_table_unsubscribe(&channels->apart, subscription);
+        return;
+    }
     channel_hold(channel);
     channel_table_unsubscribe(&channels->table, subscription);
     relay_tell_interest(replica, &channels->relay, channel);

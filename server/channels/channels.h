@@ -15,12 +15,17 @@ enum {
     CHANNELS_SUBSCRIPTIONS_MAX = 1000 * 1000,
     CHANNELS_PATTERNS_MAX = 100 * 1000,
     CHANNELS_NAME_BYTES_MAX = 128 * 1024 * 1024,
+    /* Of a subscriber that is apart, who may have given no password: */
+    CHANNELS_APART_SUBSCRIPTIONS_MAX = 64,
+    CHANNELS_APART_NAME_BYTES_MAX = 256,
     /* Of publishing in a turn, and as much of handing out; in steps of glob.h: about 4 ms. */
     CHANNELS_WORK_PER_TURN = 2 * 1000 * 1000,
 };
 
 struct channels {
     struct channel_table table;
+    /* Of subscribers who hear nothing that is published: Sentinel's clients. No other member knows of them. */
+    struct channel_table apart;
     struct delivery delivery;
     struct relay relay;
     uint64_t work;  /* of publishing in this turn */
@@ -42,6 +47,12 @@ void channels_start(struct replica *replica);
 void channels_destroy(struct replica *replica);
 
 /* ---- subscribers ---- */
+
+static inline struct channel_table *channels_table_of(const struct replica *replica,
+                                                      const struct subscriber *subscriber)
+{
+    return subscriber->is_apart ? &replica->channels->apart : &replica->channels->table;
+}
 
 /* The error if this node has no room for subscriptions to these names; else NULL. */
 const char *channels_refuse(const struct replica *replica, const struct subscriber *subscriber,

@@ -78,7 +78,8 @@ static bool may_listen(const struct replica_client *client)
 /* So may a subscriber. False: it has, and its connection ends, as in Redis. */
 static bool judge_subscriber(struct replica_client *client)
 {
-    if (client->mail == NULL || !client->access.is_limited || may_listen(client)) {
+    if (client->mail == NULL || !client->access.is_limited ||
+        (client->info.is_sentinel ? sentinel_access_may_listen(client) : may_listen(client))) {
         return true;
     }
     client_unsubscribe_all(client->replica, client);

@@ -125,7 +125,8 @@ struct pause {
 
 /* What Sentinel's clients were told: see sentinel_events.c. */
 struct sentinel {
-    uint64_t told_id;      /* the master; 0: there was none yet */
+    uint64_t master_id;    /* 0: there was none yet */
+    uint64_t leader_id;    /* who led then; 0: nobody */
     bool has_named_itself; /* to somebody who asked since then, while it knew no leader */
     uint64_t look_ms;      /* when the other members are looked at next */
 };

@@ -14,6 +14,7 @@ struct client_mail *client_open_mail(struct replica *replica, struct replica_cli
     if (client->mail == NULL) {
         client->mail = storage_allocate_zero(sizeof *client->mail);
         client->mail->client = client;
+        client->mail->subscriber.is_apart = client->info.is_sentinel;
         client->mail->box.memory = &replica->sessions->subscribers.memory_bytes;
         client->uses_channels = true;
     }
@@ -57,7 +58,7 @@ void client_count_subscriptions(struct replica *replica, struct replica_client *
     info->patterns = counts[CHANNEL_PATTERN];
     info->shard_channels = counts[CHANNEL_SHARD];
     replica->sessions->subscribers.count += client_info_is_subscriber(info);
-    if (!client_info_is_subscriber(info)) {
+    if (!client_info_is_subscriber(info) || info->is_sentinel) {
         client->mail->since = 0;
     } else if (client->mail->since == 0) {
         client->mail->since = replica->channels->relay.changes;

@@ -5,6 +5,9 @@
  * one when the connection ends. So it does, after the answers to what they have asked, when this node has
  * known no leader for as long as it takes to call a silent member failed. Failovers are far shorter.
  *
+ * Subscribers go too, at every listener: they would hear nothing here. Who only asks this node as a Sentinel
+ * stays, and is told another member (sentinel.c).
+ *
  * The node cannot know whether it is cut off or the others are gone. Who has to find out comes by the
  * administrator's socket or a listener for clients that know the cluster: those stay.
  */
@@ -28,6 +31,15 @@ bool plain_clients_are_taken(const struct replica *replica)
     return replica->now_ms < end_ms(replica);
 }
 
+static bool has_to_go(const struct replica_client *client, bool names_another)
+{
+    const struct client_info *info = &client->info;
+    if (info->is_administrator || client->origin.process_id != 0) {
+        return false;
+    }
+    return client_info_is_subscriber(info) || (info->is_sentinel ? !names_another : info->is_plain);
+}
+
 void plain_clients_tick(struct replica *replica)
 {
     if (plain_clients_are_taken(replica)) {
@@ -41,9 +53,7 @@ void plain_clients_tick(struct replica *replica)
     const bool names_another = sentinel_clients_are_taken(replica);
     for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
          client = client->next) {
-        const bool stays = client->info.is_administrator || client->origin.process_id != 0 ||
-                           (client->info.is_sentinel && names_another);
-        if (client->info.is_plain && !stays && !client->closing) {
+        if (has_to_go(client, names_another) && !client->closing) {
             client->closing = true;
             client_mark_ready(replica, client);
         }

@@ -13,6 +13,7 @@
 #include "client.h"
 #include "command_text.h"
 #include "glob.h"
+#include "sentinel_events.h"
 
 /* As in Redis, shard channels are counted apart. */
 static uint32_t count_subscriptions(const struct subscriber *subscriber, enum channel_kind kind)
@@ -40,7 +41,7 @@ static void confirm(struct replica_client *client, struct byte_buffer *replies)
 {
     struct replica *replica = client->replica;
     struct parcel *parcel = parcel_create(client->mail->box.memory, replies);
-    parcel->gate = replica->channels->relay.changes;
+    parcel->gate = client->info.is_sentinel ? 0 : replica->channels->relay.changes;
     client_count_subscriptions(replica, client);
     client_post(replica, client, parcel);
     parcel_unref(parcel);
@@ -76,7 +77,7 @@ static void unsubscribe(struct command_context *context, enum channel_kind kind)
     for (uint32_t i = 1; i < context->arguments_count; i++) {
         const struct argument *name = &context->arguments[i];
         struct subscription *subscription =
-            channel_table_find_subscription(&replica->channels->table, subscriber, kind, *name);
+            channel_table_find_subscription(channels_table_of(replica, subscriber), subscriber, kind, *name);
         if (subscription != NULL) {
             channels_unsubscribe(replica, subscription);
         }
@@ -107,6 +108,10 @@ static void publish(struct command_context *context, enum channel_kind kind)
     struct replica_client *client = context->session;
     struct replica *replica = client->replica;
     const struct published message = {kind, context->arguments[1], context->arguments[2]};
+    if (kind == CHANNEL_PLAIN && sentinel_events_own(&message.channel)) {
+        reply_error(context->reply, "ERR only kvd publishes on this channel: Sentinel's clients believe it");
+        return;
+    }
     client->uses_channels = true; /* its next script waits for room */
     if (context->can_wait) {
         struct byte_buffer *kept = &replica->sessions->subscribers.kept_back;

@@ -136,6 +136,18 @@ const struct peer *sentinel_master(const struct replica *replica)
                : peers_find_const(replica, replica->options.node_id);
 }
 
+void sentinel_describe_master(const struct replica *replica, const struct client_info *client,
+                              struct sentinel_view_node *node)
+{
+    const struct peer *self = peers_find_const(replica, replica->options.node_id);
+    /* The other may have no listener with TLS, or none without. */
+    const bool is_found =
+        sentinel_describe(replica, client, sentinel_master(replica), SENTINEL_FOR_DATA, node) ||
+        sentinel_describe(replica, client, self, SENTINEL_FOR_DATA, node);
+    assert(is_found);
+    node->is_down = false; /* else clients do not try it */
+}
+
 /* ---- the view ------------------------------------------------------------------------------------ */
 
 static void fill_others(const struct replica *replica, const struct client_info *client,
@@ -161,15 +173,7 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     if (!client->is_plain || replica->options.plain.count == 0) {
         return;
     }
-    const struct peer *master = sentinel_master(replica);
-    if (!sentinel_describe(replica, client, master, SENTINEL_FOR_DATA, &view->master)) {
-        master = peers_find_const(
-            replica, replica->options.node_id); /* the other has none with TLS, or none without */
-        const bool has_listener =
-            sentinel_describe(replica, client, master, SENTINEL_FOR_DATA, &view->master);
-        assert(has_listener);
-    }
-    view->master.is_down = false; /* else clients do not try it */
+    sentinel_describe_master(replica, client, &view->master);
     view->name = replica->options.sentinel_master_name;
     peers_write_hex_id(replica, replica->options.node_id, view->own_hex_id);
     view->term = replica->seen.term;
@@ -178,6 +182,5 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     view->is_open = replica->options.sentinel_is_open;
     view->has_leader = replica->leaderless_since_ms == 0;
     fill_others(replica, client, view);
-    replica->sessions->sentinel.has_named_itself |=
-        master->is_self && sentinel_master(replica) == master && replica->seen.role != RAFT_LEADER;
+    replica->sessions->sentinel.has_named_itself |= sentinel_master(replica)->is_self;
 }

@@ -20,6 +20,8 @@ enum sentinel_role { SENTINEL_FOR_DATA, SENTINEL_FOR_QUESTIONS };
 /* False: the member has no such listener for this client, who is a plain one. */
 bool sentinel_describe(const struct replica *replica, const struct client_info *client,
                        const struct peer *peer, enum sentinel_role role, struct sentinel_view_node *node);
+void sentinel_describe_master(const struct replica *replica, const struct client_info *client,
+                              struct sentinel_view_node *node);
 /* For a client that asks. */
 void sentinel_fill_view(struct replica *replica, const struct client_info *client,
                         struct sentinel_view *view);

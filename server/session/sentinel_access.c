@@ -47,6 +47,11 @@ bool sentinel_access_knows(const struct command *command)
     return find_row(command) != NULL;
 }
 
+bool sentinel_access_may_listen(const struct replica_client *client)
+{
+    return client->replica->options.sentinel_is_open || !client->info.is_stranger;
+}
+
 /* Libraries do so when they connect. */
 static bool names_itself(const struct command *command, const struct argument *arguments, uint32_t count)
 {
@@ -65,5 +70,5 @@ bool sentinel_access_is_free(const struct replica_client *client, const struct c
     const enum freedom freedom = names_itself(command, arguments, count) ? IF_OPEN
                                  : row == NULL                           ? BY_RIGHTS
                                                                          : row->freedom;
-    return (freedom != BY_RIGHTS && is_open) || (freedom == IF_LOGGED_IN && !client->info.is_stranger);
+    return freedom == IF_LOGGED_IN ? sentinel_access_may_listen(client) : freedom == IF_OPEN && is_open;
 }

@@ -6,6 +6,8 @@
 
 /* The command is known at a listener for Sentinel's clients. */
 bool sentinel_access_knows(const struct command *command);
+/* A client of such a listener may subscribe. */
+bool sentinel_access_may_listen(const struct replica_client *client);
 /* The client may run it, whatever the users say. */
 bool sentinel_access_is_free(const struct replica_client *client, const struct command *command,
                              const struct argument *arguments, uint32_t count);

@@ -18,6 +18,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "sentinel_events.h"
 #include "subscribers.h"
 
 void sessions_start(struct replica *replica)
@@ -86,6 +87,7 @@ void sessions_expire_reads(struct replica *replica)
 
 void sessions_end_turn(struct replica *replica)
 {
+    sentinel_events_tick(replica);
     plain_clients_tick(replica);
     remote_scripts_end(replica);
     errands_tick(replica);

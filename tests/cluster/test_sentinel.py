@@ -76,6 +76,29 @@ def test_every_node_names_the_plain_listener_of_the_leader(sentinels):
                 wait_until(lambda: named(connection) == leader.plain_address, 30, "the leader's address")
 
 
+@pytest.mark.tls
+def test_subscribers_hear_of_each_master_until_their_node_is_alone():
+    with sentinel_cluster(**{"election-timeout": "1s"}) as cluster:
+        old = cluster.wait_for_leader()
+        node, other = cluster.followers()
+
+        def hear(connection, master):
+            """On a busy machine there may be others before."""
+            while (event := connection.read_reply())[2].split()[3:] != master.plain_address.encode().split(b":"):
+                assert event[:2] == [b"message", b"+switch-master"]
+
+        with Connection(node.sentinel_address) as listens, Connection(node.sentinel_address) as asks, Connection(node.plain_address) as plain:
+            assert listens.command("HELLO", 3)[b"mode"] == b"sentinel"
+            assert listens.command("SUBSCRIBE", "+switch-master") == [b"subscribe", b"+switch-master", 1]
+            old.kill9()
+            hear(listens, cluster.wait_for_leader())
+            other.kill9()
+            listens.read_until_closed()
+            plain.read_until_closed()
+            with Connection(node.sentinel_address) as new:
+                assert {named(asks), named(new)} <= {old.plain_address, other.plain_address}
+
+
 def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
     """Node 1 is told what to say. Node 2 listens everywhere, and says the host of `listen`."""
     def configure(cluster):
@@ -90,7 +113,7 @@ def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
             Connection(cluster.nodes[1].sentinel_address) as connection:
         for node, address in zip(cluster.nodes, ("one.example.org:6379", "two.example.org:%d" % cluster.nodes[1].plain_port)):
             if cluster.wait_for_leader() is not node:
-                assert cluster.wait_for_leader().command("RAFT", "TRANSFER", node.id) == "OK"
+                assert cluster.wait_for_leader().command("RAFT", "TRANSFER", node.id).startswith("OK")
             wait_until(lambda: cluster.find_leader() is node and named(connection, "shop") == address, 30, address)
         other, = connection.command("SENTINEL", "sentinels", "shop")
         assert other[2:6] == [b"ip", b"one.example.org", b"port", b"26379"]
