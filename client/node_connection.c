@@ -324,7 +324,7 @@ enum node_connection_result node_connection_receive(struct node_connection *conn
     for (;;) {
         switch (answer_reader_next(&connection->reader, answer)) {
         case ANSWER_READER_ANSWER:
-            if (answer->type != ANSWER_PUSH) {
+            if (answer->type != ANSWER_PUSH || connection->keeps_pushes) {
                 return NODE_CONNECTION_OK;
             }
             answer_deinit(answer);

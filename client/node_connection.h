@@ -36,8 +36,9 @@ struct node_connection {
     struct node_tls *tls; /* NULL: plain */
     struct endpoint peer;
     struct answer_reader reader;
-    bool was_heard;  /* it has sent something */
-    char error[320]; /* of the last call that failed, without the peer's name */
+    bool was_heard;    /* it has sent something */
+    bool keeps_pushes; /* set by the owner; it outlasts a close */
+    char error[320];   /* of the last call that failed, without the peer's name */
 };
 
 void node_connection_init(struct node_connection *connection);
@@ -64,7 +65,7 @@ enum node_connection_result node_connection_write(struct node_connection *connec
     __attribute__((warn_unused_result));
 enum node_connection_result node_connection_read(struct node_connection *connection, size_t *size)
     __attribute__((warn_unused_result));
-/* The next reply; the caller owns it. Push messages are dropped. */
+/* The next reply; the caller owns it. Push messages are dropped, unless keeps_pushes. */
 enum node_connection_result node_connection_receive(struct node_connection *connection, struct answer *answer,
                                                     const struct deadline *deadline)
     __attribute__((warn_unused_result));

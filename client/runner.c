@@ -173,8 +173,8 @@ static void runner_suggest(const struct runner *runner, const struct answer *ans
     }
 }
 
-/* After MONITOR: a line for each command of the node's clients, until somebody interrupts. */
-static int runner_follow(const struct runner *runner)
+/* After MONITOR and SUBSCRIBE: prints what comes, until it was so many replies or somebody interrupts. */
+static int runner_follow(const struct runner *runner, uint64_t replies)
 {
     struct node_connection *connection = &runner->client->connection;
     const struct deadline never = {.at_ms = UINT64_MAX, .cancel_fd = runner->client->options.cancel_fd};
@@ -186,6 +186,9 @@ static int runner_follow(const struct runner *runner)
         if (ferror(runner->out)) {
             return EXIT_CODE_USAGE;
         }
+        if (--replies == 0) {
+            return EXIT_CODE_OK;
+        }
     }
     if (did == NODE_CONNECTION_CANCELLED) {
         return EXIT_CODE_INTERRUPTED;
@@ -194,12 +197,15 @@ static int runner_follow(const struct runner *runner)
     return EXIT_CODE_SERVER_ERROR;
 }
 
-static bool is_monitor(const struct command_argument *arguments, size_t count)
+/* `word`: "subscribe" or "unsubscribe", also with the P of patterns or the S of shard channels. */
+static bool is_kind_of(const char *name, const char *word)
 {
-    return count == 1 && strcasecmp(arguments[0].bytes, "monitor") == 0;
+    return strcasecmp(name, word) == 0 ||
+           (name[0] != '\0' && strchr("pPsS", name[0]) != NULL && strcasecmp(name + 1, word) == 0);
 }
 
-int runner_execute(const struct runner *runner, const struct command_argument *arguments, size_t count)
+static int runner_execute_one(const struct runner *runner, const struct command_argument *arguments,
+                              size_t count)
 {
     struct cluster_result result;
     uint64_t start_ms = deadline_clock_ms();
@@ -219,7 +225,26 @@ int runner_execute(const struct runner *runner, const struct command_argument *a
         fprintf(runner->out, "(%.2fs)\n", (double)took_ms / 1000);
     }
     cluster_result_deinit(&result);
-    return exit_code == EXIT_CODE_OK && is_monitor(arguments, count) ? runner_follow(runner) : exit_code;
+    return exit_code;
+}
+
+int runner_execute(const struct runner *runner, const struct command_argument *arguments, size_t count)
+{
+    const char *name = arguments[0].bytes;
+    struct node_connection *connection = &runner->client->connection;
+    const bool subscribes = is_kind_of(name, "subscribe"), unsubscribes = is_kind_of(name, "unsubscribe");
+    if (subscribes && count > 1 && runner->form == OUTPUT_HUMAN) {
+        fprintf(runner->out, "Reading messages... (press Ctrl-C to quit)\n");
+    }
+    connection->keeps_pushes = subscribes || unsubscribes;
+    int exit_code = runner_execute_one(runner, arguments, count);
+    if (exit_code == EXIT_CODE_OK && (subscribes || strcasecmp(name, "monitor") == 0)) {
+        exit_code = runner_follow(runner, UINT64_MAX);
+    } else if (exit_code == EXIT_CODE_OK && unsubscribes && count > 2) { /* a reply for each channel */
+        exit_code = runner_follow(runner, count - 2);
+    }
+    connection->keeps_pushes = false;
+    return exit_code;
 }
 
 /* Returns the exit code for one line; a line without words is EXIT_CODE_OK. */

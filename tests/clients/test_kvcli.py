@@ -239,6 +239,25 @@ def test_monitor_goes_on_until_it_is_interrupted_or_the_node_ends():
                 process.communicate()
 
 
+@pytest.mark.parametrize("protocol", [[], ["-3"]])
+def test_subscribe_prints_messages_until_it_is_interrupted(shared_cluster, protocol):
+    here, there = shared_cluster.followers()
+    process = subprocess.Popen(kvcli_command([here], *protocol, "subscribe", "a", "b"), stdout=subprocess.PIPE, text=True,
+                               env=environment(), preexec_fn=deaf_to_nothing)
+    try:
+        assert [process.stdout.readline().strip() for _ in range(6)] == ["subscribe", "a", "1", "subscribe", "b", "2"]
+        there.command("PUBLISH", "b", "some news")
+        assert [process.stdout.readline().strip() for _ in range(3)] == ["message", "b", "some news"]
+        process.send_signal(signal.SIGINT)
+        assert process.wait(30 * PATIENCE) == -signal.SIGINT
+    finally:
+        process.kill()
+        process.communicate()
+    lines = subprocess.run(kvcli_command([here], *protocol), input="unsubscribe a b\nping\n", capture_output=True, text=True,
+                           env=environment(), timeout=60 * PATIENCE, check=True).stdout
+    assert lines.split() == ["unsubscribe", "a", "0", "unsubscribe", "b", "0", "PONG"]
+
+
 def test_status_watch_ends_at_q(shared_cluster):
     """status --watch shows the nodes until q."""
     terminal = Terminal("-c", ",".join(shared_cluster.addresses()), "status", "--watch", "--interval", "200ms")
