@@ -376,7 +376,12 @@ $(B)/bench/load: $(B)/objects/tests/bench/load.o $(B)/libload.a $(B)/libprotocol
 	$(call say,LD,$@)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lm
 
-bench-programs: $(B)/kvd $(B)/bench/ceiling $(B)/bench/floor $(B)/bench/load
+$(B)/bench/fan_out: $(B)/objects/tests/bench/fan_out.o $(B)/libprotocol.a
+	@mkdir -p $(@D)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lm
+
+bench-programs: $(B)/kvd $(B)/bench/fan_out $(B)/bench/ceiling $(B)/bench/floor $(B)/bench/load
 
 # BENCH="--quick --only set-50" and the like are handed on.
 bench: bench-programs
