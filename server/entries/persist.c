@@ -332,6 +332,7 @@ static bool exchange_map(struct replica *replica)
     scrub_on_map_replaced(replica);
     batch_forget(replica, map_get_meta(replica->map)->applied_index);
     forwarding_forget(replica);
+    replica->requesters->note_snapshot(replica);
     replica->batches->purge_in_flight = false;
     return true;
 }

@@ -58,6 +58,8 @@ struct requester_functions {
     /* Any command has run; an entry is applied. Called only with replica.has_blocked_clients. */
     void (*note_write)(struct replica *replica, const struct command_call *call);
     void (*end_entry)(struct replica *replica);
+    /* A snapshot has replaced the map. */
+    void (*note_snapshot)(struct replica *replica);
     /* The command is certainly not in the log, and may be tried again. `encoded` is NULL for scripts. */
     void (*give_back)(struct replica *replica, struct requester requester, const uint8_t *encoded);
     /* The command was never proposed, and its time is over. */

@@ -98,6 +98,7 @@ const struct requester_functions CLIENT_ANSWERS = {
     .end_pop = blocking_on_pop,
     .note_write = blocking_on_write,
     .end_entry = blocking_serve,
+    .note_snapshot = blocking_on_snapshot,
     .give_back = give_back,
     .refuse = refuse,
     .leave_unknown = leave_unknown,

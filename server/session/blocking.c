@@ -6,8 +6,7 @@
  *
  * After each entry, the first ones of a line that has items get their *turn*. A waiter of this node then
  * sends its command again, and keeps its place if it finds nothing. A waiter of another node is given a
- * moment for that. If its pop does not come, its node is taken for dead, and all of that node's leave the
- * line.
+ * moment for that. After it, all of that node's are passed over until its pop comes.
  *
  * The lines decide only who asks, never what the answer is. So they are no replicated state: a node that has
  * started anew knows fewer waiters of the others, and its own ask early.
@@ -19,6 +18,7 @@
 #include "blocking.h"
 
 #include "copies.h"
+#include "doubts.h"
 #include "errands.h"
 #include "monitors.h"
 #include "patience.h"
@@ -34,6 +34,7 @@ enum {
     POP_TIMES = 3,
     POP_MS_MAX = 50,                     /* one that took longer has met a failover */
     OTHERS_KEPT_MS_MAX = 60 * 60 * 1000, /* their node may have died */
+    LATE_MS_MAX = 1000,                  /* then the node is taken for dead */
     COPIES_LOOK_MS_MAX = 100,
     SHED_LOOK_MS = 100,
 };
@@ -92,7 +93,7 @@ static void tell_of_leaving(struct replica *replica, struct blocked *blocked)
     if (blocked->was_sent && replica->now_ms < blocked->ends_ms && !replica->shutting_down &&
         rules_in_force(replica) >= command_by_opcode(COMMAND_OPCODE_POP)->rules) {
         struct ticketed_pop leaving;
-        pop_ticket_write(&leaving, blocked->ticket, 0, NULL, NULL);
+        pop_ticket_write(&leaving, blocked->ticket, &(struct ticket_news){0}, NULL, NULL);
         errands_add(replica, &leaving.call);
     }
     forget(replica, blocked);
@@ -176,7 +177,7 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
     }
     if (client->blocked == NULL) {
         uint64_t timeout_ms;
-        pop_ticket_write(pop, (struct ticket){0}, 0, call, encoded);
+        pop_ticket_write(pop, (struct ticket){0}, &(struct ticket_news){0}, call, encoded);
         const char *error = check(pop, &timeout_ms);
         if (error != NULL) {
             client_answer_error(replica, client, client->first_slot, error);
@@ -190,8 +191,9 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
         time_out(replica, client);
         return false;
     }
-    pop_ticket_write(pop, blocked->ticket, blocked->ends_ms - min_ms(blocked->ends_ms, replica->now_ms), call,
-                     encoded);
+    struct ticket_news news = {.left_ms = blocked->ends_ms - min_ms(blocked->ends_ms, replica->now_ms)};
+    doubts_fill_ticket(replica, &news);
+    pop_ticket_write(pop, blocked->ticket, &news, call, encoded);
     return true;
 }
 
@@ -234,20 +236,40 @@ static void stand_in_line(struct replica *replica, struct blocked *blocked, uint
                            content->pop.type, content->is_once ? &content->token : NULL);
     }
     blocked->takes = content->pop.count;
+    blocked->is_late = false;
     end_turn(replica, blocked);
     waiting_lines_set_due(lines_of(replica), blocked, blocked->ends_ms);
     replica->has_blocked_clients = true;
+}
+
+/* The waiters of its node in the line where it has its turn are passed over, or count again. */
+static void set_late(struct replica *replica, const struct blocked *blocked, bool is_late)
+{
+    waiting_lines_note_change(lines_of(replica), blocked->turn->line);
+    for (const struct waiting_place *place = blocked->turn->line->first; place != NULL; place = place->next) {
+        struct blocked *other = place->blocked;
+        if (other->ticket.process_id == blocked->ticket.process_id && other->is_late != is_late) {
+            const uint64_t due_ms = is_late               ? replica->now_ms + LATE_MS_MAX
+                                    : other->turn != NULL ? replica->now_ms + turn_ms(replica)
+                                                          : UINT64_MAX;
+            other->is_late = is_late;
+            waiting_lines_set_due(lines_of(replica), other, min_ms(due_ms, other->ends_ms));
+        }
+    }
 }
 
 static void on_pop_of_other(struct replica *replica, uint8_t database, const struct pop_content *content,
                             bool waits)
 {
     struct blocked *blocked = waiting_lines_find(lines_of(replica), content->ticket);
+    if (blocked != NULL && blocked->is_late && blocked->turn != NULL) {
+        set_late(replica, blocked, false);
+    }
     /* It is forgotten a little early, so that nobody waits for one whose time is over. */
     const uint64_t early_ms = turn_ms(replica);
-    if (waits && content->left_ms > early_ms) {
+    if (waits && content->news.left_ms > early_ms) {
         blocked = blocked != NULL ? blocked : waiting_lines_add(lines_of(replica), content->ticket);
-        blocked->ends_ms = replica->now_ms + min_ms(content->left_ms - early_ms, OTHERS_KEPT_MS_MAX);
+        blocked->ends_ms = replica->now_ms + min_ms(content->news.left_ms - early_ms, OTHERS_KEPT_MS_MAX);
         stand_in_line(replica, blocked, database, content);
     } else if (blocked != NULL) {
         forget(replica, blocked);
@@ -282,14 +304,20 @@ static void fall_asleep(struct replica *replica, struct replica_client *client, 
     }
 }
 
-/* `client`: NULL if nobody waits for it any more. */
+/* What was moved, or kept by ONCE, is not lost with its reply. */
+static bool can_be_undone(const struct pop_content *content, const struct byte_buffer *reply)
+{
+    return reply != NULL && byte_buffer_front(reply)[0] != '-' && !content->is_once &&
+           content->pop.destination == NULL;
+}
+
+/* `requester.client`: NULL if nobody waits for it any more. */
 static void on_own_pop(struct replica *replica, struct requester requester, uint8_t database,
                        const struct pop_content *content, const struct byte_buffer *reply)
 {
     struct replica_client *client = requester.client;
     const bool is_there = client != NULL && !is_gone(client);
-    const bool is_undone =
-        reply != NULL && !is_there && !content->is_once && content->pop.destination == NULL;
+    const bool is_undone = !is_there && can_be_undone(content, reply);
     if (is_undone) {
         errands_put_back(replica, database, &content->pop, reply);
     }
@@ -319,11 +347,14 @@ void blocking_on_pop(struct replica *replica, struct requester requester, const 
 {
     struct pop_content content;
     const bool has_command = pop_ticket_read(&content, call) == NULL;
+    doubts_on_pop(replica, call->database, &content,
+                  has_command && can_be_undone(&content, reply) ? reply : NULL);
     if (!is_own(replica, content.ticket)) {
         on_pop_of_other(replica, call->database, &content, has_command && reply == NULL);
     } else if (has_command) {
         on_own_pop(replica, requester, call->database, &content, reply);
-    } else if (requester.client != NULL) { /* the errand of tell_of_leaving() */
+    }
+    if (!has_command && requester.client != NULL) { /* an errand */
         client_finish_slot(replica, requester.client, requester.number);
     }
     if (requester.client != NULL) {
@@ -380,7 +411,7 @@ static void serve_line(struct replica *replica, const struct waiting_line *line)
     for (const struct waiting_place *place = line->first; place != NULL && items > 0; place = place->next) {
         const struct blocked *blocked = place->blocked;
         const bool is_over = blocked->client == NULL && is_own(replica, blocked->ticket);
-        if (place->type != type || is_over) {
+        if (place->type != type || is_over || blocked->is_late) {
             continue;
         }
         if (blocked->turn == NULL) {
@@ -397,17 +428,6 @@ void blocking_serve(struct replica *replica)
     const struct waiting_line *line;
     while ((line = waiting_lines_take_changed(lines_of(replica))) != NULL) {
         serve_line(replica, line);
-    }
-}
-
-static void forget_silent_node(struct replica *replica, const struct blocked *silent)
-{
-    const uint64_t process_id = silent->ticket.process_id;
-    for (const struct waiting_place *place = silent->turn->line->first; place != NULL; place = place->next) {
-        if (place->blocked->ticket.process_id == process_id) {
-            place->blocked->ends_ms = replica->now_ms;
-            waiting_lines_set_due(lines_of(replica), place->blocked, replica->now_ms);
-        }
     }
 }
 
@@ -436,10 +456,11 @@ bool blocking_goes_first(struct replica *replica, const struct replica_client *c
 static void on_due(struct replica *replica, struct blocked *blocked)
 {
     if (!is_own(replica, blocked->ticket)) {
-        if (replica->now_ms < blocked->ends_ms) {
-            forget_silent_node(replica, blocked);
+        if (replica->now_ms < blocked->ends_ms && !blocked->is_late) {
+            set_late(replica, blocked, true);
+        } else {
+            forget(replica, blocked);
         }
-        forget(replica, blocked);
     } else if (blocked->client == NULL) {
         tell_of_leaving(replica, blocked);
     } else if (time_is_over(replica, blocked) && has_no_pop_on_way(blocked->client) &&
@@ -489,6 +510,13 @@ static bool must_shed(const struct replica *replica)
     return replica->pending_bytes >= replica->options.pending_bytes_max;
 }
 
+/* Nobody knows what the entries that it stands for have done. */
+void blocking_on_snapshot(struct replica *replica)
+{
+    waiting_lines_change_all(lines_of(replica));
+    doubts_forget(replica);
+}
+
 void blocking_tick(struct replica *replica)
 {
     struct blocking *blocking = &replica->sessions->blocking;
@@ -512,10 +540,6 @@ void blocking_tick(struct replica *replica)
     struct blocked *first;
     while ((first = waiting_lines_first_due(&blocking->lines)) != NULL && first->due_ms <= replica->now_ms) {
         on_due(replica, first);
-    }
-    if (blocking->snapshots_seen != replica->statistics->snapshots_installed_total) {
-        blocking->snapshots_seen = replica->statistics->snapshots_installed_total;
-        waiting_lines_change_all(&blocking->lines);
     }
     if (!replica->is_within_entry) {
         blocking_serve(replica);

@@ -30,6 +30,7 @@ void blocking_on_pop(struct replica *replica, struct requester requester, const 
                      const struct byte_buffer *reply);
 void blocking_on_write(struct replica *replica, const struct command_call *call);
 void blocking_serve(struct replica *replica);
+void blocking_on_snapshot(struct replica *replica);
 
 void blocking_tick(struct replica *replica);
 uint64_t blocking_deadline_ms(const struct replica *replica);

@@ -134,12 +134,11 @@ struct sentinel {
 /* See blocking.c. */
 struct blocking {
     struct waiting_lines lines;
-    uint64_t last_number;    /* of this process' tickets */
-    uint32_t turns_count;    /* clients of this node whose turn it is */
-    uint64_t pop_us;         /* how long their pops take, smoothed */
-    uint64_t snapshots_seen; /* of those that were installed */
-    uint64_t shed_ms;        /* when it may be looked again who holds too much memory */
-    bool leads;              /* this node, when it was looked last */
+    uint64_t last_number; /* of this process' tickets */
+    uint32_t turns_count; /* clients of this node whose turn it is */
+    uint64_t pop_us;      /* how long their pops take, smoothed */
+    uint64_t shed_ms;     /* when it may be looked again who holds too much memory */
+    bool leads;           /* this node, when it was looked last */
 };
 
 /* Publish and subscribe: see subscribers.c. */
@@ -151,6 +150,17 @@ struct subscribers {
     struct byte_buffer packing;           /* the next parcel */
     struct byte_buffer kept_back;         /* see pubsub_end_read() */
     uint64_t delivered_total, dropped_total;
+};
+
+/* See doubts.h. */
+struct doubts {
+    struct doubt *first, *last; /* of other nodes, in the order of the log */
+    size_t count;
+    uint64_t leads_since_ms; /* and has applied what others have left; 0: this node does not */
+    uint64_t own_index;      /* the last entry with an insured pop of this process */
+    uint64_t answered_index; /* its replies have left up to here */
+    uint64_t settled_index;  /* ... and the log says so up to here */
+    uint64_t settle_ms;      /* when an errand says it */
 };
 
 /* All clients of this node. */
@@ -169,6 +179,7 @@ struct sessions {
     struct pause pause;
     struct sentinel sentinel;
     struct blocking blocking;
+    struct doubts doubts;
     struct replica_client *errands; /* see errands.h; NULL: there are none */
     uint64_t parked_next_ms;        /* when the time of the first parked command is over */
     uint64_t output_bytes;          /* replies of all clients that are not sent yet */

@@ -44,7 +44,7 @@ void errands_tick(struct replica *replica)
 
 /* ---- putting back ---- */
 
-/* The strings and scores in a reply of this node, in their order. An error has none. */
+/* The strings and scores in a reply of this node, in their order. */
 static void gather_words(const struct byte_buffer *reply, struct byte_buffer *words)
 {
     const uint8_t *at = byte_buffer_front(reply), *end = at + byte_buffer_size(reply);

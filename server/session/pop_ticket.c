@@ -24,13 +24,15 @@ bool pop_ticket_is_needed_inside(const struct command_call *call)
     return is_needed;
 }
 
-void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, uint64_t left_ms,
+void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const struct ticket_news *news,
                       const struct command_call *call, const uint8_t *encoded)
 {
     const struct command *command = command_by_opcode(COMMAND_OPCODE_POP);
     storage_put_u64(pop->ticket, ticket.process_id);
     storage_put_u64(pop->ticket + 8, ticket.number);
-    storage_put_u64(pop->ticket + 16, left_ms);
+    storage_put_u64(pop->ticket + 16, news->left_ms);
+    storage_put_u64(pop->ticket + 24, news->answered_index);
+    pop->ticket[32] = news->is_insured;
     pop->arguments[0] = command_name_argument(command);
     pop->arguments[1] = (struct argument){.bytes = pop->ticket, .size = sizeof pop->ticket};
     pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND,
@@ -54,7 +56,8 @@ const char *pop_ticket_read(struct pop_content *content, const struct command_ca
     }
     const uint8_t *ticket = call->arguments[1].bytes;
     content->ticket = (struct ticket){storage_get_u64(ticket), storage_get_u64(ticket + 8)};
-    content->left_ms = storage_get_u64(ticket + 16);
+    content->news =
+        (struct ticket_news){storage_get_u64(ticket + 16), storage_get_u64(ticket + 24), ticket[32] != 0};
     while (transaction_walk_next(&content->walk) && command_arity_fits(inner->command->arity, inner->count)) {
         if ((inner->command->flags & COMMAND_BLOCKS) != 0) {
             return blocking_pop_read(&content->pop, inner->command, inner->arguments, inner->count);

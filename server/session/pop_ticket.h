@@ -1,6 +1,7 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
- * The ticket is u64 process id | u64 number | u64 milliseconds that it may still wait; little-endian.
+ * The ticket is u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 is_insured;
+ * little-endian.
  */
 #ifndef POP_TICKET_H
 #define POP_TICKET_H
@@ -10,7 +11,15 @@
 #include "transaction_walk.h"
 #include "waiting_lines.h"
 
-enum { POP_TICKET_BYTES = 24 };
+enum { POP_TICKET_BYTES = 33 };
+
+/* What a ticket tells beside its name. */
+struct ticket_news {
+    uint64_t left_ms; /* that its client may still wait */
+    /* For doubts.h: */
+    uint64_t answered_index; /* the replies of its process have left, up to this entry */
+    bool is_insured;         /* its item goes back if that is never said of it */
+};
 
 /* `call` borrows the rest, and the arguments that it was made of. It must not move. */
 struct ticketed_pop {
@@ -22,7 +31,7 @@ struct ticketed_pop {
 /* What is in one. It borrows its arguments. */
 struct pop_content {
     struct ticket ticket;
-    uint64_t left_ms;
+    struct ticket_news news;
     struct blocking_pop pop;
     struct argument token; /* of ONCE */
     bool is_once;
@@ -39,7 +48,7 @@ static inline bool pop_ticket_is_needed(const struct command_call *call)
 }
 
 /* `call`: such a one, and `encoded` is the same as bytes. NULL: the ticket's client waits no more. */
-void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, uint64_t left_ms,
+void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const struct ticket_news *news,
                       const struct command_call *call, const uint8_t *encoded);
 /* NULL: it has a sound command. Otherwise an error, and only the ticket is known. Either way
  * pop_ticket_end() follows. */

@@ -7,6 +7,7 @@
 #include "blocking.h"
 #include "channels.h"
 #include "client.h"
+#include "doubts.h"
 #include "errands.h"
 #include "held_logins.h"
 #include "old_rights.h"
@@ -46,6 +47,7 @@ void replica_tell_of_logins(struct replica *replica)
 void sessions_destroy(struct replica *replica)
 {
     sessions_close(replica); /* the end of an entry may have brought errands */
+    doubts_forget(replica);
     waiting_lines_deinit(&replica->sessions->blocking.lines);
     reads_destroy(replica);
     held_logins_destroy(replica);
@@ -91,6 +93,7 @@ void sessions_end_turn(struct replica *replica)
     plain_clients_tick(replica);
     remote_scripts_end(replica);
     errands_tick(replica);
+    doubts_tick(replica);
     audit_tick(replica, false);
     subscribers_end_turn(replica);
     clients_shed_output(replica);
@@ -110,6 +113,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
         relay_deadline_ms(&replica->channels->relay),
         held_logins_deadline_ms(replica),
         blocking_deadline_ms(replica),
+        doubts_deadline_ms(replica),
         replica->sessions->access->old_rights.due_ms,
         plain_clients_deadline_ms(replica),
         replica->sessions->login_log.due_ms == 0 ? UINT64_MAX : replica->sessions->login_log.due_ms,
@@ -135,5 +139,6 @@ bool sessions_have_requests(const struct replica *replica)
             return true;
         }
     }
-    return replica->channels->is_behind || relay_has_unsent(&replica->channels->relay);
+    return replica->channels->is_behind || relay_has_unsent(&replica->channels->relay) ||
+           doubts_are_unsettled(replica);
 }

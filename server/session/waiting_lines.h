@@ -45,6 +45,7 @@ struct blocked {
     uint64_t ends_ms;                 /* its time-out; UINT64_MAX: none */
     uint64_t due_ms;                  /* when it is looked at: waiting_lines_set_due() */
     uint32_t heap_place;
+    bool is_late; /* of another node, which has not used a turn in time */
     /* Of this node's only: */
     bool is_asleep;    /* its request does not begin */
     bool was_sent;     /* others may know of it */

@@ -89,6 +89,7 @@ struct config {
     uint64_t tls_prefer_server_ciphers, tls_session_caching;
     uint64_t tls_sessions_max, tls_session_s;
     uint64_t follower_reads; /* 0 linearizable, 1 stale */
+    uint64_t pops_in_doubt;  /* 0 lose, 1 put-back */
     uint64_t protected_mode; /* 0 no, 1 yes */
     char *requirepass;       /* "#" and the hash of the password; "": there is none */
     uint64_t acl_log_entries, slow_command_us, slow_commands_max;

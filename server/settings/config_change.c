@@ -13,7 +13,7 @@ static const char *const CHANGEABLE[] = {
     "log-level",       "secret-file",          "old-secret-file", "cluster-secret",
     "protected-mode",  "acllog-max-len",       "requirepass",     "slowlog-log-slower-than",
     "slowlog-max-len", "pipeline-memory",      "script-timeout",  "busy-reply-threshold",
-    "maxmemory",       "maxmemory-policy",     "queues",
+    "maxmemory",       "maxmemory-policy",     "queues",          "pops-in-doubt",
 };
 
 static const char *const SECRETS[] = {"secret-file", "old-secret-file", "cluster-secret"};

@@ -17,6 +17,7 @@
 #define AT(field) offsetof(struct config, field)
 
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
+static const char *const doubt_choices[] = {"lose", "put-back", NULL};
 static const char *const eviction_choices[] = {"noeviction", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const yes_choices[] = {"no", "yes", NULL};
@@ -133,6 +134,11 @@ const struct setting config_settings[] = {
      follower_reads_choices, "linearizable|stale",
      "What a follower answers to a client that sent READONLY. linearizable: the newest value, after asking "
      "the leader. stale: at once, what it has."},
+    {GROUP_CLIENTS, "pops-in-doubt", SETTING_CHOICE, AT(pops_in_doubt), "lose", 0, 0, doubt_choices,
+     "lose|put-back",
+     "What becomes of items that BLPOP and its like took for clients of this node, if it dies before it is "
+     "sure that they have them. lose: no item comes twice. put-back: none is lost, and a few may come "
+     "twice."},
 
     {GROUP_TLS, "tls-listen", SETTING_LIST, AT(tls_listen), "", 0, 0, NULL, "[NAME=]HOST:PORT[@HOST:PORT]",
      "As `listen`, with TLS. Redirects from here name listeners with TLS. Where this is set and `listen` is "

@@ -116,6 +116,22 @@ static void waiters_of_a_dead_node_cost_one_moment(void **state)
     cluster_destroy(cluster);
 }
 
+static void waiters_of_a_node_that_was_late_keep_their_places(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 21);
+    struct cluster_node *leader = cluster_find_leader(cluster), *late = cluster_follower(cluster, 0);
+    struct cluster_client *clients[] = {waiting(late, "BLPOP q 0"), waiting(late, "BLPOP q 0"),
+                                        waiting(leader, "BLPOP q 0"), waiting(leader, "BLPOP q 0")};
+    cluster_pause(late);
+    (void)push_for(cluster, clients[2]);
+    cluster_resume(late);
+    cluster_run(cluster, 100);
+    (void)push_for(cluster, clients[0]);
+    (void)push_for(cluster, clients[1]);
+    cluster_destroy(cluster);
+}
+
 static void whatever_fills_a_key_wakes_its_waiters(void **state)
 {
     (void)state;
@@ -251,7 +267,6 @@ static void what_nobody_takes_goes_back_to_its_place(void **state)
                                        "BRPOP q 0",
                                        "BLMPOP 0 1 q LEFT COUNT 2",
                                        "BZPOPMAX z 0",
-                                       "BLPOP z 0",
                                        "BLMPOP 0 1 q RIGHT COUNT 9",
                                        "BZMPOP 0 1 z MIN COUNT 9"};
     struct cluster *cluster = cluster_create_led(3, 11);
@@ -259,6 +274,7 @@ static void what_nobody_takes_goes_back_to_its_place(void **state)
     cluster_tell_leader(cluster, "ZADD z 0.1 a -inf b 1e300 c", ":3");
     char *list = strdup(ask_leader(cluster, "LRANGE q 0 -1"));
     char *sorted = strdup(ask_leader(cluster, "ZRANGE z 0 -1 WITHSCORES"));
+    pop_for_nobody(cluster, cluster_node(cluster, 1), "BLPOP z 0", true); /* an error */
     for (size_t i = 0; i < 6 * sizeof POPS / sizeof POPS[0]; i++) {
         pop_for_nobody(cluster, cluster_node(cluster, 1 + i % 3), POPS[i / 6], i % 2 == 0);
         assert_string_equal(ask_leader(cluster, "LRANGE q 0 -1"), list);
@@ -299,6 +315,65 @@ static void an_item_goes_back_after_its_client_was_told_unknown(void **state)
     cluster_heal(cluster);
     cluster_run(cluster, 1000);
     assert_string_equal(ask_leader(cluster, "LLEN q"), ":1\r\n");
+    cluster_destroy(cluster);
+}
+
+static struct cluster *create_insured(uint64_t seed)
+{
+    struct cluster *cluster = cluster_create_led(3, seed);
+    for (uint64_t id = 1; id <= 3; id++) {
+        replica_options(cluster_node(cluster, id)->replica)->puts_doubts_back = true;
+    }
+    cluster_tell_leader(cluster, "RPUSH q a b c d", ":4");
+    return cluster;
+}
+
+static void insured_items_come_back_when_their_node_dies(void **state)
+{
+    (void)state;
+    for (int leads = 0; leads < 2; leads++) {
+        struct cluster *cluster = create_insured(19);
+        struct cluster_node *node = leads ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
+        assert_string_equal(cluster_ask(node, "PING"), "+PONG\r\n");
+        struct cluster_client *clients[] = {connect_plain(node), connect_plain(node)};
+        cluster_send(clients[0], "BLPOP q 0");
+        cluster_expect(clients[0], POPPED("q", "a"));
+        cluster_run(cluster, 100);
+        cluster_hold_links_to(cluster, node->id);
+        cluster_send(clients[0], "BLPOP q 0");
+        cluster_send(clients[1], "BLPOP q 0");
+        cluster_expect_nothing(clients[0], 100);
+        cluster_crash(node);
+        cluster_heal(cluster);
+        assert_string_equal(ask_leader(cluster, "LLEN q"), ":1\r\n");
+        cluster_run(cluster, 3 * cluster->defaults.command_timeout_ms);
+        assert_true(cluster_start_node(node));
+        cluster_run(cluster, 1000);
+        for (int i = 0; i < 3; i++) { /* and only once, whoever leads */
+            assert_string_equal(ask_leader(cluster, "LRANGE q 0 -1"),
+                                "*3\r\n$1\r\nb\r\n$1\r\nc\r\n$1\r\nd\r\n");
+            char line[32];
+            (void)snprintf(line, sizeof line, "RAFT TRANSFER %d", i + 1);
+            (void)ask_leader(cluster, line);
+            cluster_run(cluster, 3 * cluster->defaults.command_timeout_ms);
+        }
+        cluster_destroy(cluster);
+    }
+}
+
+static void insured_items_of_a_node_that_is_stopped_stay_out(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_insured(20);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *client = connect_plain(node);
+    replica_begin_shutdown(node->replica);
+    cluster_run(cluster, 145); /* the last moment in which it takes requests */
+    cluster_send(client, "BLPOP q 0");
+    cluster_expect(client, POPPED("q", "a"));
+    cluster_run_until(cluster, cluster_has_stopped, node, 1000);
+    cluster_run(cluster, 3 * cluster->defaults.command_timeout_ms);
+    assert_string_equal(ask_leader(cluster, "LLEN q"), ":3\r\n");
     cluster_destroy(cluster);
 }
 
@@ -413,6 +488,9 @@ int main(void)
         cmocka_unit_test(what_nobody_takes_goes_back_to_its_place),
         cmocka_unit_test(many_items_go_back_even_if_there_is_no_room),
         cmocka_unit_test(an_item_goes_back_after_its_client_was_told_unknown),
+        cmocka_unit_test(waiters_of_a_node_that_was_late_keep_their_places),
+        cmocka_unit_test(insured_items_come_back_when_their_node_dies),
+        cmocka_unit_test(insured_items_of_a_node_that_is_stopped_stay_out),
         cmocka_unit_test(once_gives_the_same_item_again),
         cmocka_unit_test(a_node_that_stops_or_is_cut_off_lets_its_waiters_go),
         cmocka_unit_test(waiters_cannot_take_all_memory_for_requests),

@@ -1,0 +1,163 @@
+/* doubts.c: see doubts.h. */
+#include "doubts.h"
+
+#include "client.h"
+#include "errands.h"
+#include "replica_state.h"
+#include "statistics.h"
+#include "storage_memory.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    SETTLE_MS = 10,  /* for so long, the next ticket of any client may do it */
+    DOUBT_TIMES = 2, /* of command-timeout: so long the leader waits */
+};
+
+/* A pop of another node. */
+struct doubt {
+    struct doubt *next;
+    uint64_t process_id, index, since_ms;
+    uint8_t database;
+    struct blocking_pop pop; /* without its keys */
+    struct byte_buffer reply;
+};
+
+void doubts_fill_ticket(const struct replica *replica, struct ticket_news *news)
+{
+    news->answered_index = replica->sessions->doubts.answered_index;
+    news->is_insured = replica->options.puts_doubts_back;
+}
+
+bool doubts_are_unsettled(const struct replica *replica)
+{
+    return replica->sessions->doubts.settled_index < replica->sessions->doubts.own_index;
+}
+
+/* Removes those of this process, or of all (0), up to this entry. */
+static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index)
+{
+    struct doubt **link = &doubts->first;
+    doubts->last = NULL;
+    while (*link != NULL) {
+        struct doubt *doubt = *link;
+        if ((process_id == 0 || doubt->process_id == process_id) && doubt->index <= index) {
+            *link = doubt->next;
+            doubts->count--;
+            byte_buffer_deinit(&doubt->reply);
+            free(doubt);
+        } else {
+            doubts->last = doubt;
+            link = &doubt->next;
+        }
+    }
+}
+
+void doubts_forget(struct replica *replica)
+{
+    drop(&replica->sessions->doubts, 0, UINT64_MAX);
+}
+
+void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
+                   const struct byte_buffer *reply)
+{
+    struct doubts *doubts = &replica->sessions->doubts;
+    const struct ticket_news *news = &content->news;
+    const uint64_t index = map_get_meta(replica->map)->applied_index + 1;
+    const bool is_in_doubt = reply != NULL && news->is_insured;
+    if (content->ticket.process_id == replica->process_id) {
+        doubts->settled_index =
+            news->answered_index > doubts->settled_index ? news->answered_index : doubts->settled_index;
+        doubts->settle_ms = doubts_are_unsettled(replica) ? doubts->settle_ms : replica->now_ms + SETTLE_MS;
+        doubts->own_index = is_in_doubt ? index : doubts->own_index;
+        return;
+    }
+    drop(doubts, content->ticket.process_id, news->answered_index);
+    if (is_in_doubt) {
+        struct doubt *doubt = storage_allocate(sizeof *doubt);
+        *doubt = (struct doubt){.process_id = content->ticket.process_id,
+                                .index = index,
+                                .since_ms = replica->now_ms,
+                                .database = database,
+                                .pop = {.type = content->pop.type, .takes_last = content->pop.takes_last}};
+        byte_buffer_append(&doubt->reply, byte_buffer_front(reply), byte_buffer_size(reply));
+        *(doubts->first == NULL ? &doubts->first : &doubts->last->next) = doubt;
+        doubts->last = doubt;
+        doubts->count++;
+    }
+}
+
+static void settle(struct replica *replica, uint64_t process_id, uint64_t index)
+{
+    struct ticketed_pop settlement;
+    pop_ticket_write(&settlement, (struct ticket){.process_id = process_id},
+                     &(struct ticket_news){.answered_index = index}, NULL, NULL);
+    errands_add(replica, &settlement.call);
+}
+
+/* All of the first one's process. What was taken last goes back first. */
+static void put_back(struct replica *replica)
+{
+    struct doubts *doubts = &replica->sessions->doubts;
+    const struct doubt **found = storage_allocate(doubts->count * sizeof(struct doubt *));
+    const uint64_t process_id = doubts->first->process_id;
+    uint64_t index = 0;
+    size_t count = 0;
+    for (const struct doubt *doubt = doubts->first; doubt != NULL; doubt = doubt->next) {
+        if (doubt->process_id == process_id) {
+            found[count++] = doubt;
+            index = doubt->index;
+        }
+    }
+    replica_log(replica, REPLICA_LOG_WARNING, "pops-in-doubt", "count=%zu index=%" PRIu64, count, index);
+    while (count-- > 0) {
+        errands_put_back(replica, found[count]->database, &found[count]->pop, &found[count]->reply);
+    }
+    free(found);
+    settle(replica, process_id, index);
+    drop(doubts, process_id, index);
+}
+
+/* A leader that is new has to hear of the others first. */
+static uint64_t put_back_ms(const struct replica *replica)
+{
+    const struct doubts *doubts = &replica->sessions->doubts;
+    if (doubts->first == NULL || doubts->leads_since_ms == 0) {
+        return UINT64_MAX;
+    }
+    const uint64_t since_ms = doubts->first->since_ms;
+    return (since_ms > doubts->leads_since_ms ? since_ms : doubts->leads_since_ms) +
+           (uint64_t)DOUBT_TIMES * replica->options.command_timeout_ms;
+}
+
+static uint64_t settle_ms(const struct replica *replica)
+{
+    const bool is_needed = doubts_are_unsettled(replica) && replica->sessions->errands == NULL;
+    return is_needed ? replica->sessions->doubts.settle_ms : UINT64_MAX;
+}
+
+void doubts_tick(struct replica *replica)
+{
+    struct doubts *doubts = &replica->sessions->doubts;
+    if (replica->map == NULL) {
+        return;
+    }
+    const struct map_meta *meta = map_get_meta(replica->map);
+    const bool leads = replica_leads(replica) && meta->applied_term == raft_get_term(replica->raft);
+    doubts->leads_since_ms = !leads                        ? 0
+                             : doubts->leads_since_ms == 0 ? replica->now_ms
+                                                           : doubts->leads_since_ms;
+    if (replica->now_ms >= settle_ms(replica)) {
+        settle(replica, replica->process_id, doubts->answered_index);
+    }
+    while (doubts->first != NULL && replica->now_ms >= put_back_ms(replica)) {
+        put_back(replica);
+    }
+    doubts->answered_index = meta->applied_index;
+}
+
+uint64_t doubts_deadline_ms(const struct replica *replica)
+{
+    return settle_ms(replica) < put_back_ms(replica) ? settle_ms(replica) : put_back_ms(replica);
+}

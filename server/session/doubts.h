@@ -1,0 +1,28 @@
+/* doubts.h: items that were taken for clients of a node that died. Only with `pops-in-doubt put-back`.
+ *
+ * Nobody can know whether their replies had left. So such a node marks its tickets, and says in later ones up
+ * to which entry its replies have left. Until then, all other nodes keep a copy of each item. What is not
+ * settled after some seconds, the leader puts back, and settles in that node's name.
+ *
+ * A job is then never lost with a node, but may come twice.
+ */
+#ifndef DOUBTS_H
+#define DOUBTS_H
+
+#include "pop_ticket.h"
+
+struct replica;
+
+/* Of a ticket of this node that leaves now. */
+void doubts_fill_ticket(const struct replica *replica, struct ticket_news *news);
+/* A ticket of any node is applied. `reply`: what its pop took and could put back; NULL: nothing. */
+void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
+                   const struct byte_buffer *reply);
+/* At the end of a turn, when its replies are about to leave. */
+void doubts_tick(struct replica *replica);
+uint64_t doubts_deadline_ms(const struct replica *replica);
+/* Others would put back what this node has answered. */
+bool doubts_are_unsettled(const struct replica *replica);
+void doubts_forget(struct replica *replica);
+
+#endif
