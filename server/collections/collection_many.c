@@ -1,5 +1,6 @@
 /* collection_many.c: changes of many items at once, see collection.h. */
 #include "collection_internal.h"
+#include "item_list.h"
 #include "storage_memory.h"
 #include "tree_change.h"
 #include "tree_merge.h"
@@ -8,53 +9,22 @@
 
 /* ---- copies ---- */
 
-/* Items that outlive changes. */
-struct copies {
-    struct byte_buffer bytes;
-    struct byte_buffer room; /* for the items: it grows with them, for a damaged root may promise too many */
-    struct item *items;
-    size_t count;
-};
-
-static void copies_deinit(struct copies *copies)
-{
-    byte_buffer_deinit(&copies->bytes);
-    byte_buffer_deinit(&copies->room);
-}
-
-static void add_copy(struct copies *copies, const struct item *item)
-{
-    byte_buffer_append(&copies->room, item, sizeof *item);
-    copies->items = (struct item *)(void *)copies->room.bytes;
-    copies->count++;
-}
-
-static void copy_range(struct collection *it, uint64_t first, uint64_t end, struct copies *copies)
+static void copy_range(struct collection *it, uint64_t first, uint64_t end, struct item_list *copies)
 {
     struct collection_walk walk;
     struct item item;
     collection_walk_begin(&walk, it, first, false);
     for (; first < end && collection_walk_next(&walk, &item); first++) {
-        byte_buffer_append(&copies->bytes, item.a.bytes, item.a.size);
-        byte_buffer_append(&copies->bytes, item.b.bytes, item.b.size);
-        add_copy(copies, &item);
+        item_list_add(copies, &item);
     }
 }
 
 /* All items but `count` from `first` on. */
-static struct copies copy_without(struct collection *it, uint64_t first, uint64_t count)
+static struct item_list copy_without(struct collection *it, uint64_t first, uint64_t count)
 {
-    const uint64_t all = it->items.count;
-    struct copies copies = {0};
+    struct item_list copies = {0};
     copy_range(it, 0, first, &copies);
-    copy_range(it, first + count, all, &copies);
-    const uint8_t *at = byte_buffer_reserve(&copies.bytes, 1) - byte_buffer_size(&copies.bytes);
-    for (size_t i = 0; i < copies.count; i++) {
-        struct item *item = &copies.items[i];
-        item->a.bytes = at;
-        item->b.bytes = at + item->a.size;
-        at = item->b.bytes + item->b.size;
-    }
+    copy_range(it, first + count, it->items.count, &copies);
     return copies;
 }
 
@@ -79,10 +49,10 @@ static void merge(struct tree *tree, const struct item *items, size_t count)
 
 void collection_add_members(struct collection *it)
 {
-    struct copies copies = copy_without(it, 0, 0);
+    struct item_list copies = copy_without(it, 0, 0);
     tree_reset(&it->members);
-    merge(&it->members, copies.items, copies.count);
-    copies_deinit(&copies);
+    merge(&it->members, item_list_finish(&copies), copies.count);
+    item_list_deinit(&copies);
 }
 
 /* Items of which no member is there; the members are sorted, and each stands there once. */
@@ -113,22 +83,23 @@ static void merge_scored(struct collection *it, const struct tree_new_item *memb
 static void put_many_scored(struct collection *it, const struct item *items, size_t count)
 {
     const bool is_large = it->members.levels > 0;
-    struct copies all = copy_without(it, 0, is_large ? it->items.count : 0);
+    struct item_list all = copy_without(it, 0, is_large ? it->items.count : 0);
     struct item found;
     for (size_t i = 0; i < count; i++) {
         if (is_large && collection_find(it, items[i].a, &found)) {
             collection_put_scored(it, &items[i], &found);
         } else {
-            add_copy(&all, &items[i]);
+            item_list_add(&all, &items[i]);
         }
     }
     if (!is_large && !it->nodes.is_damaged) { /* a small one is made anew */
         collection_reset(it);
     }
-    struct tree_new_item *members = sort_items(&it->members, all.items, &all.count);
-    merge_scored(it, members, all.count);
+    size_t kept = all.count;
+    struct tree_new_item *members = sort_items(&it->members, item_list_finish(&all), &kept);
+    merge_scored(it, members, kept);
     free(members);
-    copies_deinit(&all);
+    item_list_deinit(&all);
 }
 
 uint64_t collection_put_many(struct collection *it, const struct item *items, size_t count)
@@ -222,16 +193,16 @@ static uint64_t remove_from_leaf(struct collection *it, uint64_t first, uint64_t
 
 static void build_without(struct collection *it, uint64_t first, uint64_t count)
 {
-    struct copies rest = copy_without(it, first, count);
+    struct item_list rest = copy_without(it, first, count);
     if (!it->nodes.is_damaged) {
         collection_reset(it);
         if (it->type == COLLECTION_LIST) {
-            collection_insert(it, 0, rest.items, rest.count);
+            collection_insert(it, 0, item_list_finish(&rest), rest.count);
         } else {
-            (void)collection_put_many(it, rest.items, rest.count);
+            (void)collection_put_many(it, item_list_finish(&rest), rest.count);
         }
     }
-    copies_deinit(&rest);
+    item_list_deinit(&rest);
 }
 
 void collection_remove_range(struct collection *it, uint64_t first, uint64_t count)

@@ -6,8 +6,6 @@
 #include "field_times.h"
 #include "rdb_packed.h"
 #include "rdb_string.h"
-#include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -174,23 +172,6 @@ static void add_string(struct reading *reading, struct argument string)
     }
 }
 
-static bool has_repeats(const struct item *items, size_t count, uint64_t seed)
-{
-    const size_t places_count = 2 * count;
-    uint32_t *places = storage_allocate_zero(places_count * sizeof *places); /* numbers of items, from 1 */
-    bool is_repeated = false;
-    for (size_t i = 0; i < count && !is_repeated; i++) {
-        size_t place = storage_hash_key(seed, items[i].a.bytes, items[i].a.size) % places_count;
-        while (places[place] != 0 && argument_compare(items[places[place] - 1].a, items[i].a) != 0) {
-            place = place + 1 == places_count ? 0 : place + 1;
-        }
-        is_repeated = places[place] != 0;
-        places[place] = (uint32_t)i + 1;
-    }
-    free(places);
-    return is_repeated;
-}
-
 /* ---- forms ---- */
 
 /* Into reading->string. */
@@ -312,9 +293,10 @@ enum rdb_collection_result rdb_collection_read(struct argument bytes,
     if (is_well(&reading, storage_reader_ended_well(&reading.reader) && !reading.has_name &&
                               !reading.lacks_moment && count > 0)) {
         collection->type = form->type;
-        collection->items = item_list_finish(&collection->list);
+        struct item *items = item_list_finish(&collection->list);
+        collection->items = items;
         (void)is_well(&reading, form->type == COLLECTION_LIST ||
-                                    !has_repeats(collection->items, count, limits->hash_seed));
+                                    items_drop_repeated(items, count, limits->hash_seed) == count);
     }
     byte_buffer_deinit(&reading.name);
     byte_buffer_deinit(&reading.string);

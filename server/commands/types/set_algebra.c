@@ -10,10 +10,6 @@
 #include "item_replies.h"
 #include "number_parse.h"
 #include "set_order.h"
-#include "storage_hash.h"
-#include "storage_memory.h"
-
-#include <stdlib.h>
 
 enum operation { INTERSECTION, UNION, DIFFERENCE };
 
@@ -99,26 +95,6 @@ static bool filter(const struct sets *sets, uint32_t own, bool keeps_common, str
     return sets->context->refusal == NULL;
 }
 
-/* Leaves the first of equal members. A place of the table holds the number of a member + 1. */
-static void drop_repeated(const struct sets *sets, struct result *result)
-{
-    const uint64_t seed = map_get_meta(sets->context->map)->hash_seed;
-    const size_t places = 2 * result->list.count + 1;
-    uint32_t *table = storage_allocate_zero(places * sizeof *table);
-    struct item *members = result->members = item_list_finish(&result->list);
-    for (size_t i = 0; i < result->list.count; i++) {
-        size_t place = storage_hash_key(seed, members[i].a.bytes, members[i].a.size) % places;
-        while (table[place] != 0 && argument_compare(members[table[place] - 1].a, members[i].a) != 0) {
-            place = (place + 1) % places;
-        }
-        if (table[place] == 0) {
-            members[result->count++] = members[i];
-            table[place] = (uint32_t)result->count;
-        }
-    }
-    free(table);
-}
-
 static bool unite(const struct sets *sets, struct result *result)
 {
     if (sets->members_count > ITEMS_LOOKED_AT_MAX) { /* said before any work is done */
@@ -129,7 +105,9 @@ static bool unite(const struct sets *sets, struct result *result)
             return false;
         }
     }
-    drop_repeated(sets, result);
+    result->members = item_list_finish(&result->list);
+    result->count =
+        items_drop_repeated(result->members, result->list.count, map_get_meta(sets->context->map)->hash_seed);
     return true;
 }
 

@@ -16,4 +16,7 @@ void item_list_add(struct item_list *list, const struct item *item);
 struct item *item_list_finish(struct item_list *list);
 void item_list_deinit(struct item_list *list);
 
+/* Of items with the same `a` the first one stays. Returns how many stay; they keep their order. */
+size_t items_drop_repeated(struct item *items, size_t count, uint64_t hash_seed);
+
 #endif

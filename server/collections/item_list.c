@@ -1,6 +1,11 @@
 /* item_list.c: see item_list.h. The bytes move while they grow, so items point to them only at the end. */
 #include "item_list.h"
 
+#include "storage_hash.h"
+#include "storage_memory.h"
+
+#include <stdlib.h>
+
 void item_list_add(struct item_list *list, const struct item *item)
 {
     byte_buffer_append(&list->bytes, item->a.bytes, item->a.size);
@@ -26,4 +31,23 @@ void item_list_deinit(struct item_list *list)
     byte_buffer_deinit(&list->bytes);
     byte_buffer_deinit(&list->items);
     list->count = 0;
+}
+
+size_t items_drop_repeated(struct item *items, size_t count, uint64_t hash_seed)
+{
+    const size_t places_count = 2 * count + 1;
+    uint32_t *places = storage_allocate_zero(places_count * sizeof *places); /* numbers of items, from 1 */
+    size_t kept = 0;
+    for (size_t i = 0; i < count; i++) {
+        size_t place = storage_hash_key(hash_seed, items[i].a.bytes, items[i].a.size) % places_count;
+        while (places[place] != 0 && argument_compare(items[places[place] - 1].a, items[i].a) != 0) {
+            place = place + 1 == places_count ? 0 : place + 1;
+        }
+        if (places[place] == 0) {
+            items[kept++] = items[i];
+            places[place] = (uint32_t)kept;
+        }
+    }
+    free(places);
+    return kept;
 }
