@@ -253,10 +253,13 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 
-/* SORT and GEORADIUS come as trials, and are slow reads if they store nothing. */
-static bool is_slow(const struct command *command)
+/* What copies comes as a trial, and answers what it would store: SORT. An HMGET may name very many fields. */
+static bool is_slow(const struct slot *slot)
 {
-    return (command->flags & (COMMAND_READ | COMMAND_FAST)) == COMMAND_READ || command->stored_at != NULL;
+    enum { QUICK_REQUEST_BYTES_MAX = 16 * 1024 };
+    const uint32_t flags = slot->command->flags;
+    return (flags & (COMMAND_READ | COMMAND_FAST)) == COMMAND_READ || (flags & COMMAND_COPIES) != 0 ||
+           ((flags & COMMAND_COLLECTION) != 0 && slot->bytes > QUICK_REQUEST_BYTES_MAX);
 }
 
 static bool slow_share_is_used_up(const struct replica *replica)
@@ -328,7 +331,7 @@ static void run(struct replica *replica, struct reader reader)
         local_command_fill(client, &context);
     }
     uint64_t work_before = map_work_bytes(replica->map);
-    uint64_t *work = is_slow(slot->command) ? &replica->reads->slow_work : &replica->reads->waiting_turn.work;
+    uint64_t *work = is_slow(slot) ? &replica->reads->slow_work : &replica->reads->waiting_turn.work;
     statistics_run(replica, &context, &client->info);
     *work += map_work_bytes(replica->map) - work_before;
     if (client->uses_channels) {
@@ -354,12 +357,12 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (!client_takes_replies(reader.client)) {
         return false;
     }
-    const struct command *command = client_slot(reader.client, reader.slot)->command;
-    if (!command_runs_script(command)) {
+    const struct slot *slot = client_slot(reader.client, reader.slot);
+    if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
                (replica->sessions->blocking.turns_count > 0 &&
-                blocking_goes_first(replica, reader.client, client_slot(reader.client, reader.slot))) ||
-               (is_slow(command) && slow_share_is_used_up(replica));
+                blocking_goes_first(replica, reader.client, slot)) ||
+               (is_slow(slot) && slow_share_is_used_up(replica));
     }
     if (reader.client->origin.process_id != 0 && !replica_leads(replica)) {
         return true;

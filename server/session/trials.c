@@ -6,6 +6,8 @@
  * The first trial is made at once, on whatever the node has applied. It only chooses the way: so a write that
  * does change something does not wait for a read index first. The second one, after the read index, decides.
  * If that meets a change, the request goes back to its queue, and then into the log.
+ *
+ * SORT and GEORADIUS need no first trial: their arguments tell whether they store anything.
  */
 #include "trials.h"
 
@@ -23,6 +25,9 @@ bool trials_are_worth_it(struct replica_client *client, uint64_t number, const s
         client->origin.process_id != 0 || !(replica_leads(replica) || client->info.is_plain) ||
         replica->is_within_command || map_is_cold(replica->map)) {
         return false;
+    }
+    if (call->command->stored_at != NULL) {
+        return call->command->stored_at(call->arguments, call->count) == 0;
     }
     struct reply nobody = {.protocol = 2};
     struct command_context context = {

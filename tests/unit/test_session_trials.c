@@ -1,6 +1,8 @@
 /* test_session_trials.c: writes that change nothing need no entry, and are linearizable all the same. */
 #include "replica_cluster.h"
 
+#include "map.h"
+
 #include <setjmp.h>
 #include <stdarg.h>
 
@@ -72,25 +74,15 @@ static void test_a_member_that_has_expired_is_added_again(void **state)
     cluster_destroy(cluster);
 }
 
-/* SORT is a write by its flags. Without STORE it is a slow read. */
-static void test_a_quick_read_passes_slow_trials_of_other_clients(void **state)
+static void assert_that_a_quick_read_passes(struct cluster_node *node, const struct argument *slow,
+                                            uint32_t count)
 {
-    (void)state;
     enum { CLIENTS = 12 };
-    static const struct argument slow[] = {{(const uint8_t *)"SORT", 4},
-                                           {(const uint8_t *)"s", 1},
-                                           {(const uint8_t *)"BY", 2},
-                                           {(const uint8_t *)"*", 1}};
     static const struct argument quick[] = {{(const uint8_t *)"GET", 3}, {(const uint8_t *)"none", 4}};
-    struct cluster *cluster = cluster_create_led(1, 14);
-    struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *clients[CLIENTS], *other = cluster_connect(node, 0);
-    cluster_send_set(other, "big", 8 << 20);
-    cluster_send(other, "SADD s big");
-    cluster_expect(other, "+OK\r\n:1\r\n");
     for (int i = 0; i < CLIENTS; i++) {
         clients[i] = cluster_connect(node, 0);
-        replica_client_request(node->replica, clients[i]->client, slow, 4);
+        replica_client_request(node->replica, clients[i]->client, slow, count);
     }
     for (int turn = 0; byte_buffer_size(&clients[CLIENTS - 1]->received) == 0; turn++) {
         assert_true(turn < 100);
@@ -99,6 +91,60 @@ static void test_a_quick_read_passes_slow_trials_of_other_clients(void **state)
         assert_string_equal(cluster_received(other), "$-1\r\n");
         cluster_forget_received(other);
     }
+}
+
+/* SORT is a write by its flags. Without STORE it is a slow read. */
+static void test_a_quick_read_passes_slow_trials_of_other_clients(void **state)
+{
+    (void)state;
+    static const struct argument slow[] = {{(const uint8_t *)"SORT", 4},
+                                           {(const uint8_t *)"s", 1},
+                                           {(const uint8_t *)"BY", 2},
+                                           {(const uint8_t *)"*", 1}};
+    struct cluster *cluster = cluster_create_led(1, 14);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
+    cluster_send_set(client, "big", 8 << 20);
+    cluster_send(client, "SADD s big");
+    cluster_expect(client, "+OK\r\n:1\r\n");
+    assert_that_a_quick_read_passes(client->node, slow, 4);
+    cluster_destroy(cluster);
+}
+
+static void test_a_quick_read_passes_reads_that_name_very_many_members(void **state)
+{
+    (void)state;
+    enum { COUNT = 25000 };
+    static struct argument slow[COUNT] = {{(const uint8_t *)"SMISMEMBER", 10}};
+    struct cluster *cluster = cluster_create_led(1, 15);
+    for (size_t i = 1; i < COUNT; i++) {
+        slow[i] = (struct argument){(const uint8_t *)"s", 1};
+    }
+    cluster_tell_leader(cluster, "EVAL \"for i = 1, 3000 do redis.call('SADD', 's', i) end return 1\" 0",
+                        ":1");
+    assert_that_a_quick_read_passes(cluster_find_leader(cluster), slow, COUNT);
+    cluster_destroy(cluster);
+}
+
+static uint64_t work_of(struct cluster_node *node, const char *line)
+{
+    const uint64_t before = map_work_bytes(replica_map(node->replica));
+    assert_int_equal(cluster_ask(node, line)[0], '*');
+    return map_work_bytes(replica_map(node->replica)) - before;
+}
+
+static void test_without_store_a_command_does_what_its_twin_does_that_only_reads(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_set();
+    struct cluster_node *node = cluster_find_leader(cluster);
+    cluster_tell_leader(cluster, "GEOADD g 1 1 a 2 2 b", ":2");
+    const uint64_t index = cluster_last_index(node);
+    assert_int_equal(work_of(node, "SORT s ALPHA"), work_of(node, "SORT_RO s ALPHA"));
+    assert_int_equal(work_of(node, "GEORADIUS g 1 1 900 km"), work_of(node, "GEORADIUS_RO g 1 1 900 km"));
+    assert_int_equal(cluster_last_index(node), index);
+    cluster_tell_leader(cluster, "SORT s ALPHA STORE l", ":2");
+    cluster_tell_leader(cluster, "GEORADIUS g 1 1 900 km STORE z", ":2");
+    cluster_tell_leader(cluster, "EXISTS l z", ":2");
     cluster_destroy(cluster);
 }
 
@@ -106,6 +152,8 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_quick_read_passes_slow_trials_of_other_clients),
+        cmocka_unit_test(test_a_quick_read_passes_reads_that_name_very_many_members),
+        cmocka_unit_test(test_without_store_a_command_does_what_its_twin_does_that_only_reads),
         cmocka_unit_test(test_writes_that_change_nothing_take_no_entry),
         cmocka_unit_test(test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_place),
         cmocka_unit_test(test_a_leader_that_is_cut_off_answers_no_trial),

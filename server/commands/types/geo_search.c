@@ -137,11 +137,7 @@ static void run(struct command_context *context, enum geo_form form)
                         COLLECTION_SORTED_SET)) {
         return;
     }
-    bool searches = geo_query_read(&search.query, &source, form);
-    if (searches && context->is_trial) { /* the arguments tell whether it is a write */
-        context->would_change = search.query.destination != NULL;
-        searches = !context->would_change && context->reply->out != NULL;
-    }
+    const bool searches = geo_query_read(&search.query, &source, form);
     if (searches && open_key_count(&source) > 0) {
         find_hits(&search, &source.it);
     }

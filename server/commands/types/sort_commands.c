@@ -303,10 +303,7 @@ static void run_sort(struct command_context *context, bool may_store)
     uint32_t *gets = storage_allocate(context->arguments_count / 2 * sizeof *gets);
     context->refusal =
         sort_options_parse(context->arguments, context->arguments_count, may_store, &sort.options, gets);
-    if (context->refusal == NULL && context->is_trial &&
-        (sort.options.store != 0 || context->reply->out == NULL)) {
-        context->would_change = sort.options.store != 0; /* that is all that it is run for */
-    } else if (context->refusal == NULL && find_elements(&sort)) {
+    if (context->refusal == NULL && find_elements(&sort)) {
         give_result(&sort, gets);
     }
     byte_buffer_deinit(&sort.value);
