@@ -29,13 +29,6 @@ void map_node_encode(uint8_t *stored, const struct map_node *node)
     }
 }
 
-struct map_node map_node_read(const uint8_t *stored, size_t size)
-{
-    return (struct map_node){.bytes = stored + MAP_NODE_HEAD_BYTES,
-                             .size = size - MAP_NODE_HEAD_BYTES,
-                             .hash = storage_get_u64(stored)};
-}
-
 bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored, size_t size,
                      struct map_node *node)
 {
@@ -43,7 +36,8 @@ bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored,
         size - MAP_NODE_HEAD_BYTES > MAP_NODE_BYTES_MAX) {
         return false;
     }
-    *node = map_node_read(stored, size);
+    *node =
+        (struct map_node){stored + MAP_NODE_HEAD_BYTES, size - MAP_NODE_HEAD_BYTES, storage_get_u64(stored)};
     return map_node_hash(key, node->bytes, node->size) == node->hash;
 }
 

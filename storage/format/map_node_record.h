@@ -72,8 +72,6 @@ void map_node_encode(uint8_t *stored, const struct map_node *node);
 /* False: key or value has not the form of a node, or the hash is wrong. node->bytes is borrowed. */
 bool map_node_decode(const uint8_t *key, size_t key_size, const uint8_t *stored, size_t size,
                      struct map_node *node);
-/* The same for bytes that it has accepted before. */
-struct map_node map_node_read(const uint8_t *stored, size_t size);
 
 /* Of a value that has nodes, as it is stored under this name. Its form must have been checked. */
 struct map_root map_root_read(const uint8_t *name, size_t name_size, const struct map_value *stored);

@@ -115,7 +115,7 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare 
 extern const struct map_node_calls MAP_NODE_CALLS;
 /* Not 0: a test wants nodes of this size, so that a few items are a tree. The map only keeps the number. */
 uint32_t map_node_bytes(const struct map *map);
-/* From here to the next call, a large node on the disk may be checked only once, however often it is read. */
+/* From here to the next call, a node on the disk may be checked only once, however often it is read. */
 void map_begin_lookups(struct map *map);
 /* No key has this tree: it dies. It need not have nodes. */
 void map_drop_tree(struct map *map, unsigned database, struct map_tree tree);

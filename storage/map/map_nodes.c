@@ -135,10 +135,12 @@ static void count_work(struct map *map, size_t size)
 static bool find_stored(struct map *map, const struct node_name *name, struct map_node *node)
 {
     bool was_checked = false;
-    const bool is_there = map_store_find_node(map->store, &name->key, node, &was_checked);
-    map->work_bytes += STORED_NODE_WORK_BYTES + (!is_there     ? 0
-                                                 : was_checked ? MAP_STORE_CHECKED_NODE_BYTES_MIN
-                                                               : node->size);
+    const bool is_there = map_store_find_node(map->store, &name->key, name->hash, node, &was_checked);
+    if (was_checked) {
+        count_work(map, node->size < SMALL_NODE_BYTES ? node->size : SMALL_NODE_BYTES);
+    } else {
+        map->work_bytes += STORED_NODE_WORK_BYTES + (is_there ? node->size : 0);
+    }
     return is_there;
 }
 

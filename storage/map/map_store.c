@@ -407,33 +407,31 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     return false;
 }
 
-bool map_store_find_node(struct map_store *store, const struct map_node_key *key, struct map_node *node,
-                         bool *was_checked)
+bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
+                         struct map_node *node, bool *was_checked)
 {
     if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
         return false;
     }
+    struct map_store_checked_node *known = &store->checked.nodes[(place >> 32) % MAP_STORE_CHECKED_NODES];
+    *was_checked = known->round == store->checked.round && known->round != 0 &&
+                   memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0;
+    if (*was_checked) {
+        *node = known->node;
+        return true;
+    }
     store->lookups_total++;
     MDB_val wanted = node_store_borrow(key->bytes), value;
     const int result = mdb_get(store->reader, store->nodes.nodes, &wanted, &value);
-    if (result == 0 && value.mv_size >= MAP_STORE_CHECKED_NODE_BYTES_MIN && store->checked.round != 0) {
-        struct map_store_checked_node *known =
-            &store->checked.nodes[(uintptr_t)value.mv_data % MAP_STORE_CHECKED_NODES];
-        *was_checked = known->place == value.mv_data && known->round == store->checked.round;
-        if (*was_checked) {
-            *node = map_node_read(value.mv_data, value.mv_size);
-            return true;
-        }
-        *known =
-            (struct map_store_checked_node){value.mv_data, store->checked.round}; /* or the store breaks */
-    }
     if (result == 0 && !map_node_decode(key->bytes, MAP_NODE_KEY_BYTES, value.mv_data, value.mv_size, node)) {
         map_store_break(store,
                         "%s: a node of a collection is damaged (wrong checksum). " STORAGE_DAMAGED_ADVICE,
                         store->directory);
         return false;
     }
-    if (result != 0 && result != MDB_NOTFOUND) {
+    if (result == 0) {
+        *known = (struct map_store_checked_node){store->checked.round, *key, *node};
+    } else if (result != MDB_NOTFOUND) {
         map_store_break_lmdb(store, result, "reading a node of a collection");
     }
     return result == 0;

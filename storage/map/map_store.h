@@ -73,13 +73,14 @@ struct map_store_part {
     uint64_t expiring_count; /* keys in `expiry` */
 };
 
-/* Large nodes whose hashes were found right since map_begin_lookups(), by their places in LMDB's memory. */
-enum { MAP_STORE_CHECKED_NODES = 1021, MAP_STORE_CHECKED_NODE_BYTES_MIN = 4096 };
+/* Nodes that were found since map_begin_lookups(), and whose hashes were right. */
+enum { MAP_STORE_CHECKED_NODES = 2048 };
 struct map_store_checked {
     uint64_t round; /* 0: none has begun */
     struct map_store_checked_node {
-        const void *place;
         uint64_t round;
+        struct map_node_key key;
+        struct map_node node;
     } nodes[MAP_STORE_CHECKED_NODES];
 };
 
@@ -126,9 +127,9 @@ void map_store_break(struct map_store *store, const char *format, ...) __attribu
 
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
                     enum map_store_check check, struct map_record *record);
-/* Its hash is checked, unless it is among store->checked: then *was_checked is set. */
-bool map_store_find_node(struct map_store *store, const struct map_node_key *key, struct map_node *node,
-                         bool *was_checked);
+/* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of the key. */
+bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
+                         struct map_node *node, bool *was_checked);
 
 /* All records on a page in LMDB, without those that are damaged or have large values. `place` is any on it.
  * None, if it is no page of `data`. Returns how many; they are borrowed. */

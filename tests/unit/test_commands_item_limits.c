@@ -1,4 +1,5 @@
 /* test_commands_item_limits.c: lookups take time, also those that find nothing. */
+#include "map_internal.h"
 #include "types_testing.h"
 
 #include <stdio.h>
@@ -39,20 +40,36 @@ static void test_lookups_beside_large_elements_are_limited(void **state)
     expect(*state, "EXISTS to", ":0\r\n");
 }
 
+static void write_checkpoint(struct map *map)
+{
+    struct storage_error error = {{0}};
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    assert_int_equal(map_checkpoint_write(checkpoint, &error), STORAGE_OK);
+    map_checkpoint_finish(map, checkpoint);
+}
+
 /* A write cannot be refused half way. Its work says how many bytes were checked. */
 static void test_a_write_checks_a_large_node_on_the_disk_once(void **state)
 {
     struct commands_testing *testing = *state;
-    struct storage_error error = {{0}};
     add_large_member(testing, "large");
-    struct map_checkpoint *checkpoint = map_freeze(testing->map);
-    assert_int_equal(map_checkpoint_write(checkpoint, &error), STORAGE_OK);
-    map_checkpoint_finish(testing->map, checkpoint);
+    write_checkpoint(testing->map);
     for (int i = 0; i < 2; i++) { /* the next command checks it again */
         const uint64_t before = map_work_bytes(testing->map);
         assert_string_equal(types_run_many(testing, "SREM", "large", "#", 0, 100), ":0\r\n");
         assert_in_range(map_work_bytes(testing->map) - before, MAP_VALUE_BYTES_MAX, 2 * MAP_VALUE_BYTES_MAX);
     }
+}
+
+static void test_many_lookups_share_the_nodes_that_they_read_from_the_disk(void **state)
+{
+    enum { COUNT = 20000 };
+    struct commands_testing *testing = *state;
+    assert_string_equal(types_run_many(testing, "SADD", "s", "member:#", 0, COUNT), ":20000\r\n");
+    write_checkpoint(testing->map);
+    const uint64_t before = testing->map->store->lookups_total;
+    assert_null(strstr(types_run_many(testing, "SMISMEMBER", "s", "member:#", 0, COUNT), ":0"));
+    assert_in_range(testing->map->store->lookups_total - before, 1, COUNT / 2); /* three levels each */
 }
 
 static void count_pause(void *count)
@@ -90,6 +107,7 @@ int main(void)
         commands_test(test_a_read_names_a_limited_number_of_elements),
         commands_test(test_lookups_beside_large_elements_are_limited),
         commands_test(test_a_write_checks_a_large_node_on_the_disk_once),
+        commands_test(test_many_lookups_share_the_nodes_that_they_read_from_the_disk),
         commands_test(test_a_write_that_finds_nothing_counts_its_work_and_pauses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
