@@ -108,21 +108,19 @@ void field_times_set(struct collection *it, struct argument field, uint64_t due_
     (void)collection_put_in(&it->members, &(struct item){.a = make_key(it, BY_TIME, due_ms, field)});
 }
 
-void field_times_remove_due(struct collection *it, uint64_t count_max)
+bool field_times_remove_due(struct collection *it)
 {
+    const uint64_t before = it->due_count;
     struct byte_buffer copy = {0};
     struct argument field = {0};
     uint64_t due_ms;
-    for (; count_max > 0 && it->due_count > 0 && read_by_time(it, 0, &due_ms, &field); count_max--) {
-        const uint64_t before = it->due_count;
-        byte_buffer_consume(&copy, byte_buffer_size(&copy));
-        byte_buffer_append(&copy, field.bytes, field.size);
-        field_times_clear(it, (struct argument){byte_buffer_front(&copy), field.size});
-        if (it->due_count == before) {
-            (void)tree_nodes_damaged(&it->nodes);
-        }
+    if (before == 0 || !read_by_time(it, 0, &due_ms, &field)) {
+        return false;
     }
+    byte_buffer_append(&copy, field.bytes, field.size);
+    field_times_clear(it, (struct argument){byte_buffer_front(&copy), field.size});
     byte_buffer_deinit(&copy);
+    return it->due_count < before || tree_nodes_damaged(&it->nodes);
 }
 
 /* ---- the root ---- */

@@ -20,8 +20,8 @@
 uint64_t field_times_get(struct collection *it, struct argument field);
 /* A time after now for a field that is there, or 0 for any field. collection_put() keeps a time. */
 void field_times_set(struct collection *it, struct argument field, uint64_t due_ms);
-/* The earliest first. */
-void field_times_remove_due(struct collection *it, uint64_t count_max);
+/* The earliest one. False: none is due. */
+bool field_times_remove_due(struct collection *it);
 
 /* ---- the root of such a hash: it goes on with these, 8 bytes each ---- */
 

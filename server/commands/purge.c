@@ -5,12 +5,20 @@
 #include "key_access.h"
 #include "open_key.h"
 
-enum { FIELDS_PER_STEP = 16 };
+enum {
+    FIELDS_PER_STEP = 16,
+    LARGE_NODE_BYTES_MAX = 32 << 20, /* that one purge reads; all nodes count them alike */
+};
 
 struct purge {
     struct command_context *context;
     uint32_t spared;
 };
+
+static bool has_time_left(const struct command_context *context)
+{
+    return context->items.large_node_bytes < LARGE_NODE_BYTES_MAX;
+}
 
 static void remove_fields(struct command_context *context, const struct argument *key,
                           const struct map_value *value)
@@ -20,7 +28,8 @@ static void remove_fields(struct command_context *context, const struct argument
     byte_buffer_append(&copy, key->bytes, key->size);
     const struct argument name = {byte_buffer_front(&copy), key->size};
     open_key_begin_found(&open, context, &name, value);
-    field_times_remove_due(&open.it, FIELDS_PER_STEP);
+    for (int i = 0; i < FIELDS_PER_STEP && has_time_left(context) && field_times_remove_due(&open.it); i++) {
+    }
     open_key_save_as(&open, "hexpired");
     open_key_end(&open);
     byte_buffer_deinit(&copy);
@@ -47,7 +56,12 @@ static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, s
     }
     struct command_context context = *purge->context;
     context.database = (uint8_t)database;
-    (is_spared ? remove_fields : key_tell_expiry)(&context, &key, value);
+    if (!is_spared) {
+        key_tell_expiry(&context, &key, value);
+    } else if (has_time_left(&context)) { /* otherwise the remaining steps come to this key, too */
+        remove_fields(&context, &key, value);
+        purge->context->items = context.items;
+    }
     purge->spared += is_spared ? 1 : 0;
     return is_spared;
 }

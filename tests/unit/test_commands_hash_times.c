@@ -91,6 +91,34 @@ static void the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field(void *
     assert_int_equal(purge(testing), 2);
 }
 
+static void a_purge_of_large_fields_ends_early_and_the_next_ones_go_on(void **state)
+{
+    enum { FIELDS = 60, VALUE_BYTES = 2 << 20 };
+    struct commands_testing *testing = *state;
+    uint8_t *value = calloc(VALUE_BYTES, 1);
+    char line[64];
+    uint64_t due_ms;
+    expect(testing, "HSET h stays 1", ":1\r\n");
+    for (int i = 0; i < FIELDS; i++) {
+        const char name[] = {(char)('a' + i / 10), (char)('a' + i % 10), '\0'};
+        const struct argument arguments[] = {{(const uint8_t *)"HSET", 4},
+                                             {(const uint8_t *)"h", 1},
+                                             {(const uint8_t *)name, 2},
+                                             {value, VALUE_BYTES}};
+        assert_string_equal(commands_run_arguments(testing, arguments, 4), ":1\r\n");
+        (void)snprintf(line, sizeof line, "HPEXPIRE h 10 FIELDS 1 %s", name);
+        expect(testing, line, "*1\r\n:1\r\n");
+    }
+    free(value);
+    testing->log_time_ms += 10;
+    for (int purges = 0; map_next_expiry(testing->map, &due_ms); purges++) {
+        const uint64_t before = map_work_bytes(testing->map);
+        assert_true(purges < FIELDS && purge(testing) == 0);
+        assert_in_range(map_work_bytes(testing->map) - before, 1, 48 << 20);
+    }
+    expect(testing, "HKEYS h", "*1\r\n$5\r\nstays\r\n");
+}
+
 static void a_read_waits_for_the_log_when_a_field_is_due_by_the_clock(void **state)
 {
     struct commands_testing *testing = *state;
@@ -206,6 +234,7 @@ int main(void)
         commands_test(the_key_has_an_expiry_of_its_own_and_ends_with_its_last_field),
         commands_test(a_read_waits_for_the_log_when_a_field_is_due_by_the_clock),
         commands_test(times_travel_with_a_dump),
+        commands_test(a_purge_of_large_fields_ends_early_and_the_next_ones_go_on),
         commands_test(random_changes_agree_with_a_model_whenever_the_purge_comes),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -77,6 +77,35 @@ static void count_pause(void *count)
     ++*(uint32_t *)count;
 }
 
+static void test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_limit(void **state)
+{
+    enum { COUNT = 80 }; /* more than 64 MiB stay, so nothing is made anew */
+    struct commands_testing *testing = *state;
+    uint8_t *element = calloc(MAP_VALUE_BYTES_MAX, 1);
+    const struct argument key = {(const uint8_t *)"l", 1};
+    const struct argument push[] = {{(const uint8_t *)"RPUSH", 5}, key, {element, MAP_VALUE_BYTES_MAX}};
+    for (int i = 0; i < COUNT; i++) {
+        assert_int_equal(commands_run_arguments(testing, push, 3)[0], ':');
+    }
+    free(element);
+    expect_refusal(commands_run(testing, "LTRIM l 65 -1"), "512 MiB");
+    expect_refusal(commands_run(testing, "LTRIM l 33 46"), "512 MiB");
+    expect(testing, "LLEN l", ":80\r\n");
+    const struct argument trim[] = {{0}, key, {(const uint8_t *)"30", 2}, {(const uint8_t *)"-1", 2}};
+    uint32_t pauses = 0;
+    map_begin_entry(testing->map, ++testing->index, map_get_meta(testing->map)->applied_term, 0);
+    command_run(&(struct command_context){.command = command_find((const uint8_t *)"ltrim", 5),
+                                          .arguments = trim,
+                                          .arguments_count = 4,
+                                          .reply = &(struct reply){.protocol = 2},
+                                          .map = testing->map,
+                                          .maybe_pause = count_pause,
+                                          .pause_context = &pauses});
+    map_end_entry(testing->map, 1);
+    assert_true(pauses > 50); /* it measures them, and removes them */
+    expect(testing, "LLEN l", ":50\r\n");
+}
+
 /* A node pauses when the map's work says so. A small collection is not read from the map again. */
 static void test_a_write_that_finds_nothing_counts_its_work_and_pauses(void **state)
 {
@@ -108,6 +137,7 @@ int main(void)
         commands_test(test_lookups_beside_large_elements_are_limited),
         commands_test(test_a_write_checks_a_large_node_on_the_disk_once),
         commands_test(test_many_lookups_share_the_nodes_that_they_read_from_the_disk),
+        commands_test(test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_limit),
         commands_test(test_a_write_that_finds_nothing_counts_its_work_and_pauses),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

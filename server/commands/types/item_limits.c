@@ -64,3 +64,10 @@ bool items_may_remove(struct command_context *context, uint64_t count)
                    "ERR the command would remove more than 250000 elements, or 4000000 of a list: "
                    "remove them in parts");
 }
+
+bool items_may_remove_bytes(struct command_context *context, uint64_t bytes)
+{
+    _Static_assert(ITEMS_REMOVED_BYTES_MAX == 512 << 20, "as the text says");
+    return may_add(context, &(uint64_t){0}, bytes, ITEMS_REMOVED_BYTES_MAX,
+                   "ERR the command would remove more than 512 MiB of elements: remove them in parts");
+}

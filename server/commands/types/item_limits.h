@@ -20,6 +20,7 @@ enum {
     ITEMS_LARGE_NODE_BYTES_MAX = 1 << 30,
     ITEMS_WRITTEN_MAX = 500000,
     ITEMS_REMOVED_MAX = 250000,
+    ITEMS_REMOVED_BYTES_MAX = 512 << 20,
     ITEMS_OF_LIST_PER_REMOVED = 16, /* neighbours in a list go together */
 };
 
@@ -36,5 +37,7 @@ bool items_may_read(struct command_context *context, uint64_t bytes);
 bool items_may_write(struct command_context *context, uint64_t count);
 /* Elements that it removes one by one, other than those in its arguments. */
 bool items_may_remove(struct command_context *context, uint64_t count);
+/* All bytes of the ranges that it removes, which it has to read. They are not added up. */
+bool items_may_remove_bytes(struct command_context *context, uint64_t bytes);
 
 #endif

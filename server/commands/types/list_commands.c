@@ -111,20 +111,6 @@ void command_lrange(struct command_context *context)
     }
 }
 
-/* For one of several ranges. The caller has asked for the limits, since no refusal may follow a change. */
-static void remove_in_pieces(struct open_key *open, struct range range)
-{
-    enum { PIECE_ITEMS = 4096 };
-    while (range.count > 0 && !collection_is_damaged(&open->it)) {
-        const uint64_t half = open_key_count(open) / 2; /* with more, all that stays would be copied */
-        const uint64_t most = half == 0 ? 1 : half < PIECE_ITEMS ? half : PIECE_ITEMS;
-        const uint64_t piece = range.count < most ? range.count : most;
-        collection_remove_range(&open->it, range.first, piece);
-        range.count -= piece;
-        open_key_maybe_pause(open);
-    }
-}
-
 /* A new list of the range takes the key's place. */
 static void keep_copy(struct open_key *open, struct range kept)
 {
@@ -144,15 +130,18 @@ static void keep_copy(struct open_key *open, struct range kept)
 static void trim(struct open_key *open, struct range kept)
 {
     const uint64_t end = kept.first + kept.count, all = open_key_count(open), removed = all - kept.count;
+    uint64_t bytes = 0;
     if (kept.first == 0 || end == all) {
         if (open_key_remove_range(open, kept.first == 0 ? end : 0, removed)) {
             open_key_save_as(open, "ltrim");
         }
     } else if (removed / ITEMS_OF_LIST_PER_REMOVED > ITEMS_REMOVED_MAX && kept.count <= ITEMS_WRITTEN_MAX) {
         keep_copy(open, kept);
-    } else if (items_may_remove(open->context, removed / ITEMS_OF_LIST_PER_REMOVED)) {
-        remove_in_pieces(open, (struct range){end, all - end});
-        remove_in_pieces(open, (struct range){0, kept.first});
+    } else if (items_may_remove(open->context, removed / ITEMS_OF_LIST_PER_REMOVED) &&
+               open_key_may_remove_bytes(open, 0, kept.first, &bytes) &&
+               open_key_may_remove_bytes(open, end, all - end, &bytes)) {
+        open_key_remove_in_pieces(open, end, all - end);
+        open_key_remove_in_pieces(open, 0, kept.first);
         open_key_save_as(open, "ltrim");
     }
 }
@@ -268,7 +257,8 @@ void command_lrem(struct command_context *context)
     const size_t count = byte_buffer_size(&room) / sizeof *ranges;
     if (count > 0 && items_may_remove(context, count + (found - count) / ITEMS_OF_LIST_PER_REMOVED)) {
         for (size_t i = 0; i < count; i++) { /* the last one first, so that the others stay where they are */
-            remove_in_pieces(&open, ranges[search.backwards ? i : count - 1 - i]);
+            const struct range range = ranges[search.backwards ? i : count - 1 - i];
+            open_key_remove_in_pieces(&open, range.first, range.count);
         }
         open_key_save_as(&open, "lrem");
     }

@@ -17,6 +17,7 @@ _Static_assert((int)COLLECTION_HASH == MAP_VALUE_HASH && (int)COLLECTION_LIST ==
 
 enum {
     PIECE_ITEMS = 4096,           /* between two pauses */
+    PIECE_BYTES = 4 << 20,        /* ... of a range that is removed */
     FEW_ITEMS = 4,                /* are put one by one */
     SORTED_ITEM_WORK_BYTES = 256, /* in map_work_bytes(): of one among many that are put */
 };
@@ -238,14 +239,46 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
     return added;
 }
 
-/* Adds the bytes of a range, until they are too many. */
-static void add_bytes(struct open_key *open, uint64_t first, uint64_t end, uint64_t *bytes)
+/* Returns the bytes of a range. *count is lowered to where they are more than `bytes_max`. */
+static uint64_t measure(struct open_key *open, uint64_t first, uint64_t *count, uint64_t bytes_max)
 {
     struct collection_walk walk;
     struct item item;
+    uint64_t passed = 0, bytes = 0;
     collection_walk_begin(&walk, &open->it, first, false);
-    for (; first < end && *bytes <= ITEMS_BYTES_MAX && collection_walk_next(&walk, &item); first++) {
-        *bytes += item.a.size + item.b.size;
+    for (; passed < *count && bytes <= bytes_max && collection_walk_next(&walk, &item); passed++) {
+        bytes += item.a.size + item.b.size;
+    }
+    *count = passed;
+    return bytes;
+}
+
+bool open_key_may_remove_bytes(struct open_key *open, uint64_t first, uint64_t count, uint64_t *bytes)
+{
+    if (open->it.items.bytes <= ITEMS_REMOVED_BYTES_MAX || count <= FEW_ITEMS) {
+        return true;
+    }
+    while (count > 0 && items_may_remove_bytes(open->context, *bytes) && !collection_is_damaged(&open->it)) {
+        uint64_t piece = piece_of(count);
+        *bytes += measure(open, first, &piece, PIECE_BYTES);
+        first += piece;
+        count -= piece;
+        open_key_maybe_pause(open);
+    }
+    return items_may_remove_bytes(open->context, *bytes);
+}
+
+void open_key_remove_in_pieces(struct open_key *open, uint64_t first, uint64_t count)
+{
+    while (count > 0 && !collection_is_damaged(&open->it)) {
+        const uint64_t half = open_key_count(open) / 2; /* with more, it would be made anew */
+        uint64_t piece = half == 0 ? 1 : piece_of(count < half ? count : half);
+        if (piece > FEW_ITEMS && open->it.items.bytes > PIECE_BYTES) {
+            (void)measure(open, first, &piece, PIECE_BYTES);
+        }
+        collection_remove_range(&open->it, first, piece);
+        count -= piece;
+        open_key_maybe_pause(open);
     }
 }
 
@@ -257,8 +290,8 @@ static bool is_made_anew(struct open_key *open, uint64_t first, uint64_t count, 
     if (count <= staying || staying > STAYING_MAX) {
         return false;
     }
-    add_bytes(open, 0, first, bytes);
-    add_bytes(open, first + count, all, bytes);
+    *bytes = measure(open, 0, &(uint64_t){first}, ITEMS_BYTES_MAX) +
+             measure(open, first + count, &(uint64_t){staying - first}, ITEMS_BYTES_MAX);
     return *bytes <= ITEMS_BYTES_MAX;
 }
 
@@ -275,16 +308,11 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
         return true;
     }
     const bool is_list = open->it.type == COLLECTION_LIST;
-    if (!items_may_remove(context, is_list ? count / ITEMS_OF_LIST_PER_REMOVED : count)) {
+    if (!items_may_remove(context, is_list ? count / ITEMS_OF_LIST_PER_REMOVED : count) ||
+        !open_key_may_remove_bytes(open, first, count, &(uint64_t){0})) {
         return false;
     }
-    while (count > 0 && !collection_is_damaged(&open->it)) {
-        const uint64_t half = open_key_count(open) / 2; /* with more, it would be made anew */
-        const size_t piece = piece_of(count < half ? count : half);
-        collection_remove_range(&open->it, first, piece);
-        count -= piece;
-        open_key_maybe_pause(open);
-    }
+    open_key_remove_in_pieces(open, first, count);
     return true;
 }
 

@@ -61,6 +61,9 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
 void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count);
 /* Removes a range of positions, with pauses. False: it is beyond the limits (item_limits.h). */
 bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count);
+/* Its two steps, for who removes several ranges: no refusal may follow a change. *bytes adds them up. */
+bool open_key_may_remove_bytes(struct open_key *open, uint64_t first, uint64_t count, uint64_t *bytes);
+void open_key_remove_in_pieces(struct open_key *open, uint64_t first, uint64_t count);
 /* collection_find(), for one of many lookups without a pause. False also if they are beyond the limits. */
 bool open_key_look_up(struct open_key *open, struct argument member, struct item *found);
 /* Before a walk over so many items, which passes fields that have expired, too. False: beyond the limits. */
