@@ -15,6 +15,7 @@
 
 #include "command_functions.h"
 #include "command_text.h"
+#include "map_copy_cost.h"
 #include "script_call.h"
 
 #include <stdio.h>
@@ -102,6 +103,25 @@ static const char *refuse_publish(const struct replica *replica, struct command_
     return versions_refuse_command(replica, &call, buffer);
 }
 
+/* Each command has its limits, but a loop of them would take any memory, on all nodes. This is asked before
+ * those that make more than their arguments have. */
+static const char *find_excess(const struct scripting *scripting, const struct command_call *call)
+{
+    enum { DRAFT_BYTES_MAX = 256 << 20 };
+    const struct command *command = call->command;
+    if (script_output_size(&scripting->writes) + command_call_size(call) > SCRIPT_OUTPUT_BYTES_MAX) {
+        return ERROR_SCRIPT_OUTPUT;
+    }
+    const bool makes_more =
+        command->value_bytes != NULL ||
+        (command->flags & (COMMAND_COPIES | COMMAND_COLLECTION | COMMAND_TAKES_TURNS)) != 0;
+    return makes_more &&
+                   map_draft_bytes(scripting->replica->map) > scripting->draft_bytes_before + DRAFT_BYTES_MAX
+               ? "ERR The script's changes take more than 256 MiB of memory. Nothing of it was carried out. "
+                 "Let it do less at a time."
+               : NULL;
+}
+
 /* Why the script may not call it now; NULL: it may. */
 static const char *find_refusal(struct scripting *scripting, const struct command_call *call,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
@@ -128,10 +148,8 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     if ((flags & COMMAND_GROWS) != 0) {
         refusal = refuse_growth(scripting);
     }
-    const size_t bytes = script_output_size(&scripting->writes) + command_call_size(call);
-    if (refusal == NULL && bytes > SCRIPT_OUTPUT_BYTES_MAX) {
-        scripting->is_too_large = true;
-        refusal = ERROR_SCRIPT_OUTPUT;
+    if (refusal == NULL && (refusal = find_excess(scripting, call)) != NULL) {
+        scripting->excess = refusal;
     }
     return refusal;
 }
@@ -277,7 +295,9 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     scripting->replica = replica;
     scripting->client = client;
     scripting->was_stopped = scripting->has_written = scripting->is_once = false;
-    scripting->is_too_large = scripting->is_over_maxmemory = scripting->changes_users = false;
+    scripting->excess = NULL;
+    scripting->draft_bytes_before = map_draft_bytes(replica->map);
+    scripting->is_over_maxmemory = scripting->changes_users = false;
     script_output_clear(&scripting->writes);
 }
 

@@ -13,6 +13,7 @@
 #include "copy_weight.h"
 #include "replica_state.h"
 
+#include "map_copy_cost.h"
 #include "transaction_walk.h"
 
 /* The round's entry has as much as an entry takes. */
@@ -20,7 +21,8 @@ static bool is_entry_full(const struct replica *replica)
 {
     const struct batch *batch = replica->batches->unsealed.first;
     return batch_has_scripts(replica) &&
-           (batch->payload->size >= replica->options.entry_bytes_max || batch->weight >= WEIGHT_OF_ENTRY_MAX);
+           (batch->payload->size >= replica->options.entry_bytes_max ||
+            batch->weight >= WEIGHT_OF_ENTRY_MAX || map_draft_bytes(replica->map) >= WEIGHT_OF_ENTRY_MAX);
 }
 
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)

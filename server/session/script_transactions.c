@@ -78,7 +78,10 @@ static const char *run_next(struct scripting *scripting, const struct transactio
                    : "ERR The transaction ran for too long and was stopped. Nothing of it was carried out. "
                      "Let it do less at a time, or raise script-timeout.";
     }
-    if (scripting->is_too_large || script_output_size(&scripting->transaction) > SCRIPT_OUTPUT_BYTES_MAX) {
+    if (scripting->excess != NULL) {
+        return scripting->excess;
+    }
+    if (script_output_size(&scripting->transaction) > SCRIPT_OUTPUT_BYTES_MAX) {
         return "ERR The transaction's scripts wrote and answered more than 22 MiB. Nothing of it was carried "
                "out. Let it do less at a time.";
     }

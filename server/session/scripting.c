@@ -210,9 +210,9 @@ static void limit_script(struct scripting *scripting, struct byte_buffer *answer
 {
     const size_t bytes = script_output_size(&scripting->writes) + byte_buffer_size(answer);
     const char *error = NULL;
-    if (scripting->is_too_large) {
+    if (scripting->excess != NULL) {
         scripting->was_stopped = true;
-        error = ERROR_SCRIPT_OUTPUT;
+        error = scripting->excess;
     } else if (bytes > SCRIPT_OUTPUT_BYTES_MAX) {
         error = "ERR The script's reply is too large: 22 MiB are possible, with what it wrote. That is "
                 "carried out.";

@@ -86,9 +86,10 @@ struct scripting {
     struct selection script_selection; /* of the script */
     bool has_written;                  /* into the draft */
     bool was_stopped;                  /* nothing of it is kept */
-    bool is_too_large;                 /* it wrote more than the log takes */
-    bool is_over_maxmemory;            /* and so a script was refused before it ran */
-    uint32_t script_flags;             /* of the one that runs */
+    const char *excess; /* the error of one that wrote more than the log or the memory takes; or NULL */
+    uint64_t draft_bytes_before; /* of other scripts */
+    bool is_over_maxmemory;      /* and so a script was refused before it ran */
+    uint32_t script_flags;       /* of the one that runs */
     bool changes_users;
     char call_error[64]; /* the last one that a command answered */
     bool is_once;        /* its answer will be a part of the map, and is not in the draft */

@@ -17,6 +17,15 @@ uint64_t map_large_values_bytes(const struct map *map)
     return bytes;
 }
 
+uint64_t map_draft_bytes(const struct map *map)
+{
+    uint64_t bytes = 0;
+    for (unsigned i = 0; i < map->used_count; i++) {
+        bytes += map->used[i]->draft == NULL ? 0 : write_buffer_filled_bytes(map->used[i]->draft);
+    }
+    return bytes;
+}
+
 static bool find_size(struct map *map, const struct map_part *part, const struct map_name *name,
                       bool may_wait, bool with_nodes, uint64_t *bytes)
 {

@@ -12,6 +12,9 @@
  * O(1). */
 uint64_t map_large_values_bytes(const struct map *map);
 
+/* Memory that the draft takes. */
+uint64_t map_draft_bytes(const struct map *map);
+
 /* Bytes of this key's value that a change copies into the active table: 0 if it is there already, or if there
  * is no such key. Of a tree only the root counts. False: only the disk knows, and `may_wait` is false. */
 bool map_copy_cost(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool may_wait,

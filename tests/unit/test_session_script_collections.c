@@ -54,6 +54,29 @@ static void test_a_script_sees_that_a_write_before_it_is_beyond_the_limits(void 
     cluster_destroy(cluster);
 }
 
+#define COPIES(count) "EVAL \"for i = 1, " #count " do redis.pcall('COPY', 'l', i) end return 1\" 0"
+
+static void test_a_loop_of_copies_ends_before_it_takes_the_memory(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 5);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
+    cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'l', string.rep('x', 8000000))\" 0",
+                        ":1");
+    cluster_tell_leader(cluster, COPIES(100), "-ERR The script's changes take more than 256 MiB");
+    cluster_send_lines(
+        client, (const char *const[]){
+                    "MULTI", COPIES(20),
+                    "EVAL \"for i = 21, 40 do redis.pcall('SETRANGE', i, 8000000, 'x') end\" 0", NULL});
+    cluster_expect(client, "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
+    cluster_send(client, "EXEC");
+    cluster_expect_prefix(client, "-ERR The script's changes take more than 256 MiB");
+    cluster_tell_leader(cluster, "DBSIZE", ":1");
+    cluster_tell_leader(cluster, COPIES(2), ":1");
+    cluster_tell_leader(cluster, "DBSIZE", ":3");
+    cluster_destroy(cluster);
+}
+
 /* Each look at the clock takes a millisecond. */
 static struct cluster_client *begin_slowly(struct cluster *cluster, const char *const *lines)
 {
@@ -137,6 +160,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_script_sees_that_a_write_before_it_is_beyond_the_limits),
+        cmocka_unit_test(test_a_loop_of_copies_ends_before_it_takes_the_memory),
         cmocka_unit_test(test_others_go_on_while_one_command_of_a_script_takes_long),
         cmocka_unit_test(test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script),
         cmocka_unit_test(test_a_watched_hash_has_changed_when_a_field_expires),
