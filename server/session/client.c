@@ -119,6 +119,16 @@ struct slot *client_push_slot(struct replica *replica, struct replica_client *cl
     return slot;
 }
 
+static void end_proposal(struct replica *replica, struct replica_client *client, const struct slot *slot)
+{
+    assert(client->proposed_count > 0);
+    client->proposed_count--;
+    if (slot->reach > 0) {
+        replica->sessions->reach_on_way -= slot->reach;
+        replica_wake(replica, WAKE_LOG_ROOM);
+    }
+}
+
 void client_count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
                        size_t bytes)
 {
@@ -196,8 +206,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         answer_times_end(replica, slot->command, slot->state == SLOT_PROPOSED, slot->arrived_ns);
     }
     if (slot->state == SLOT_PROPOSED) {
-        assert(client->proposed_count > 0);
-        client->proposed_count--;
+        end_proposal(replica, client, slot);
     } else if (slot->state == SLOT_READING) {
         assert(client->reading_count > 0);
         client->reading_count--;
@@ -279,7 +288,7 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
 {
     struct slot *slot = client_slot(client, number);
     if (slot->state == SLOT_PROPOSED) {
-        client->proposed_count--;
+        end_proposal(replica, client, slot);
     } else {
         assert(slot->state == SLOT_READING);
         client->reading_count--;
@@ -318,6 +327,7 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
         drop_encoded(slot);
     }
     client->proposed_count++;
+    replica->sessions->reach_on_way += slot->reach;
     client->proposed_term = raft_get_term(replica->raft);
 }
 

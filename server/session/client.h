@@ -46,6 +46,7 @@ struct slot {
     bool has_order;         /* the log is to tell of it: see audit.h */
     bool selects;           /* an EXEC with SELECT inside */
     bool needs_entry;       /* a write that changes something: see trials.c */
+    uint32_t reach;         /* of a long write, see long_writes.c; else 0 */
     uint32_t capitals;      /* in its name, as it was sent: see command_spell() */
     uint32_t judged;        /* its client's access.version when it was found to be allowed; 0: never */
     uint8_t *encoded;       /* as command_codec.h writes it, in `room` if it fits; NULL: none */
@@ -188,6 +189,7 @@ struct sessions {
     struct subscribers subscribers;
     bool output_is_overdue; /* it has looked once; the next time it cuts off clients that take nothing */
     bool anybody_throttled;
+    uint64_t reach_on_way;   /* of the slots that are proposed */
     uint64_t gathered_bytes; /* commands between MULTI and EXEC, of all clients */
     struct login_log login_log;
     struct held_logins *held_logins;

@@ -25,6 +25,7 @@
 #include "forwarding.h"
 #include "held_logins.h"
 #include "local_command.h"
+#include "long_writes.h"
 #include "map_preload.h"
 #include "membership_change.h"
 #include "monitors.h"
@@ -245,6 +246,10 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     }
     if (client->reading_count > 0 && request->number != client->first_slot) {
         return WAIT_ORDER;
+    }
+    if (long_writes_may_be_one(request->call.command) &&
+        long_writes_hold(client, request->number, &request->call)) {
+        return WAIT_ROOM;
     }
     if (!replica_leads(replica)) {
         /* Cluster clients send CONFIG SET to every node. */

@@ -1,7 +1,7 @@
 #!/usr/bin/python3
 """Hashes, lists, sets and sorted sets: their speed beside Redis and beside SET and GET, and what large ones cost others.
 
-    make build/kvd && tests/bench/collections_bench.py [--parts writes,reads,large] [--members 10000000]
+    make build/kvd && tests/bench/collections_bench.py [--parts writes,reads,large,long] [--members 10000000]
 
 A ratio is the median of the ratios within each round, with the smallest and the largest in brackets.
 """
@@ -152,7 +152,19 @@ def large(kvd: Kvd, _: Redis, options: argparse.Namespace) -> None:
         time.sleep(min(10, options.members / 1000000))
 
 
-PARTS = {"writes": writes, "reads": reads, "large": large}
+def long(kvd: Kvd, _: Redis, options: argparse.Namespace) -> None:
+    """Commands that are within the limits, and take long."""
+    count = max(1, options.members // 10)
+    fill(kvd, "SADD", "some", max(1, count // 10))
+    fill(kvd, "SADD", "many", count)
+    all_at_once(kvd, "SUNIONSTORE union some some")
+    with connect(kvd) as connection:
+        names = ["m:%012d" % number for number in range(0, count, 4)][:250000]
+        with bystander(kvd, "SMISMEMBER of %d names among %d" % (len(names), count)):
+            connection.command("SMISMEMBER", "many", *names)
+
+
+PARTS = {"writes": writes, "reads": reads, "large": large, "long": long}
 
 
 def main() -> int:

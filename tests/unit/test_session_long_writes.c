@@ -1,0 +1,104 @@
+/* test_session_long_writes.c: short writes pass long ones, and all long ones have their turn. */
+#include "replica_cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+
+#include <cmocka.h>
+
+enum { CLIENTS = 8 };
+
+/* `large` has 300 KB, `small` two members. */
+static struct cluster *create_with_sets(void)
+{
+    struct cluster *cluster = cluster_create_led(3, 1);
+    cluster_tell_leader(
+        cluster,
+        "EVAL \"for i = 1, 300 do redis.call('SADD', 'large', i .. string.rep('x', 1000)) end return 1\" 0",
+        ":1");
+    cluster_tell_leader(cluster, "SADD small a b", ":2");
+    cluster_assert_equal(cluster);
+    return cluster;
+}
+
+/* Each client stores a key of its own, and then another client removes all these. Returns how many it has
+ * found. */
+static long count_stored_before_a_short_write(struct cluster_node *node, const char *before,
+                                              const char *after, const char *reply)
+{
+    struct cluster_client *clients[CLIENTS], *other = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    char line[100];
+    cluster_tell_leader(node->cluster, "DEL 0 1 2 3 4 5 6 7", ":");
+    cluster_assert_equal(node->cluster);
+    for (int i = 0; i < CLIENTS; i++) {
+        clients[i] = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        (void)snprintf(line, sizeof line, "%s %d %s", before, i, after);
+        cluster_send(clients[i], line);
+    }
+    cluster_send(other, "DEL 0 1 2 3 4 5 6 7");
+    for (int i = 0; i < CLIENTS; i++) {
+        cluster_expect(clients[i], reply);
+    }
+    cluster_run(node->cluster, 50);
+    assert_int_equal(cluster_received(other)[0], ':');
+    return cluster_received(other)[1] - '0';
+}
+
+static void test_a_short_write_waits_for_one_long_write_only(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_sets();
+    struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
+    for (size_t i = 0; i < 2; i++) {
+        assert_int_equal(count_stored_before_a_short_write(nodes[i], "SUNIONSTORE", "large", ":300\r\n"), 1);
+        assert_int_equal(count_stored_before_a_short_write(nodes[i], "COPY large", "", ":1\r\n"), 1);
+        assert_int_equal(count_stored_before_a_short_write(nodes[i], "MULTI\r\nSINTERSTORE",
+                                                           "large large\r\nEXEC",
+                                                           "+OK\r\n+QUEUED\r\n*1\r\n:300\r\n"),
+                         1);
+    }
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+static void test_writes_that_copy_little_do_not_wait(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_sets();
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    cluster_tell_leader(cluster, "SADD large a", ":1");
+    cluster_tell_leader(cluster, "SETRANGE string 300000 x", ":");
+    assert_int_equal(count_stored_before_a_short_write(leader, "SUNIONSTORE", "small", ":2\r\n"), CLIENTS);
+    assert_int_equal(count_stored_before_a_short_write(leader, "SINTERSTORE", "large small", ":1\r\n"),
+                     CLIENTS);
+    assert_int_equal(count_stored_before_a_short_write(leader, "COPY string", "", ":1\r\n"), CLIENTS);
+    cluster_destroy(cluster);
+}
+
+static void test_a_long_write_that_is_lost_or_whose_client_goes_makes_room(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_sets();
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *gone = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    cluster_send(gone, "COPY large a");
+    cluster_settle(cluster);
+    cluster_disconnect(gone);
+    cluster_tell_leader(cluster, "COPY large b", ":1");
+    cluster_isolate(cluster, leader->id);
+    cluster_send_lines(client, (const char *const[]){"COPY large c", "COPY large d", NULL});
+    cluster_expect(client, ":1\r\n:1\r\n");
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_short_write_waits_for_one_long_write_only),
+        cmocka_unit_test(test_writes_that_copy_little_do_not_wait),
+        cmocka_unit_test(test_a_long_write_that_is_lost_or_whose_client_goes_makes_room),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
