@@ -63,13 +63,21 @@ static void test_a_write_checks_a_large_node_on_the_disk_once(void **state)
 
 static void test_many_lookups_share_the_nodes_that_they_read_from_the_disk(void **state)
 {
-    enum { COUNT = 20000 };
+    enum { COUNT = 100000 }; /* in more leaves than the map remembers */
     struct commands_testing *testing = *state;
-    assert_string_equal(types_run_many(testing, "SADD", "s", "member:#", 0, COUNT), ":20000\r\n");
+    char wanted[32];
+    assert_string_equal(types_run_many(testing, "HSET", "h", "field:# #", 0, COUNT), ":100000\r\n");
     write_checkpoint(testing->map);
     const uint64_t before = testing->map->store->lookups_total;
-    assert_null(strstr(types_run_many(testing, "SMISMEMBER", "s", "member:#", 0, COUNT), ":0"));
-    assert_in_range(testing->map->store->lookups_total - before, 1, COUNT / 2); /* three levels each */
+    const char *reply = strchr(types_run_many(testing, "HMGET", "h", "field:#", 0, COUNT + 1), '\n');
+    assert_in_range(testing->map->store->lookups_total - before, 1, COUNT / 10);
+    for (int i = 0; i < COUNT; i++) {
+        const size_t size = (size_t)snprintf(wanted, sizeof wanted, "\n%d\r\n", i);
+        reply = strchr(reply + 1, '\n');
+        assert_memory_equal(reply, wanted, size);
+        reply += size - 1;
+    }
+    assert_string_equal(reply, "\n$-1\r\n");
 }
 
 static void count_pause(void *count)

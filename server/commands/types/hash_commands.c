@@ -18,36 +18,23 @@ static bool open_hash(struct open_key *open, struct command_context *context)
 
 /* ---- reads ---- */
 
-static bool reply_value(struct open_key *open, struct argument field)
+static void tell_value(struct command_context *context, struct argument value)
 {
-    struct item item;
-    if (!open_key_look_up(open, field, &item)) {
-        reply_null(open->context->reply);
-        return true;
+    if (value.bytes == NULL) {
+        reply_null(context->reply);
+    } else if (items_may_read(context, value.size)) {
+        reply_bulk(context->reply, value.bytes, value.size);
     }
-    reply_bulk(open->context->reply, item.b.bytes, item.b.size);
-    return items_may_read(open->context, item.b.size);
 }
 
 void command_hget(struct command_context *context)
 {
-    struct open_key open;
-    if (open_hash(&open, context)) {
-        (void)reply_value(&open, context->arguments[2]);
-        open_key_end(&open);
-    }
+    named_items_tell_one(context, COLLECTION_HASH, tell_value);
 }
 
 void command_hmget(struct command_context *context)
 {
-    struct open_key open;
-    if (!open_hash(&open, context)) {
-        return;
-    }
-    reply_array(context->reply, context->arguments_count - 2);
-    for (uint32_t i = 2; i < context->arguments_count && reply_value(&open, context->arguments[i]); i++) {
-    }
-    open_key_end(&open);
+    named_items_tell(context, COLLECTION_HASH, tell_value);
 }
 
 static void reply_about_field(struct command_context *context, bool tells_size)

@@ -1,8 +1,8 @@
 /* named_items.c: see named_items.h. */
 #include "named_items.h"
 
-const struct item *named_items_read(const struct command_context *context, enum collection_type type,
-                                    struct byte_buffer *room, size_t *count)
+struct item *named_items_read(const struct command_context *context, enum collection_type type,
+                              struct byte_buffer *room, size_t *count)
 {
     const size_t step = type == COLLECTION_HASH ? 2 : 1;
     const struct argument *argument = &context->arguments[2];
@@ -37,6 +37,38 @@ void named_items_count(struct command_context *context, enum collection_type typ
     struct open_key open;
     if (open_key_begin(&open, context, &context->arguments[1], type)) {
         reply_integer(context->reply, (int64_t)open_key_count(&open));
+        open_key_end(&open);
+    }
+}
+
+void named_items_tell(struct command_context *context, enum collection_type type,
+                      void (*tell)(struct command_context *context, struct argument value))
+{
+    struct open_key open;
+    struct byte_buffer room = {0};
+    size_t count;
+    if (!open_key_begin(&open, context, &context->arguments[1], type)) {
+        return;
+    }
+    struct item *items = named_items_read(context, COLLECTION_SET, &room, &count); /* names alone */
+    if (open_key_look_up_all(&open, items, count)) {
+        reply_array(context->reply, count);
+    }
+    for (size_t i = 0; i < count && context->refusal == NULL; i++) {
+        tell(context, items[i].b);
+    }
+    byte_buffer_deinit(&room);
+    open_key_end(&open);
+}
+
+void named_items_tell_one(struct command_context *context, enum collection_type type,
+                          void (*tell)(struct command_context *context, struct argument value))
+{
+    struct open_key open;
+    struct item found;
+    if (open_key_begin(&open, context, &context->arguments[1], type)) {
+        tell(context,
+             open_key_look_up(&open, context->arguments[2], &found) ? found.b : (struct argument){0});
         open_key_end(&open);
     }
 }

@@ -6,12 +6,18 @@
 
 /* The arguments behind the key as items: field and value for a hash, otherwise one for each. `room` is for
  * them, and the caller releases it. */
-const struct item *named_items_read(const struct command_context *context, enum collection_type type,
-                                    struct byte_buffer *room, size_t *count);
+struct item *named_items_read(const struct command_context *context, enum collection_type type,
+                              struct byte_buffer *room, size_t *count);
 
 /* The whole of HDEL, SREM and ZREM. */
 void named_items_remove(struct command_context *context, enum collection_type type, const char *event);
 /* The whole of HLEN, LLEN, SCARD and ZCARD. */
 void named_items_count(struct command_context *context, enum collection_type type);
+/* HMGET, SMISMEMBER, ZMSCORE. tell() replies for one name; value.bytes is NULL if it is not there. */
+void named_items_tell(struct command_context *context, enum collection_type type,
+                      void (*tell)(struct command_context *context, struct argument value));
+/* HGET, SISMEMBER, ZSCORE: the same for one name, and without an array. */
+void named_items_tell_one(struct command_context *context, enum collection_type type,
+                          void (*tell)(struct command_context *context, struct argument value));
 
 #endif

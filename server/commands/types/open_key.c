@@ -191,14 +191,14 @@ void open_key_insert(struct open_key *open, uint64_t position, const struct item
     }
 }
 
-/* In groups by the first bits of their hashes, each in the order in which they came. Pieces of these change
- * different leaves, so that no leaf is written again and again. The caller frees them. */
-static struct item *group_by_hash(const struct open_key *open, const struct item *items, size_t count)
+/* The numbers of the items, in groups by the first bits of their hashes, each in the order in which they
+ * came. So those of one leaf are close to each other. The caller frees them. */
+static uint32_t *order_by_hash(const struct open_key *open, const struct item *items, size_t count)
 {
     enum { BITS = 12 };
     size_t begins[(1 << BITS) + 1] = {0};
     uint16_t *groups = storage_allocate(count * sizeof *groups);
-    struct item *grouped = storage_allocate(count * sizeof *grouped);
+    uint32_t *order = storage_allocate(count * sizeof *order);
     for (size_t i = 0; i < count; i++) {
         const uint64_t hash = storage_hash_key(open->home.hash_seed, items[i].a.bytes, items[i].a.size);
         groups[i] = (uint16_t)(hash >> (64 - BITS));
@@ -208,9 +208,22 @@ static struct item *group_by_hash(const struct open_key *open, const struct item
         begins[group + 1] += begins[group];
     }
     for (size_t i = 0; i < count; i++) {
-        grouped[begins[groups[i]]++] = items[i];
+        order[begins[groups[i]]++] = (uint32_t)i;
     }
     free(groups);
+    return order;
+}
+
+/* Pieces of these change different leaves, so that no leaf is written again and again. The caller frees
+ * them. */
+static struct item *group_by_hash(const struct open_key *open, const struct item *items, size_t count)
+{
+    uint32_t *order = order_by_hash(open, items, count);
+    struct item *grouped = storage_allocate(count * sizeof *grouped);
+    for (size_t i = 0; i < count; i++) {
+        grouped[i] = items[order[i]];
+    }
+    free(order);
     return grouped;
 }
 
@@ -319,6 +332,20 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
 bool open_key_look_up(struct open_key *open, struct argument member, struct item *found)
 {
     return items_may_look_up(open->context, 1) && collection_find(&open->it, member, found);
+}
+
+bool open_key_look_up_all(struct open_key *open, struct item *items, size_t count)
+{
+    if (!items_may_look_up(open->context, count)) {
+        return false;
+    }
+    uint32_t *order = count > PIECE_ITEMS ? order_by_hash(open, items, count) : NULL;
+    for (size_t i = 0; i < count && items_may_go_on(open->context); i++) {
+        struct item *item = &items[order != NULL ? order[i] : i], found;
+        item->b = collection_find(&open->it, item->a, &found) ? found.b : (struct argument){0};
+    }
+    free(order);
+    return open->context->refusal == NULL;
 }
 
 bool open_key_may_walk(struct open_key *open, uint64_t count)

@@ -17,29 +17,19 @@ static bool open_set(struct open_key *open, struct command_context *context, uin
 
 /* ---- reads ---- */
 
-static void reply_memberships(struct command_context *context)
+static void tell_membership(struct command_context *context, struct argument value)
 {
-    struct open_key open;
-    struct item item;
-    if (!open_set(&open, context, 1)) {
-        return;
-    }
-    for (uint32_t i = 2; i < context->arguments_count; i++) {
-        const bool is_there = open_key_look_up(&open, context->arguments[i], &item);
-        reply_integer(context->reply, is_there ? 1 : 0);
-    }
-    open_key_end(&open);
+    reply_integer(context->reply, value.bytes != NULL ? 1 : 0);
 }
 
 void command_sismember(struct command_context *context)
 {
-    reply_memberships(context);
+    named_items_tell_one(context, COLLECTION_SET, tell_membership);
 }
 
 void command_smismember(struct command_context *context)
 {
-    reply_array(context->reply, context->arguments_count - 2);
-    reply_memberships(context);
+    named_items_tell(context, COLLECTION_SET, tell_membership);
 }
 
 static bool reply_members(struct open_key *open)

@@ -6,32 +6,23 @@
 #include "item_scan.h"
 #include "named_items.h"
 
-static void reply_scores(struct command_context *context)
+static void tell_score(struct command_context *context, struct argument score)
 {
-    struct open_key open;
-    struct item item;
-    if (!open_key_begin(&open, context, &context->arguments[1], COLLECTION_SORTED_SET)) {
-        return;
+    if (score.bytes == NULL) {
+        reply_null(context->reply);
+    } else {
+        reply_double(context->reply, score_read(score.bytes));
     }
-    for (uint32_t i = 2; i < context->arguments_count; i++) {
-        if (open_key_look_up(&open, context->arguments[i], &item)) {
-            reply_double(context->reply, score_read(item.b.bytes));
-        } else {
-            reply_null(context->reply);
-        }
-    }
-    open_key_end(&open);
 }
 
 void command_zscore(struct command_context *context)
 {
-    reply_scores(context);
+    named_items_tell_one(context, COLLECTION_SORTED_SET, tell_score);
 }
 
 void command_zmscore(struct command_context *context)
 {
-    reply_array(context->reply, context->arguments_count - 2);
-    reply_scores(context);
+    named_items_tell(context, COLLECTION_SORTED_SET, tell_score);
 }
 
 static void reply_found_rank(struct open_key *open, const struct item *item, bool backwards, bool with_score)
