@@ -1,7 +1,11 @@
 /* sim_entries.c: see sim_entries.h. */
 #include "sim_entries.h"
 
+#include "sim_check.h"
 #include "sim_members.h"
+
+#include "entry_codec.h"
+#include "transaction_walk.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -78,4 +82,39 @@ const struct raft_entry *sim_entries_find(struct sim *sim, struct raft_entry_id 
 {
     const struct content *content = find(sim->entries, id);
     return content == NULL ? NULL : &content->entry;
+}
+
+static void walk_entry(struct sim *sim, const struct raft_entry *entry, sim_entries_visit *visit,
+                       void *context)
+{
+    struct argument_list arguments = {0};
+    struct entry_header header;
+    size_t at = ENTRY_HEADER_BYTES;
+    if (!entry_codec_read_header(entry->payload->bytes, entry->payload->size, &header)) {
+        sim_fail(sim, SIM_CORRECTNESS, "entry %" PRIu64 " has an unknown form", entry->id.index);
+    }
+    for (uint32_t i = 0; i < header.commands_count; i++) {
+        struct command_call call;
+        at += command_call_read(entry->payload->bytes + at, entry->payload->size - at, &arguments, &call);
+        if (!transaction_is(call.command)) {
+            visit(context, entry->id.index, &call);
+            continue;
+        }
+        struct transaction_walk walk = transaction_begin_walk(call.arguments, call.count);
+        while (transaction_walk_next(&walk)) {
+            visit(context, entry->id.index, &walk.call);
+        }
+    }
+    argument_list_deinit(&arguments);
+}
+
+void sim_entries_walk(struct sim *sim, sim_entries_visit *visit, void *context)
+{
+    for (uint64_t index = 1; index <= sim_check_committed(sim); index++) {
+        const struct raft_entry_id id = {sim_check_committed_term(sim, index), index};
+        const struct raft_entry *entry = sim_entries_find(sim, id);
+        if (entry != NULL && entry->type == RAFT_ENTRY_COMMANDS) {
+            walk_entry(sim, entry, visit, context);
+        }
+    }
 }

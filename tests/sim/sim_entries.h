@@ -7,6 +7,8 @@
 
 #include "sim_node.h"
 
+#include "command_call.h"
+
 void sim_entries_create(struct sim *sim);
 void sim_entries_destroy(struct sim *sim);
 
@@ -14,5 +16,9 @@ void sim_entries_destroy(struct sim *sim);
 void sim_entries_check(struct sim_node *node, const struct raft_entry *entry, uint64_t previous_term);
 /* NULL: it was never seen. */
 const struct raft_entry *sim_entries_find(struct sim *sim, struct raft_entry_id id);
+
+typedef void sim_entries_visit(void *context, uint64_t index, const struct command_call *call);
+/* All committed commands in their order; in the place of a transaction or a script, those inside. */
+void sim_entries_walk(struct sim *sim, sim_entries_visit *visit, void *context);
 
 #endif

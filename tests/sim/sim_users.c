@@ -1,15 +1,12 @@
 /* sim_users.c: see sim_users.h. */
 #include "sim_users.h"
 
-#include "sim_check.h"
 #include "sim_client.h"
 #include "sim_connection.h"
 #include "sim_entries.h"
 
 #include "command.h"
 #include "command_codec.h"
-#include "entry_codec.h"
-#include "transaction_walk.h"
 #include "user_change.h"
 
 #include <inttypes.h>
@@ -319,7 +316,6 @@ static void on_order_step(void *target, uint64_t step)
 
 struct reading {
     struct sim *sim;
-    uint64_t index;
     uint32_t lives_max;
     bool *removed; /* [number * lives_max + life]: the log has removed him */
 };
@@ -353,45 +349,21 @@ static void read_users(struct reading *reading, const struct argument *change)
     argument_list_deinit(&arguments);
 }
 
-static void read_command(struct reading *reading, const struct command *command,
-                         const struct argument *arguments, uint32_t count)
+static void read_command(void *context, uint64_t index, const struct command_call *call)
 {
+    struct reading *reading = context;
+    const struct command *command = call->command;
+    const struct argument *first = &call->arguments[1];
     if (command->opcode == COMMAND_OPCODE_ADD_USERS || command->opcode == COMMAND_OPCODE_REPLACE_USERS) {
-        read_users(reading, &arguments[1]);
+        read_users(reading, first);
         return;
     }
-    if (transaction_is(command)) {
-        struct transaction_walk walk = transaction_begin_walk(arguments, count);
-        while (transaction_walk_next(&walk)) {
-            read_command(reading, walk.call.command, walk.call.arguments, walk.call.count);
-        }
-        return;
-    }
-    const bool *removed = strcmp(command->name, "incr") == 0 ? removed_of(reading, &arguments[1]) : NULL;
+    const bool *removed = strcmp(command->name, "incr") == 0 ? removed_of(reading, first) : NULL;
     if (removed != NULL && *removed) {
         sim_fail(reading->sim, SIM_CORRECTNESS,
-                 "entry %" PRIu64 " writes to %.*s, whose user was removed before", reading->index,
-                 (int)arguments[1].size, (const char *)arguments[1].bytes);
+                 "entry %" PRIu64 " writes to %.*s, whose user was removed before", index, (int)first->size,
+                 (const char *)first->bytes);
     }
-}
-
-static void read_entry(struct reading *reading, const struct raft_entry *entry)
-{
-    struct argument_list arguments = {0};
-    struct entry_header header;
-    size_t at = ENTRY_HEADER_BYTES;
-    if (!entry_codec_read_header(entry->payload->bytes, entry->payload->size, &header)) {
-        sim_fail(reading->sim, SIM_CORRECTNESS, "entry %" PRIu64 " has an unknown form", reading->index);
-    }
-    for (uint32_t i = 0; i < header.commands_count; i++) {
-        uint16_t opcode;
-        arguments.count = 0;
-        at += command_codec_read(entry->payload->bytes + at, entry->payload->size - at, &opcode, &arguments);
-        const struct command *command = command_by_opcode(opcode);
-        arguments.items[0] = command_name_argument(command);
-        read_command(reading, command, arguments.items, arguments.count);
-    }
-    argument_list_deinit(&arguments);
 }
 
 void sim_users_check(struct sim *sim)
@@ -403,13 +375,8 @@ void sim_users_check(struct sim *sim)
         }
     }
     reading.removed = sim_allocate((size_t)sim->users->count * reading.lives_max * sizeof(bool));
-    const uint64_t end = sim_check_committed(sim);
-    for (reading.index = 1; reading.index <= end && sim->users->count > 0; reading.index++) {
-        const struct raft_entry_id id = {sim_check_committed_term(sim, reading.index), reading.index};
-        const struct raft_entry *entry = sim_entries_find(sim, id);
-        if (entry != NULL && entry->type == RAFT_ENTRY_COMMANDS) {
-            read_entry(&reading, entry);
-        }
+    if (sim->users->count > 0) {
+        sim_entries_walk(sim, read_command, &reading);
     }
     free(reading.removed);
 }

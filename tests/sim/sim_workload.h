@@ -66,6 +66,8 @@ enum sim_told {
 /* The map is small, or disks may be full. */
 bool sim_workload_may_lack_room(const struct sim *sim);
 
+/* SIM_TOLD_DONE: any other answer, errors too. */
+enum sim_told sim_workload_told(const struct answer *answer);
 /* Records what the answer says. `place`: where the node says that it carried it out. */
 enum sim_told sim_workload_answer(struct sim *sim, const struct sim_command *command,
                                   const struct answer *answer, struct sim_place place);

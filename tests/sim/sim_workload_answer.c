@@ -31,14 +31,14 @@ static void check_may_be_full(struct sim *sim, const struct sim_command *command
     sim->counts.refused++;
 }
 
-/* Certainly not executed: why. SIM_TOLD_DONE: it is not that. */
-static enum sim_told find_refusal(const struct answer *answer)
+enum sim_told sim_workload_told(const struct answer *answer)
 {
     const bool is_early =
         answer->type == ANSWER_ERROR && strstr(answer->text, " needs rules version ") != NULL;
     return begins(answer, "MOVED ")         ? SIM_TOLD_MOVED
            : begins(answer, "CLUSTERDOWN ") ? SIM_TOLD_DOWN
            : begins(answer, "OOM ")         ? SIM_TOLD_FULL
+           : begins(answer, "UNKNOWN ")     ? SIM_TOLD_UNKNOWN
            : is_early                       ? SIM_TOLD_EARLY
                                             : SIM_TOLD_DONE;
 }
@@ -46,15 +46,15 @@ static enum sim_told find_refusal(const struct answer *answer)
 enum sim_told sim_workload_answer(struct sim *sim, const struct sim_command *command,
                                   const struct answer *answer, struct sim_place place)
 {
-    const enum sim_told refusal = find_refusal(answer);
-    if (refusal == SIM_TOLD_FULL) {
+    const enum sim_told told = sim_workload_told(answer);
+    if (told == SIM_TOLD_FULL) {
         check_may_be_full(sim, command);
     }
-    if (refusal != SIM_TOLD_DONE) {
+    if (told != SIM_TOLD_DONE && told != SIM_TOLD_UNKNOWN) {
         sim_ledger_end(sim, command, SERIAL_NOTHING);
-        return refusal;
+        return told;
     }
-    if (begins(answer, "UNKNOWN ")) {
+    if (told == SIM_TOLD_UNKNOWN) {
         if (!command->is_write) {
             sim_fail(sim, SIM_HISTORY, "%s was answered -UNKNOWN, but it only reads", command->text);
         }
