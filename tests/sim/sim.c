@@ -15,6 +15,7 @@
 #include "sim_node.h"
 #include "sim_operator.h"
 #include "sim_promise.h"
+#include "sim_queues.h"
 #include "sim_scenario.h"
 #include "sim_stream.h"
 #include "sim_users.h"
@@ -195,6 +196,7 @@ struct sim *sim_create(const struct sim_options *options)
     sim_client_create_all(sim);
     sim_operator_create(sim);
     sim_users_create(sim);
+    sim_queues_create(sim);
     return sim;
 }
 
@@ -211,6 +213,7 @@ void sim_destroy(struct sim *sim)
     }
     sim_stream_destroy_all(sim);
     sim_users_destroy(sim);
+    sim_queues_destroy(sim);
     sim_operator_destroy(sim);
     sim_client_destroy_all(sim);
     sim_network_destroy(sim);
@@ -266,6 +269,7 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     }
     sim_client_start_all(sim);
     sim_users_start(sim);
+    sim_queues_start(sim);
     if (options->scenario != NULL) {
         sim_scenario_play(sim, options->scenario);
     } else {

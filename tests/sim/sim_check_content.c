@@ -73,7 +73,7 @@ static void visit(void *context, const uint8_t *key, size_t key_size, const stru
     struct walk *walk = context;
     check_version(walk->node, key, key_size, value->version);
     if (walk->checks_trees && map_type_is_collection(value->type)) {
-        sim_check_trees_of_key(walk->node, walk->database, key, key_size, value);
+        (void)sim_check_trees_of_key(walk->node, walk->database, key, key_size, value);
     }
     walk->keys++;
     if (value->expiry_ms != 0) {

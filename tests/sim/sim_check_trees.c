@@ -126,8 +126,8 @@ static void check_version(const struct walk *walk, struct map_version version)
     *seen = (struct sim_seen_tree){name, nodes->hash_sum};
 }
 
-void sim_check_trees_of_key(struct sim_node *node, unsigned database, const uint8_t *key, size_t key_size,
-                            const struct map_value *value)
+uint64_t sim_check_trees_of_key(struct sim_node *node, unsigned database, const uint8_t *key, size_t key_size,
+                                const struct map_value *value)
 {
     struct map *map = replica_map(node->replica);
     const struct tree_home home = {.calls = &MAP_NODE_CALLS,
@@ -151,7 +151,9 @@ void sim_check_trees_of_key(struct sim_node *node, unsigned database, const uint
     if (value->has_nodes) {
         check_version(&walk, value->version);
     }
+    const uint64_t count = it->items.count;
     collection_close(it);
+    return count;
 }
 
 void sim_check_trees_of_map(struct sim_node *node)

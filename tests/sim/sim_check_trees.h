@@ -12,9 +12,9 @@
 
 struct map_value;
 
-/* Both between entries only: a command may pause before it has stored its root. */
-void sim_check_trees_of_key(struct sim_node *node, unsigned database, const uint8_t *key, size_t key_size,
-                            const struct map_value *value);
+/* Both between entries only: a command may pause before it has stored its root. Returns the number of items. */
+uint64_t sim_check_trees_of_key(struct sim_node *node, unsigned database, const uint8_t *key, size_t key_size,
+                                const struct map_value *value);
 void sim_check_trees_of_map(struct sim_node *node);
 
 /* All that was applied is on the disk, and no node of a dead tree is. */

@@ -156,15 +156,18 @@ static void check_is_fresh(struct sim_client *client, const struct sim_command *
     }
 }
 
-/* A plain client waits as long as its time allows, whoever leads. Only a snapshot may hold its command
- * unseen. */
+/* Only a snapshot may hold its command unseen. */
+bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us)
+{
+    return sim->knobs.snapshots != 0 ||
+           sim->now_us - sent_us >= sim->knobs.command_timeout_ms * 1000 / PATIENCE_PARTS;
+}
+
 static void check_was_patient(struct sim_client *client, const struct sim_command *command,
                               const struct answer *answer)
 {
-    const struct sim_knobs *knobs = &client->sim->knobs;
     uint64_t waited_us = client->sim->now_us - command->sent_us;
-    if (client->is_plain && knobs->snapshots == 0 &&
-        waited_us < knobs->command_timeout_ms * 1000 / PATIENCE_PARTS) {
+    if (client->is_plain && !sim_client_has_waited(client->sim, command->sent_us)) {
         sim_fail(client->sim, SIM_HISTORY, "%s of a plain client was given up after %" PRIu64 " ms: %s",
                  command->text, waited_us / 1000, answer->text);
     }

@@ -17,6 +17,8 @@ void sim_client_destroy_all(struct sim *sim);
 void sim_client_start_all(struct sim *sim);
 /* Whoever writes has to wait, until all members have more of the log. */
 bool sim_client_somebody_lags(const struct sim *sim);
+/* A plain client waits as long as its time allows, whoever leads: whether it may be given up by now. */
+bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us);
 /* True when no command waits for an answer. */
 bool sim_client_all_idle(const struct sim *sim);
 /* Closes its connection in the middle of whatever it does. */

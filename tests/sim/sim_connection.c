@@ -44,7 +44,7 @@ static void on_piece(void *target, uint64_t number)
             connection->starved = false;
             sim_node_wake(connection->node);
         }
-    } else if (!connection->client_closed) {
+    } else if (!connection->client_closed || connection->is_overheard) {
         byte_buffer_append(&connection->reader.input, piece->bytes, piece->size);
         connection->applied = piece->applied;
         if (connection->owner != NULL) {
@@ -284,7 +284,11 @@ static void read_end(struct sim_connection *connection)
         close_node_side(connection);
     } else if (!connection->end_told) {
         connection->end_told = true;
-        replica_client_protocol_error(connection->node->replica, connection->handle, "the end");
+        if (connection->is_overheard) {
+            replica_client_end_of_input(connection->node->replica, connection->handle);
+        } else { /* its last request is cut short */
+            replica_client_protocol_error(connection->node->replica, connection->handle, "the end");
+        }
     }
 }
 

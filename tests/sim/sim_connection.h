@@ -22,6 +22,7 @@ struct sim_connection {
     void *owner;               /* told by these two; NULL: none */
     void (*on_bytes)(void *owner);
     void (*on_end)(void *owner);
+    bool is_overheard; /* on_bytes() is also called after the client has closed */
     struct sim_node *node;
     uint64_t incarnation; /* of the node */
     uint64_t number;

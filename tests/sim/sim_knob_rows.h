@@ -67,6 +67,12 @@ SIM_KNOB(element_bytes, 8, 16, 600, 500, "longest of them")
 SIM_KNOB(node_bytes, 0, 64, 64, 700, "size of the nodes of trees, so that ten elements are one; 0: as in kvd")
 SIM_KNOB(slow_sweeps, 0, 1, 1, 500, "1: a checkpoint removes the nodes of one dead tree only")
 
+/* Queues. The rows behind the first one do nothing without it. */
+SIM_KNOB(workers, 0, 1, 8, 200, "clients that wait for the items of queues")
+SIM_KNOB(plain_workers_percent, 100, 30, 90, 500, "of their connections and those of pushers, plain ones")
+SIM_KNOB(push_ms, 60, 10, 600, 700, "mean pause of a pusher")
+SIM_KNOB(worker_breaks_percent, 0, 5, 60, 700, "items before which a worker leaves or is unblocked")
+
 /* The network. */
 SIM_KNOB(delay_us, 300, 20, 60000, 700, "mean delay of a message")
 SIM_KNOB(delay_spread, 2, 1, 40, 600, "the longest delay is so many times the mean")

@@ -10,6 +10,7 @@
 #include "sim_ledger.h"
 #include "sim_node.h"
 #include "sim_operator.h"
+#include "sim_queues.h"
 #include "sim_users.h"
 
 #include <inttypes.h>
@@ -324,6 +325,21 @@ static void settle_members(struct sim *sim)
     }
 }
 
+static bool queues_rest(struct sim *sim)
+{
+    return sim_queues_find_waiting(sim) == NULL;
+}
+
+static void settle_queues(struct sim *sim)
+{
+    if (!comes_true(sim, queues_rest)) {
+        char what[160];
+        (void)snprintf(what, sizeof what, "%s goes on waiting", sim_queues_find_waiting(sim));
+        fail_waiting(sim, what);
+    }
+    sim_queues_end(sim);
+}
+
 /* ---- all of it ----------------------------------------------------------------------------------- */
 
 void sim_verdict(struct sim *sim, bool canary)
@@ -340,6 +356,7 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_run_until(sim, sim->now_us + STEP_US * 10);
     sim->clients_may_begin = false;
     wait_until(sim, clients_idle, "commands are not answered");
+    settle_queues(sim);
     sim_client_write_last(sim);
     wait_until(sim, has_written, "no write is acknowledged");
     wait_until(sim, all_equal, "not all nodes have everything");
@@ -368,4 +385,5 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_history_check(sim, canary);
     sim_ledger_check(sim);
     sim_users_check(sim);
+    sim_queues_check(sim);
 }

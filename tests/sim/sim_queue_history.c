@@ -1,0 +1,386 @@
+/* sim_queue_history.c: see sim_queue_history.h. */
+#include "sim_queue_history.h"
+
+#include "data_call.h"
+#include "sim_check_trees.h"
+#include "sim_entries.h"
+
+#include <inttypes.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <string.h>
+#include <strings.h>
+
+enum { SCORES = 5, WORDS_MAX = 5, TEXT_BYTES = 200 };
+
+/* What the log says of a request. Of all that have one token, the first one has what they got. */
+struct fate {
+    uint64_t index; /* where it pushed, or got its items; 0: nowhere */
+    struct sim_queue_items got;
+    uint32_t put_back_count;
+    uint32_t takers[SIM_QUEUE_ITEMS_MAX]; /* of a push: the pop that has taken each item out last */
+    bool is_overtaken;                    /* what was sent behind it has happened */
+    bool is_forgotten;                    /* its token has gone with its database: it may get more */
+    bool is_heard;
+};
+
+struct replay {
+    struct sim *sim;
+    const struct sim_queue_request *requests;
+    struct fate *fates;
+    size_t count;
+    struct data_model model;
+    uint64_t index;
+    char text[TEXT_BYTES]; /* of the command */
+};
+
+uint32_t sim_queue_score(uint32_t item)
+{
+    return item % SCORES;
+}
+
+bool sim_queue_read_items(const struct answer *answer, struct sim_queue_items *items)
+{
+    if (answer->type == ANSWER_STRING && answer->text[0] == 'q') {
+        (void)snprintf(items->key, sizeof items->key, "%s", answer->text);
+    } else if (answer->type == ANSWER_STRING && answer->text[0] == 'i') {
+        if (items->count == SIM_QUEUE_ITEMS_MAX) {
+            return false;
+        }
+        items->numbers[items->count++] = (uint32_t)strtoul(answer->text + 1, NULL, 10);
+    }
+    bool fits = true;
+    for (size_t i = 0; i < answer->count && fits; i++) {
+        fits = sim_queue_read_items(&answer->elements[i], items);
+    }
+    return fits;
+}
+
+bool sim_queue_exists(struct sim *sim, const char *key)
+{
+    const struct sim_node *leader = sim_find_leader(sim);
+    struct map_value value;
+    return leader != NULL &&
+           map_get(replica_map(leader->replica), 0, (const uint8_t *)key, strlen(key), &value);
+}
+
+static void __attribute__((noreturn, format(printf, 3, 4)))
+blame(const struct replay *replay, uint32_t number, const char *format, ...)
+{
+    const struct sim_queue_request *request = &replay->requests[number];
+    char text[2 * TEXT_BYTES];
+    va_list arguments;
+    va_start(arguments, format);
+    (void)vsnprintf(text, sizeof text, format, arguments);
+    va_end(arguments);
+    sim_fail(replay->sim, SIM_HISTORY, "%s: %s%s, of connection %" PRIu64 " with node %" PRIu64 " at %.6f s",
+             text, request->pop.token != 0 ? "ONCE " : "", request->text, request->connection->number,
+             request->connection->node->id, (double)request->asked_us / 1e6);
+}
+
+static void __attribute__((noreturn)) blame_nobody(const struct replay *replay)
+{
+    sim_fail(replay->sim, SIM_HISTORY, "entry %" PRIu64 " has %s: nobody asked this", replay->index,
+             replay->text);
+}
+
+/* ---- the model ----------------------------------------------------------------------------------- */
+
+static struct answer run(struct replay *replay, const struct argument *arguments, uint32_t count)
+{
+    struct answer answer;
+    if (!data_model_write(&replay->model, arguments, count, (struct data_asker){0}, &answer)) {
+        blame_nobody(replay);
+    }
+    return answer;
+}
+
+/* The words end with NULL. */
+static struct answer run_words(struct replay *replay, const char *const words[])
+{
+    struct argument arguments[WORDS_MAX];
+    uint32_t count = 0;
+    for (; words[count] != NULL; count++) {
+        arguments[count] = (struct argument){(const uint8_t *)words[count], strlen(words[count])};
+    }
+    return run(replay, arguments, count);
+}
+
+#define RUN(replay, ...) run_words(replay, (const char *const[]){__VA_ARGS__, NULL})
+
+static void drop(struct answer answer)
+{
+    answer_deinit(&answer);
+}
+
+/* From the first key that has any. */
+static struct sim_queue_items take_items(struct replay *replay, const struct sim_queue_pop *pop)
+{
+    static const char *const names[2][2] = {{"rpop", "lpop"}, {"zpopmax", "zpopmin"}};
+    const char count[] = {(char)('0' + pop->items_max), '\0'};
+    struct sim_queue_items items = {0};
+    for (uint32_t i = 0; i < pop->keys_count && items.count == 0; i++) {
+        const char *key = pop->keys[i];
+        struct answer answer =
+            pop->destination[0] != '\0'
+                ? RUN(replay, "lmove", key, pop->destination, pop->is_left ? "left" : "right", "right")
+                : RUN(replay, names[pop->is_sorted][pop->is_left], key, count);
+        (void)sim_queue_read_items(&answer, &items);
+        memcpy(items.key, key, sizeof items.key);
+        answer_deinit(&answer);
+    }
+    return items;
+}
+
+/* ---- the log ------------------------------------------------------------------------------------- */
+
+static struct fate *fate_of(const struct replay *replay, uint32_t number)
+{
+    const uint32_t token = replay->requests[number].pop.token;
+    return &replay->fates[token != 0 ? token : number];
+}
+
+/* The command is this request, word for word, and is in the log after it was asked. */
+static const struct sim_queue_request *find_request(const struct replay *replay, uint64_t number)
+{
+    if (number == 0 || number >= replay->count ||
+        strcasecmp(replay->requests[number].text, replay->text) != 0 ||
+        replay->index <= replay->requests[number].committed_before) {
+        blame_nobody(replay);
+    }
+    return &replay->requests[number];
+}
+
+/* The time-out is the one word with a point or an exponent. */
+static uint32_t number_of_pop(const struct replay *replay)
+{
+    const char *zero = strstr(replay->text, " 0e"), *point = strchr(replay->text, '.');
+    if (zero == NULL && point == NULL) {
+        blame_nobody(replay);
+    }
+    return (uint32_t)strtoul(zero != NULL ? zero + strlen(" 0e") : point + strlen(".000"), NULL, 10);
+}
+
+static void replay_pop(struct replay *replay)
+{
+    const uint32_t number = number_of_pop(replay);
+    const struct sim_queue_request *request = find_request(replay, number);
+    const struct sim_queue_pop *pop = &request->pop;
+    struct fate *fate = fate_of(replay, number);
+    char token[SIM_QUEUE_KEY_BYTES];
+    (void)snprintf(token, sizeof token, "qo%" PRIu32, pop->token);
+    if (replay->fates[number].is_overtaken && request->told != SIM_QUEUE_UNKNOWN) {
+        blame(replay, number, "what was sent behind a pop is before it, which is in entry %" PRIu64,
+              replay->index);
+    }
+    if (pop->token != 0 && RUN(replay, "llen", token).integer > 0) {
+        return;
+    }
+    const struct sim_queue_items items = take_items(replay, pop);
+    if (items.count == 0) {
+        return;
+    }
+    if (fate->index != 0 && pop->token == 0) {
+        blame(replay, number, "one pop takes items in entry %" PRIu64 " and in entry %" PRIu64, fate->index,
+              replay->index);
+    }
+    if (request->told == SIM_QUEUE_NOTHING) {
+        blame(replay, number, "a pop that was told of no item takes i%" PRIu32 " in entry %" PRIu64,
+              items.numbers[0], replay->index);
+    }
+    if (pop->token != 0) {
+        drop(RUN(replay, "rpush", token, "kept"));
+    }
+    fate->is_forgotten = fate->index != 0;
+    fate->index = replay->index;
+    fate->got = items;
+    for (uint32_t i = 0; i < items.count; i++) {
+        replay->fates[items.numbers[i] / SIM_QUEUE_ITEMS_MAX].takers[items.numbers[i] % SIM_QUEUE_ITEMS_MAX] =
+            number;
+    }
+}
+
+/* 0: it is no item. */
+static uint32_t number_of(const struct argument *word, const char *prefix)
+{
+    char text[SIM_QUEUE_KEY_BYTES];
+    (void)snprintf(text, sizeof text, "%.*s", (int)word->size, (const char *)word->bytes);
+    return strncmp(text, prefix, strlen(prefix)) == 0 ? (uint32_t)strtoul(text + strlen(prefix), NULL, 10)
+                                                      : 0;
+}
+
+static void check_put_back(struct replay *replay, const struct command_call *call, uint32_t argument)
+{
+    const uint32_t item = number_of(&call->arguments[argument], "i");
+    if (item / SIM_QUEUE_ITEMS_MAX >= replay->count) {
+        blame_nobody(replay);
+    }
+    uint32_t *taker = &replay->fates[item / SIM_QUEUE_ITEMS_MAX].takers[item % SIM_QUEUE_ITEMS_MAX];
+    if (*taker == 0) {
+        sim_fail(replay->sim, SIM_HISTORY,
+                 "i%" PRIu32 " is pushed again in entry %" PRIu64 ", but is not out: %s", item, replay->index,
+                 replay->text);
+    }
+    const struct sim_queue_request *request = &replay->requests[*taker];
+    const struct sim_queue_pop *pop = &request->pop;
+    struct fate *fate = &replay->fates[*taker];
+    if (request->told == SIM_QUEUE_DONE || pop->token != 0 || pop->destination[0] != '\0') {
+        blame(replay, *taker, "i%" PRIu32 " is put back in entry %" PRIu64 ", though it has arrived", item,
+              replay->index);
+    }
+    const struct argument key = {(const uint8_t *)fate->got.key, strlen(fate->got.key)};
+    const char *name = pop->is_sorted ? "zadd" : pop->is_left ? "lpush" : "rpush";
+    fate->put_back_count++;
+    if (strcmp(call->command->name, name) != 0 || data_compare(call->arguments[1], key) != 0 ||
+        (pop->is_sorted ? number_of(&call->arguments[argument - 1], "") != sim_queue_score(item)
+                        : fate->got.numbers[fate->got.count - fate->put_back_count] != item)) {
+        blame(replay, *taker, "entry %" PRIu64 " has %s, which is not how it was before", replay->index,
+              replay->text);
+    }
+    *taker = 0;
+}
+
+static void replay_push(struct replay *replay, const struct command_call *call)
+{
+    const uint32_t number = number_of(&call->arguments[call->count - 1], "i") / SIM_QUEUE_ITEMS_MAX;
+    const int64_t found = (int64_t)data_find_key(&replay->model, &call->arguments[1])->items_count;
+    const int64_t length = run(replay, call->arguments, call->count).integer;
+    if (number < replay->count && replay->fates[number].index != 0) {
+        for (uint32_t i = 2; i < call->count; i++) {
+            if (number_of(&call->arguments[i], "i") != 0) {
+                check_put_back(replay, call, i);
+            }
+        }
+        return;
+    }
+    const struct sim_queue_request *request = find_request(replay, number);
+    if (request->told == SIM_QUEUE_NOTHING) {
+        blame(replay, number, "a push that was refused is in entry %" PRIu64, replay->index);
+    }
+    if (request->length != 0 && request->length != length) {
+        blame(replay, number, "a push was told %" PRId64 " and not %" PRId64, request->length, length);
+    }
+    if (request->watched_count >= 0 && request->watched_count != found) {
+        blame(replay, number, "a push finds %" PRId64 " items in entry %" PRIu64 ", and has watched %" PRId64,
+              found, replay->index, request->watched_count);
+    }
+    replay->fates[number].index = replay->index;
+    replay->fates[request->behind].is_overtaken = true;
+}
+
+static bool is_among(const char *name, const char *const names[])
+{
+    while (*names != NULL && strcmp(*names, name) != 0) {
+        names++;
+    }
+    return *names != NULL;
+}
+
+static void write_text(struct replay *replay, const struct command_call *call)
+{
+    size_t used = 0;
+    for (uint32_t i = 0; i < call->count && used < sizeof replay->text; i++) {
+        used += (size_t)snprintf(replay->text + used, sizeof replay->text - used, "%s%.*s", i == 0 ? "" : " ",
+                                 (int)call->arguments[i].size, (const char *)call->arguments[i].bytes);
+    }
+}
+
+static void replay_command(void *context, uint64_t index, const struct command_call *call)
+{
+    static const char *const pushes[] = {"lpush", "rpush", "zadd", NULL};
+    static const char *const of_databases[] = {"flushall", "flushdb", "swapdb", NULL};
+    struct replay *replay = context;
+    const char *name = call->command->name;
+    const bool is_pop = name[0] == 'b'; /* nobody else asks such a command */
+    const bool is_of_queue = call->command->opcode < COMMAND_OPCODE_PURGE && call->count > 1 &&
+                             call->arguments[1].size > 0 && call->arguments[1].bytes[0] == 'q';
+    if (!is_pop && (!is_of_queue || strcmp(name, "once") == 0) && !is_among(name, of_databases)) {
+        return;
+    }
+    replay->index = index;
+    replay->model.database = call->database;
+    write_text(replay, call);
+    if (is_pop) {
+        replay_pop(replay);
+    } else if (is_among(name, pushes)) {
+        replay_push(replay, call);
+    } else {
+        drop(run(replay, call->arguments, call->count));
+    }
+}
+
+/* ---- the end ------------------------------------------------------------------------------------- */
+
+static void check_answer(const struct replay *replay, uint32_t number)
+{
+    const struct sim_queue_request *request = &replay->requests[number];
+    const struct sim_queue_items *items = &request->items;
+    struct fate *fate = fate_of(replay, number);
+    fate->is_heard = fate->is_heard || request->is_heard;
+    if (fate->is_forgotten) {
+        return;
+    }
+    if (fate->index == 0 || fate->index > request->committed_after) {
+        blame(replay, number, "nothing that was committed by then explains an answer");
+    }
+    if (items->count != fate->got.count ||
+        memcmp(items->numbers, fate->got.numbers, sizeof items->numbers) != 0 ||
+        (items->count > 0 && request->pop.destination[0] == '\0' && strcmp(items->key, fate->got.key) != 0)) {
+        blame(replay, number,
+              "a pop that takes i%" PRIu32 " of %s in entry %" PRIu64 " was told i%" PRIu32 " of %s",
+              fate->got.numbers[0], fate->got.key, fate->index, items->numbers[0], items->key);
+    }
+}
+
+static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
+{
+    const struct sim_queue_request *request = &replay->requests[number];
+    const struct fate *fate = &replay->fates[number];
+    const bool may_be_lost = request->told != SIM_QUEUE_UNANSWERED || request->is_node_gone;
+    const bool is_safe = request->pop.token != 0 ? fate->is_heard
+                                                 : may_be_lost || request->pop.destination[0] != '\0' ||
+                                                       fate->put_back_count == fate->got.count;
+    if (fate->got.count > 0 && !is_safe) {
+        blame(replay, number, "i%" PRIu32 " is lost, which entry %" PRIu64 " takes out", fate->got.numbers[0],
+              fate->index);
+    }
+}
+
+static void check_what_is_left(const struct replay *replay)
+{
+    struct sim_node *leader = sim_find_leader(replay->sim);
+    struct map *map = replica_map(leader->replica);
+    for (const struct data_key *key = replay->model.keys; key != NULL; key = key->next) {
+        const uint8_t *name = byte_buffer_front(&key->name);
+        const size_t size = byte_buffer_size(&key->name);
+        struct map_value value;
+        uint64_t count = map_get(map, key->database, name, size, &value) ? 1 : 0; /* a token counts as one */
+        if (count > 0 && map_type_is_collection(value.type)) {
+            count = sim_check_trees_of_key(leader, key->database, name, size, &value);
+        }
+        if (count != key->items_count) {
+            sim_fail(replay->sim, SIM_HISTORY, "%.*s has %" PRIu64 " items at the end, and not %zu",
+                     (int)size, (const char *)name, count, key->items_count);
+        }
+    }
+}
+
+void sim_queue_history_check(struct sim *sim, const struct sim_queue_request *requests, size_t count)
+{
+    struct replay replay = {.sim = sim,
+                            .requests = requests,
+                            .count = count,
+                            .fates = sim_allocate(count * sizeof *replay.fates)};
+    sim_entries_walk(sim, replay_command, &replay);
+    for (uint32_t number = 1; number < count; number++) {
+        if (requests[number].told == SIM_QUEUE_DONE) {
+            check_answer(&replay, number);
+        }
+    }
+    for (uint32_t number = 1; number < count; number++) {
+        check_nothing_is_lost(&replay, number);
+    }
+    check_what_is_left(&replay);
+    data_model_deinit(&replay.model);
+    free(replay.fates);
+}

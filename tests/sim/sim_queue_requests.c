@@ -1,0 +1,228 @@
+/* sim_queue_requests.c: see sim_queue_requests.h. */
+#include "sim_queue_requests.h"
+
+#include "sim_check.h"
+#include "sim_client.h"
+#include "sim_workload.h"
+
+#include <inttypes.h>
+#include <string.h>
+
+enum { LISTS = 3, SORTED_SETS = 2, TOKEN_SECONDS = 86400 };
+
+static uint64_t below(struct sim *sim, uint64_t limit)
+{
+    return sim_random_below(&sim->queue_requests->random, limit);
+}
+
+static bool percent(struct sim *sim, uint64_t chance)
+{
+    return below(sim, 100) < chance;
+}
+
+/* ---- requests ------------------------------------------------------------------------------------ */
+
+/* Pointers to others are not valid any more. */
+static uint32_t add_request(struct sim_caller *caller)
+{
+    struct sim *sim = caller->sim;
+    struct sim_queue_requests *requests = sim->queue_requests;
+    const struct sim_node *node = caller->connection->node;
+    requests->all = sim_grow(requests->all, requests->count, &requests->capacity, sizeof *requests->all);
+    requests->all[requests->count] = (struct sim_queue_request){
+        .connection = caller->connection,
+        .asked_us = sim->now_us,
+        .map_generation = node->log == NULL ? 0 : log_store_map_generation(node->log),
+        .committed_before = sim_check_committed(sim),
+        .watched_count = -1,
+    };
+    sim->counts.commands++;
+    return (uint32_t)requests->count++;
+}
+
+void sim_queue_fail(struct sim *sim, const struct sim_queue_request *request, const struct answer *answer,
+                    const char *what)
+{
+    sim_fail(sim, SIM_HISTORY,
+             "%s: %s, of connection %" PRIu64 " with node %" PRIu64 ", after %" PRIu64 " us%s%s", what,
+             request->text, request->connection->number, request->connection->node->id,
+             sim->now_us - request->asked_us, answer->type == ANSWER_ERROR ? ": " : "",
+             answer->type == ANSWER_ERROR ? answer->text : "");
+}
+
+bool sim_queue_is_unblocked(const struct answer *answer)
+{
+    return answer->type == ANSWER_ERROR && strncmp(answer->text, "UNBLOCKED ", strlen("UNBLOCKED ")) == 0;
+}
+
+static void check_error(struct sim *sim, const struct sim_queue_request *request, const struct answer *answer)
+{
+    const enum sim_told told = sim_workload_told(answer);
+    if (told == SIM_TOLD_DONE && !sim_queue_is_unblocked(answer)) {
+        sim_queue_fail(sim, request, answer, "an error that cannot be");
+    }
+    const bool grows =
+        request->pop.keys_count == 0 || request->pop.token != 0 || request->pop.destination[0] != '\0';
+    if (told == SIM_TOLD_FULL && !(grows && sim_workload_may_lack_room(sim))) {
+        sim_queue_fail(sim, request, answer, "refused for want of room");
+    }
+    const bool is_given_up = told == SIM_TOLD_DOWN || told == SIM_TOLD_UNKNOWN;
+    if (request->connection->is_plain &&
+        (told == SIM_TOLD_MOVED || (is_given_up && !sim_client_has_waited(sim, request->asked_us)))) {
+        sim_queue_fail(sim, request, answer, "a plain client does not wait for the leader");
+    }
+}
+
+const struct sim_queue_request *sim_queue_record(struct sim *sim, uint32_t number,
+                                                 const struct answer *answer, bool is_heard)
+{
+    if (number == SIM_CALLER_UNASKED) {
+        sim_fail(sim, SIM_HISTORY, "a client of a queue got an answer that it did not ask for");
+    }
+    struct sim_queue_request *request = &sim->queue_requests->all[number];
+    if (request->answers_before > 0) {
+        const bool is_watched = --request->answers_before == 1 || request->watched_count == 0;
+        request->watched_count = is_watched && answer->type != ANSWER_ERROR ? answer->integer : -1;
+        return request;
+    }
+    request->is_heard = is_heard;
+    request->committed_after = sim_check_known_committed(sim);
+    request->told = sim_workload_told(answer) == SIM_TOLD_UNKNOWN                ? SIM_QUEUE_UNKNOWN
+                    : answer->type == ANSWER_ERROR || answer->type == ANSWER_NIL ? SIM_QUEUE_NOTHING
+                                                                                 : SIM_QUEUE_DONE;
+    request->length = answer->type == ANSWER_INTEGER ? answer->integer : 0;
+    if (answer->type == ANSWER_ERROR && is_heard) {
+        check_error(sim, request, answer);
+    }
+    if (!sim_queue_read_items(answer, &request->items)) {
+        sim_queue_fail(sim, request, answer, "more items than were asked for");
+    }
+    return request;
+}
+
+/* ---- pushes -------------------------------------------------------------------------------------- */
+
+static uint32_t add_push(struct sim_caller *caller, const char *key, uint32_t count)
+{
+    struct sim *sim = caller->sim;
+    const uint32_t number = add_request(caller);
+    char *text = sim->queue_requests->all[number].text;
+    const bool is_sorted = key[1] == 'z';
+    int used = snprintf(text, SIM_QUEUE_TEXT_BYTES, "%s %s",
+                        is_sorted          ? "ZADD"
+                        : percent(sim, 70) ? "RPUSH"
+                                           : "LPUSH",
+                        key);
+    for (uint32_t item = number * SIM_QUEUE_ITEMS_MAX; count > 0; item++, count--) {
+        if (is_sorted) {
+            used += snprintf(text + used, SIM_QUEUE_TEXT_BYTES - (size_t)used, " %" PRIu32,
+                             sim_queue_score(item));
+        }
+        used += snprintf(text + used, SIM_QUEUE_TEXT_BYTES - (size_t)used, " i%" PRIu32, item);
+    }
+    return number;
+}
+
+void sim_queue_push(struct sim_caller *caller, const char *key)
+{
+    struct sim *sim = caller->sim;
+    const uint64_t form = below(sim, 10);
+    const bool renames = form == 0 && key[1] != 'z';
+    const uint32_t count = percent(sim, 75) ? 1 : 1 + (uint32_t)below(sim, SIM_QUEUE_ITEMS_MAX);
+    const uint32_t number = add_push(caller, renames ? "qt" : key, count);
+    const char *text = sim->queue_requests->all[number].text;
+    if (form == 1 && percent(sim, 50)) {
+        sim->queue_requests->all[number].answers_before = 2;
+        sim_caller_send(caller, number, "WATCH %s", key);
+        sim_caller_send(caller, number, "%s %s", key[1] == 'z' ? "ZCARD" : "LLEN", key);
+    }
+    if (form <= 1) {
+        sim_caller_send(caller, SIM_CALLER_IGNORED, "MULTI");
+        sim_caller_send(caller, SIM_CALLER_IGNORED, "%s", text);
+        if (renames) {
+            sim_caller_send(caller, SIM_CALLER_IGNORED, "RENAMENX qt %s", key);
+        }
+        sim_caller_send(caller, number, "EXEC");
+    } else if (form == 2) {
+        sim_caller_send(caller, number, "EVAL \"return redis.pcall(unpack(ARGV))\" 0 %s", text);
+    } else {
+        sim_caller_send(caller, number, "%s", text);
+    }
+}
+
+/* ---- pops ---------------------------------------------------------------------------------------- */
+
+struct sim_queue_pop sim_queue_draw_pop(struct sim *sim, uint32_t worker)
+{
+    struct sim_queue_pop pop = {.keys_count = 1, .items_max = 1, .is_left = percent(sim, 70)};
+    pop.is_sorted = percent(sim, 20);
+    const uint64_t all = pop.is_sorted ? SORTED_SETS : LISTS, first = below(sim, all);
+    if (!pop.is_sorted && percent(sim, 15)) {
+        (void)snprintf(pop.destination, sizeof pop.destination, "q%" PRIu64, below(sim, LISTS));
+    } else {
+        pop.keys_count = percent(sim, 60) ? 1 : 1 + (uint32_t)below(sim, all);
+        pop.items_max = percent(sim, 80) ? 1 : 1 + (uint32_t)below(sim, SIM_QUEUE_ITEMS_MAX);
+    }
+    for (uint32_t i = 0; i < pop.keys_count; i++) {
+        (void)snprintf(pop.keys[i], sizeof pop.keys[i], "q%s%u", pop.is_sorted ? "z" : "",
+                       (unsigned)((first + i) % all));
+    }
+    if (!pop.is_sorted && percent(sim, 30)) {
+        (void)snprintf(pop.keys[0], sizeof pop.keys[0], "qw%" PRIu32, worker);
+    }
+    return pop;
+}
+
+static void write_pop(struct sim *sim, uint32_t number)
+{
+    static const char *const names[2][2] = {{"BRPOP", "BLPOP"}, {"BZPOPMAX", "BZPOPMIN"}};
+    static const char *const ends[2][2] = {{"RIGHT", "LEFT"}, {"MAX", "MIN"}};
+    struct sim_queue_request *request = &sim->queue_requests->all[number];
+    const struct sim_queue_pop *pop = &request->pop;
+    const char *end = ends[pop->is_sorted][pop->is_left];
+    const unsigned timeout_ms = (unsigned)request->timeout_ms;
+    char timeout[24], keys[SIM_QUEUE_KEYS_MAX * SIM_QUEUE_KEY_BYTES];
+    if (timeout_ms == 0) {
+        (void)snprintf(timeout, sizeof timeout, "0e%" PRIu32, number);
+    } else {
+        (void)snprintf(timeout, sizeof timeout, "%u.%03u%06" PRIu32, timeout_ms / 1000 % 10,
+                       timeout_ms % 1000, number);
+    }
+    for (size_t i = 0, used = 0; i < pop->keys_count; i++) {
+        used += (size_t)snprintf(keys + used, sizeof keys - used, " %s", pop->keys[i]);
+    }
+    if (pop->destination[0] != '\0') {
+        (void)snprintf(request->text, sizeof request->text, "BLMOVE%s %s %s RIGHT %s", keys, pop->destination,
+                       end, timeout);
+    } else if (pop->items_max > 1 || percent(sim, 10)) {
+        (void)snprintf(request->text, sizeof request->text, "%s %s %" PRIu32 "%s %s COUNT %" PRIu32,
+                       pop->is_sorted ? "BZMPOP" : "BLMPOP", timeout, pop->keys_count, keys, end,
+                       pop->items_max);
+    } else {
+        (void)snprintf(request->text, sizeof request->text, "%s%s %s", names[pop->is_sorted][pop->is_left],
+                       keys, timeout);
+    }
+}
+
+uint32_t sim_queue_send_pop(struct sim_caller *caller, struct sim_queue_pop pop, uint64_t timeout_ms,
+                            bool has_push)
+{
+    struct sim *sim = caller->sim;
+    const uint32_t number = add_request(caller);
+    struct sim_queue_request *request = &sim->queue_requests->all[number];
+    pop.token = pop.token == SIM_QUEUE_NEW_TOKEN ? number : pop.token;
+    request->pop = pop;
+    request->timeout_ms = timeout_ms;
+    write_pop(sim, number);
+    if (pop.token != 0) {
+        sim_caller_send(caller, number, "ONCE qo%" PRIu32 " %d %s", pop.token, TOKEN_SECONDS, request->text);
+    } else {
+        sim_caller_send(caller, number, "%s", request->text);
+    }
+    if (has_push) {
+        const uint32_t behind = add_push(caller, "q2", 1);
+        sim->queue_requests->all[behind].behind = number;
+        sim_caller_send(caller, behind, "%s", sim->queue_requests->all[behind].text);
+    }
+    return number;
+}

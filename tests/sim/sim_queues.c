@@ -1,0 +1,389 @@
+/* sim_queues.c: see sim_queues.h. */
+#include "sim_queues.h"
+
+#include "sim_client.h"
+#include "sim_queue_requests.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+
+enum {
+    PUSHERS = 2,
+    REQUESTS_MAX = 2000, /* a longer run would show little more */
+    PUSHES_OPEN_MAX = 6,
+    TIMEOUT_MS_MAX = 2000,
+    PATIENCE_US = 3000000,
+    AGAIN_US = 40000,
+    PUT_BACK_TIMEOUTS = 3, /* election time-outs */
+};
+
+struct worker {
+    struct sim_caller caller;
+    struct sim_caller unblocker;
+    uint32_t number;
+    uint32_t request;  /* its last pop; 0: none */
+    bool is_waiting;   /* that is not answered */
+    bool has_token;    /* it stands under ONCE, and is asked again until items come */
+    uint32_t unblocks; /* on this connection: that were sent, and may still end a wait */
+    uint64_t step;
+};
+
+struct sim_queues {
+    struct worker *workers;
+    struct sim_caller pushers[PUSHERS];
+};
+
+static void on_worker_step(void *target, uint64_t step);
+
+static uint64_t below(struct sim *sim, uint64_t limit)
+{
+    return sim_random_below(&sim->queue_requests->random, limit);
+}
+
+static bool percent(struct sim *sim, uint64_t chance)
+{
+    return below(sim, 100) < chance;
+}
+
+static uint64_t around(struct sim *sim, uint64_t mean_us)
+{
+    return 1 + below(sim, 2 * mean_us);
+}
+
+/* Up to about the time of two writes. */
+static uint64_t soon(struct sim *sim)
+{
+    return 1 + below(sim, 6 * sim->knobs.delay_us + 2 * sim->knobs.disk_us);
+}
+
+static bool is_over(const struct sim *sim)
+{
+    return !sim->clients_may_begin;
+}
+
+static bool has_to_pause(const struct sim *sim)
+{
+    return (sim->queue_requests->count >= REQUESTS_MAX && !is_over(sim)) || sim_client_somebody_lags(sim);
+}
+
+static bool connect_somewhere(struct sim_caller *caller)
+{
+    return sim_caller_connect(caller, percent(caller->sim, caller->sim->knobs.plain_workers_percent));
+}
+
+/* ---- workers ------------------------------------------------------------------------------------- */
+
+static struct sim_queue_pop pop_of(const struct worker *worker)
+{
+    return worker->caller.sim->queue_requests->all[worker->request].pop;
+}
+
+static void step_in(struct worker *worker, uint64_t in_us)
+{
+    sim_after(worker->caller.sim, in_us, on_worker_step, worker, ++worker->step);
+}
+
+static void leave(void *owner)
+{
+    struct worker *worker = owner;
+    sim_caller_hang_up(&worker->caller);
+    sim_caller_hang_up(&worker->unblocker);
+    worker->is_waiting = false;
+    worker->unblocks = 0;
+    step_in(worker, around(worker->caller.sim, AGAIN_US));
+}
+
+/* Its time is over by the quickest clock, which counts whole milliseconds; or it was unblocked. */
+static void check_end_of_wait(struct worker *worker, const struct sim_queue_request *request,
+                              const struct answer *answer)
+{
+    struct sim *sim = worker->caller.sim;
+    const uint64_t waited_us =
+        (sim->now_us - request->asked_us) * (100 + sim->knobs.clock_rate_percent) / 100;
+    if (answer->type == ANSWER_NIL && request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000) {
+        return;
+    }
+    if (worker->unblocks == 0) {
+        sim_queue_fail(sim, request, answer, "a wait ends before its time");
+    }
+    worker->unblocks--;
+}
+
+static void on_worker_answer(void *owner, uint32_t number, const struct answer *answer, bool is_heard)
+{
+    struct worker *worker = owner;
+    struct sim *sim = worker->caller.sim;
+    const struct sim_queue_request *request = sim_queue_record(sim, number, answer, is_heard);
+    if (!is_heard) {
+        return;
+    }
+    if (number == worker->request) {
+        worker->is_waiting = false;
+        worker->has_token = worker->has_token && request->told != SIM_QUEUE_DONE;
+    }
+    if (answer->type == ANSWER_NIL || sim_queue_is_unblocked(answer)) {
+        check_end_of_wait(worker, request, answer);
+    } else if (answer->type == ANSWER_ERROR) {
+        leave(worker);
+        return;
+    }
+    if (sim_caller_open_count(&worker->caller) == 0) {
+        step_in(worker, percent(sim, 50) ? 1 : around(sim, sim->knobs.push_ms * 1000));
+    }
+}
+
+static void on_unblock_answer(void *owner, uint32_t number, const struct answer *answer, bool is_heard)
+{
+    struct worker *worker = owner;
+    (void)number;
+    if (!is_heard || answer->type != ANSWER_INTEGER || answer->integer != 0) {
+        return;
+    }
+    if (worker->unblocks == 0) {
+        sim_fail(worker->caller.sim, SIM_HISTORY,
+                 "CLIENT UNBLOCK %" PRIu64 " was told 0, and has ended a wait",
+                 worker->caller.connection->number);
+    }
+    worker->unblocks--;
+}
+
+/* It closes its connection, or is unblocked. */
+static void on_disturbance(void *target, uint64_t request)
+{
+    struct worker *worker = target;
+    struct sim *sim = worker->caller.sim;
+    if (worker->request != request || !worker->is_waiting || is_over(sim)) {
+        return;
+    }
+    struct sim_node *node = worker->caller.connection->node;
+    if (percent(sim, 70) || node->state == SIM_NODE_DOWN ||
+        node->incarnation != worker->caller.connection->incarnation) {
+        leave(worker);
+        return;
+    }
+    if (worker->unblocker.connection == NULL) {
+        sim_caller_connect_to(&worker->unblocker, node, true);
+    }
+    worker->unblocks++;
+    sim_caller_send(&worker->unblocker, 1, "CLIENT UNBLOCK %" PRIu64 " %s", worker->caller.connection->number,
+                    percent(sim, 50) ? "TIMEOUT" : "ERROR");
+}
+
+/* Tokens stay to the end. So there are none in a small map, or where nothing that expires may be left. */
+static bool may_have_tokens(const struct sim *sim)
+{
+    return sim->knobs.map_kib == sim_knob_neutral(SIM_KNOB_map_kib) && !sim_clocks_go_back(sim);
+}
+
+static void ask(struct worker *worker)
+{
+    struct sim *sim = worker->caller.sim;
+    struct sim_queue_pop pop = worker->has_token ? pop_of(worker) : sim_queue_draw_pop(sim, worker->number);
+    if (!worker->has_token && may_have_tokens(sim) && percent(sim, 15)) {
+        worker->has_token = true;
+        pop.token = SIM_QUEUE_NEW_TOKEN;
+    }
+    const uint64_t timeout_ms = !is_over(sim) && percent(sim, 60)
+                                    ? sim_random_scale(&sim->queue_requests->random, 1, TIMEOUT_MS_MAX)
+                                    : 0;
+    worker->request = sim_queue_send_pop(&worker->caller, pop, timeout_ms, !is_over(sim) && percent(sim, 15));
+    worker->is_waiting = true;
+}
+
+/* ---- pushers ------------------------------------------------------------------------------------- */
+
+/* To a key of this worker's. At the end only if he has nothing else to wait for. */
+static void push_for(struct sim_caller *pusher, struct worker *worker)
+{
+    struct sim *sim = pusher->sim;
+    if (worker->request == 0 || has_to_pause(sim) || (is_over(sim) && !worker->is_waiting) ||
+        sim_caller_open_count(pusher) >= (is_over(sim) ? 1 : PUSHES_OPEN_MAX)) {
+        return;
+    }
+    const struct sim_queue_pop pop = pop_of(worker);
+    const char *key = pop.keys[below(sim, pop.keys_count)];
+    for (uint32_t i = 0; i < pop.keys_count; i++) {
+        if ((is_over(sim) || pop.keys[i][1] == 'w') && sim_queue_exists(sim, pop.keys[i])) {
+            return;
+        }
+    }
+    if (!connect_somewhere(pusher)) {
+        return;
+    }
+    sim_queue_push(pusher, key);
+    if (percent(sim, sim->knobs.worker_breaks_percent)) {
+        sim_after(sim, soon(sim), on_disturbance, worker, worker->request);
+    }
+}
+
+static void on_push_for(void *target, uint64_t pusher)
+{
+    struct worker *worker = target;
+    push_for(&worker->caller.sim->queues->pushers[pusher], worker);
+}
+
+static void on_pusher_answer(void *owner, uint32_t number, const struct answer *answer, bool is_heard)
+{
+    struct sim_caller *pusher = owner;
+    struct sim *sim = pusher->sim;
+    (void)sim_queue_record(sim, number, answer, is_heard);
+    if (is_heard && answer->type == ANSWER_ERROR) {
+        sim_caller_hang_up(pusher);
+    }
+}
+
+static void on_pusher_step(void *target, uint64_t number)
+{
+    struct sim_caller *pusher = target;
+    struct sim *sim = pusher->sim;
+    (void)number;
+    if (sim_caller_open_count(pusher) > 0 ? sim->now_us - pusher->moved_us > PATIENCE_US : percent(sim, 3)) {
+        sim_caller_hang_up(pusher);
+    }
+    push_for(pusher, &sim->queues->workers[below(sim, sim->knobs.workers)]);
+    if (!is_over(sim) || sim_queues_find_waiting(sim) != NULL) {
+        sim_after(sim, around(sim, is_over(sim) ? AGAIN_US : sim->knobs.push_ms * 1000), on_pusher_step,
+                  pusher, 0);
+    }
+}
+
+/* ---- what a worker does -------------------------------------------------------------------------- */
+
+/* It stays with a member whatever happens. At the end it leaves when no item can come: the map is full. */
+static bool gives_up(const struct worker *worker)
+{
+    struct sim *sim = worker->caller.sim;
+    const struct sim_queue_pop pop = pop_of(worker);
+    bool is_in_vain = is_over(sim) && sim->knobs.map_kib != sim_knob_neutral(SIM_KNOB_map_kib);
+    for (uint32_t i = 0; i < pop.keys_count && is_in_vain; i++) {
+        is_in_vain = !sim_queue_exists(sim, pop.keys[i]);
+    }
+    return is_in_vain || !worker->caller.connection->node->counts;
+}
+
+static void on_worker_step(void *target, uint64_t step)
+{
+    struct worker *worker = target;
+    struct sim *sim = worker->caller.sim;
+    if (step != worker->step) {
+        return;
+    }
+    if (sim_caller_open_count(&worker->caller) > 0) {
+        if (gives_up(worker)) {
+            leave(worker);
+        } else {
+            step_in(worker, PATIENCE_US);
+        }
+        return;
+    }
+    if (is_over(sim) && !worker->has_token) {
+        return;
+    }
+    if (has_to_pause(sim) || !connect_somewhere(&worker->caller)) {
+        step_in(worker, around(sim, AGAIN_US));
+        return;
+    }
+    ask(worker);
+    step_in(worker, PATIENCE_US);
+    if (percent(sim, 20)) {
+        sim_after(sim, soon(sim) / 4, on_push_for, worker, below(sim, PUSHERS));
+    }
+    if (percent(sim, sim->knobs.worker_breaks_percent / 2)) {
+        sim_after(sim, percent(sim, 50) ? soon(sim) : around(sim, PATIENCE_US / 4), on_disturbance, worker,
+                  worker->request);
+    }
+}
+
+/* ---- all of them --------------------------------------------------------------------------------- */
+
+void sim_queues_create(struct sim *sim)
+{
+    static const struct sim_caller_functions of_worker = {on_worker_answer, leave};
+    static const struct sim_caller_functions of_unblocker = {on_unblock_answer, NULL};
+    static const struct sim_caller_functions of_pusher = {on_pusher_answer, NULL};
+    struct sim_queues *queues = sim_allocate(sizeof *queues);
+    struct sim_queue_requests *requests = sim_allocate(sizeof *requests);
+    struct sim_caller caller = {.sim = sim, .random = &requests->random};
+    sim->queue_requests = requests;
+    sim->queues = queues;
+    requests->random.state = sim->seed * UINT64_C(0xC2B2AE3D27D4EB4F) + 11;
+    requests->all = sim_grow(NULL, 0, &requests->capacity, sizeof *requests->all);
+    requests->count = 1;
+    queues->workers = sim_allocate(sim->knobs.workers * sizeof *queues->workers);
+    for (uint32_t i = 0; i < sim->knobs.workers; i++) {
+        struct worker *worker = &queues->workers[i];
+        caller.owner = worker;
+        *worker = (struct worker){.caller = caller, .unblocker = caller, .number = i};
+        worker->caller.functions = &of_worker;
+        worker->unblocker.functions = &of_unblocker;
+    }
+    caller.functions = &of_pusher;
+    for (uint32_t i = 0; i < PUSHERS; i++) {
+        caller.owner = &queues->pushers[i];
+        queues->pushers[i] = caller;
+    }
+}
+
+void sim_queues_destroy(struct sim *sim)
+{
+    struct sim_queues *queues = sim->queues;
+    for (uint32_t i = 0; i < sim->knobs.workers; i++) {
+        sim_caller_deinit(&queues->workers[i].caller);
+        sim_caller_deinit(&queues->workers[i].unblocker);
+    }
+    for (uint32_t i = 0; i < PUSHERS; i++) {
+        sim_caller_deinit(&queues->pushers[i]);
+    }
+    free(queues->workers);
+    free(sim->queue_requests->all);
+    free(sim->queue_requests);
+    free(queues);
+}
+
+void sim_queues_start(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->knobs.workers; i++) {
+        step_in(&sim->queues->workers[i], around(sim, AGAIN_US));
+    }
+    for (uint32_t i = 0; i < PUSHERS && sim->knobs.workers > 0; i++) {
+        sim_after(sim, around(sim, AGAIN_US), on_pusher_step, &sim->queues->pushers[i], 0);
+    }
+}
+
+const char *sim_queues_find_waiting(const struct sim *sim)
+{
+    const struct sim_queues *queues = sim->queues;
+    for (uint32_t i = 0; i < sim->knobs.workers; i++) {
+        const struct worker *worker = &queues->workers[i];
+        if (worker->has_token || sim_caller_open_count(&worker->caller) > 0) {
+            return sim->queue_requests->all[worker->request].text;
+        }
+    }
+    for (uint32_t i = 0; i < PUSHERS; i++) {
+        if (sim_caller_open_count(&queues->pushers[i]) > 0) {
+            return "a push";
+        }
+    }
+    return NULL;
+}
+
+void sim_queues_end(struct sim *sim)
+{
+    if (sim->knobs.workers == 0) {
+        return;
+    }
+    sim_run_until(sim, sim->now_us + PUT_BACK_TIMEOUTS * sim->knobs.election_timeout_ms * 1000);
+    for (size_t i = 1; i < sim->queue_requests->count; i++) {
+        struct sim_queue_request *request = &sim->queue_requests->all[i];
+        const struct sim_node *node = request->connection->node;
+        request->is_node_gone = !node->counts || node->incarnation != request->connection->incarnation ||
+                                log_store_map_generation(node->log) != request->map_generation;
+    }
+}
+
+void sim_queues_check(struct sim *sim)
+{
+    if (sim->knobs.workers > 0) {
+        sim_queue_history_check(sim, sim->queue_requests->all, sim->queue_requests->count);
+    }
+}
