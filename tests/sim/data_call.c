@@ -1,5 +1,5 @@
 /* data_call.c: see data_call.h. */
-#include "data_call.h"
+#include "data_collections.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -64,6 +64,47 @@ void data_model_deinit(struct data_model *model)
 
 /* ---- keys ---------------------------------------------------------------------------------------- */
 
+static struct data_sight look_at_field(const struct data_model *model, const struct data_item *item,
+                                       struct data_asker asker)
+{
+    return data_look(model, &(struct data_key){.exists = true, .expiry = item->expiry, .gone_us = UINT64_MAX},
+                     asker);
+}
+
+struct data_sight data_look_at_fields(const struct data_model *model, const struct data_key *key,
+                                      struct data_asker asker)
+{
+    struct data_sight all = {.alive = key->items_count == 0, .gone = key->items_count > 0};
+    for (size_t i = 0; i < key->items_count; i++) {
+        const struct data_sight sight = look_at_field(model, &key->items[i], asker);
+        all = (struct data_sight){.alive = all.alive || sight.alive, .gone = all.gone && sight.gone};
+    }
+    return all;
+}
+
+/* Of the fields that may have expired or not, some bits of view->gone say how many have. */
+static void expire_fields(struct data_view *view, struct data_key *key)
+{
+    size_t doubtful_count = 0, gone_count = 0;
+    for (size_t i = key->items_count; i-- > 0;) {
+        const struct data_sight sight = look_at_field(view->base, &key->items[i], view->asker);
+        doubtful_count += sight.alive && sight.gone ? 1 : 0;
+        data_remove_items(key, i, sight.alive ? 0 : 1);
+    }
+    for (size_t bit = 1; bit <= doubtful_count; bit *= 2) {
+        gone_count += bit * (view->gone >> view->doubtful_count++ & 1);
+    }
+    for (; gone_count > 0 && doubtful_count > 0; gone_count--, doubtful_count--) {
+        size_t first = SIZE_MAX;
+        for (size_t i = 0; i < key->items_count; i++) {
+            const bool is_earlier =
+                first == SIZE_MAX || key->items[i].expiry.at_ms < key->items[first].expiry.at_ms;
+            first = is_earlier && look_at_field(view->base, &key->items[i], view->asker).gone ? i : first;
+        }
+        data_remove_items(key, first, 1);
+    }
+}
+
 static void take_from_base(struct data_view *view, struct data_key *key, const struct argument *name)
 {
     const struct data_key *original = data_find_key(view->base, name);
@@ -71,6 +112,9 @@ static void take_from_base(struct data_view *view, struct data_key *key, const s
     const bool is_doubtful = sight.alive && sight.gone;
     if (is_doubtful ? (view->gone >> view->doubtful_count++ & 1) == 0 : sight.alive) {
         data_copy_value(key, original);
+    }
+    if (key->type == DATA_HASH) {
+        expire_fields(view, key);
     }
 }
 
@@ -98,6 +142,11 @@ struct data_key *data_touch(const struct data_call *call, uint32_t argument)
     if (key->exists &&
         (data_is_due(call->model, key) || (key->expiry.at_ms != 0 && key->gone_us < call->asker.asked_us))) {
         data_remove_key(key);
+    }
+    for (size_t i = key->type == DATA_HASH ? key->items_count : 0; i-- > 0;) {
+        if (data_due_ms(call->model, &key->items[i].expiry) <= call->model->log_time_ms) {
+            data_remove_items(key, i, 1);
+        }
     }
     if (call->asker.asked_us > key->alive_us) {
         key->alive_us = call->asker.asked_us;

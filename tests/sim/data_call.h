@@ -54,6 +54,10 @@ struct data_sight {
 struct data_sight data_look(const struct data_model *model, const struct data_key *key,
                             struct data_asker asker);
 
+/* Whether a field may be left, and whether none may. */
+struct data_sight data_look_at_fields(const struct data_model *model, const struct data_key *key,
+                                      struct data_asker asker);
+
 /* ---- answers ---- */
 
 struct answer data_text(enum answer_type type, const void *bytes, size_t size);

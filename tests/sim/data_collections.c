@@ -172,8 +172,8 @@ static bool is_same_value(const struct data_key *key, const struct data_key *oth
                    key->items_count == other->items_count && key->popped_count == other->popped_count;
     for (size_t i = 0; is_same && i < key->items_count; i++) {
         const struct data_item *a = &key->items[i], *b = &other->items[i];
-        is_same = a->score == b->score && data_compare(a->name, b->name) == 0 &&
-                  data_compare(a->value, b->value) == 0;
+        is_same = a->score == b->score && a->expiry.at_ms == b->expiry.at_ms &&
+                  data_compare(a->name, b->name) == 0 && data_compare(a->value, b->value) == 0;
     }
     return is_same;
 }

@@ -365,12 +365,13 @@ static bool explains_key(struct data_model *model, const struct argument *comman
 {
     struct data_key *key = data_find_key(model, name);
     const struct data_sight sight = data_look(model, key, asker);
-    const bool is_alive = sight.alive && is_answer(command, key, answer);
-    const bool is_gone = !is_alive && sight.gone && is_answer(command, NULL, answer);
+    const struct data_sight fields = data_look_at_fields(model, key, asker);
+    const bool is_alive = sight.alive && fields.alive && is_answer(command, key, answer);
+    const bool is_gone = !is_alive && (sight.gone || fields.gone) && is_answer(command, NULL, answer);
     if (notes && is_alive && asker.asked_us > key->alive_us) {
         key->alive_us = asker.asked_us;
     }
-    if (notes && is_gone && asker.answered_us < key->gone_us) {
+    if (notes && is_gone && !fields.gone && asker.answered_us < key->gone_us) {
         key->gone_us = asker.answered_us;
     }
     return is_alive || is_gone;

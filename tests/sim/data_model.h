@@ -5,7 +5,7 @@
  * Writes are carried out one after the other, as the log has them, by log time: what comes of them is
  * certain. A read goes by the clock of the node that answers. So of a key that expires it is known only from
  * when to when it may vanish, by the time of the world. But once somebody has found it gone, nobody who asks
- * later finds it.
+ * later finds it. Of the fields of a hash a read misses the first few that may have expired.
  *
  * SPOP takes the members that its answer names. If nobody has the answer, the set notes how many of its
  * members are gone, and what is read must be that many fewer. That is enough for a set that only gets members
@@ -47,6 +47,7 @@ enum data_type { DATA_STRING, DATA_HASH, DATA_LIST, DATA_SET, DATA_SORTED_SET };
 struct data_item {
     struct argument name, value; /* field, element or member; the value of a field */
     int64_t score;
+    struct data_expiry expiry; /* of a field */
 };
 
 struct data_key {

@@ -39,10 +39,12 @@ static bool is_about(const struct command *command, const struct argument *argum
     return names_it;
 }
 
-/* A value's version names the command that wrote it last: that command is about this key. */
+/* A value's version names the command that wrote it last: that command is about this key, or it is the purge that
+ * has taken fields out of a hash. */
 static void check_version(struct sim_node *node, const uint8_t *key, size_t key_size,
-                          struct map_version version)
+                          const struct map_value *value)
 {
+    const struct map_version version = value->version;
     const struct raft_entry *entry = sim_promise_committed_entry(node->sim, version.index);
     struct entry_header header;
     struct argument_list arguments = {0};
@@ -59,7 +61,8 @@ static void check_version(struct sim_node *node, const uint8_t *key, size_t key_
         position += size;
     }
     const bool names_it =
-        found && is_about(command_by_opcode(opcode), arguments.items, arguments.count, key, key_size);
+        found && ((opcode == COMMAND_OPCODE_PURGE && value->type == MAP_VALUE_HASH) ||
+                  is_about(command_by_opcode(opcode), arguments.items, arguments.count, key, key_size));
     argument_list_deinit(&arguments);
     if (!names_it) {
         sim_fail(node->sim, SIM_CORRECTNESS,
@@ -71,7 +74,7 @@ static void check_version(struct sim_node *node, const uint8_t *key, size_t key_
 static void visit(void *context, const uint8_t *key, size_t key_size, const struct map_value *value)
 {
     struct walk *walk = context;
-    check_version(walk->node, key, key_size, value->version);
+    check_version(walk->node, key, key_size, value);
     if (walk->checks_trees && map_type_is_collection(value->type)) {
         (void)sim_check_trees_of_key(walk->node, walk->database, key, key_size, value);
     }

@@ -30,15 +30,24 @@ static void require(const struct walk *walk, bool holds, const char *otherwise)
     }
 }
 
-/* The same for a member and its score in both orders of a sorted set. */
+/* The same for a member and its score in both orders of a sorted set. The two items of a field's time
+ * (field_times.c) add up to 0. */
 static uint64_t hash_of_member(const struct walk *walk, struct item item)
 {
-    if (walk->tree->order == TREE_BY_BYTES) {
+    bool is_by_time = false;
+    if (walk->tree->order == TREE_BY_BYTES && walk->it.type == COLLECTION_HASH) {
+        require(walk, item.a.size > 0, "a time without a field");
+        is_by_time = item.a.bytes[0] == 't';
+        item.a = (struct argument){item.a.bytes + 1, item.a.size - 1};
+    }
+    if (walk->tree->order == TREE_BY_BYTES && (walk->it.type != COLLECTION_HASH || is_by_time)) {
         require(walk, item.a.size >= SCORE_BYTES, "a member without a score");
         item = (struct item){{item.a.bytes + SCORE_BYTES, item.a.size - SCORE_BYTES},
                              {item.a.bytes, SCORE_BYTES}};
     }
-    return storage_hash_key(storage_hash_key(0, item.b.bytes, item.b.size), item.a.bytes, item.a.size);
+    const uint64_t hash =
+        storage_hash_key(storage_hash_key(0, item.b.bytes, item.b.size), item.a.bytes, item.a.size);
+    return is_by_time ? 0 - hash : hash;
 }
 
 static void check_leaf(struct walk *walk, const struct map_node *leaf, struct bounds bounds)
@@ -143,9 +152,9 @@ uint64_t sim_check_trees_of_key(struct sim_node *node, unsigned database, const 
     check_order(&walk, &it->items);
     require(&walk, walk.bytes == it->items.bytes, "another number of bytes than it says");
     if (it->members.levels > 0) {
-        const uint64_t members_sum = walk.members_sum;
+        const uint64_t members_sum = collection_has_times(it) ? 0 : walk.members_sum;
         check_order(&walk, &it->members);
-        require(&walk, walk.members_sum == members_sum, "other members or scores in its two orders");
+        require(&walk, walk.members_sum == members_sum, "other members, scores or times in its two orders");
     }
     require(&walk, walk.hash_sum == it->nodes.hash_sum, "another sum of hashes than it says");
     if (value->has_nodes) {

@@ -28,6 +28,7 @@ enum form_flag {
     ANY_TYPE = 8,
     BEGINS_SCRIPT = 16, /* and stands nowhere else */
     NEEDS_DATABASES = 32,
+    TIMES_FIELDS = 64,
 };
 
 /* Words in capitals and numbers are sent as they are; of words with | between them, one. Small letters:
@@ -35,7 +36,7 @@ enum form_flag {
  *   k  a key of the kind        o  another one        x  a key of another kind
  *   e  an element               v  one of three       u  one that nobody else writes
  *   i  a position               n  a count            s  a score
- *   t  a time to live           d  another database
+ *   t  a time to live           d  another database        f  a time to live of a field
  *
  * What stands behind * comes once or several times. */
 struct form {
@@ -53,6 +54,10 @@ static const struct form FORMS[] = {
     {"h", 10, READS, "HGET|HEXISTS k e"},
     {"h", 5, READS, "HMGET k * e"},
     {"h", 15, READS, "HGETALL|HLEN k"},
+    {"h", 12, TIMES_FIELDS, "HPEXPIRE k f FIELDS 2 e e"},
+    {"h", 8, TIMES_FIELDS, "HPEXPIRE k f NX|XX FIELDS 3 e e e"},
+    {"h", 8, TIMES_FIELDS, "HPERSIST k FIELDS 3 e e e"},
+    {"h", 20, TIMES_FIELDS, "HSETEX k PX f FIELDS 2 e v e v"},
 
     {"l", 32, 0, "LPUSH|RPUSH k * e"},
     {"l", 3, 0, "LPUSHX|RPUSHX k e"},
@@ -223,6 +228,9 @@ static void add_drawn(struct words *words, char letter)
     case 't':
         sim_draft_add_number(draft, 1 + (int64_t)below(draft, TTL_MS_MAX));
         break;
+    case 'f':
+        sim_draft_add_number(draft, 1 + (int64_t)below(draft, sim->knobs.field_ms));
+        break;
     default: /* d */
         sim_draft_add_number(
             draft,
@@ -271,6 +279,7 @@ static void add_command(struct sim_draft *draft, char kind, bool reads, unsigned
 {
     uint64_t all = 0;
     unwanted |= draft->command->databases > 1 ? 0 : (unsigned)NEEDS_DATABASES;
+    unwanted |= draft->sim->knobs.field_ms > 0 ? 0 : (unsigned)TIMES_FIELDS;
     for (size_t i = 0; i < sizeof FORMS / sizeof FORMS[0]; i++) {
         all += weight_of(&FORMS[i], kind, reads, unwanted);
     }
