@@ -1,6 +1,7 @@
 /* sim.c: see sim.h. */
 #include "sim.h"
 
+#include "sim_channels.h"
 #include "sim_check.h"
 #include "sim_client.h"
 #include "sim_connection.h"
@@ -197,6 +198,7 @@ struct sim *sim_create(const struct sim_options *options)
     sim_operator_create(sim);
     sim_users_create(sim);
     sim_queues_create(sim);
+    sim_channels_create(sim);
     return sim;
 }
 
@@ -214,6 +216,7 @@ void sim_destroy(struct sim *sim)
     sim_stream_destroy_all(sim);
     sim_users_destroy(sim);
     sim_queues_destroy(sim);
+    sim_channels_destroy(sim);
     sim_operator_destroy(sim);
     sim_client_destroy_all(sim);
     sim_network_destroy(sim);
@@ -270,6 +273,7 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     sim_client_start_all(sim);
     sim_users_start(sim);
     sim_queues_start(sim);
+    sim_channels_start(sim);
     if (options->scenario != NULL) {
         sim_scenario_play(sim, options->scenario);
     } else {

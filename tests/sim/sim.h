@@ -19,7 +19,7 @@
  *   sim_workload  what clients ask                              sim_trace    the story, for people
  *   sim_copy      disks that are put back, twins                sim_entries  every entry that was seen
  *   sim_ledger    transactions, scripts, and what came of them
- *   sim_queues    workers that wait, and pushers
+ *   sim_queues    workers that wait, and pushers                sim_channels publishers and subscribers
  *
  * Disk queues and messages without their time are in tests/world: the unit tests of replicas use them, too.
  */
@@ -102,6 +102,7 @@ struct sim {
     struct sim_members *members;
     struct sim_operator *operator;
     struct sim_users *users;
+    struct sim_channels *channels;
     struct sim_queues *queues;
     struct sim_queue_requests *queue_requests;
 

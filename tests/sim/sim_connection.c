@@ -209,14 +209,16 @@ static void close_node_side(struct sim_connection *connection)
 static void take_output(struct sim_connection *connection)
 {
     struct sim *sim = connection->sim;
-    struct byte_buffer *output = replica_client_output(connection->handle);
-    size_t size = byte_buffer_size(output);
-    if (size == 0 || connection->slow) {
-        return;
+    while (!connection->slow) { /* a subscriber's comes in pieces */
+        struct byte_buffer *output = replica_client_output(connection->handle);
+        size_t size = byte_buffer_size(output);
+        if (size == 0) {
+            return;
+        }
+        send_bytes(connection, false, byte_buffer_front(output), size);
+        replica_client_sent(connection->node->replica, connection->handle, size);
+        sim_note(sim, 11, size);
     }
-    send_bytes(connection, false, byte_buffer_front(output), size);
-    replica_client_sent(connection->node->replica, connection->handle, size);
-    sim_note(sim, 11, size);
 }
 
 static void on_quick_again(void *target, uint64_t number)

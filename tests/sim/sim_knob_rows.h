@@ -74,6 +74,10 @@ SIM_KNOB(plain_workers_percent, 100, 30, 90, 500, "of their connections and thos
 SIM_KNOB(push_ms, 60, 10, 600, 700, "mean pause of a pusher")
 SIM_KNOB(worker_breaks_percent, 0, 5, 60, 700, "items before which a worker leaves or is unblocked")
 
+/* Messages. */
+SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")
+SIM_KNOB(publish_ms, 100, 10, 1000, 700, "mean pause of a publisher, if there are subscribers")
+
 /* The network. */
 SIM_KNOB(delay_us, 300, 20, 60000, 700, "mean delay of a message")
 SIM_KNOB(delay_spread, 2, 1, 40, 600, "the longest delay is so many times the mean")

@@ -1,6 +1,7 @@
 /* sim_verdict.c: see sim_verdict.h. */
 #include "sim_verdict.h"
 
+#include "sim_channels.h"
 #include "sim_check.h"
 #include "sim_check_trees.h"
 #include "sim_client.h"
@@ -357,6 +358,7 @@ void sim_verdict(struct sim *sim, bool canary)
     sim->clients_may_begin = false;
     wait_until(sim, clients_idle, "commands are not answered");
     settle_queues(sim);
+    sim_channels_end(sim);
     sim_client_write_last(sim);
     wait_until(sim, has_written, "no write is acknowledged");
     wait_until(sim, all_equal, "not all nodes have everything");

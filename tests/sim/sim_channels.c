@@ -1,0 +1,521 @@
+/* sim_channels.c: see sim_channels.h. */
+#include "sim_channels.h"
+
+#include "sim_caller.h"
+#include "sim_client.h"
+#include "sim_workload.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    PUBLISHERS = 3,
+    CHANNELS = 3,
+    TOPICS = 5,
+    MESSAGES_MAX = 1500, /* while there are faults: a longer run would show little more */
+    PIPELINE_MAX = 4,
+    SUBSCRIBER_US = 200000,
+    CALM_PUBLISHER_US = 40000,
+    PATIENCE_US = 3000000,
+    CALM_AFTER_US = 2500000, /* by then all have noticed which connections are gone, and have new ones */
+    CALM_US = 1000000,
+};
+
+static const struct {
+    const char *prefix, *name; /* of SUBSCRIBE: P for a pattern */
+    unsigned channels;         /* a bit for each */
+} TOPIC_ROWS[TOPICS] = {{"", "n0", 1}, {"", "n1", 2}, {"", "n2", 4}, {"P", "n*", 7}, {"P", "n[01]", 3}};
+
+enum phase { PHASE_FAULTS, PHASE_CALM, PHASE_OVER };
+
+struct message {
+    const struct sim_connection *connection;
+    uint32_t channel;
+    uint32_t first; /* of those in its request */
+    uint64_t sent_us;
+    uint64_t answered_us; /* 0: it is not acknowledged */
+    bool is_refused;
+    int64_t receivers; /* that PUBLISH has answered */
+};
+
+struct subscription {
+    struct subscription *next;
+    const struct sim_connection *connection;
+    uint32_t topic;
+    uint64_t confirmed_us, left_us; /* UINT64_MAX: not yet */
+    uint32_t *got;                  /* messages */
+    size_t count, capacity;
+};
+
+struct subscriber {
+    struct sim_caller caller;
+    uint64_t connected_us;
+    struct subscription *subscriptions[TOPICS]; /* NULL: none, and the node has said so */
+    uint32_t *last;                             /* message that it got, by the publisher's connection */
+    size_t last_count;
+};
+
+struct sim_channels {
+    struct sim_random random;
+    enum phase phase;
+    uint64_t calm_us; /* since then nothing may be missing; UINT64_MAX: not yet */
+    struct subscriber *subscribers;
+    struct sim_caller publishers[PUBLISHERS];
+    struct subscription *subscriptions;
+    struct message *messages; /* [0] is not used */
+    size_t count, capacity;
+};
+
+static void on_publisher_step(void *target, uint64_t is_once);
+
+static uint64_t below(struct sim *sim, uint64_t limit)
+{
+    return sim_random_below(&sim->channels->random, limit);
+}
+
+static bool percent(struct sim *sim, uint64_t chance)
+{
+    return below(sim, 100) < chance;
+}
+
+static bool is_for(uint32_t topic, const struct message *message)
+{
+    return (TOPIC_ROWS[topic].channels >> message->channel & 1) != 0;
+}
+
+/* When it is calm, with members only. */
+static bool connect_somewhere(struct sim_caller *caller)
+{
+    struct sim *sim = caller->sim;
+    if (sim_caller_connect(caller, percent(sim, 80)) && sim->channels->phase != PHASE_FAULTS &&
+        !caller->connection->node->counts) {
+        sim_caller_hang_up(caller);
+    }
+    return caller->connection != NULL;
+}
+
+static void __attribute__((noreturn))
+fail(struct sim *sim, const struct subscription *subscription, uint32_t number, const char *what)
+{
+    const struct message *message = &sim->channels->messages[number];
+    sim_fail(sim, SIM_HISTORY,
+             "message %" PRIu32 " %s: connection %" PRIu64 " sent it to node %" PRIu64
+             " at %.6f s, connection %" PRIu64 " has %s at node %" PRIu64,
+             number, what, message->connection->number, message->connection->node->id,
+             (double)message->sent_us / 1e6, subscription->connection->number,
+             TOPIC_ROWS[subscription->topic].name, subscription->connection->node->id);
+}
+
+/* ---- subscribers --------------------------------------------------------------------------------- */
+
+static void leave(struct subscriber *subscriber)
+{
+    sim_caller_hang_up(&subscriber->caller);
+    for (uint32_t topic = 0; topic < TOPICS; topic++) {
+        struct subscription *subscription = subscriber->subscriptions[topic];
+        if (subscription != NULL && subscription->left_us == UINT64_MAX) {
+            subscription->left_us = subscriber->caller.sim->now_us;
+        }
+        subscriber->subscriptions[topic] = NULL;
+    }
+    free(subscriber->last);
+    subscriber->last = NULL;
+    subscriber->last_count = 0;
+}
+
+static void on_subscriber_end(void *owner)
+{
+    struct subscriber *subscriber = owner;
+    struct sim *sim = subscriber->caller.sim;
+    if (subscriber->connected_us >= sim->channels->calm_us) {
+        sim_fail(sim, SIM_HISTORY, "a subscriber is closed, though nothing has failed since it came");
+    }
+    leave(subscriber);
+}
+
+static void take_message(struct subscriber *subscriber, struct subscription *subscription,
+                         const struct answer *channel, const struct answer *text)
+{
+    struct sim *sim = subscriber->caller.sim;
+    const unsigned long number = answer_has_text(text) ? strtoul(text->text, NULL, 10) : 0;
+    if (number == 0 || number >= sim->channels->count) {
+        sim_fail(sim, SIM_HISTORY, "a subscriber gets a message that nobody has published");
+    }
+    const struct message *message = &sim->channels->messages[number];
+    if (!is_for(subscription->topic, message) || !answer_is(channel, TOPIC_ROWS[message->channel].name)) {
+        fail(sim, subscription, (uint32_t)number, "is of another channel");
+    }
+    if (subscription->confirmed_us == UINT64_MAX) {
+        fail(sim, subscription, (uint32_t)number, "comes before the confirmation");
+    }
+    if (subscription->count > 0 && subscription->got[subscription->count - 1] == number) {
+        fail(sim, subscription, (uint32_t)number, "comes twice");
+    }
+    const uint64_t publisher = message->connection->number;
+    subscriber->last =
+        sim_grow_to(subscriber->last, publisher, &subscriber->last_count, sizeof *subscriber->last);
+    if (number < subscriber->last[publisher]) {
+        fail(sim, subscription, (uint32_t)number, "comes behind a later one");
+    }
+    subscriber->last[publisher] = (uint32_t)number;
+    subscription->got =
+        sim_grow(subscription->got, subscription->count, &subscription->capacity, sizeof *subscription->got);
+    subscription->got[subscription->count++] = (uint32_t)number;
+}
+
+static void on_subscriber_answer(void *owner, uint32_t request, const struct answer *answer, bool is_heard)
+{
+    struct subscriber *subscriber = owner;
+    struct sim *sim = subscriber->caller.sim;
+    const struct answer *words = answer->elements;
+    uint32_t topic = 0;
+    (void)request;
+    if (!is_heard) {
+        return;
+    }
+    while (answer->count >= 3 && topic < TOPICS && !answer_is(&words[1], TOPIC_ROWS[topic].name)) {
+        topic++;
+    }
+    struct subscription *subscription =
+        answer->count >= 3 && topic < TOPICS ? subscriber->subscriptions[topic] : NULL;
+    if (subscription == NULL || !answer_has_text(&words[0])) {
+        sim_fail(sim, SIM_HISTORY, "connection %" PRIu64 " gets something that it has not subscribed to: %s",
+                 subscriber->caller.connection->number, answer_has_text(answer) ? answer->text : "no text");
+    }
+    const char *kind = words[0].text + strlen(TOPIC_ROWS[topic].prefix);
+    if (strcmp(kind, "message") == 0) {
+        take_message(subscriber, subscription, &words[answer->count - 2], &words[answer->count - 1]);
+    } else if (strcmp(kind, "subscribe") == 0 && subscription->confirmed_us == UINT64_MAX) {
+        subscription->confirmed_us = sim->now_us;
+        on_publisher_step(&sim->channels->publishers[below(sim, PUBLISHERS)], 1); /* it must hold at once */
+    } else if (strcmp(kind, "unsubscribe") == 0 && subscription->left_us != UINT64_MAX) {
+        subscriber->subscriptions[topic] = NULL;
+    } else {
+        sim_fail(sim, SIM_HISTORY, "a subscriber gets a %s that it did not ask for", words[0].text);
+    }
+}
+
+/* Takes the topic, or leaves it; perhaps before that is confirmed. */
+static void change(struct subscriber *subscriber, uint32_t topic)
+{
+    struct sim *sim = subscriber->caller.sim;
+    struct subscription *subscription = subscriber->subscriptions[topic];
+    const bool takes = subscription == NULL;
+    if (takes) {
+        subscription = sim_allocate(sizeof *subscription);
+        *subscription = (struct subscription){.next = sim->channels->subscriptions,
+                                              .connection = subscriber->caller.connection,
+                                              .topic = topic,
+                                              .confirmed_us = UINT64_MAX,
+                                              .left_us = UINT64_MAX};
+        sim->channels->subscriptions = subscriber->subscriptions[topic] = subscription;
+    } else if (subscription->left_us == UINT64_MAX) {
+        subscription->left_us = sim->now_us;
+    } else {
+        return;
+    }
+    sim_caller_send(&subscriber->caller, SIM_CALLER_UNASKED, "%s%sSUBSCRIBE %s", TOPIC_ROWS[topic].prefix,
+                    takes ? "" : "UN", TOPIC_ROWS[topic].name);
+}
+
+static void on_subscriber_step(void *target, uint64_t number)
+{
+    struct subscriber *subscriber = target;
+    struct sim *sim = subscriber->caller.sim;
+    (void)number;
+    if (sim->channels->phase == PHASE_OVER) {
+        return;
+    }
+    sim_after(sim, 1 + below(sim, 2 * SUBSCRIBER_US), on_subscriber_step, subscriber, 0);
+    if (percent(sim, 5)) {
+        leave(subscriber);
+    }
+    if (subscriber->caller.connection == NULL) {
+        if (!connect_somewhere(&subscriber->caller)) {
+            return;
+        }
+        subscriber->connected_us = sim->now_us;
+        if (percent(sim, 30)) {
+            sim_caller_send(&subscriber->caller, SIM_CALLER_IGNORED, "HELLO 3");
+        }
+    }
+    do {
+        change(subscriber, (uint32_t)below(sim, TOPICS));
+    } while (percent(sim, 30));
+}
+
+/* ---- publishers ---------------------------------------------------------------------------------- */
+
+/* `first`: of its request; 0: this one. */
+static uint32_t add_message(struct sim_caller *publisher, uint32_t first, uint64_t channel)
+{
+    struct sim_channels *channels = publisher->sim->channels;
+    const uint32_t number = (uint32_t)channels->count;
+    channels->messages =
+        sim_grow(channels->messages, channels->count++, &channels->capacity, sizeof *channels->messages);
+    channels->messages[number] = (struct message){.connection = publisher->connection,
+                                                  .channel = (uint32_t)channel,
+                                                  .first = first == 0 ? number : first,
+                                                  .sent_us = publisher->sim->now_us};
+    publisher->sim->counts.commands++;
+    return number;
+}
+
+static void publish(struct sim_caller *publisher)
+{
+    struct sim *sim = publisher->sim;
+    const uint64_t form = below(sim, 10), channel = below(sim, CHANNELS), other = below(sim, CHANNELS);
+    const uint32_t first = add_message(publisher, 0, channel);
+    if (form >= 3) {
+        sim_caller_send(publisher, first, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
+        return;
+    }
+    const uint32_t second = add_message(publisher, first, other);
+    const bool writes =
+        percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_somebody_lags(sim);
+    if (form == 0) {
+        sim_caller_send(publisher, first,
+                        "EVAL \"redis.call('PUBLISH', ARGV[1], ARGV[2]) redis.call('%s', 'n') "
+                        "return redis.call('PUBLISH', ARGV[3], ARGV[4])\" 0 n%" PRIu64 " %" PRIu32
+                        " n%" PRIu64 " %" PRIu32,
+                        writes ? "INCR" : "GET", channel, first, other, second);
+        return;
+    }
+    sim_caller_send(publisher, SIM_CALLER_IGNORED, "MULTI");
+    sim_caller_send(publisher, SIM_CALLER_IGNORED, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
+    if (writes || form == 1) {
+        sim_caller_send(publisher, SIM_CALLER_IGNORED, "%s n", writes ? "INCR" : "GET");
+    }
+    sim_caller_send(publisher, SIM_CALLER_IGNORED, "PUBLISH n%" PRIu64 " %" PRIu32, other, second);
+    sim_caller_send(publisher, first, "EXEC");
+}
+
+static void on_publisher_answer(void *owner, uint32_t first, const struct answer *answer, bool is_heard)
+{
+    struct sim *sim = ((struct sim_caller *)owner)->sim;
+    struct sim_channels *channels = sim->channels;
+    const enum sim_told told = sim_workload_told(answer);
+    (void)is_heard;
+    if (first == SIM_CALLER_UNASKED || (told == SIM_TOLD_DONE && answer->type == ANSWER_ERROR)) {
+        sim_fail(sim, SIM_HISTORY, "a publisher got an answer that cannot be: %s",
+                 answer_has_text(answer) ? answer->text : "no text");
+    }
+    for (size_t i = first; i < channels->count && channels->messages[i].first == first; i++) {
+        channels->messages[i].answered_us = told == SIM_TOLD_DONE ? sim->now_us : 0;
+        channels->messages[i].is_refused = told != SIM_TOLD_DONE && told != SIM_TOLD_UNKNOWN;
+        channels->messages[i].receivers = answer->integer;
+    }
+}
+
+static void on_publisher_step(void *target, uint64_t is_once)
+{
+    struct sim_caller *publisher = target;
+    struct sim *sim = publisher->sim;
+    const enum phase phase = sim->channels->phase;
+    if (phase == PHASE_OVER) {
+        return;
+    }
+    if (is_once == 0) {
+        const uint64_t mean_us = phase == PHASE_CALM ? CALM_PUBLISHER_US : sim->knobs.publish_ms * 1000;
+        sim_after(sim, 1 + below(sim, 2 * mean_us), on_publisher_step, publisher, 0);
+    }
+    const size_t open_count = sim_caller_open_count(publisher);
+    if (open_count > 0 ? sim->now_us - publisher->moved_us > PATIENCE_US : percent(sim, 3)) {
+        sim_caller_hang_up(publisher);
+    }
+    if (open_count > PIPELINE_MAX || (phase == PHASE_FAULTS && sim->channels->count >= MESSAGES_MAX) ||
+        !connect_somewhere(publisher)) {
+        return;
+    }
+    for (uint64_t i = 1 + below(sim, PIPELINE_MAX); i > 0; i--) {
+        publish(publisher);
+    }
+}
+
+/* ---- the end ------------------------------------------------------------------------------------- */
+
+static bool is_later(const struct message *message, const struct message *than)
+{
+    const struct sim_connection *connection = message->connection;
+    return connection == than->connection ? message > than
+                                          : connection->node == than->connection->node &&
+                                                connection->incarnation == than->connection->incarnation &&
+                                                message->sent_us > than->answered_us;
+}
+
+static void check_may_be_missing(struct sim *sim, const struct subscription *subscription, uint32_t number)
+{
+    const struct message *messages = sim->channels->messages, *message = &messages[number];
+    for (size_t i = 0; i < subscription->count; i++) {
+        if (is_later(&messages[subscription->got[i]], message)) {
+            fail(sim, subscription, number, "is missing before a later one");
+        }
+    }
+    /* What is on its way to a subscriber that leaves is dropped. */
+    if (message->sent_us >= sim->channels->calm_us &&
+        message->answered_us + sim->knobs.election_timeout_ms * 1000 / 2 < subscription->left_us) {
+        fail(sim, subscription, number, "is missing though nothing has failed");
+    }
+}
+
+static void check_subscription(struct sim *sim, const struct subscription *subscription, bool *has)
+{
+    const struct sim_channels *channels = sim->channels;
+    memset(has, 0, channels->count * sizeof *has);
+    for (size_t i = 0; i < subscription->count; i++) {
+        const uint32_t number = subscription->got[i];
+        if (has[number] || channels->messages[number].is_refused) {
+            fail(sim, subscription, number, has[number] ? "comes twice" : "was refused, and has come");
+        }
+        has[number] = true;
+    }
+    for (uint32_t number = 1; number < channels->count; number++) {
+        const struct message *message = &channels->messages[number];
+        if (!has[number] && message->answered_us != 0 && is_for(subscription->topic, message) &&
+            message->sent_us >= subscription->confirmed_us && message->sent_us < subscription->left_us) {
+            check_may_be_missing(sim, subscription, number);
+        }
+    }
+}
+
+static int64_t count_receivers(struct sim *sim, const struct message *message)
+{
+    int64_t count = 0;
+    for (const struct subscription *one = sim->channels->subscriptions; one != NULL; one = one->next) {
+        if (one->left_us == UINT64_MAX && one->confirmed_us == UINT64_MAX) {
+            sim_fail(sim, SIM_LIVENESS, "the subscription of connection %" PRIu64 " is not confirmed",
+                     one->connection->number);
+        }
+        count += one->left_us == UINT64_MAX && is_for(one->topic, message) ? 1 : 0;
+    }
+    return count;
+}
+
+static void let_pass_timeout(struct sim *sim)
+{
+    sim_run_until(sim, sim->now_us + sim->knobs.election_timeout_ms * 1000);
+}
+
+/* One on each channel, while no subscription changes. */
+static void publish_last(struct sim *sim)
+{
+    struct sim_channels *channels = sim->channels;
+    const uint32_t first = (uint32_t)channels->count;
+    for (uint32_t channel = 0; channel < CHANNELS; channel++) {
+        struct sim_caller *publisher = &channels->publishers[channel % PUBLISHERS];
+        while (!connect_somewhere(publisher)) {
+        }
+        const uint32_t number = add_message(publisher, 0, channel);
+        sim_caller_send(publisher, number, "PUBLISH n%" PRIu32 " %" PRIu32, channel, number);
+    }
+    let_pass_timeout(sim);
+    for (uint32_t number = first; number < channels->count; number++) {
+        const struct message *message = &channels->messages[number];
+        if (message->answered_us == 0 || message->receivers != count_receivers(sim, message)) {
+            sim_fail(sim, SIM_HISTORY,
+                     "message %" PRIu32 " has %" PRId64 " receivers, and node %" PRIu64 " says %" PRId64,
+                     number, count_receivers(sim, message), message->connection->node->id,
+                     message->answered_us == 0 ? -1 : message->receivers);
+        }
+    }
+}
+
+static void leave_former_members(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
+        struct subscriber *subscriber = &sim->channels->subscribers[i];
+        if (subscriber->caller.connection != NULL && !subscriber->caller.connection->node->counts) {
+            leave(subscriber);
+        }
+    }
+    for (uint32_t i = 0; i < PUBLISHERS; i++) {
+        struct sim_caller *publisher = &sim->channels->publishers[i];
+        if (publisher->connection != NULL && !publisher->connection->node->counts) {
+            sim_caller_hang_up(publisher);
+        }
+    }
+}
+
+void sim_channels_end(struct sim *sim)
+{
+    struct sim_channels *channels = sim->channels;
+    if (sim->knobs.subscribers == 0) {
+        return;
+    }
+    sim_run_until(sim, sim->now_us + CALM_AFTER_US);
+    sim_trace(sim, NULL, SIM_TRACE_STORY, "from now on no message may be missing");
+    channels->phase = PHASE_CALM;
+    channels->calm_us = sim->now_us;
+    leave_former_members(sim);
+    sim_run_until(sim, sim->now_us + CALM_US);
+    channels->phase = PHASE_OVER;
+    let_pass_timeout(sim);
+    let_pass_timeout(sim);
+    publish_last(sim);
+    bool *has = sim_allocate(channels->count * sizeof *has);
+    for (const struct subscription *one = channels->subscriptions; one != NULL; one = one->next) {
+        check_subscription(sim, one, has);
+    }
+    free(has);
+    for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
+        leave(&channels->subscribers[i]);
+    }
+}
+
+/* ---- all of them --------------------------------------------------------------------------------- */
+
+void sim_channels_create(struct sim *sim)
+{
+    static const struct sim_caller_functions of_subscriber = {on_subscriber_answer, on_subscriber_end};
+    static const struct sim_caller_functions of_publisher = {on_publisher_answer, NULL};
+    struct sim_channels *channels = sim_allocate(sizeof *channels);
+    sim->channels = channels;
+    channels->random.state = sim->seed * UINT64_C(0x94D049BB133111EB) + 13;
+    channels->calm_us = UINT64_MAX;
+    channels->messages = sim_grow(NULL, 0, &channels->capacity, sizeof *channels->messages);
+    channels->count = 1;
+    channels->subscribers = sim_allocate(sim->knobs.subscribers * sizeof *channels->subscribers);
+    for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
+        channels->subscribers[i].caller = (struct sim_caller){.sim = sim,
+                                                              .random = &channels->random,
+                                                              .functions = &of_subscriber,
+                                                              .owner = &channels->subscribers[i]};
+    }
+    for (uint32_t i = 0; i < PUBLISHERS; i++) {
+        channels->publishers[i] = (struct sim_caller){.sim = sim,
+                                                      .random = &channels->random,
+                                                      .functions = &of_publisher,
+                                                      .owner = &channels->publishers[i]};
+    }
+}
+
+void sim_channels_destroy(struct sim *sim)
+{
+    struct sim_channels *channels = sim->channels;
+    for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
+        sim_caller_deinit(&channels->subscribers[i].caller);
+    }
+    for (uint32_t i = 0; i < PUBLISHERS; i++) {
+        sim_caller_deinit(&channels->publishers[i]);
+    }
+    while (channels->subscriptions != NULL) {
+        struct subscription *subscription = channels->subscriptions;
+        channels->subscriptions = subscription->next;
+        free(subscription->got);
+        free(subscription);
+    }
+    free(channels->subscribers);
+    free(channels->messages);
+    free(channels);
+}
+
+void sim_channels_start(struct sim *sim)
+{
+    for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
+        sim_after(sim, 1 + below(sim, SUBSCRIBER_US), on_subscriber_step, &sim->channels->subscribers[i], 0);
+    }
+    for (uint32_t i = 0; i < PUBLISHERS && sim->knobs.subscribers > 0; i++) {
+        sim_after(sim, 1 + below(sim, SUBSCRIBER_US), on_publisher_step, &sim->channels->publishers[i], 0);
+    }
+}
