@@ -336,7 +336,7 @@ static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
 {
     const struct sim_queue_request *request = &replay->requests[number];
     const struct fate *fate = &replay->fates[number];
-    const bool may_be_lost = request->told != SIM_QUEUE_UNANSWERED || request->is_node_gone;
+    const bool may_be_lost = request->told == SIM_QUEUE_DONE || request->is_node_gone;
     const bool is_safe = request->pop.token != 0 ? fate->is_heard
                                                  : may_be_lost || request->pop.destination[0] != '\0' ||
                                                        fate->put_back_count == fate->got.count;

@@ -8,7 +8,7 @@
  * - A pop gets items once at most, however often it is in the log, and its client is told just these. Under
  *   ONCE that holds for all requests with one token together.
  * - Items whose reply did not leave are put back, once, at the same end and in their old order. They may be
- *   lost only if the client was told -UNKNOWN, or if its node has died or has loaded a snapshot.
+ *   lost only if the client's node has died or has loaded a snapshot.
  * - Under ONCE nothing is put back, and nothing is lost.
  * - What was sent behind a pop comes after it.
  * - The keys hold what the model has at the end.

@@ -68,7 +68,8 @@ static void check_error(struct sim *sim, const struct sim_queue_request *request
     }
     const bool is_given_up = told == SIM_TOLD_DOWN || told == SIM_TOLD_UNKNOWN;
     if (request->connection->is_plain &&
-        (told == SIM_TOLD_MOVED || (is_given_up && !sim_client_has_waited(sim, request->asked_us)))) {
+        (told == SIM_TOLD_MOVED ||
+         (is_given_up && request->pop.keys_count == 0 && !sim_client_has_waited(sim, request->asked_us)))) {
         sim_queue_fail(sim, request, answer, "a plain client does not wait for the leader");
     }
 }

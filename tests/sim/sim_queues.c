@@ -3,6 +3,7 @@
 
 #include "sim_client.h"
 #include "sim_queue_requests.h"
+#include "sim_workload.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -93,14 +94,32 @@ static void leave(void *owner)
     step_in(worker, around(worker->caller.sim, AGAIN_US));
 }
 
-/* Its time is over by the quickest clock, which counts whole milliseconds; or it was unblocked. */
+/* By the quickest clock. */
+static bool time_is_over(const struct sim *sim, const struct sim_queue_request *request)
+{
+    const uint64_t waited_us =
+        (sim->now_us - request->asked_us) * (100 + sim->knobs.clock_rate_percent) / 100;
+    return request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000;
+}
+
+/* A plain client waits whoever leads. Only a snapshot may hold its pop unseen. */
+static void check_was_patient(const struct worker *worker, const struct sim_queue_request *request,
+                              const struct answer *answer)
+{
+    struct sim *sim = worker->caller.sim;
+    const enum sim_told told = sim_workload_told(answer);
+    if (request->pop.keys_count > 0 && request->connection->is_plain && worker->unblocks == 0 &&
+        (told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN && sim->knobs.snapshots == 0)) &&
+        !time_is_over(sim, request)) {
+        sim_queue_fail(sim, request, answer, "a plain client does not wait for as long as it asked");
+    }
+}
+
 static void check_end_of_wait(struct worker *worker, const struct sim_queue_request *request,
                               const struct answer *answer)
 {
     struct sim *sim = worker->caller.sim;
-    const uint64_t waited_us =
-        (sim->now_us - request->asked_us) * (100 + sim->knobs.clock_rate_percent) / 100;
-    if (answer->type == ANSWER_NIL && request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000) {
+    if (answer->type == ANSWER_NIL && time_is_over(sim, request)) {
         return;
     }
     if (worker->unblocks == 0) {
@@ -124,6 +143,7 @@ static void on_worker_answer(void *owner, uint32_t number, const struct answer *
     if (answer->type == ANSWER_NIL || sim_queue_is_unblocked(answer)) {
         check_end_of_wait(worker, request, answer);
     } else if (answer->type == ANSWER_ERROR) {
+        check_was_patient(worker, request, answer);
         leave(worker);
         return;
     }
