@@ -304,8 +304,7 @@ void sim_node_kill(struct sim_node *node, const char *why)
     close_process(node);
 }
 
-/* It was taken out by what is committed, or it comes with an empty disk under the id of a member. */
-static bool may_be_refused(const struct sim_node *node)
+bool sim_node_may_be_refused(const struct sim_node *node)
 {
     const struct raft_membership *committed = &sim_members_committed(node->sim)->membership;
     return node->is_wiped || node->may_be_old ||
@@ -317,7 +316,7 @@ static void end_by_itself(struct sim_node *node)
 {
     struct sim *sim = node->sim;
     sim_trace(sim, node, SIM_TRACE_STORY, "ends with code %d: %s", (int)node->exit_code, node->exit_reason);
-    bool is_out = node->exit_code == REPLICA_EXIT_REFUSED && may_be_refused(node);
+    bool is_out = node->exit_code == REPLICA_EXIT_REFUSED && sim_node_may_be_refused(node);
     bool has_reason = is_out || (node->exit_code == REPLICA_EXIT_OK && node->asked_to_stop) ||
                       (node->exit_code == REPLICA_EXIT_DISK && node->disk.has_failed);
     if (!has_reason) {

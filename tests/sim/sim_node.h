@@ -89,6 +89,8 @@ void sim_node_start_in(struct sim_node *node, uint64_t in_us);
 
 /* Something has arrived for it: a turn follows soon. */
 void sim_node_wake(struct sim_node *node);
+/* It was taken out by what is committed, or it comes with an empty disk under the id of a member. */
+bool sim_node_may_be_refused(const struct sim_node *node);
 /* Takes turns, may be spoken to. */
 bool sim_node_listens(const struct sim_node *node);
 /* Removes what is left of other maps than the live one, if that is still to be done. */

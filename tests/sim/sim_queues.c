@@ -102,13 +102,14 @@ static bool time_is_over(const struct sim *sim, const struct sim_queue_request *
     return request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000;
 }
 
-/* A plain client waits whoever leads. Only a snapshot may hold its pop unseen. */
+/* A plain client waits whoever leads, as long as its node is a member. Only a snapshot may hold its pop unseen. */
 static void check_was_patient(const struct worker *worker, const struct sim_queue_request *request,
                               const struct answer *answer)
 {
     struct sim *sim = worker->caller.sim;
     const enum sim_told told = sim_workload_told(answer);
     if (request->pop.keys_count > 0 && request->connection->is_plain && worker->unblocks == 0 &&
+        !sim_node_may_be_refused(request->connection->node) &&
         (told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN && sim->knobs.snapshots == 0)) &&
         !time_is_over(sim, request)) {
         sim_queue_fail(sim, request, answer, "a plain client does not wait for as long as it asked");
