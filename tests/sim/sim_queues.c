@@ -213,6 +213,13 @@ static void ask(struct worker *worker)
 
 /* ---- pushers ------------------------------------------------------------------------------------- */
 
+static bool token_is_kept(struct sim *sim, uint32_t token)
+{
+    char key[SIM_QUEUE_KEY_BYTES];
+    (void)snprintf(key, sizeof key, "qo%" PRIu32, token);
+    return sim_queue_exists(sim, key);
+}
+
 /* To a key of this worker's. At the end only if he has nothing else to wait for. */
 static void push_for(struct sim_caller *pusher, struct worker *worker)
 {
@@ -228,7 +235,7 @@ static void push_for(struct sim_caller *pusher, struct worker *worker)
             return;
         }
     }
-    if (!connect_somewhere(pusher)) {
+    if ((is_over(sim) && token_is_kept(sim, pop.token)) || !connect_somewhere(pusher)) {
         return;
     }
     sim_queue_push(pusher, key);
