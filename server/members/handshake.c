@@ -428,10 +428,13 @@ static bool is_claimed(const struct replica *replica, uint64_t refuser)
  * A node that joins may not have read yet that it was added. It may also meet members that are behind,
  * perhaps even a majority of the old voters that it knows. So it asks to be added again, and then hears the
  * truth. If it cannot ask, because it was started without addresses, and hears of no leader, a majority of
- * the voters must say that it was removed. */
+ * the voters must say that it was removed.
+ *
+ * A first member that has not heard of the end of the formation knows no voters, and believes any member. */
 static bool is_removed_by(const struct replica *replica, uint64_t refuser, bool voters_removed)
 {
-    return (replica->membership->was_here && !is_claimed(replica, refuser)) ||
+    return replica->identity.formation == LOG_FORMATION_PREPARED ||
+           (replica->membership->was_here && !is_claimed(replica, refuser)) ||
            (voters_removed && replica->options.joins_count == 0 && replica->leaderless_since_ms != 0);
 }
 

@@ -88,6 +88,31 @@ static void test_pitfall_28_one_that_has_forgotten_that_it_joined_is_refused(voi
     cluster_destroy(cluster);
 }
 
+/* From before it knew that the cluster is formed: it has no voters whose refusals it could count. */
+static void test_pitfall_28_one_that_has_forgotten_the_formation_is_refused(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 11);
+    struct cluster_node *node = cluster_node(cluster, 2);
+    char copy[400];
+    cluster_start_all(cluster);
+    cluster_hold_disk(cluster_node(cluster, 3), DISK_QUEUE_LOG, true);
+    cluster_run(cluster, 1000);
+    assert_null(replica_raft(node->replica));
+    cluster_crash(node);
+    take_copy(node, copy);
+    assert_true(cluster_start_node(node));
+    cluster_hold_disk(cluster_node(cluster, 3), DISK_QUEUE_LOG, false);
+    (void)cluster_await_leader(cluster);
+    cluster_write_some(cluster, "late", 5);
+    cluster_run(cluster, 2000);
+    cluster_crash(node);
+    put_back(node, copy);
+    assert_true(cluster_start_node(node));
+    cluster_await_refused(cluster, node, "came with an older copy of its data");
+    cluster_destroy(cluster);
+}
+
 /* Of the last moment only the leader knows, by what the node had acknowledged. */
 static void test_pitfall_28_one_whose_disk_lost_its_last_writes_is_refused(void **state)
 {
@@ -271,6 +296,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pitfall_28_one_with_an_older_copy_of_its_disk_is_refused),
         cmocka_unit_test(test_pitfall_28_one_that_has_forgotten_that_it_joined_is_refused),
+        cmocka_unit_test(test_pitfall_28_one_that_has_forgotten_the_formation_is_refused),
         cmocka_unit_test(test_pitfall_28_one_whose_disk_lost_its_last_writes_is_refused),
         cmocka_unit_test(test_pitfall_28_what_others_have_confirmed_survives_a_restart),
         cmocka_unit_test(test_pitfall_28_what_others_have_confirmed_is_stored_at_the_end),
