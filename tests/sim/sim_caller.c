@@ -57,7 +57,11 @@ static void on_bytes(void *owner)
 
 static void on_end(void *owner)
 {
-    struct sim_caller *caller = ((struct sim_line *)owner)->caller;
+    const struct sim_line *line = owner;
+    struct sim_caller *caller = line->caller;
+    if (caller->connection != line->connection) {
+        return;
+    }
     sim_caller_hang_up(caller);
     if (caller->functions->on_end != NULL) {
         caller->functions->on_end(caller->owner);
@@ -104,6 +108,13 @@ void sim_caller_hang_up(struct sim_caller *caller)
         sim_connection_close(caller->connection);
         caller->connection = NULL;
     }
+}
+
+void sim_caller_vanish(struct sim_caller *caller)
+{
+    sim_trace(caller->sim, NULL, SIM_TRACE_COMMANDS,
+              "connection %" PRIu64 " is left, and its node is not told", caller->connection->number);
+    caller->connection = NULL;
 }
 
 void sim_caller_send(struct sim_caller *caller, uint32_t request, const char *format, ...)

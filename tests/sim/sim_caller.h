@@ -38,6 +38,8 @@ bool sim_caller_connect(struct sim_caller *caller, bool is_plain);
 void sim_caller_connect_to(struct sim_caller *caller, struct sim_node *node, bool is_plain);
 /* If it has a connection. */
 void sim_caller_hang_up(struct sim_caller *caller);
+/* It has one, and forgets it. The node never learns of that, as when a machine is switched off. */
+void sim_caller_vanish(struct sim_caller *caller);
 /* One inline request, without the end of its line. */
 void sim_caller_send(struct sim_caller *caller, uint32_t request, const char *format, ...)
     __attribute__((format(printf, 3, 4)));

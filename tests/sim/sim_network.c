@@ -165,7 +165,7 @@ static void on_frame(void *target, uint64_t number)
     }
 }
 
-/* Bytes that may wait; beyond them RAFT messages are dropped. */
+/* Bytes that may wait; beyond them RAFT and CHANNELS messages are dropped. */
 static size_t room(const struct sim *sim)
 {
     return sim->knobs.link_bytes_per_ms > 0 ? LINK_BYTES_MAX : sim->knobs.socket_bytes;
@@ -185,10 +185,11 @@ void sim_network_send(struct sim_node *from, uint64_t to, const struct bus_messa
     if (is_raft && sim_trace_is_on(sim, SIM_TRACE_STORY)) {
         sim_message_trace(from, &message->raft);
     }
-    if (is_raft && (link->bytes > room(sim) || sim_random_chance(&sim->random, sim->knobs.loss_per_mille))) {
+    const bool may_fail = is_raft || message->type == BUS_MESSAGE_CHANNELS;
+    if (may_fail && (link->bytes > room(sim) || sim_random_chance(&sim->random, sim->knobs.loss_per_mille))) {
         return;
     }
-    bool twice = is_raft && sim_random_chance(&sim->random, sim->knobs.duplicates_per_mille);
+    bool twice = may_fail && sim_random_chance(&sim->random, sim->knobs.duplicates_per_mille);
     for (int copy = 0; copy < (twice ? 2 : 1); copy++) {
         struct world_frame *frame = world_frame_create(message);
         frame->link = link;
@@ -264,6 +265,9 @@ static void connect_now(struct link *link)
         return;
     }
     bool fine = world_say_hello(to->replica, from->replica, from->id, &link->answer, &refused);
+    if (sim->knobs.subscribers == 0) { /* no talk about channels: seeds are what they were without it */
+        hello.protocol_version = link->answer.protocol_version = BUS_PROTOCOL_VERSION_OF_CHANNELS - 1;
+    }
     replica_on_peer_hello(to->replica, from->id, &hello);
     if (!fine) {
         tell_unreachable(to, from);

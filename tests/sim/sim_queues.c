@@ -168,7 +168,7 @@ static void on_unblock_answer(void *owner, uint32_t number, const struct answer 
     worker->unblocks--;
 }
 
-/* It closes its connection, or is unblocked. */
+/* It closes its connection, vanishes, or is unblocked. */
 static void on_disturbance(void *target, uint64_t request)
 {
     struct worker *worker = target;
@@ -177,7 +177,11 @@ static void on_disturbance(void *target, uint64_t request)
         return;
     }
     struct sim_node *node = worker->caller.connection->node;
-    if (percent(sim, 70) || node->state == SIM_NODE_DOWN ||
+    const bool vanishes = percent(sim, worker->has_token ? 50 : 5);
+    if (vanishes) {
+        sim_caller_vanish(&worker->caller);
+    }
+    if (vanishes || percent(sim, 70) || node->state == SIM_NODE_DOWN ||
         node->incarnation != worker->caller.connection->incarnation) {
         leave(worker);
         return;
