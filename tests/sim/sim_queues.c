@@ -102,7 +102,8 @@ static bool time_is_over(const struct sim *sim, const struct sim_queue_request *
     return request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000;
 }
 
-/* A plain client waits whoever leads, as long as its node is a member. Only a snapshot may hold its pop unseen. */
+/* A plain client waits whoever leads, as long as its node is a member. Only a snapshot may hold its pop
+ * unseen. */
 static void check_was_patient(const struct worker *worker, const struct sim_queue_request *request,
                               const struct answer *answer)
 {
@@ -239,7 +240,7 @@ static void push_for(struct sim_caller *pusher, struct worker *worker)
             return;
         }
     }
-    if ((is_over(sim) && token_is_kept(sim, pop.token)) || !connect_somewhere(pusher)) {
+    if (((is_over(sim) || key[1] == 'w') && token_is_kept(sim, pop.token)) || !connect_somewhere(pusher)) {
         return;
     }
     sim_queue_push(pusher, key);
