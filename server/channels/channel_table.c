@@ -83,11 +83,14 @@ uint64_t channel_count_subscribers(const struct channel *channel)
     return count;
 }
 
-bool channel_matches(const struct channel *pattern, struct argument name, uint64_t *steps)
+bool channel_matches(struct argument pattern, struct argument name, uint64_t *steps)
 {
     enum { STEPS_TO_BEGIN = 8 };
-    *steps += STEPS_TO_BEGIN + pattern->name_size / 4; /* stars are not counted there */
-    return glob_match_counted(pattern->name, pattern->name_size, name.bytes, name.size, false, steps);
+    *steps += STEPS_TO_BEGIN + pattern.size / 4; /* stars are not counted there */
+    if (name.size == 0) {                        /* not even "*", as in Redis */
+        return pattern.size == 0;
+    }
+    return glob_match_counted(pattern.bytes, pattern.size, name.bytes, name.size, false, steps);
 }
 
 /* ---- subscribers here ---------------------------------------------------------------------------- */

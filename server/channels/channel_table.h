@@ -91,6 +91,6 @@ static inline struct argument channel_name(const struct channel *channel)
 /* In the whole cluster. */
 uint64_t channel_count_subscribers(const struct channel *channel);
 /* Adds to *steps how much work it was: see glob_match_counted(). */
-bool channel_matches(const struct channel *pattern, struct argument name, uint64_t *steps);
+bool channel_matches(struct argument pattern, struct argument name, uint64_t *steps);
 
 #endif

@@ -133,7 +133,7 @@ static struct audience find_audience(struct channels *channels, const struct pub
     const struct channel *pattern =
         message->kind == CHANNEL_PLAIN ? TAILQ_FIRST(&channels->table.of_kind[CHANNEL_PATTERN]) : NULL;
     for (; pattern != NULL && channels->work < MATCHING_WORK_MAX; pattern = TAILQ_NEXT(pattern, of_kind)) {
-        if (channel_matches(pattern, message->channel, &channels->work)) {
+        if (channel_matches(channel_name(pattern), message->channel, &channels->work)) {
             add_audience(&audience, pattern);
         }
     }
@@ -174,12 +174,14 @@ void channels_tell_here(struct replica *replica, struct argument channel, struct
     }
 }
 
-bool channels_have_room(const struct replica *replica, const struct channels_share *share)
+bool channels_share_is_used(const struct replica *replica, const struct channels_share *share)
+{
+    return share->round == replica->channels->round && share->bytes >= SHARE_BYTES;
+}
+
+bool channels_have_room(const struct replica *replica)
 {
     const struct channels *channels = replica->channels;
-    if (share != NULL && share->round == channels->round && share->bytes >= SHARE_BYTES) {
-        return false;
-    }
     /* Before the first turn has ended, the relay does not know for whom to wait. */
     return channels->relay.peers_generation != 0 && !channels->is_behind &&
            channels->work < CHANNELS_WORK_PER_TURN &&

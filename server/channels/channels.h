@@ -74,8 +74,10 @@ uint64_t channels_publish(struct replica *replica, struct channels_share *share,
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
 /* As channels_publish(), to the subscribers of this node only. */
 void channels_tell_here(struct replica *replica, struct argument channel, struct argument message);
-/* False: this publisher (NULL: every one) should wait for a later turn. */
-bool channels_have_room(const struct replica *replica, const struct channels_share *share);
+/* True: this publisher should wait for the next round. */
+bool channels_share_is_used(const struct replica *replica, const struct channels_share *share);
+/* False: all publishers should wait for a later turn. */
+bool channels_have_room(const struct replica *replica);
 /* False: there is none, or no more time in this turn. See delivery_next(). */
 bool channels_next_handout(struct replica *replica, struct handout *handout);
 

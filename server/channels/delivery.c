@@ -105,7 +105,7 @@ static void go_on_matching(struct delivery *delivery, struct channel_table *tabl
     struct channel *pattern = delivery->next_pattern;
     for (; pattern != NULL && delivery->work < work_max; pattern = TAILQ_NEXT(pattern, of_kind)) {
         delivery->work++;
-        if (pattern->here_count > 0 && channel_matches(pattern, name, &delivery->work)) {
+        if (pattern->here_count > 0 && channel_matches(channel_name(pattern), name, &delivery->work)) {
             add_target(delivery, pattern);
         }
     }

@@ -148,6 +148,7 @@ struct subscribers {
     uint64_t memory_bytes;                /* of parcels and mailboxes */
     LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */
     bool anybody_waits;                   /* for room, or until messages are handed out */
+    bool anybody_awaits_round;            /* a publisher has used its share */
     struct byte_buffer packing;           /* the next parcel */
     struct byte_buffer kept_back;         /* see pubsub_end_read() */
     uint64_t delivered_total, dropped_total;

@@ -12,7 +12,6 @@
 #include "channels.h"
 #include "client.h"
 #include "command_text.h"
-#include "glob.h"
 #include "sentinel_events.h"
 
 /* As in Redis, shard channels are counted apart. */
@@ -163,10 +162,8 @@ static void list_channels(struct command_context *context, enum channel_kind kin
     const struct channel *channel = TAILQ_FIRST(&table_of(context)->of_kind[kind]);
     for (; channel != NULL && steps <= STEPS_MAX && byte_buffer_size(&names) <= COMMAND_REPLY_BYTES_MAX;
          channel = TAILQ_NEXT(channel, of_kind)) {
-        steps += pattern == NULL ? 0 : pattern->size / 4;
         if (channel_count_subscribers(channel) > 0 &&
-            (pattern == NULL || glob_match_counted(pattern->bytes, pattern->size, channel->name,
-                                                   channel->name_size, false, &steps))) {
+            (pattern == NULL || channel_matches(*pattern, channel_name(channel), &steps))) {
             reply_bulk(&(struct reply){&names, 2}, channel->name, channel->name_size);
             count++;
         }

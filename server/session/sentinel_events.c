@@ -54,7 +54,7 @@ static void post(struct replica *replica, struct replica_client *client, const s
     const struct subscription *pattern =
         client->info.is_sentinel ? LIST_FIRST(&subscriber->subscriptions[CHANNEL_PATTERN]) : NULL;
     for (uint64_t steps = 0; pattern != NULL; pattern = LIST_NEXT(pattern, of_subscriber)) {
-        if (channel_matches(pattern->channel, message->channel, &steps)) {
+        if (channel_matches(channel_name(pattern->channel), message->channel, &steps)) {
             delivery_write_message(message, pattern->channel, &reply);
         }
     }

@@ -130,8 +130,12 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     }
     const bool may_publish =
         (command->flags & (COMMAND_PUBLISHES | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT)) != 0;
+    if (may_publish && channels_share_is_used(replica, &client->published)) {
+        replica->sessions->subscribers.anybody_awaits_round = true;
+        return true;
+    }
     const bool listens = subscribes || client_info_is_subscriber(&client->info);
-    const bool waits = (may_publish && !channels_have_room(replica, &client->published)) ||
+    const bool waits = (may_publish && !channels_have_room(replica)) ||
                        (listens && waits_for_earlier_messages(replica, client));
     replica->sessions->subscribers.anybody_waits |= waits;
     return waits || client->cut_off; /* by a message, just now */
@@ -165,7 +169,11 @@ void subscribers_end_turn(struct replica *replica)
     if (channels->relay.confirmed != confirmed) {
         open_gates(replica);
     }
-    if (subscribers->anybody_waits && (has_handed_out || channels_have_room(replica, NULL))) {
+    if (subscribers->anybody_awaits_round && !channels->have_lagged) {
+        subscribers->anybody_awaits_round = false;
+        replica_wake(replica, WAKE_CHANNELS);
+    }
+    if (subscribers->anybody_waits && (has_handed_out || channels_have_room(replica))) {
         subscribers->anybody_waits = false;
         replica_wake(replica, WAKE_CHANNELS);
     }

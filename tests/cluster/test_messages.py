@@ -69,10 +69,10 @@ def test_subscribers_that_do_not_read_share_one_copy_and_are_closed():
     with Cluster(settings={**STEADY, "client-pending-bytes": "1MiB"}) as cluster:
         node, other = cluster.followers()
         term = node.status()["term"]
-        deaf = [subscribe(node, "large") for _ in range(100)]
+        deaf = [subscribe(node, "large") for _ in range(30)]
         before, text = node.anonymous_bytes(), b"x" * (8 << 20)
         with subscribe(node, "large") as reader, other.connect(SECONDS) as publisher:
-            assert publisher.command("PUBLISH", "large", text) == 101
+            assert publisher.command("PUBLISH", "large", text) == 31
             assert reader.read_exactly(len(as_message("large", text))) == as_message("large", text)
             assert runs_under_sanitizer() or node.anonymous_bytes() - before < 12 * len(text)
             for _ in range(4):

@@ -102,6 +102,13 @@ void cluster_reset_link(struct cluster *cluster, uint64_t from, uint64_t to)
     link->next_dial_ms = cluster->now_ms + DIAL_RETRY_MS;
     notice_unreachable(cluster_node(cluster, from), to);
     notice_unreachable(cluster_node(cluster, to), from);
+    struct cluster_node *dialler = cluster_node(cluster, from), *other = cluster_node(cluster, to);
+    if (cluster_link(cluster, to, from)->connected && cluster_can_talk(other) && cluster_can_talk(dialler) &&
+        !other->closing && !dialler->closing) { /* its own connection stands: see bus_member_drop() */
+        struct bus_hello hello;
+        replica_fill_hello(dialler->replica, to, &hello);
+        replica_on_peer_connected(other->replica, from, &hello);
+    }
 }
 
 uint32_t cluster_count_messages(const struct cluster_link *link, enum raft_message_type type)
