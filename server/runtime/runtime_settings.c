@@ -23,6 +23,7 @@ void runtime_fill_changeable(const struct config *config, struct replica_options
     options->pending_bytes_max = config->pending_bytes;
     options->follower_reads_stale = config->follower_reads == 1;
     options->puts_doubts_back = config->pops_in_doubt == 1;
+    options->outage_closes = config->plain_outage == 1;
     options->acl_log_entries_max = (uint32_t)config->acl_log_entries;
     options->slow_command_us = config->slow_command_us;
     options->slow_commands_max = (uint32_t)config->slow_commands_max;

@@ -28,6 +28,9 @@
 /* `answer`: the text of an error, or "+OK" and the like. */
 static void answer_at_arrival(struct replica *replica, struct replica_client *client, const char *answer)
 {
+    if (answer[0] != '+') {
+        client_maybe_spare_error(replica, client, answer);
+    }
     struct slot *slot = client_push_slot(replica, client);
     uint64_t number = client->end_slot - 1;
     slot->state = SLOT_QUEUED;

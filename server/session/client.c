@@ -266,6 +266,7 @@ void client_finish_slot(struct replica *replica, struct replica_client *client, 
 void client_answer_error(struct replica *replica, struct replica_client *client, uint64_t number,
                          const char *text)
 {
+    client_maybe_spare_error(replica, client, text);
     struct reply reply = {client_reply_target(client, number), client->info.protocol};
     statistics_note_refusal(replica, client_slot(client, number)->command, text);
     reply_error(&reply, text);

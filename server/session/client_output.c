@@ -5,6 +5,8 @@
 #include "replica.h"
 #include "replica_state.h"
 
+#include <string.h>
+
 enum {
     OUTPUT_LIMIT_FACTOR = 16,  /* times client_pending_bytes_max: beyond that, a client is cut off */
     OUTPUT_STUCK_MS_MAX = 500, /* others wait so long for a client that takes nothing */
@@ -22,6 +24,17 @@ void client_cut_off(struct replica *replica, struct replica_client *client)
     client->cut_off = true;
     client->closing = true;
     client_mark_ready(replica, client);
+}
+
+void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error)
+{
+    const bool is_spared = replica->options.outage_closes && client->info.is_plain &&
+                           !client->info.is_administrator && client->origin.process_id == 0 &&
+                           client->connection != NULL && client_takes_replies(client);
+    if (is_spared && (strncmp(error, "CLUSTERDOWN ", strlen("CLUSTERDOWN ")) == 0 ||
+                      strncmp(error, "UNKNOWN ", strlen("UNKNOWN ")) == 0)) {
+        client_cut_off(replica, client);
+    }
 }
 
 static void cut_off(struct replica *replica, struct replica_client *client)

@@ -57,6 +57,7 @@ struct config {
     char *join;
     char *listen;
     char *plain_listen;
+    uint64_t plain_outage; /* 0 error, 1 close */
     char *sentinel_listen, *tls_sentinel_listen;
     char *sentinel_master_name;
     uint64_t sentinel_login; /* 0 no, 1 yes */

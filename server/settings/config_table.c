@@ -20,6 +20,7 @@ static const char *const follower_reads_choices[] = {"linearizable", "stale", NU
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};
 static const char *const eviction_choices[] = {"noeviction", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
+static const char *const outage_choices[] = {"error", "close", NULL};
 static const char *const yes_choices[] = {"no", "yes", NULL};
 static const char *const tls_replication_choices[] = {"no", "optional", "yes", NULL};
 static const char *const tls_auth_clients_choices[] = {"no", "optional", "yes", NULL};
@@ -77,6 +78,11 @@ const struct setting config_settings[] = {
      "Their writes go to the leader by themselves, and their connections outlive it. After @: the address "
      "that Sentinel's clients are told. Without it they are told the address itself; for every interface, "
      "the host that `listen` tells, or the machine's name."},
+    {GROUP_CLIENTS, "plain-outage", SETTING_CHOICE, AT(plain_outage), "error", 0, 0, outage_choices,
+     "error|close",
+     "What a plain client gets whose command finds no majority in time. error: -CLUSTERDOWN or -UNKNOWN. "
+     "close: its connection ends, as if the node had died. That is for programs which end at such errors, as "
+     "Celery's workers do; some libraries then repeat a write that may have happened."},
     {GROUP_CLIENTS, "sentinel-listen", SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Where clients ask this node as a Sentinel, and get no data; the usual port is 26379. Plain listeners "

@@ -89,6 +89,41 @@ static void test_who_comes_later_is_sent_away_too(void **state)
     cluster_destroy(cluster);
 }
 
+/* Celery's worker ends for good at -CLUSTERDOWN and -UNKNOWN. */
+static void test_an_outage_can_close_connections_instead_of_giving_errors(void **state)
+{
+    static const char *const requests[][4] = {
+        {"GET a", NULL}, {"INCR a", "PING", NULL}, {"BRPOP jobs 1", NULL}, {"EVAL \"return 1\" 0", NULL}};
+    enum { COUNT = sizeof requests / sizeof *requests };
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 5);
+    for (uint64_t round = 0; round < 4; round++) {
+        struct cluster_node *node =
+            round % 2 == 0 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
+        struct cluster_client *clients[COUNT], *administrator = cluster_connect(node, CLUSTER_ADMIN_LISTENER);
+        replica_options(node->replica)->outage_closes = true;
+        struct cluster_client *wrong = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        cluster_send(wrong, "GET");
+        cluster_expect_prefix(wrong, "-ERR wrong number");
+        cluster_isolate(cluster, node->id);
+        cluster_run(cluster, round / 2 * 2000); /* they are sent to the leader, or none is known any more */
+        for (size_t i = 0; i < COUNT; i++) {
+            clients[i] = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+            cluster_send_lines(clients[i], requests[i]);
+        }
+        cluster_send(administrator, "GET a");
+        cluster_expect(administrator, DOWN);
+        cluster_run(cluster, TIME_MS);
+        for (size_t i = 0; i < COUNT; i++) {
+            assert_string_equal(cluster_received(clients[i]), "");
+            assert_null(clients[i]->client);
+        }
+        cluster_heal(cluster);
+        cluster_run(cluster, 3000);
+    }
+    cluster_destroy(cluster);
+}
+
 static void test_clients_stay_through_a_failover(void **state)
 {
     (void)state;
@@ -109,6 +144,7 @@ int main(void)
         cmocka_unit_test(test_plain_clients_are_sent_away),
         cmocka_unit_test(test_what_they_asked_is_answered_first),
         cmocka_unit_test(test_who_comes_later_is_sent_away_too),
+        cmocka_unit_test(test_an_outage_can_close_connections_instead_of_giving_errors),
         cmocka_unit_test(test_clients_stay_through_a_failover),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
