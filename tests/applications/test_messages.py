@@ -53,9 +53,9 @@ class Room:
         self.parts, self.is_supervised, self.keeps_order = parts, is_supervised, keeps_order
 
     def send(self, kind):
-        """One message of each part: their texts, or None for those that failed."""
+        """One message of each part: the texts of those that were acknowledged."""
         texts = ["%s:%s:%d" % (kind, part.name, next(numbers)) for part in self.parts]
-        return [None if part.ask("send", text) is None else text for part, text in zip(self.parts, texts)]
+        return [text for part, text in zip(self.parts, texts) if part.ask("send", text) is not None]
 
     def wait_until_all_hear_all(self):
         kind, pairs = "probe%d" % next(numbers), set()
@@ -73,9 +73,13 @@ class Room:
             return len(pairs) == len(self.parts) ** 2
 
         wait_until(all_hear, 90, "all parts to hear each other", interval=0.2)
+        for part in self.parts:
+            part.errors.clear()
 
     def talk(self, meanwhile):
-        """Each part hears each message once, and those of one sender in their order. Returns them."""
+        """Each part hears each message once, and those of one sender in their order. Returns them. No connection breaks. One that
+        has broken before may still be in a pool, and cost an error."""
+        broken = [part.address.broken for part in self.parts]
         sent, heard = [], {part: [] for part in self.parts}
 
         def has_all():
@@ -87,11 +91,13 @@ class Room:
             other = pool.submit(meanwhile)
             while not other.done() or len(sent) < 90:
                 sent += self.send("talk")
-                assert None not in sent, [part.errors[-1:] for part in self.parts]
-                if len(sent) % 30 == 0:  # a channel of Django holds 100
+                for part in self.parts:
+                    part.check()
+                if len(sent) % 30 < 3:  # a channel of Django holds 100
                     wait_until(has_all, 30, "all messages")
             other.result()
         wait_until(has_all, 30, "all messages")
+        assert [part.address.broken for part in self.parts] == broken
         order = (lambda text: text.split(":")[1]) if self.keeps_order else None
         for texts in heard.values():
             assert sorted(texts, key=order) == sorted(sent, key=order)
@@ -150,7 +156,7 @@ WORKERS = ["one@test", "two@test"]
 
 def check_celery(monitor):
     """Each worker is told to serve a new queue. It carries out a task of it, and not one that was revoked. Events tell of both."""
-    heard = []
+    heard, errors = [], len(monitor.errors)
 
     def has_heard(*events):
         heard.extend(monitor.ask("heard").split())
@@ -158,6 +164,7 @@ def check_celery(monitor):
 
     def hears_again():
         task = "probe%d" % next(numbers)
+        assert len(monitor.errors) < errors + 5, monitor.errors
         return monitor.ask("task", "celery", task, 1) == "2" and has_heard() and any("probe" in event for event in heard)
 
     wait_until(lambda: monitor.ask("ping") == " ".join(WORKERS), 120, "both workers to answer")
