@@ -1,8 +1,8 @@
 /* notifications.h: the events of keys (key_events.h) become messages to the subscribers of this node. The
  * promises are in docs/notifications.md.
  *
- * Each node makes its own, while it applies entries: none travels. Those of a command leave when it has ended,
- * so behind its reply, and before the next command runs. None is dropped: applying waits instead.
+ * Each node makes its own, while it applies entries: none travels. Those of a command leave when it has
+ * ended: behind its reply, and before the next command runs. None is dropped: applying waits instead.
  */
 #ifndef NOTIFICATIONS_H
 #define NOTIFICATIONS_H

@@ -4,7 +4,7 @@
  * SET changes the settings of this node, until it restarts. Of any name it accepts the value that is in
  * force: many applications set at their start what they rely on.
  *
- * A SET of the cluster's settings (cluster_settings.h) is another command: a write, COMMAND_OPCODE_CLUSTER_CONFIG.
+ * A SET of the cluster's settings (cluster_settings.h) is a write, with an opcode of its own.
  */
 #include "cluster_settings.h"
 #include "command_functions.h"

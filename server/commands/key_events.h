@@ -1,11 +1,11 @@
-/* key_events.h: what commands tell of their keys: keyspace notifications, with the names and classes of Redis.
+/* key_events.h: what commands tell of their keys, for keyspace notifications. The names are those of Redis.
  *
  * Only a context with `events` has them, and only whoever applies an entry gives it these. So drafts and
  * trials cause none. Events wait in a list until their command has ended. They change nothing in the map: one
  * node may make them, and another one not.
  *
- * key_access.c tells what follows from storing and removing alone: `new`, `del` and `expired`. All other names
- * are told by the commands, after the change.
+ * key_access.c tells what follows from storing and removing alone: `new`, `del` and `expired`. The commands
+ * tell all other names, after the change.
  */
 #ifndef KEY_EVENTS_H
 #define KEY_EVENTS_H
