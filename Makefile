@@ -17,6 +17,7 @@
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
 #                   what the manifest of deploy/kubernetes says, in containers: needs a Docker engine
+#   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: about 45 minutes; PYTEST="-k RQ"
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against docs/redis-suite.md; UNITS="expire keyspace"
@@ -162,7 +163,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-package test-kubernetes check applications monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-package test-kubernetes check applications queues monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
 # Only a rule names them, and they are kept all the same.
 .PRECIOUS: $(B)/objects/tests/unit/%.o
 
@@ -405,7 +406,15 @@ applications:
 	@tests/install-packages applications
 	@$(MAKE) --no-print-directory -j2 programs $(B)/applications/hiredis
 	@cd tests/applications/programs/go && $(GO) build -o $(CURDIR)/$(B)/applications/ ./...
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/applications
+	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/applications $(QUEUE_TESTS:%=--ignore=%)
+
+JOBS ?= 10000
+QUEUE_TESTS := $(patsubst %,tests/applications/test_%.py,lost_replies queues asynq_suite)
+queues:
+	@tests/install-packages queues
+	@$(MAKE) --no-print-directory -j2 $(B)/kvd
+	@cd tests/applications/programs/asynq && $(GO) build -o $(CURDIR)/$(B)/applications/ .
+	@GO=$(GO) KVD_TEST_JOBS=$(JOBS) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(QUEUE_TESTS) $(PYTEST)
 
 $(B)/applications/hiredis: tests/applications/programs/hiredis.c
 	@mkdir -p $(@D)

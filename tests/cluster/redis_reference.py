@@ -1,6 +1,7 @@
 """redis_reference.py: a real redis-server on a free port, to compare answers with. Skips where none is
 installed."""
 
+import functools
 import os
 import shutil
 
@@ -17,11 +18,13 @@ class RedisReference:
         self.port, = free_ports(1)
         self.address = "127.0.0.1:%d" % self.port
         WITHOUT_TLS.add(self.address)
-        self._process = spawn(
+        self._start = functools.partial(
+            spawn,
             [program, "--port", str(self.port), "--bind", "127.0.0.1", "--save", "", "--appendonly", "no", "--databases", str(databases),
              "--dir", directory, "--cluster-enabled", "yes" if cluster_enabled else "no",
              "--cluster-port", str(free_ports(1)[0]) if cluster_enabled else "0", *options],
             os.path.join(directory, "redis.log"))
+        self._process = self._start()
 
     def __enter__(self):
         def answers():
@@ -33,6 +36,12 @@ class RedisReference:
 
         wait_until(answers, 30, "redis-server")
         return self
+
+    def kill_and_start_again(self):
+        self._process.kill()
+        self._process.wait()
+        self._process = self._start()
+        self.__enter__()
 
     def __exit__(self, *_):
         self._process.kill()
