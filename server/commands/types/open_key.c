@@ -336,12 +336,17 @@ bool open_key_look_up(struct open_key *open, struct argument member, struct item
 
 bool open_key_look_up_all(struct open_key *open, struct item *items, size_t count)
 {
+    enum { ITEMS_AHEAD = 8 }; /* in that order they are spread all over the memory */
     if (!items_may_look_up(open->context, count)) {
         return false;
     }
     uint32_t *order = count > PIECE_ITEMS ? order_by_hash(open, items, count) : NULL;
     for (size_t i = 0; i < count && items_may_go_on(open->context); i++) {
         struct item *item = &items[order != NULL ? order[i] : i], found;
+        if (order != NULL && i + ITEMS_AHEAD < count) {
+            __builtin_prefetch(&items[order[i + ITEMS_AHEAD]]);
+            __builtin_prefetch(items[order[i + ITEMS_AHEAD / 2]].a.bytes);
+        }
         item->b = collection_find(&open->it, item->a, &found) ? found.b : (struct argument){0};
     }
     free(order);
