@@ -7,8 +7,8 @@
  * |     13 |     8 | number of the node       |
  *
  * Its value is a hash (8), then the node. The chain over the key without its part is a *seed*. The hash is
- * that seed, plus storage_hash_blocks() of the node with it. A root has the sum of the hashes of its nodes. So
- * the digest covers them.
+ * that seed, plus storage_hash_blocks() of the node with it. A root has the sum of the hashes of its nodes.
+ * So the digest covers them.
  */
 #ifndef MAP_NODE_RECORD_H
 #define MAP_NODE_RECORD_H

@@ -198,7 +198,7 @@ static uint64_t put_node(struct map *map, unsigned database, struct map_tree tre
     return hash;
 }
 
-/* The node's entry in the table that takes changes; it is copied there if need be. NULL: it cannot be read. */
+/* The node's entry in the table that takes changes, copied there if need be. NULL: it cannot be read. */
 static struct write_buffer_entry *own_node(struct map *map, struct map_part *part,
                                            const struct node_name *name)
 {

@@ -127,7 +127,8 @@ void map_store_break(struct map_store *store, const char *format, ...) __attribu
 
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
                     enum map_store_check check, struct map_record *record);
-/* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of the key. */
+/* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of
+ * the key. */
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
                          struct map_node *node, bool *was_checked);
 
