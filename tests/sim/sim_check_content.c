@@ -39,8 +39,8 @@ static bool is_about(const struct command *command, const struct argument *argum
     return names_it;
 }
 
-/* A value's version names the command that wrote it last: that command is about this key, or it is the purge that
- * has taken fields out of a hash. */
+/* A value's version names the command that wrote it last: that command is about this key, or it is the purge
+ * that has taken fields out of a hash. */
 static void check_version(struct sim_node *node, const uint8_t *key, size_t key_size,
                           const struct map_value *value)
 {

@@ -12,7 +12,8 @@
 
 struct map_value;
 
-/* Both between entries only: a command may pause before it has stored its root. Returns the number of items. */
+/* Both between entries only: a command may pause before it has stored its root. Returns the number of
+ * items. */
 uint64_t sim_check_trees_of_key(struct sim_node *node, unsigned database, const uint8_t *key, size_t key_size,
                                 const struct map_value *value);
 void sim_check_trees_of_map(struct sim_node *node);

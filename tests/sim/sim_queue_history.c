@@ -13,14 +13,20 @@
 
 enum { SCORES = 5, WORDS_MAX = 5, TEXT_BYTES = 200 };
 
+struct item_fate {
+    uint32_t taker;         /* the pop that has taken it out last; 0: it is not out */
+    uint64_t put_back_step; /* the last one */
+    bool may_come_again;    /* other nodes may have doubted a pop of it */
+};
+
 /* What the log says of a request. Of all that have one token, the first one has what they got. */
 struct fate {
     uint64_t index; /* where it pushed, or got its items; 0: nowhere */
+    uint64_t step;
     struct sim_queue_items got;
-    uint32_t put_back_count;
-    uint32_t takers[SIM_QUEUE_ITEMS_MAX]; /* of a push: the pop that has taken each item out last */
-    bool is_overtaken;                    /* what was sent behind it has happened */
-    bool is_forgotten;                    /* its token has gone with its database: it may get more */
+    struct item_fate items[SIM_QUEUE_ITEMS_MAX]; /* of a push */
+    bool is_overtaken;                           /* what was sent behind it has happened */
+    bool is_forgotten;                           /* its token has gone with its database: it may get more */
     bool is_heard;
 };
 
@@ -30,7 +36,7 @@ struct replay {
     struct fate *fates;
     size_t count;
     struct data_model model;
-    uint64_t index;
+    uint64_t index, step;  /* steps count commands */
     char text[TEXT_BYTES]; /* of the command */
 };
 
@@ -140,6 +146,14 @@ static struct fate *fate_of(const struct replay *replay, uint32_t number)
     return &replay->fates[token != 0 ? token : number];
 }
 
+static struct item_fate *fate_of_item(const struct replay *replay, uint32_t item)
+{
+    if (item / SIM_QUEUE_ITEMS_MAX >= replay->count) {
+        blame_nobody(replay);
+    }
+    return &replay->fates[item / SIM_QUEUE_ITEMS_MAX].items[item % SIM_QUEUE_ITEMS_MAX];
+}
+
 /* The command is this request, word for word, and is in the log after it was asked. */
 static const struct sim_queue_request *find_request(const struct replay *replay, uint64_t number)
 {
@@ -193,10 +207,13 @@ static void replay_pop(struct replay *replay)
     }
     fate->is_forgotten = fate->index != 0;
     fate->index = replay->index;
+    fate->step = replay->step;
     fate->got = items;
     for (uint32_t i = 0; i < items.count; i++) {
-        replay->fates[items.numbers[i] / SIM_QUEUE_ITEMS_MAX].takers[items.numbers[i] % SIM_QUEUE_ITEMS_MAX] =
-            number;
+        struct item_fate *item = fate_of_item(replay, items.numbers[i]);
+        item->taker = number;
+        item->may_come_again = item->may_come_again ||
+                               (request->may_be_doubted && pop->token == 0 && pop->destination[0] == '\0');
     }
 }
 
@@ -212,32 +229,34 @@ static uint32_t number_of(const struct argument *word, const char *prefix)
 static void check_put_back(struct replay *replay, const struct command_call *call, uint32_t argument)
 {
     const uint32_t item = number_of(&call->arguments[argument], "i");
-    if (item / SIM_QUEUE_ITEMS_MAX >= replay->count) {
-        blame_nobody(replay);
+    struct item_fate *of_item = fate_of_item(replay, item);
+    const uint32_t taker = of_item->taker;
+    of_item->taker = 0;
+    of_item->put_back_step = replay->step;
+    if (of_item->may_come_again) {
+        return;
     }
-    uint32_t *taker = &replay->fates[item / SIM_QUEUE_ITEMS_MAX].takers[item % SIM_QUEUE_ITEMS_MAX];
-    if (*taker == 0) {
+    if (taker == 0) {
         sim_fail(replay->sim, SIM_HISTORY,
                  "i%" PRIu32 " is pushed again in entry %" PRIu64 ", but is not out: %s", item, replay->index,
                  replay->text);
     }
-    const struct sim_queue_request *request = &replay->requests[*taker];
+    const struct sim_queue_request *request = &replay->requests[taker];
     const struct sim_queue_pop *pop = &request->pop;
-    struct fate *fate = &replay->fates[*taker];
+    const struct fate *fate = &replay->fates[taker];
     if (request->told == SIM_QUEUE_DONE || pop->token != 0 || pop->destination[0] != '\0') {
-        blame(replay, *taker, "i%" PRIu32 " is put back in entry %" PRIu64 ", though it has arrived", item,
+        blame(replay, taker, "i%" PRIu32 " is put back in entry %" PRIu64 ", though it has arrived", item,
               replay->index);
     }
     const struct argument key = {(const uint8_t *)fate->got.key, strlen(fate->got.key)};
     const char *name = pop->is_sorted ? "zadd" : pop->is_left ? "lpush" : "rpush";
-    fate->put_back_count++;
     if (strcmp(call->command->name, name) != 0 || data_compare(call->arguments[1], key) != 0 ||
-        (pop->is_sorted ? number_of(&call->arguments[argument - 1], "") != sim_queue_score(item)
-                        : fate->got.numbers[fate->got.count - fate->put_back_count] != item)) {
-        blame(replay, *taker, "entry %" PRIu64 " has %s, which is not how it was before", replay->index,
+        (pop->is_sorted
+             ? number_of(&call->arguments[argument - 1], "") != sim_queue_score(item)
+             : call->count - 2 != fate->got.count || fate->got.numbers[call->count - 1 - argument] != item)) {
+        blame(replay, taker, "entry %" PRIu64 " has %s, which is not how it was before", replay->index,
               replay->text);
     }
-    *taker = 0;
 }
 
 static void replay_push(struct replay *replay, const struct command_call *call)
@@ -298,6 +317,7 @@ static void replay_command(void *context, uint64_t index, const struct command_c
         return;
     }
     replay->index = index;
+    replay->step++;
     replay->model.database = call->database;
     write_text(replay, call);
     if (is_pop) {
@@ -336,13 +356,15 @@ static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
 {
     const struct sim_queue_request *request = &replay->requests[number];
     const struct fate *fate = &replay->fates[number];
-    const bool may_be_lost = request->told == SIM_QUEUE_DONE || request->is_node_gone;
-    const bool is_safe = request->pop.token != 0 ? fate->is_heard
-                                                 : may_be_lost || request->pop.destination[0] != '\0' ||
-                                                       fate->put_back_count == fate->got.count;
-    if (fate->got.count > 0 && !is_safe) {
-        blame(replay, number, "i%" PRIu32 " is lost, which entry %" PRIu64 " takes out", fate->got.numbers[0],
-              fate->index);
+    const bool may_be_lost =
+        request->told == SIM_QUEUE_DONE || (request->is_node_gone && request->may_be_hidden);
+    for (uint32_t i = 0; i < fate->got.count; i++) {
+        const bool is_back = fate_of_item(replay, fate->got.numbers[i])->put_back_step > fate->step;
+        if (request->pop.token != 0 ? !fate->is_heard
+                                    : !is_back && !may_be_lost && request->pop.destination[0] == '\0') {
+            blame(replay, number, "i%" PRIu32 " is lost, which entry %" PRIu64 " takes out",
+                  fate->got.numbers[i], fate->index);
+        }
     }
 }
 

@@ -9,6 +9,8 @@
  *   ONCE that holds for all requests with one token together.
  * - Items whose reply did not leave are put back, once, at the same end and in their old order. They may be
  *   lost only if the client's node has died or has loaded a snapshot.
+ * - With pops-in-doubt put-back they are not lost with their node either, unless the others forget them.
+ *   Items that were taken while there were faults may then come again.
  * - Under ONCE nothing is put back, and nothing is lost.
  * - What was sent behind a pop comes after it.
  * - The keys hold what the model has at the end.
@@ -53,11 +55,14 @@ struct sim_queue_request {
     uint64_t timeout_ms;
     uint32_t behind; /* the pop that it was sent behind; 0: none */
     struct sim_connection *connection;
-    uint64_t asked_us, map_generation;
+    uint64_t asked_us;
     uint64_t committed_before, committed_after; /* when it was asked, and answered */
+    uint64_t lives[SIM_NODES_MAX]; /* of the nodes then: each start and each snapshot begins one */
     enum sim_queue_told told;
     bool is_heard;
-    bool is_node_gone;            /* it has died since, or has loaded a snapshot */
+    bool is_node_gone;   /* it has died since, or has loaded a snapshot */
+    bool may_be_doubted; /* by other nodes: its own may be silent for long */
+    bool may_be_hidden; /* from other nodes: one has died since, or has loaded a snapshot, or there is none */
     struct sim_queue_items items; /* of the answer */
     int64_t length;               /* of the answer to a push; 0: it had none */
     uint32_t answers_before; /* that are still to come: of WATCH, and of the count of the key behind it */

@@ -22,20 +22,44 @@ static bool percent(struct sim *sim, uint64_t chance)
 
 /* ---- requests ------------------------------------------------------------------------------------ */
 
+static uint64_t life_of(const struct sim_node *node)
+{
+    return node->log == NULL ? 0 : node->incarnation << 32 | log_store_map_generation(node->log);
+}
+
+void sim_queue_note_lives(struct sim *sim)
+{
+    for (size_t number = 1; number < sim->queue_requests->count; number++) {
+        struct sim_queue_request *request = &sim->queue_requests->all[number];
+        const struct sim_node *own = request->connection->node;
+        request->is_node_gone = !own->counts || own->incarnation != request->connection->incarnation ||
+                                life_of(own) != request->lives[own->number];
+        request->may_be_hidden = sim->knobs.doubts == 0 || sim_find_leader(sim) == own;
+        for (uint32_t i = 0; i < sim->nodes_count; i++) {
+            const struct sim_node *node = sim->nodes[i];
+            request->may_be_hidden =
+                request->may_be_hidden || (node != own && life_of(node) != request->lives[i]);
+        }
+    }
+}
+
 /* Pointers to others are not valid any more. */
 static uint32_t add_request(struct sim_caller *caller)
 {
     struct sim *sim = caller->sim;
     struct sim_queue_requests *requests = sim->queue_requests;
-    const struct sim_node *node = caller->connection->node;
     requests->all = sim_grow(requests->all, requests->count, &requests->capacity, sizeof *requests->all);
     requests->all[requests->count] = (struct sim_queue_request){
         .connection = caller->connection,
         .asked_us = sim->now_us,
-        .map_generation = node->log == NULL ? 0 : log_store_map_generation(node->log),
+        .may_be_doubted =
+            sim->knobs.doubts != 0 && (sim->faults_may_begin || !caller->connection->node->counts),
         .committed_before = sim_check_committed(sim),
         .watched_count = -1,
     };
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        requests->all[requests->count].lives[i] = life_of(sim->nodes[i]);
+    }
     sim->counts.commands++;
     return (uint32_t)requests->count++;
 }

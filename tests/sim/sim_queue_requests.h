@@ -25,6 +25,8 @@ uint32_t sim_queue_send_pop(struct sim_caller *caller, struct sim_queue_pop pop,
 /* Fails the run for an error that this request cannot get. */
 const struct sim_queue_request *sim_queue_record(struct sim *sim, uint32_t number,
                                                  const struct answer *answer, bool is_heard);
+/* Which nodes have died, or have loaded a snapshot, since each was asked. */
+void sim_queue_note_lives(struct sim *sim);
 bool sim_queue_is_unblocked(const struct answer *answer);
 void sim_queue_fail(struct sim *sim, const struct sim_queue_request *request, const struct answer *answer,
                     const char *what) __attribute__((noreturn));

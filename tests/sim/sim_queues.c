@@ -16,6 +16,7 @@ enum {
     PATIENCE_US = 3000000,
     AGAIN_US = 40000,
     PUT_BACK_TIMEOUTS = 3, /* election time-outs */
+    DOUBT_TIMEOUTS = 2,    /* of commands */
 };
 
 struct worker {
@@ -32,6 +33,7 @@ struct worker {
 struct sim_queues {
     struct worker *workers;
     struct sim_caller pushers[PUSHERS];
+    bool has_killed;
 };
 
 static void on_worker_step(void *target, uint64_t step);
@@ -102,17 +104,19 @@ static bool time_is_over(const struct sim *sim, const struct sim_queue_request *
     return request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000;
 }
 
-/* A plain client waits whoever leads, as long as its node is a member. Only a snapshot may hold its pop
- * unseen. */
+/* A plain client waits whoever leads, as long as its node is a member and is not stopped. Only a snapshot may
+ * hold its pop unseen. */
 static void check_was_patient(const struct worker *worker, const struct sim_queue_request *request,
                               const struct answer *answer)
 {
     struct sim *sim = worker->caller.sim;
+    const struct sim_node *node = request->connection->node;
     const enum sim_told told = sim_workload_told(answer);
-    if (request->pop.keys_count > 0 && request->connection->is_plain && worker->unblocks == 0 &&
-        !sim_node_may_be_refused(request->connection->node) &&
-        (told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN && sim->knobs.snapshots == 0)) &&
-        !time_is_over(sim, request)) {
+    const bool is_given_up = told == SIM_TOLD_DOWN || (told == SIM_TOLD_UNKNOWN && sim->knobs.snapshots == 0);
+    const bool node_ends = node->asked_to_stop || node->incarnation != request->connection->incarnation ||
+                           sim_node_may_be_refused(node);
+    if (request->pop.keys_count > 0 && request->connection->is_plain && is_given_up && !node_ends &&
+        worker->unblocks == 0 && !time_is_over(sim, request)) {
         sim_queue_fail(sim, request, answer, "a plain client does not wait for as long as it asked");
     }
 }
@@ -169,7 +173,7 @@ static void on_unblock_answer(void *owner, uint32_t number, const struct answer 
     worker->unblocks--;
 }
 
-/* It closes its connection, vanishes, or is unblocked. */
+/* It closes its connection, vanishes, or is unblocked; or its node dies. */
 static void on_disturbance(void *target, uint64_t request)
 {
     struct worker *worker = target;
@@ -178,6 +182,13 @@ static void on_disturbance(void *target, uint64_t request)
         return;
     }
     struct sim_node *node = worker->caller.connection->node;
+    if (sim->knobs.doubts != 0 && sim->faults_may_begin && !sim->queues->has_killed &&
+        sim_node_listens(node) && percent(sim, 20)) {
+        sim->queues->has_killed = true; /* once, so that the others remember */
+        node->calls_left = 1;
+        node->start_again_in_us = around(sim, sim->knobs.down_ms * 1000);
+        return;
+    }
     const bool vanishes = percent(sim, worker->has_token ? 50 : 5);
     if (vanishes) {
         sim_caller_vanish(&worker->caller);
@@ -405,13 +416,9 @@ void sim_queues_end(struct sim *sim)
     if (sim->knobs.workers == 0) {
         return;
     }
-    sim_run_until(sim, sim->now_us + PUT_BACK_TIMEOUTS * sim->knobs.election_timeout_ms * 1000);
-    for (size_t i = 1; i < sim->queue_requests->count; i++) {
-        struct sim_queue_request *request = &sim->queue_requests->all[i];
-        const struct sim_node *node = request->connection->node;
-        request->is_node_gone = !node->counts || node->incarnation != request->connection->incarnation ||
-                                log_store_map_generation(node->log) != request->map_generation;
-    }
+    const uint64_t doubts_ms = sim->knobs.doubts * DOUBT_TIMEOUTS * sim->knobs.command_timeout_ms;
+    sim_run_until(sim, sim->now_us + (PUT_BACK_TIMEOUTS * sim->knobs.election_timeout_ms + doubts_ms) * 1000);
+    sim_queue_note_lives(sim);
 }
 
 void sim_queues_check(struct sim *sim)

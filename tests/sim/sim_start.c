@@ -104,6 +104,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->apply_work_per_turn = knobs->apply_work_bytes;
     options->digest_interval = knobs->digest_interval;
     options->unstable_bytes_max = knobs->unstable_bytes;
+    options->puts_doubts_back = knobs->workers > 0 && knobs->doubts != 0;
     options->scrub_rate = knobs->scrub_rate;
     options->scrub_pause_ms = knobs->election_timeout_ms;
 }
