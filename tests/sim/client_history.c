@@ -528,12 +528,12 @@ static void set_time(struct data_model *model, uint64_t clock_ms)
 }
 
 /* Whether a client of this history may have asked it. Keys of sim_ledger (t0), sim_users (u1x1:n), sim_queues
- * (q0, and all pops that block) and sim_channels (n) are theirs to look after. */
+ * (q0, and all pops that block) and sim_channels (w) are theirs to look after. */
 static bool is_ours(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     if (!transaction_is(command)) {
         return command->opcode < COMMAND_OPCODE_PURGE && command->name[0] != 'b' &&
-               (count == 1 || arguments[1].size == 0 || strchr("tuqn", arguments[1].bytes[0]) == NULL);
+               (count == 1 || arguments[1].size == 0 || strchr("tuqw", arguments[1].bytes[0]) == NULL);
     }
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     bool has_ours = false;

@@ -276,7 +276,7 @@ static void publish(struct sim_caller *publisher)
         percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_somebody_lags(sim);
     if (form == 0) {
         sim_caller_send(publisher, first,
-                        "EVAL \"redis.call('PUBLISH', ARGV[1], ARGV[2]) redis.call('%s', 'n') "
+                        "EVAL \"redis.call('PUBLISH', ARGV[1], ARGV[2]) redis.call('%s', 'w') "
                         "return redis.call('PUBLISH', ARGV[3], ARGV[4])\" 0 n%" PRIu64 " %" PRIu32
                         " n%" PRIu64 " %" PRIu32,
                         writes ? "INCR" : "GET", channel, first, other, second);
@@ -285,7 +285,7 @@ static void publish(struct sim_caller *publisher)
     sim_caller_send(publisher, SIM_CALLER_IGNORED, "MULTI");
     sim_caller_send(publisher, SIM_CALLER_IGNORED, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
     if (writes || form == 1) {
-        sim_caller_send(publisher, SIM_CALLER_IGNORED, "%s n", writes ? "INCR" : "GET");
+        sim_caller_send(publisher, SIM_CALLER_IGNORED, "%s w", writes ? "INCR" : "GET");
     }
     sim_caller_send(publisher, SIM_CALLER_IGNORED, "PUBLISH n%" PRIu64 " %" PRIu32, other, second);
     sim_caller_send(publisher, first, "EXEC");
