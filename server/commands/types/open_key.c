@@ -41,7 +41,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .large_node_bytes = &context->items.large_node_bytes,
     };
     map_begin_lookups(context->map);
-    open->it.type = type; /* the linter takes `open` for const, as its `home` is */
+    open->it = (struct collection){.type = type}; /* the linter takes `open` for const, as its `home` is */
     collection_open(&open->it, &open->home, type, value);
     open->stored_tree = open->last_tree = open->it.nodes.id;
 }
