@@ -6,16 +6,13 @@
 # after the suite's own helpers were loaded.
 #
 # An error in a test is one failed test, and the rest of the file goes on, on a new connection. What fails between tests is
-# noted, counts as nothing, and the rest goes on too. RESULTS gets a line for each event: begun, passed, failed, blocking,
+# noted, counts as nothing, and the rest goes on too. RESULTS gets a line for each event: begun, passed, failed,
 # ignored or between, a tab, the test's name, a tab, a message; and "end" when the file is done.
-#
-# A test ends where it would send a blocking command. It has neither passed nor failed then, but is "blocking".
 
 namespace eval unit {
     variable inTest 0 outcome "" message ""
     variable replySeconds 30
     variable protocol 2 ;# chosen between tests
-    variable blocks 0 blockingCommands {blpop brpop brpoplpush blmove blmpop bzpopmin bzpopmax bzmpop}
 }
 
 proc unit::record {kind {name ""} {message ""}} {
@@ -82,6 +79,8 @@ proc unit::replaceCommands {} {
             set options [string map {external:skip ""} $options]
             set code "::unit::connectAgain; $code" ;# for who is there when a password is set needs none
         }
+        # So does this one, though only the tests with a replica do.
+        if {$::unit::name eq "pubsubshard" && ![string match *replicaof* $code]} {set options [string map {external:skip ""} $options]}
         uplevel 1 [list ::original_start_server $options $code]
     }
     rename ::tags ::original_tags
@@ -92,14 +91,11 @@ proc unit::replaceCommands {} {
         set outer $::unit::inTest
         set ::unit::inTest 1
         set ::unit::outcome ""
-        set ::unit::blocks 0
         set status [catch {uplevel 1 [list ::original_test $name $code {*}$args]} value]
         if {$status == 1 && $::unit::outcome eq ""} {set ::unit::outcome failed; set ::unit::message $value}
-        if {$::unit::blocks} {set ::unit::outcome blocking}
-        set ::unit::blocks 0
         set ::unit::inTest $outer
         if {$::unit::outcome ne ""} {::unit::record $::unit::outcome $name $::unit::message}
-        if {$::unit::outcome in {failed blocking} && !($::unit::hasUsers && [::unit::isInStep])} ::unit::connectAgain
+        if {$::unit::outcome eq "failed" && !($::unit::hasUsers && [::unit::isInStep])} ::unit::connectAgain
         if {$status > 1} {return -code $status $value}
     }
 
@@ -126,10 +122,6 @@ proc unit::replaceCommands {} {
     ::unit::definition ::redis::__dispatch__ {id method args} {
         if {$method eq "debug" && [lindex $args 0] eq "log"} {return ""} ;# sent by the suite itself, before each test
         if {!$::unit::inTest && $method eq "hello"} {set ::unit::protocol [lindex $args 0]}
-        if {$::unit::inTest && [string tolower $method] in $::unit::blockingCommands} {
-            set ::unit::blocks 1
-            error "a blocking command"
-        }
         set status [catch {::redis::original_dispatch $id $method {*}$args} value]
         if {$status == 1 && !$::unit::inTest} {
             ::unit::record between "" "$method [lrange $args 0 2]: $value"
@@ -155,7 +147,7 @@ set skipped [lassign $argv host port unit::name results]
 set unit::hasUsers [expr {$unit::name in {acl acl-v2 auth}}]
 set unit::results [open $results w]
 fconfigure $unit::results -encoding utf-8
-set argv [list --host $host --port $port --ignore-encoding --ignore-digest --durable \
+set argv [list --host $host --port $port --ignore-digest --durable \
     --tags "-needs:debug -needs:repl" --client 0]
 foreach name $skipped {lappend argv --skiptest $name}
 set argc [llength $argv]
