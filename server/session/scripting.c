@@ -101,7 +101,7 @@ static uint64_t next_seed(struct scripting *scripting)
     return storage_hash_key(scripting->replica->process_id, (const uint8_t *)&number, sizeof number);
 }
 
-/* As in Redis, maxmemory does not hold for SCRIPT LOAD: clients could not even run scripts that remove keys. */
+/* As in Redis, maxmemory does not hold for SCRIPT LOAD: clients need it for scripts that remove keys. */
 static const char *refuse_growth(const struct replica *replica, const struct argument *name)
 {
     return disk_space_is_over_maxmemory(replica) && command_word_is(name, "function")

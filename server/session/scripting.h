@@ -39,7 +39,7 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
 void scripting_go_on(struct replica *replica);
 /* One is on its way: no entry may leave. */
 bool scripting_is_busy(const struct replica *replica);
-/* The error for a request that arrives while a script is beyond busy-reply-threshold, which is set; or NULL. */
+/* The error for a request that arrives now, if a script is beyond busy-reply-threshold (not 0); or NULL. */
 const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
                                       const struct argument *arguments, uint32_t count);
 /* All who wait have their whole time again. */
