@@ -3,7 +3,7 @@
  *
  * kvd needs no -BUSY: reads go on beside a script, and its time is limited. busy-reply-threshold is for those
  * who prefer an error to a wait, as Redis gives it. It holds for requests that arrive at the node where the
- * script runs. The administrator's socket is always served.
+ * script runs. The administrator's socket is always served, and so are Sentinel's clients.
  */
 #include "scripting.h"
 #include "scripting_internal.h"
