@@ -22,6 +22,7 @@
 #include "errands.h"
 #include "monitors.h"
 #include "patience.h"
+#include "reads.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "statistics.h"
@@ -70,11 +71,32 @@ static bool has_no_pop_on_way(const struct replica_client *client)
     return client_slot(client, client->first_slot)->state == SLOT_QUEUED && !client->is_held;
 }
 
+static uint32_t *moves_to(const struct replica *replica, const struct argument *key)
+{
+    return &replica->sessions->blocking
+                .moves_to[map_hash_key(replica->map, key->bytes, key->size) % BLOCKING_DESTINATIONS];
+}
+
+/* Of a client of this node: it begins (1) or ends (-1). */
+static void count_turn(struct replica *replica, const struct blocked *blocked, int change)
+{
+    struct blocking *blocking = &replica->sessions->blocking;
+    if (blocking->turns_count == 0) {
+        blocking->turns_index = map_get_meta(replica->map)->applied_index;
+    }
+    blocking->turns_count += (uint32_t)change;
+    if (blocked->moves_to != NULL) {
+        *blocked->moves_to += (uint32_t)change;
+    }
+}
+
 /* ---- the end of waiting -------------------------------------------------------------------------- */
 
 static void end_turn(struct replica *replica, struct blocked *blocked)
 {
-    replica->sessions->blocking.turns_count -= blocked->turn != NULL && is_own(replica, blocked->ticket);
+    if (blocked->turn != NULL && is_own(replica, blocked->ticket)) {
+        count_turn(replica, blocked, -1);
+    }
     blocked->turn = NULL;
 }
 
@@ -295,6 +317,7 @@ static void fall_asleep(struct replica *replica, struct replica_client *client, 
     struct blocked *blocked = client->blocked;
     client_requeue_slot(replica, client, client->first_slot, NULL);
     stand_in_line(replica, blocked, database, content);
+    blocked->moves_to = content->pop.destination == NULL ? NULL : moves_to(replica, content->pop.destination);
     blocked->is_asleep = true;
     replica->sessions->blocking.leads |= replica_leads(replica);
     if (time_is_over(replica, blocked)) {
@@ -395,7 +418,7 @@ static void give_turn(struct replica *replica, const struct waiting_place *place
     struct blocked *blocked = place->blocked;
     blocked->turn = place;
     if (is_own(replica, blocked->ticket)) {
-        replica->sessions->blocking.turns_count++;
+        count_turn(replica, blocked, 1);
         blocked->begun_ms = replica->now_ms;
         wake(replica, blocked);
     } else {
@@ -432,7 +455,8 @@ void blocking_serve(struct replica *replica)
 }
 
 /* In Redis a push and the pops that it causes are one step. So who has pushed does not find the item
- * again. */
+ * again, and finds it where it is moved to. An EXEC that came before the push is not to fail because of
+ * that. */
 bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
                          const struct slot *read)
 {
@@ -440,14 +464,15 @@ bool blocking_goes_first(struct replica *replica, const struct replica_client *c
         return false;
     }
     if (transaction_is(read->command) || read->command->first_key == 0) {
-        return read->ends_watch;
+        return read->ends_watch && replica->reads->known_index >= replica->sessions->blocking.turns_index;
     }
     const struct argument_list *sent = client_decode(replica, read->command, read->encoded);
     const uint8_t database = client->info.selection.database;
     uint32_t key = 0;
     do {
         key = command_next_key(read->command, sent->items, sent->count, key);
-    } while (key != 0 && waiting_lines_of_key(lines_of(replica), database, &sent->items[key]) == NULL);
+    } while (key != 0 && waiting_lines_of_key(lines_of(replica), database, &sent->items[key]) == NULL &&
+             *moves_to(replica, &sent->items[key]) == 0);
     return key != 0;
 }
 

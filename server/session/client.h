@@ -135,11 +135,13 @@ struct sentinel {
 /* See blocking.c. */
 struct blocking {
     struct waiting_lines lines;
-    uint64_t last_number; /* of this process' tickets */
-    uint32_t turns_count; /* clients of this node whose turn it is */
-    uint64_t pop_us;      /* how long their pops take, smoothed */
-    uint64_t shed_ms;     /* when it may be looked again who holds too much memory */
-    bool leads;           /* this node, when it was looked last */
+    uint64_t last_number;                     /* of this process' tickets */
+    uint32_t turns_count;                     /* clients of this node whose turn it is */
+    uint64_t turns_index;                     /* the entry since which there are some */
+    uint32_t moves_to[BLOCKING_DESTINATIONS]; /* those of them that move items, by a hash of the key */
+    uint64_t pop_us;                          /* how long their pops take, smoothed */
+    uint64_t shed_ms;                         /* when it may be looked again who holds too much memory */
+    bool leads;                               /* this node, when it was looked last */
 };
 
 /* Publish and subscribe: see subscribers.c. */

@@ -481,6 +481,7 @@ static void prefetch_keys(const struct replica *replica, const struct reader_lis
 /* All that had been acknowledged when the round began is applied. */
 static void note_known(struct replica *replica, const struct read_round *round)
 {
+    replica->reads->known_index = round->index;
     if (round->asked_ms > replica->reads->known_ms) {
         replica->reads->known_ms = round->asked_ms;
     }

@@ -46,9 +46,10 @@ struct reads {
     struct reader_list stale;        /* that need no round, while data is cold */
     struct reader_list waiting_turn; /* for earlier requests, the budget, or the log; no round any more */
     struct read_round rounds[READ_ROUNDS_MAX * 2]; /* waiting for an answer or for entries; read_id 0: free */
-    uint64_t known_ms;  /* this node has all that was acknowledged before; 0: not known */
-    bool wants_to_know; /* ... how things are now, though nobody reads */
-    bool is_awaited;    /* requests wait for that */
+    uint64_t known_ms;    /* this node has all that was acknowledged before; 0: not known */
+    uint64_t known_index; /* of the round that was served last */
+    bool wants_to_know;   /* ... how things are now, though nobody reads */
+    bool is_awaited;      /* requests wait for that */
 };
 
 /* `key`: what most likely is its first key. Only time depends on it. */

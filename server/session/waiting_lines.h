@@ -13,6 +13,8 @@
 struct blocked;
 struct replica_client;
 
+enum { BLOCKING_DESTINATIONS = 1024 };
+
 /* Names one blocking command in the whole cluster. */
 struct ticket {
     uint64_t process_id, number;
@@ -47,10 +49,11 @@ struct blocked {
     uint32_t heap_place;
     bool is_late; /* of another node, which has not used a turn in time */
     /* Of this node's only: */
-    bool is_asleep;    /* its request does not begin */
-    bool was_sent;     /* others may know of it */
-    uint64_t begun_ms; /* when it came, or was woken last */
-    uint64_t index;    /* WAIT: the entry that members are to have */
+    bool is_asleep;     /* its request does not begin */
+    bool was_sent;      /* others may know of it */
+    uint32_t *moves_to; /* counts it while it has its turn; NULL: it is no move */
+    uint64_t begun_ms;  /* when it came, or was woken last */
+    uint64_t index;     /* WAIT: the entry that members are to have */
     enum { BLOCKED_GOES_ON, BLOCKED_ENDS_WITH_NIL, BLOCKED_ENDS_WITH_ERROR } unblocking;
 };
 

@@ -184,6 +184,52 @@ static void who_has_pushed_does_not_find_the_item_again(void **state)
     cluster_destroy(cluster);
 }
 
+static void who_has_pushed_finds_the_item_where_it_is_moved_to(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *mover = waiting(node, "BRPOPLPUSH q p 0"),
+                          *back = waiting(node, "BRPOPLPUSH p q 0");
+    assert_string_equal(cluster_ask(node, "RPUSH q x"), ":1\r\n");
+    assert_string_equal(cluster_ask(node, "LLEN q"), ":1\r\n");
+    cluster_expect(back, "$1\r\nx\r\n");
+    cluster_expect(mover, "$1\r\nx\r\n");
+    cluster_destroy(cluster);
+}
+
+static void an_exec_that_came_before_the_push_does_not_wait_for_the_move(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *mover = waiting(node, "BRPOPLPUSH q p 0"), *watcher = connect_plain(node);
+    struct cluster_client *pusher = connect_plain(node);
+    cluster_send_lines(watcher, (const char *[]){"WATCH p", "MULTI", "EXISTS other", NULL});
+    cluster_expect(watcher, "+OK\r\n+OK\r\n+QUEUED\r\n");
+    cluster_send(watcher, "EXEC");
+    cluster_send(pusher, "RPUSH q x");
+    cluster_expect(watcher, "*1\r\n:0\r\n");
+    cluster_expect(mover, "$1\r\nx\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_pop_counts_once_in_the_whole_cluster(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    (void)push_for(cluster, waiting(node, "BLPOP q 0"));
+    cluster_settle(cluster);
+    assert_non_null(strstr(cluster_ask(node, "INFO commandstats"), "cmdstat_blpop:calls=1,"));
+    assert_string_equal(cluster_ask(node, "SET s 1"), "+OK\r\n");
+    assert_non_null(strstr(cluster_ask(node, "BLPOP s 0"), "-WRONGTYPE"));
+    cluster_settle(cluster);
+    assert_non_null(strstr(cluster_ask(node, "INFO errorstats"), "errorstat_WRONGTYPE:count=1\r\n"));
+    assert_null(strstr(cluster_ask(cluster_follower(cluster, 0), "INFO errorstats"), "WRONGTYPE"));
+    cluster_destroy(cluster);
+}
+
 /* ---- failures ---- */
 
 static void plain_clients_go_on_waiting_and_others_are_redirected(void **state)
@@ -482,6 +528,9 @@ int main(void)
         cmocka_unit_test(whatever_fills_a_key_wakes_its_waiters),
         cmocka_unit_test(another_type_or_database_wakes_nobody),
         cmocka_unit_test(who_has_pushed_does_not_find_the_item_again),
+        cmocka_unit_test(who_has_pushed_finds_the_item_where_it_is_moved_to),
+        cmocka_unit_test(an_exec_that_came_before_the_push_does_not_wait_for_the_move),
+        cmocka_unit_test(a_pop_counts_once_in_the_whole_cluster),
         cmocka_unit_test(plain_clients_go_on_waiting_and_others_are_redirected),
         cmocka_unit_test(a_pop_on_its_way_outlasts_a_long_failover),
         cmocka_unit_test(the_time_does_not_end_while_a_pop_is_on_its_way),
