@@ -12,6 +12,7 @@
 #include "databases.h"
 
 #include "client.h"
+#include "replica_state.h"
 
 #include "command_functions.h"
 #include "commands_databases.h"
@@ -28,10 +29,17 @@ bool databases_are_known(struct replica_client *client, uint64_t number)
     return true;
 }
 
-void databases_choose(const struct replica_client *client, struct slot *slot)
+void databases_choose(struct replica_client *client, struct slot *slot)
 {
-    const bool is_from_elsewhere = client->origin.process_id != 0; /* where they were chosen */
-    if (!transaction_is(slot->command) || is_from_elsewhere) {
+    if (client->origin.process_id != 0) {
+        return; /* they were chosen at its node */
+    }
+    if (client == client->replica->sessions->errands) {
+        client->info.selection.database = command_codec_database(slot->encoded);
+        return;
+    }
+    if (!transaction_is(slot->command)) {
+        command_codec_set_database(slot->encoded, client->info.selection.database);
         return;
     }
     struct argument_list arguments = {0};

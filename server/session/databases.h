@@ -12,8 +12,9 @@ struct slot;
 
 /* False: an EXEC before this request contains SELECT and is not answered yet. */
 bool databases_are_known(struct replica_client *client, uint64_t number);
-/* The request is about to begin: an EXEC gets the databases of the commands inside. */
-void databases_choose(const struct replica_client *client, struct slot *slot);
+/* The request is about to begin, and gets its database: a blocking command goes into the log as it is kept.
+ * An EXEC gets those of the commands inside. An errand has brought its own. */
+void databases_choose(struct replica_client *client, struct slot *slot);
 
 #define ERROR_WRONG_DATABASE                                                                                 \
     "ERR nothing was deleted: SELECT was refused, so this would empty database 0. To do so, SELECT 0 first"

@@ -345,6 +345,38 @@ static void test_a_new_cluster_has_databases_at_once(void **state)
     }
 }
 
+static void test_a_blocking_command_follows_the_select_in_front_of_it(void **state)
+{
+    (void)state;
+    static const struct exchange EXCHANGES[] = {
+        {{"RPUSH q a", "SELECT 1", "RPUSH q b", "BLPOP q 0", "BLPOP q 0.01"},
+         ":1\r\n+OK\r\n:1\r\n*2\r\n$1\r\nq\r\n$1\r\nb\r\n*-1\r\n"},
+        {{"RPUSH q a", "SELECT 1", "RPUSH q b", "ONCE t 9 BLPOP q 0", "EXISTS t"},
+         ":1\r\n+OK\r\n:1\r\n*2\r\n$1\r\nq\r\n$1\r\nb\r\n:1\r\n"},
+    };
+    EXPECT_EXCHANGES(EXCHANGES);
+}
+
+static void test_an_item_goes_back_into_its_database(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 6);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *goes = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    cluster_send_lines(goes, (const char *const[]){"SELECT 3", "RPUSH q x", NULL});
+    cluster_expect(goes, "+OK\r\n:1\r\n");
+    cluster_hold_links_to(cluster, node->id);
+    cluster_send(goes, "BLPOP q 0");
+    cluster_run(cluster, 20);
+    cluster_disconnect(goes);
+    cluster_heal(cluster);
+    cluster_run(cluster, 200);
+    struct cluster_client *looks = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    cluster_send_lines(looks, (const char *const[]){"LLEN q", "SELECT 3", "LLEN q", NULL});
+    cluster_expect(looks, ":0\r\n+OK\r\n:1\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -360,6 +392,8 @@ int main(void)
         cmocka_unit_test(test_a_client_leaves_a_database_that_a_member_knows_no_more),
         cmocka_unit_test(test_without_databases_a_script_takes_database_0_for_no_other_one),
         cmocka_unit_test(test_a_new_cluster_has_databases_at_once),
+        cmocka_unit_test(test_a_blocking_command_follows_the_select_in_front_of_it),
+        cmocka_unit_test(test_an_item_goes_back_into_its_database),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
