@@ -39,19 +39,20 @@ bool doubts_are_unsettled(const struct replica *replica)
 static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index)
 {
     struct doubt **link = &doubts->first;
-    doubts->last = NULL;
-    while (*link != NULL) {
+    struct doubt *kept = NULL;
+    while (*link != NULL && (*link)->index <= index) { /* they are in the order of the log */
         struct doubt *doubt = *link;
-        if ((process_id == 0 || doubt->process_id == process_id) && doubt->index <= index) {
+        if (process_id == 0 || doubt->process_id == process_id) {
             *link = doubt->next;
             doubts->count--;
             byte_buffer_deinit(&doubt->reply);
             free(doubt);
         } else {
-            doubts->last = doubt;
+            kept = doubt;
             link = &doubt->next;
         }
     }
+    doubts->last = *link == NULL ? kept : doubts->last;
 }
 
 void doubts_forget(struct replica *replica)
