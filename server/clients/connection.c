@@ -335,6 +335,7 @@ static void on_end(void *context, bool is_broken)
     if (connection->client != NULL) {
         connection->broken |= is_broken;
         connection->input_ended = true;
+        replica_client_hang_up(connection->owner->loop->replica, connection->client);
         settle_input(connection);
         connection_on_ready(connection);
     }

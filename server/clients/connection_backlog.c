@@ -2,7 +2,8 @@
  *
  * If they were not read, both sides would wait for ever. So whoever is held back and takes nothing is read
  * on. Its requests wait as it sent them, which is the shortest form: their replies may be a thousand times as
- * long. Whoever takes replies, or waits for the cluster, is slowed down by TCP.
+ * long. Whoever takes replies, or waits for the cluster, is slowed down by TCP. Whoever waits for items is
+ * read on, too: otherwise nobody would see that it has gone.
  *
  * When these backlogs have no more room, the largest one is refused: from then on the client's requests are
  * counted and thrown away. When it reads at last, it gets its earlier replies, and an error for each of these

@@ -137,6 +137,8 @@ void replica_client_refuse_request(struct replica *replica, struct replica_clien
 void replica_client_protocol_error(struct replica *replica, struct replica_client *client, const char *text);
 /* The client may not be served. The error, with its code, is all that it gets, and then it is closing. */
 void replica_client_deny(struct replica *replica, struct replica_client *client, const char *error);
+/* The client sends no more, but requests of it may still be held back. It waits for no items any more. */
+void replica_client_hang_up(struct replica *replica, struct replica_client *client);
 /* The client sends no more. It is closing when all earlier requests are answered. */
 void replica_client_end_of_input(struct replica *replica, struct replica_client *client);
 /* Replies that can be sent. Take them from the front, and report the number of bytes with
@@ -150,7 +152,7 @@ void replica_client_sent(struct replica *replica, struct replica_client *client,
 void replica_set_subscribers_lag(struct replica *replica, bool they_lag);
 /* False: stop reading from the client until client_ready is called for it. */
 bool replica_client_wants_input(struct replica *replica, struct replica_client *client);
-/* How long there have been replies for the client of which it took none. */
+/* How long there have been replies for the client of which it took none, or it has waited for items. */
 uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const struct replica_client *client);
 /* Read no more from the client, and close its connection when the output is sent. */
 bool replica_client_is_closing(const struct replica_client *client);

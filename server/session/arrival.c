@@ -372,6 +372,12 @@ void replica_client_deny(struct replica *replica, struct replica_client *client,
     answer_last(replica, client, error, false);
 }
 
+void replica_client_hang_up(struct replica *replica, struct replica_client *client)
+{
+    client->has_hung_up = true;
+    client_mark_ready(replica, client);
+}
+
 void replica_client_end_of_input(struct replica *replica, struct replica_client *client)
 {
     answer_last(replica, client, "+", true);

@@ -28,9 +28,11 @@
 #include "statistics.h"
 
 #include "command_functions.h"
+#include "commands_databases.h"
 
 enum {
     KEYS_MAX = 10 * 1000, /* that one command waits for */
+    PLACE_BYTES = 160,    /* that each of them takes in the lines */
     TURN_MS_MIN = 5,      /* for the pop of another node; and POP_TIMES times what one takes */
     POP_TIMES = 3,
     POP_MS_MAX = 50,                     /* one that took longer has met a failover */
@@ -62,7 +64,7 @@ static bool is_own(const struct replica *replica, struct ticket ticket)
 
 static bool is_gone(const struct replica_client *client)
 {
-    return !client_takes_replies(client) || client->closing;
+    return !client_takes_replies(client) || client->closing || client->has_hung_up;
 }
 
 /* Its request is in its client's queue, and CLIENT PAUSE does not hold it there. */
@@ -178,11 +180,12 @@ static struct blocked *add_own(struct replica *replica, struct replica_client *c
     return blocked;
 }
 
-static const char *check(const struct ticketed_pop *pop, uint64_t *timeout_ms)
+static const char *check(const struct ticketed_pop *pop, uint64_t *timeout_ms, size_t *keys_count)
 {
     struct pop_content content;
     const char *error = pop_ticket_read(&content, &pop->call);
     *timeout_ms = content.pop.timeout_ms;
+    *keys_count = content.pop.keys_count;
     pop_ticket_end(&content);
     return error == NULL && content.pop.keys_count > KEYS_MAX
                ? "ERR too many keys: a command can wait for 10000"
@@ -199,12 +202,15 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
     }
     if (client->blocked == NULL) {
         uint64_t timeout_ms;
+        size_t keys_count;
         pop_ticket_write(pop, (struct ticket){0}, &(struct ticket_news){0}, call, encoded);
-        const char *error = check(pop, &timeout_ms);
+        const char *error = check(pop, &timeout_ms, &keys_count);
         if (error != NULL) {
             client_answer_error(replica, client, client->first_slot, error);
             return false;
         }
+        struct slot *slot = client_slot(client, client->first_slot);
+        client_count_slot(replica, client, slot, slot->bytes + keys_count * PLACE_BYTES);
         const struct blocked *added = add_own(replica, client, timeout_ms);
         client->patient_until_ms = client->info.is_plain ? added->ends_ms : 0;
     }
@@ -267,7 +273,6 @@ static void stand_in_line(struct replica *replica, struct blocked *blocked, uint
 /* The waiters of its node in the line where it has its turn are passed over, or count again. */
 static void set_late(struct replica *replica, const struct blocked *blocked, bool is_late)
 {
-    waiting_lines_note_change(lines_of(replica), blocked->turn->line);
     for (const struct waiting_place *place = blocked->turn->line->first; place != NULL; place = place->next) {
         struct blocked *other = place->blocked;
         if (other->ticket.process_id == blocked->ticket.process_id && other->is_late != is_late) {
@@ -275,6 +280,9 @@ static void set_late(struct replica *replica, const struct blocked *blocked, boo
                                     : other->turn != NULL ? replica->now_ms + turn_ms(replica)
                                                           : UINT64_MAX;
             other->is_late = is_late;
+            if (other->turn != NULL) {
+                waiting_lines_note_change(lines_of(replica), other->turn->line);
+            }
             waiting_lines_set_due(lines_of(replica), other, min_ms(due_ms, other->ends_ms));
         }
     }
@@ -398,12 +406,12 @@ void blocking_on_write(struct replica *replica, const struct command_call *call)
         while (transaction_walk_next(&walk)) {
             blocking_on_write(replica, &walk.call);
         }
-    } else if (command->run == command_swapdb || command->run == command_move ||
-               (command->run == command_copy && call->count > 4)) { /* into another database */
+    } else if (command->run == command_swapdb) {
         waiting_lines_change_all(lines);
     } else if (!command_only_replaces(command, call->count)) {
+        const uint8_t database = command_target(call);
         for (uint32_t i = 0; (i = command_next_key(command, call->arguments, call->count, i)) != 0;) {
-            struct waiting_line *line = waiting_lines_of_key(lines, call->database, &call->arguments[i]);
+            struct waiting_line *line = waiting_lines_of_key(lines, database, &call->arguments[i]);
             if (line != NULL) {
                 waiting_lines_note_change(lines, line);
             }
@@ -460,9 +468,12 @@ void blocking_serve(struct replica *replica)
 bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
                          const struct slot *read)
 {
-    if (replica->now_ms - read->read_begun_ms >= turn_ms(replica)) {
+    uint64_t *reads_ms = &replica->sessions->blocking.reads_ms;
+    const uint64_t ends_ms = read->read_begun_ms + turn_ms(replica);
+    if (replica->now_ms >= ends_ms) {
         return false;
     }
+    *reads_ms = *reads_ms == 0 ? ends_ms : min_ms(*reads_ms, ends_ms);
     if (transaction_is(read->command) || read->command->first_key == 0) {
         return read->ends_watch && replica->reads->known_index >= replica->sessions->blocking.turns_index;
     }
@@ -546,6 +557,7 @@ void blocking_tick(struct replica *replica)
 {
     struct blocking *blocking = &replica->sessions->blocking;
     const bool has_led = blocking->leads;
+    blocking->reads_ms = replica->now_ms < blocking->reads_ms ? blocking->reads_ms : 0;
     if (blocking->lines.count == 0 && blocking->lines.first_changed == NULL) {
         return;
     }
@@ -574,5 +586,6 @@ void blocking_tick(struct replica *replica)
 uint64_t blocking_deadline_ms(const struct replica *replica)
 {
     const struct blocked *first = waiting_lines_first_due(lines_of(replica));
-    return first == NULL ? UINT64_MAX : first->due_ms;
+    const uint64_t reads_ms = replica->sessions->blocking.reads_ms;
+    return min_ms(first == NULL ? UINT64_MAX : first->due_ms, reads_ms == 0 ? UINT64_MAX : reads_ms);
 }

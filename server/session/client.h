@@ -100,6 +100,7 @@ struct replica_client {
     uint64_t output_moved_ms;  /* when the client last took some of it, or when it became empty */
     bool open;                 /* the connection is there */
     bool closing;              /* it takes no more requests: QUIT, or an error */
+    bool has_hung_up;          /* it sends no more, but not all that it sent has been taken */
     bool cut_off;              /* it did not read its replies: write nothing more, close the connection */
     bool ready;                /* it is on the ready list */
     bool throttled;            /* it was told to stop sending */
@@ -141,6 +142,7 @@ struct blocking {
     uint32_t moves_to[BLOCKING_DESTINATIONS]; /* those of them that move items, by a hash of the key */
     uint64_t pop_us;                          /* how long their pops take, smoothed */
     uint64_t shed_ms;                         /* when it may be looked again who holds too much memory */
+    uint64_t reads_ms;                        /* when reads wait no longer for these pops; 0: none does */
     bool leads;                               /* this node, when it was looked last */
 };
 

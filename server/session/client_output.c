@@ -74,6 +74,10 @@ bool client_output_is_full(const struct replica *replica, const struct replica_c
 uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const struct replica_client *client)
 {
     const bool has_replies = client->output_counted > 0 && !replica_client_output_waits(client);
+    const struct blocked *blocked = client->blocked;
+    if (!has_replies && blocked != NULL && blocked->is_asleep && blocked->places != NULL) {
+        return replica->now_ms - blocked->begun_ms;
+    }
     return has_replies ? replica->now_ms - client->output_moved_ms : 0;
 }
 

@@ -95,6 +95,15 @@ def test_no_item_goes_to_clients_that_have_closed(steady):
         assert sorted(int(item) for item in taken + pusher.command("LRANGE", "closing", 0, -1)) == list(range(150))
 
 
+@pytest.mark.parametrize("behind", [b"RESET\r\nPING\r\n", b"PING\r\n" * 100000], ids=["login", "pipeline"])
+def test_a_client_is_seen_to_close_while_its_requests_are_held_back(steady, behind):
+    node = steady.nodes[0]
+    with socket.create_connection(("127.0.0.1", node.plain_port), 10) as worker:
+        worker.sendall(b"BLPOP held 0\r\n" + behind)
+        await_blocked(node, 1)
+    await_blocked(node, 0)
+
+
 def test_kvcli_waits_longer_than_its_own_time_limit(steady):
     node = steady.nodes[0]
     with subprocess.Popen([KVCLI, "--timeout", "1s", "-p", str(node.plain_port), "BLPOP", "slow", "0"], stdout=subprocess.PIPE) as worker:
