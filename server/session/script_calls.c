@@ -103,19 +103,25 @@ static const char *refuse_publish(const struct replica *replica, struct command_
     return versions_refuse_command(replica, &call, buffer);
 }
 
-/* Each command has its limits, but a loop of them would take any memory, on all nodes. This is asked before
- * those that make more than their arguments have. */
+static bool makes_elements(struct map *map, const struct command_call *call)
+{
+    struct map_value source;
+    if (call->command->run != command_copy) {
+        return (call->command->flags & COMMAND_COLLECTION) != 0;
+    }
+    return map_look(map, call->database, call->arguments[1].bytes, call->arguments[1].size, &source) &&
+           source.has_nodes;
+}
+
+/* Each command of collections has its limits, but a loop of them would take any memory, on all nodes. Strings
+ * have no such limit: scripts that worked in earlier releases go on working. */
 static const char *find_excess(const struct scripting *scripting, const struct command_call *call)
 {
     enum { DRAFT_BYTES_MAX = 256 << 20 };
-    const struct command *command = call->command;
     if (script_output_size(&scripting->writes) + command_call_size(call) > SCRIPT_OUTPUT_BYTES_MAX) {
         return ERROR_SCRIPT_OUTPUT;
     }
-    const bool makes_more =
-        command->value_bytes != NULL ||
-        (command->flags & (COMMAND_COPIES | COMMAND_COLLECTION | COMMAND_TAKES_TURNS)) != 0;
-    return makes_more &&
+    return makes_elements(scripting->replica->map, call) &&
                    map_draft_bytes(scripting->replica->map) > scripting->draft_bytes_before + DRAFT_BYTES_MAX
                ? "ERR The script's changes take more than 256 MiB of memory. Nothing of it was carried out. "
                  "Let it do less at a time."

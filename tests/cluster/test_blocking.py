@@ -11,12 +11,10 @@ import pytest
 
 from kvcli import KVCLI
 from kvd_cluster import STEADY, Cluster, test_directory_root as directory_root
+from random_pops import any_pop
 from redis_reference import RedisReference
 from resp import Connection
 from two_servers import TwoServers, with_scores_as_numbers
-
-KEYS = ["list", "other", "sorted", "string", "none", ""]
-TIMEOUTS = [0.001] * 12 + ["1e-3", ".002", "0x1p-9", -1, "-0.5", "x", "", " 1", "nan"]
 
 
 def plain(node):
@@ -38,18 +36,6 @@ def steady():
         cluster.wait_for_leader()
         yield cluster
         cluster.wait_until_equal()
-
-
-def any_pop(choose):
-    keys, timeout = choose.choices(KEYS, k=choose.randint(1, 3)), choose.choice(TIMEOUTS)
-    ends = choose.choices(["LEFT", "right"] * 5 + ["up"], k=2)
-    number = choose.choice([len(keys)] * 8 + [0, 9, "x"])
-    count = choose.choice([(), (), ("COUNT", 2), ("count", 100), ("COUNT", 0), ("COUNT",)])
-    return choose.choice([
-        *((name, *keys, timeout) for name in ("BLPOP", "BRPOP", "BZPOPMIN", "BZPOPMAX")),
-        ("BRPOPLPUSH", keys[0], keys[-1], timeout), ("BLMOVE", keys[0], keys[-1], *ends, timeout),
-        ("BLMPOP", timeout, number, *keys, ends[0], *count), ("BZMPOP", timeout, number, *keys, choose.choice(["MIN", "max"]), *count),
-    ])
 
 
 @pytest.mark.parametrize("protocol", [2, 3])

@@ -9,6 +9,7 @@ import random
 import pytest
 
 from random_collections import ALL_KEYS, Commands
+from random_pops import any_pop
 from random_sort_and_geo import Places, sort_command, things_to_sort
 from two_servers import DRAWS, Typed, ask_in_any_way, leaves, pairs_of_servers, seeded_random
 
@@ -98,13 +99,12 @@ def test_the_generators_know_all_commands(servers):
     """All that both servers have."""
     choose = random.Random(1)
     commands, places = Commands(choose, "few"), Places(choose)
-    asked = {request[0] for _ in range(5000) for request in (commands.any("mixed"), places.any(), sort_command(choose))}
+    asked = {request[0] for _ in range(5000) for request in (commands.any("mixed"), places.any(), sort_command(choose), any_pop(choose))}
     with servers() as both:
         for category in ("hash", "list", "set", "sortedset", "geo"):
             mine, reference = ({name.decode().upper() for name in leaves(server.command("ACL", "CAT", category))}
                                for server in (both.ours, both.theirs))
-            assert mine & reference <= asked
-            assert [name for name in reference - mine if not name.startswith(("BL", "BR", "BZ"))] == []
+            assert reference <= mine and reference <= asked
 
 
 # ---- sizes ---------------------------------------------------------------------------------------------
