@@ -61,3 +61,23 @@ class Session:
         failed = sum(program.failed["visit"] for program in programs)
         assert len(set(self.numbers)) == len(self.numbers) <= max(self.numbers) <= len(self.numbers) + failed
         return "%d visits counted" % max(self.numbers)
+
+
+class Writes:
+    """Of one client, which may repeat a command whose connection broke."""
+
+    def __init__(self):
+        self.sets = []  # that were acknowledged
+
+    def step(self, program, number):
+        program.ask("incr", program.name + ":count")
+        if program.ask("set", "%s:set:%d" % (program.name, number), number):
+            self.sets.append(number)
+
+    def check(self, program, connection, repeated):
+        """repeated: how often that may have happened."""
+        lost = [number for number in self.sets if connection.command("GET", "%s:set:%d" % (program.name, number)) != b"%d" % number]
+        count = int(connection.command("GET", program.name + ":count"))
+        acknowledged, failed = program.acknowledged["incr"], program.failed["incr"]
+        assert self.sets and not lost
+        assert acknowledged <= count <= acknowledged + failed + repeated

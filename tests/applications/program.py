@@ -21,6 +21,8 @@ class Program:
         self.failed = collections.Counter()
         self.errors = []
         self.longest = 0.0   # that it took for an answer
+        self.longest_pause = 0.0  # between two operations that were acknowledged
+        self.acknowledged_at = None
         self.asked = None    # the last operation
         self.steps = 0       # that have begun
         self.failure = None  # why it works no more
@@ -37,6 +39,8 @@ class Program:
             self.longest = max(self.longest, time.monotonic() - begin)
         if outcome == "ok":
             self.acknowledged[words[0]] += 1
+            now = time.monotonic()
+            self.longest_pause, self.acknowledged_at = max(self.longest_pause, now - (self.acknowledged_at or now)), now
             return text
         assert outcome == "error", "%s ended, or said: %s %s" % (self.name, outcome, text)
         self.failed[words[0]] += 1

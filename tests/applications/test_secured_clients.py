@@ -6,7 +6,7 @@ import re
 import pytest
 
 from failovers import after_failovers, chosen_names
-from jobs import Exclusion
+from jobs import Exclusion, Writes
 from kvd_cluster import rounds, wait_until
 from program import Program
 from secured import SecuredCluster
@@ -43,25 +43,6 @@ class Seeds:
 
     def __init__(self, node):
         self.port = node.client_port
-
-
-class Writes:
-    """Of one cluster client, which repeats a command whose connection broke."""
-
-    def __init__(self):
-        self.sets = []  # that were acknowledged
-
-    def step(self, program, number):
-        program.ask("incr", program.name + ":count")
-        if program.ask("set", "%s:set:%d" % (program.name, number), number):
-            self.sets.append(number)
-
-    def check(self, program, connection):
-        lost = [number for number in self.sets if connection.command("GET", "%s:set:%d" % (program.name, number)) != b"%d" % number]
-        count = int(connection.command("GET", program.name + ":count"))
-        acknowledged, failed = program.acknowledged["incr"], program.failed["incr"]
-        assert self.sets and not lost
-        assert acknowledged <= count <= acknowledged + failed + LEADERS_KILLED
 
 
 LEADERS_KILLED = 3
@@ -109,4 +90,4 @@ def test_cluster_client(name, in_a_cluster, capsys):
         raise program.failure
     assert not [error for error in program.errors if FAULTS.search(error)]
     with cluster.nodes[0].connect() as connection:
-        writes[name].check(program, connection)
+        writes[name].check(program, connection, LEADERS_KILLED)

@@ -4,9 +4,21 @@ import sys
 
 import django
 from django.conf import settings
+from redis.sentinel import SentinelManagedSSLConnection
+
+from sentinel_settings import FOR_SENTINELS, PASSWORD, SENTINELS, TLS, USER
+
+CACHE = {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": "redis://%s:%s/0" % tuple(sys.argv[1:3])}
+if SENTINELS:
+    CACHE["LOCATION"] = "redis://mymaster/0"
+    CACHE["OPTIONS"] = {
+        "CLIENT_CLASS": "django_redis.client.SentinelClient", "SENTINELS": SENTINELS, "SENTINEL_KWARGS": FOR_SENTINELS,
+        "PASSWORD": PASSWORD,
+        "CONNECTION_POOL_KWARGS": {"connection_class": SentinelManagedSSLConnection, "username": USER, **TLS} if TLS else {}}
 
 settings.configure(
-    CACHES={"default": {"BACKEND": "django_redis.cache.RedisCache", "LOCATION": "redis://%s:%s/0" % tuple(sys.argv[1:3])}},
+    CACHES={"default": CACHE},
+    DJANGO_REDIS_CONNECTION_FACTORY="django_redis.pool.%sConnectionFactory" % ("Sentinel" if SENTINELS else ""),
     SESSION_ENGINE="django.contrib.sessions.backends.cache",
 )
 django.setup()

@@ -5,12 +5,33 @@
 
 declare(strict_types=1);
 
+// RedisSentinel only asks. In version 5.3 it takes its authority from the setting openssl.cafile.
+function find_master(array $sentinels): array
+{
+    foreach ($sentinels as $address) {
+        [$host, $port] = explode(':', $address);
+        try {
+            $sentinel = new RedisSentinel((getenv('TEST_CA') ? 'tls://' : '') . $host, (int) $port, 1, null, 0, 1,
+                                          ...array_filter([getenv('TEST_SENTINEL_PASSWORD')]));
+            if ($master = @$sentinel->getMasterAddrByName('mymaster')) {
+                return [$master[0], (int) $master[1]];
+            }
+        } catch (RedisException) {
+            continue;
+        }
+    }
+    throw new RedisException('no sentinel answers');
+}
+
 function connect(string $host, int $port): Redis|RedisCluster
 {
     $login = getenv('TEST_USER') ? [getenv('TEST_USER'), getenv('TEST_PASSWORD')] : null;
     $encryption = getenv('TEST_CA') ? ['cafile' => getenv('TEST_CA')] : null;
     if (getenv('TEST_NODES')) {
         return new RedisCluster(null, explode(',', getenv('TEST_NODES')), 1, 6, false, $login, $encryption);
+    }
+    if (getenv('TEST_SENTINELS')) {
+        [$host, $port] = find_master(explode(',', getenv('TEST_SENTINELS')));
     }
     $redis = new Redis();
     if ($encryption) {

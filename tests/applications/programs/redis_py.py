@@ -6,6 +6,8 @@ import sys
 import redis
 from redis.cluster import ClusterNode
 
+from sentinel_settings import FOR_SENTINELS, SENTINELS
+
 
 def connect(host, port, nodes):
     """`nodes`, if any: of a cluster."""
@@ -13,6 +15,8 @@ def connect(host, port, nodes):
     if "TEST_CA" in os.environ:
         settings = {"ssl": True, "ssl_ca_certs": os.environ["TEST_CA"], "ssl_check_hostname": True,
                     "username": os.environ.get("TEST_USER"), "password": os.environ.get("TEST_PASSWORD")}
+    if SENTINELS:
+        return redis.Sentinel(SENTINELS, sentinel_kwargs=FOR_SENTINELS, **settings).master_for("mymaster")
     if not nodes:
         return redis.Redis(host=host, port=int(port), **settings)
     seeds = [ClusterNode(host, int(port), redis_connection=redis.Redis(host=host, port=int(port), **settings))

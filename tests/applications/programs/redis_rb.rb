@@ -5,6 +5,15 @@ require 'redis'
 
 host, port, attempts = ARGV
 options = attempts ? { reconnect_attempts: attempts.to_i } : {}
+if ENV['TEST_CA']
+  options.update(ssl: true, ssl_params: { ca_file: ENV['TEST_CA'] }, username: ENV['TEST_USER'], password: ENV['TEST_PASSWORD'])
+end
+if ENV['TEST_SENTINELS']
+  host = 'mymaster'
+  options[:sentinels] = ENV['TEST_SENTINELS'].split(',').map do |address|
+    { host: address.split(':')[0], port: address.split(':')[1].to_i, password: ENV['TEST_SENTINEL_PASSWORD'] }
+  end
+end
 redis = Redis.new(host: host, port: port.to_i, **options)
 
 $stdout.sync = true

@@ -50,6 +50,10 @@ func main() {
 	if nodes := os.Getenv("TEST_NODES"); nodes != "" { // several: a cluster
 		options.Addrs = strings.Split(nodes, ",")
 	}
+	if sentinels := os.Getenv("TEST_SENTINELS"); sentinels != "" {
+		options.Addrs, options.MasterName = strings.Split(sentinels, ","), "mymaster"
+		options.SentinelPassword = os.Getenv("TEST_SENTINEL_PASSWORD")
+	}
 	if os.Getenv("TEST_CA") != "" {
 		secure(options)
 	}
