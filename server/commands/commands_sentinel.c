@@ -1,7 +1,8 @@
-/* commands_sentinel.c: SENTINEL, the questions that clients of Redis Sentinel ask. Who is named in the answers
- * is decided in server/session/sentinel.c.
+/* commands_sentinel.c: SENTINEL, the questions that clients of Redis Sentinel ask. Who is named in the
+ * answers is decided in server/session/sentinel.c.
  *
- * Tables have the fields of Redis, in its order, and all values are texts: some clients read them by position.
+ * Tables have the fields of Redis, in its order, and all values are texts: some clients read them by
+ * position.
  */
 #include "command_functions.h"
 #include "command_text.h"

@@ -17,7 +17,8 @@ enum {
     /* 2: hellos tell the node's address and how new its membership is; joining. 3: reports. 4: hellos tell
      * the oldest rules. 5: nodes tell their state; hellos tell the process, and what is on its disk. 6:
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
-     * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients; publish and subscribe */
+     * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
+     * publish and subscribe */
     BUS_PROTOCOL_VERSION = 10,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */

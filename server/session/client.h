@@ -220,8 +220,8 @@ void client_count_output(struct replica *replica, struct replica_client *client)
 /* Drops the unsent replies, writes nothing more, and closes the connection. After a gap, the client would
  * take a reply for that to another command. */
 void client_cut_off(struct replica *replica, struct replica_client *client);
-/* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some programs
- * end at an error that one Redis server never gives, and go on after a connection that breaks. */
+/* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some
+ * programs end at an error that one Redis server never gives, and go on after a connection that breaks. */
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error);
 /* Cuts off a client that asks for more than it reads. */
 void client_limit_output(struct replica *replica, struct replica_client *client);

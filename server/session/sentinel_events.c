@@ -7,7 +7,8 @@
  * when another leader is known, and once when this node sends its plain clients away. That it names itself
  * between two leaders is not told: clients would close connections that are about to go on.
  *
- * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's messages.
+ * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's
+ * messages.
  */
 #include "sentinel_events.h"
 

@@ -89,8 +89,8 @@ static bool parse_listener(const char *text, size_t size, struct config_listener
     return set_name(listener, name, name_size) && parse_addresses(text, end, listener);
 }
 
-/* One that listens on every interface is reached by the same host as the first of `listen`, unless that is for
- * this machine only. With TLS, `tls-listen` comes first: its host is in the certificate. */
+/* One that listens on every interface is reached by the same host as the first of `listen`, unless that is
+ * for this machine only. With TLS, `tls-listen` comes first: its host is in the certificate. */
 static bool parse_plain_listener(const struct config *config, const char *text, size_t size,
                                  struct config_listener *listener)
 {

@@ -1,5 +1,5 @@
-/* sentinel_cluster.h: a cluster of replica_cluster.h whose nodes have plain listeners and those for Sentinel's
- * clients. Node 1 tells "in1" for two of them, "out1" for two more, and "tls1" for the rest. */
+/* sentinel_cluster.h: a cluster of replica_cluster.h whose nodes have plain listeners and those for
+ * Sentinel's clients. Node 1 tells "in1" for two of them, "out1" for two more, and "tls1" for the rest. */
 #ifndef SENTINEL_CLUSTER_H
 #define SENTINEL_CLUSTER_H
 
@@ -48,8 +48,8 @@ static inline struct cluster *sentinel_cluster(uint32_t nodes_count, uint64_t se
     return cluster;
 }
 
-/* The reply that is there at once, with blanks for line ends and without the lengths of texts. It lives until the
- * next call. */
+/* The reply that is there at once, with blanks for line ends and without the lengths of texts. It lives until
+ * the next call. */
 static inline const char *sentinel_take(struct cluster_client *client)
 {
     static char words[8192];
