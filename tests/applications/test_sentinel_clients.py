@@ -165,8 +165,8 @@ def outcome(request):
     jobs = {name: USES[name][1]() for name in names if not why_not(setup, faults, name)}
     with network.Network() if faults is cutoffs else contextlib.nullcontext() as links, \
             sentinels(setup, links) as (cluster, environment), contextlib.ExitStack() as stack:
-        nowhere = types.SimpleNamespace(port=0)
-        programs = {name: Program(name, USES[name][0], nowhere, (), environment) for name in jobs}
+        unused = types.SimpleNamespace(port=cluster.nodes[0].plain_port)  # ours: for 0, a library takes its default
+        programs = {name: Program(name, USES[name][0], unused, (), environment) for name in jobs}
         for name, program in programs.items():
             program.start(jobs[name].step)
             stack.callback(program.stop)
