@@ -22,7 +22,6 @@
 #include "errands.h"
 #include "monitors.h"
 #include "patience.h"
-#include "reads.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "statistics.h"
@@ -466,7 +465,7 @@ void blocking_serve(struct replica *replica)
  * again, and finds it where it is moved to. An EXEC that came before the push is not to fail because of
  * that. */
 bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
-                         const struct slot *read)
+                         const struct slot *read, uint64_t known_index)
 {
     uint64_t *reads_ms = &replica->sessions->blocking.reads_ms;
     const uint64_t ends_ms = read->read_begun_ms + turn_ms(replica);
@@ -475,7 +474,7 @@ bool blocking_goes_first(struct replica *replica, const struct replica_client *c
     }
     *reads_ms = *reads_ms == 0 ? ends_ms : min_ms(*reads_ms, ends_ms);
     if (transaction_is(read->command) || read->command->first_key == 0) {
-        return read->ends_watch && replica->reads->known_index >= replica->sessions->blocking.turns_index;
+        return read->ends_watch && known_index >= replica->sessions->blocking.turns_index;
     }
     const struct argument_list *sent = client_decode(replica, read->command, read->encoded);
     const uint8_t database = client->info.selection.database;

@@ -21,9 +21,9 @@ bool blocking_awaits_copies(struct replica *replica, struct replica_client *clie
                             const struct command_call *call);
 /* CLIENT UNBLOCK. False: the client does not wait. */
 bool blocking_unblock(struct replica *replica, struct replica_client *client, bool with_error);
-/* True: this read is to see what pops do that are on their way. */
+/* True: this read is to see what pops do that are on their way. `known_index`: as in reads.h. */
 bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
-                         const struct slot *read);
+                         const struct slot *read, uint64_t known_index);
 
 /* For requester.h. */
 void blocking_on_pop(struct replica *replica, struct requester requester, const struct command_call *call,

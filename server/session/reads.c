@@ -361,7 +361,7 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
                (replica->sessions->blocking.turns_count > 0 &&
-                blocking_goes_first(replica, reader.client, slot)) ||
+                blocking_goes_first(replica, reader.client, slot, replica->reads->known_index)) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
     }
     if (reader.client->origin.process_id != 0 && !replica_leads(replica)) {
