@@ -24,7 +24,7 @@ enum {
     SIM_QUEUE_KEYS_MAX = 3,
     SIM_QUEUE_ITEMS_MAX = 3,
     SIM_QUEUE_KEY_BYTES = 16,
-    SIM_QUEUE_TEXT_BYTES = 100
+    SIM_QUEUE_TEXT_BYTES = 128
 };
 
 /* Item k of push number n is "i<n * SIM_QUEUE_ITEMS_MAX + k>". */
