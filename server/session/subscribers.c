@@ -22,7 +22,8 @@ static void dismiss_who_missed(struct replica *replica)
     uint32_t count = 0;
     for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
          client = client->next) {
-        const uint64_t since = client->mail == NULL ? 0 : client->mail->since;
+        const uint64_t since =
+            client->mail == NULL || client->mail->subscriber.is_apart ? 0 : client->mail->since;
         if (since != 0 && since <= relay->missed_upto && !client->cut_off) {
             client_cut_off(replica, client);
             count++;

@@ -1,10 +1,11 @@
 """Publish and subscribe with real sockets: order under load, large messages, subscribers that do not read, nodes that stop."""
 
+import os
 import threading
 
 import pytest
 
-from kvd_cluster import PATIENCE, STEADY, Cluster, runs_under_sanitizer, wait_until
+from kvd_cluster import PATIENCE, STEADY, Cluster, chosen_binary, runs_under_sanitizer, wait_until
 from resp import Connection, encode_command
 
 SECONDS = 60 * PATIENCE
@@ -115,3 +116,20 @@ def test_a_client_that_ends_its_side_gets_the_confirmation(shared_cluster):
         connection.send("SUBSCRIBE", "c")
         connection.socket.shutdown(1)
         assert connection.read_until_closed() == b"*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n"
+
+
+def test_an_older_member_is_left_out_until_it_is_upgraded():
+    older = os.path.join(os.path.dirname(chosen_binary()), "kvd-older")
+    if not os.path.exists(older):
+        pytest.skip("make build/kvd-older")
+    with Cluster(settings=STEADY, configure=lambda cluster: setattr(cluster.nodes[2], "binary", older)) as cluster:
+        first, second, last = cluster.nodes
+        with subscribe(first, "c") as subscriber:
+            assert second.command("PUBLISH", "c", "before") == 1
+            assert subscriber.read_reply()[2] == b"before"
+            last.kill9()
+            last.binary = first.binary
+            last.start()
+            wait_until(last.status, SECONDS, "the node")
+            assert last.command("PUBLISH", "c", "after") == 1
+            assert subscriber.read_reply()[2] == b"after"
