@@ -234,7 +234,7 @@ static void test_a_client_far_over_its_output_limit_is_cut_off_without_a_word(vo
         cluster_send_set(client, "k", 9000);
         cluster_expect(client, "+OK\r\n");
         cluster_send(client, "INCR n");
-        for (int i = 0; i < 300; i++) {
+        for (int i = 0; i < 200; i++) { /* all fit into what it may have under way, and so into one entry */
             cluster_send(client, commands[c]);
         }
         cluster_send(client, "INCR n");
