@@ -67,6 +67,7 @@ bool old_rights_may_lack_some(const struct replica_client *client, uint64_t sinc
     }
     /* Not within the same millisecond: what was acknowledged in it may not be covered. */
     const uint64_t due_ms = old->asked_ms > since_ms ? old->asked_ms + ASK_AGAIN_MS : since_ms + 1;
+    replica->reads->is_awaited = true; /* the round that counts may be on its way already */
     old->awaited_ms = since_ms > old->awaited_ms ? since_ms : old->awaited_ms;
     old->due_ms = due_ms < old->due_ms ? due_ms : old->due_ms;
     return true;

@@ -196,6 +196,43 @@ static void test_refusals_share_their_questions(void **state)
     cluster_destroy(behind.cluster);
 }
 
+/* The first answer is too old for the second client, whose own question is on its way by then. */
+static void test_refusals_that_overlap_are_both_answered(void **state)
+{
+    (void)state;
+    struct behind behind = begin(27, "~*");
+    struct cluster_client *second = cluster_connect(behind.follower, CLUSTER_PLAIN_LISTENER);
+    cluster_send(second, "AUTH bob pw");
+    cluster_expect(second, OK);
+    behind.cluster->delay_ms_min = behind.cluster->delay_ms_max = 5;
+    cluster_send(behind.bob, "GET a");
+    cluster_run(behind.cluster, 3);
+    cluster_send(second, "GET a");
+    cluster_run(behind.cluster, 30);
+    assert_string_equal(cluster_received(behind.bob), NO_COMMAND("get"));
+    assert_string_equal(cluster_received(second), NO_COMMAND("get"));
+    cluster_destroy(behind.cluster);
+}
+
+/* The script's own question is answered while the request behind it waits for another. */
+static void test_a_refusal_behind_a_script_is_answered(void **state)
+{
+    (void)state;
+    struct behind behind = begin(28, "~* +eval");
+    struct cluster_client *bob = cluster_connect(cluster_find_leader(behind.cluster), CLUSTER_PLAIN_LISTENER);
+    cluster_send(bob, "AUTH bob pw");
+    cluster_expect(bob, OK);
+    behind.cluster->delay_ms_min = 0;
+    for (uint32_t i = 0; i < 20; i++) {
+        behind.cluster->delay_ms_max = i % 4;
+        cluster_send_lines(bob, (const char *const[]){"GET a", "EVAL \"return 1\" 0", "GET a", NULL});
+        cluster_run(behind.cluster, 200);
+        assert_string_equal(cluster_received(bob), NO_COMMAND("get") ":1\r\n" NO_COMMAND("get"));
+        cluster_forget_received(bob);
+    }
+    cluster_destroy(behind.cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -207,6 +244,8 @@ int main(void)
         cmocka_unit_test(test_a_request_that_waits_stays_silent),
         cmocka_unit_test(test_what_was_taken_away_is_refused_at_once),
         cmocka_unit_test(test_refusals_share_their_questions),
+        cmocka_unit_test(test_refusals_that_overlap_are_both_answered),
+        cmocka_unit_test(test_a_refusal_behind_a_script_is_answered),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
