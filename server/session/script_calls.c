@@ -40,6 +40,7 @@ void script_output_add(struct script_output *output, const struct command_call *
     command_call_write(byte_buffer_reserve(&output->commands, size), call);
     byte_buffer_commit(&output->commands, size);
     output->count++;
+    output->messages_count += (call->command->flags & COMMAND_PUBLISHES) != 0;
 }
 
 /* Whoever empties a cache removes one key after the other. In the log they share a command, which is shorter
@@ -67,7 +68,7 @@ void script_output_clear(struct script_output *output)
 {
     byte_buffer_consume(&output->commands, byte_buffer_size(&output->commands));
     byte_buffer_trim(&output->commands, OUTPUT_KEEP_BYTES);
-    output->count = output->keys_count = 0;
+    output->count = output->messages_count = output->keys_count = 0;
 }
 
 /* ---- commands ------------------------------------------------------------------------------------ */
@@ -86,8 +87,8 @@ static const char *refuse_script(void *context, uint32_t flags)
 
 static const char *refuse_growth(const struct scripting *scripting)
 {
-    const bool is_first_write =
-        (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 && scripting->writes.count == 0;
+    const bool is_first_write = (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 &&
+                                scripting->writes.count == scripting->writes.messages_count;
     return is_first_write && disk_space_is_over_maxmemory(scripting->replica)
                ? ERROR_MAXMEMORY
                : disk_space_refuses_growth(scripting->replica);

@@ -27,8 +27,9 @@ struct replica;
 struct script_output {
     struct byte_buffer commands;
     uint32_t count;
-    size_t keys_at;      /* where the last one begins, if it removes keys */
-    uint32_t keys_count; /* that it has; 0: it is another command */
+    uint32_t messages_count; /* of these, PUBLISH and its like */
+    size_t keys_at;          /* where the last one begins, if it removes keys */
+    uint32_t keys_count;     /* that it has; 0: it is another command */
     uint8_t keys_database;
 };
 

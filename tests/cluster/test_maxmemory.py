@@ -25,6 +25,7 @@ CASES = {
     "exec with a function": [("MULTI",), ("DEL", "k"), ("FCALL", "f", 0), FULL, ("EXEC",)],
     "first write": [FULL, ("EVAL", "return redis.pcall('SET', 'k', 'new')", 0), ("EVAL", "return redis.call('GET', 'k')", 0)],
     "later write": [FULL, ("EVAL", "redis.call('DEL', 'k') return redis.call('SET', 'k', 'new')", 0)],
+    "behind a message": [FULL, ("EVAL", "redis.call('PUBLISH', 'c', 'm') return redis.pcall('SET', 'k', 'new')", 0)],
     "flags": [FULL, ("EVAL", "#!lua\nreturn 1", 0), ("EVAL", "#!lua flags=no-writes\nreturn 1", 0),
               ("EVAL", "#!lua flags=allow-oom\nreturn redis.call('SET', 'k', 'new')", 0)],
     "functions": [FULL, ("FCALL", "f", 0), ("GET", "k"), ("FCALL", "f_reads", 0), ("FCALL", "f_anyway", 0)],
