@@ -3,10 +3,10 @@
  * Nothing is dropped for lack of room or time: publishers wait, for this node or another one, but never for a
  * subscriber that does not read.
  *
- * What a transaction or a script publishes cannot
- * wait, and may be much. So there are two ways out. When patterns have taken too long in a turn, a message goes
- * to all members, which match it in their own time, and the answer lacks those subscribers. And when very much
- * waits to be handed out, that goes on beyond the budget.
+ * What a transaction or a script publishes cannot wait, and may be much. So there are two ways out. When
+ * patterns have taken too long in a turn, a message goes to all members, which match it in their own time,
+ * and the answer lacks those subscribers. And when very much waits to be handed out, that goes on beyond the
+ * budget.
  */
 #include "channels.h"
 

@@ -24,7 +24,8 @@ enum {
 
 struct channels {
     struct channel_table table;
-    /* Of subscribers who hear nothing that is published: Sentinel's clients. No other member knows of them. */
+    /* Of subscribers who hear nothing that is published: Sentinel's clients. No other member knows of
+     * them. */
     struct channel_table apart;
     struct delivery delivery;
     struct relay relay;

@@ -5,8 +5,8 @@
  *   OPEN
  *   INTEREST ... TOLD   when its OPEN is acknowledged, which shows that both directions work. Later changes
  *                       follow as INTEREST
- *   READY               when it has the other's TOLD. From then on it sends a MESSAGE for whatever is published
- *                       here and has subscribers there
+ *   READY               when it has the other's TOLD. From then on it sends a MESSAGE for whatever is
+ *                       published here and has subscribers there
  *
  * A subscription is confirmed to its client when every member has acknowledged it. So whatever is published
  * afterwards, anywhere, is sent here. A member that is not reachable, or silent, is not *awaited* for that.
@@ -14,9 +14,9 @@
  * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
  * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
  * follow. Between two sessions messages are lost. So READY says whether its sender has ever published. If so,
- * the subscribers that were confirmed before are dismissed: they learn of the gap as they do with Redis, by the
- * end of their connection. A node that has just started has no such subscribers and has not published, so a
- * restart disturbs nobody.
+ * the subscribers that were confirmed before are dismissed: they learn of the gap as they do with Redis, by
+ * the end of their connection. A node that has just started has no such subscribers and has not published, so
+ * a restart disturbs nobody.
  */
 #include "relay.h"
 

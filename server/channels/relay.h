@@ -71,7 +71,8 @@ bool relay_has_unsent(const struct relay *relay);
 void relay_follow_peers(struct replica *replica, struct relay *relay);
 void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_id,
                     const struct bus_channels *frame);
-/* Sends, gives up who is silent, and raises relay->confirmed. `is_handed`: this node keeps up with the messages that come. */
+/* Sends, gives up who is silent, and raises relay->confirmed. `is_handed`: this node keeps up with the
+ * messages that come. */
 void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed);
 uint64_t relay_deadline_ms(const struct relay *relay);
 

@@ -12,8 +12,9 @@
  * connection_backlog.c.
  *
  * Fairness. Everybody gets a little in each turn: a small request is taken at once, and some of each client's
- * replies are written; subscribers have only the share. Whoever wants more stands in a line, which moves on as long as the clients' share of
- * the turn lasts (loop_begin_share()), and goes on from there in the next turn.
+ * replies are written; subscribers have only the share. Whoever wants more stands in a line, which moves on
+ * as long as the clients' share of the turn lasts (loop_begin_share()), and goes on from there in the next
+ * turn.
  *
  * Replies are written at the end of the turn, directly; EV_WRITE is asked for only when the socket is full.
  */

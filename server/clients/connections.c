@@ -157,8 +157,8 @@ static bool is_subscriber(const struct connection *connection)
     return client_info_is_subscriber(replica_client_info(connection->client));
 }
 
-/* One message may be for thousands of subscribers. Those for whom there is no time keep their place in the line.
- * All others get something in each turn. */
+/* One message may be for thousands of subscribers. Those for whom there is no time keep their place in the
+ * line. All others get something in each turn. */
 static void flush_each_once(struct connections *connections)
 {
     const struct connection *last = connections->ready_last;

@@ -9,8 +9,8 @@
  * of its options came later, `.rules_of = function` tells.
  *
  * Opcodes are on disk and travel between nodes: a number is never changed and never used again (the unit test
- * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 451.. channels, 501.. cluster, 601..
- * collections, 900.. kvd's own.
+ * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 451.. channels, 501.. cluster,
+ * 601.. collections, 900.. kvd's own.
  *
  * No include guard: it is included several times.
  */

@@ -206,7 +206,8 @@ static const char *user_name(const struct client_info *client)
     return client->user == NULL ? "default" : client->user;
 }
 
-/* As in Redis: O monitor, P subscriber, x in a transaction, b blocked, r may read from a follower, N none of these. */
+/* As in Redis: O monitor, P subscriber, x in a transaction, b blocked, r may read from a follower, N none of
+ * these. */
 static void write_flags(const struct client_info *client, char flags[8])
 {
     size_t size = 0;

@@ -68,7 +68,8 @@ void replica_on_peer_unreachable(struct replica *replica, uint64_t peer);
 void replica_on_refused(struct replica *replica, uint64_t peer, enum bus_refusal code, const char *reason);
 /* A part of a frame arrived from the peer. */
 void replica_on_peer_contact(struct replica *replica, uint64_t peer);
-/* Takes FORMATION, RAFT, REPORT, STATE, VITALS, COMMANDS and CHANNELS messages. The message stays the caller's. */
+/* Takes FORMATION, RAFT, REPORT, STATE, VITALS, COMMANDS and CHANNELS messages. The message stays the
+ * caller's. */
 void replica_on_message(struct replica *replica, uint64_t peer, const struct bus_message *message);
 
 /* ---- joining ---- */
@@ -147,8 +148,8 @@ struct byte_buffer *replica_client_output(struct replica_client *client);
 /* They should wait for the next reply: it is that of EXEC, and the client wants nothing else. */
 bool replica_client_output_waits(const struct replica_client *client);
 void replica_client_sent(struct replica *replica, struct replica_client *client, size_t bytes);
-/* After writing: there was no time for all subscribers that would have taken something. Who publishes much waits
- * as long as that is so. */
+/* After writing: there was no time for all subscribers that would have taken something. Who publishes much
+ * waits as long as that is so. */
 void replica_set_subscribers_lag(struct replica *replica, bool they_lag);
 /* False: stop reading from the client until client_ready is called for it. */
 bool replica_client_wants_input(struct replica *replica, struct replica_client *client);

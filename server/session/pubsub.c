@@ -4,8 +4,8 @@
  * message leaves once, and from the node of its client:
  * - In a transaction with writes, PUBLISH runs when the entry is applied, where somebody waits for the reply.
  * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
- * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes, and runs
- *   as in the first case.
+ * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes, and
+ *   runs as in the first case.
  */
 #include "pubsub.h"
 

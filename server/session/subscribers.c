@@ -1,8 +1,8 @@
 /* subscribers.c: clients that subscribe or publish, beside their commands (pubsub.c).
  *
  * SUBSCRIBE and UNSUBSCRIBE take effect at once. Their replies wait in the mailbox, behind a gate, until all
- * members know of the change (server/channels/relay.c). So a pipeline of them waits for the members once. Other
- * requests of that client wait too: what they cause may be published anywhere.
+ * members know of the change (server/channels/relay.c). So a pipeline of them waits for the members once.
+ * Other requests of that client wait too: what they cause may be published anywhere.
  */
 #include "subscribers.h"
 

@@ -3,9 +3,10 @@
  *     fan_out CHANNEL SUBSCRIBERS MESSAGE_BYTES PORT...
  *
  * The publisher is at the first port of 127.0.0.1, the subscribers at all ports in turn. When they have
- * subscribed it prints "ready". Each line "PIPELINE MILLISECONDS" of its input is a run, after which it prints
- * how many messages were delivered, and in how many seconds. The publisher sends so many at once, and again when
- * they are answered. A run ends when every subscriber has every byte; a wrong count ends the program.
+ * subscribed it prints "ready". Each line "PIPELINE MILLISECONDS" of its input is a run, after which it
+ * prints how many messages were delivered, and in how many seconds. The publisher sends so many at once, and
+ * again when they are answered. A run ends when every subscriber has every byte; a wrong count ends the
+ * program.
  */
 #include "byte_buffer.h"
 #include "reply.h"

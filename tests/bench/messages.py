@@ -57,8 +57,9 @@ def compare(fans: list[Fan], cell: str, pipeline: int, options: argparse.Namespa
         ratios = [ours[0] / theirs[0] for ours, theirs in zip(own, runs[0])]
         ratio = statistics.median(ratios)
         verdict = "%.2f (%.2f-%.2f) %s" % (ratio, min(ratios), max(ratios), "met" if ratio >= TARGET else "NOT met")
+        rate, nanoseconds = map(statistics.median, zip(*own))
         print("%-34s %-16s %11.0f a second %7.0f ns each  %s" % (
-            cell, fan.title, *map(statistics.median, zip(*own)), "" if fan is fans[0] else verdict), flush=True)
+            cell, fan.title, rate, nanoseconds, "" if fan is fans[0] else verdict), flush=True)
 
 
 def measure(kvd: Kvd, redis: Redis, subscribers: int, options: argparse.Namespace) -> None:
