@@ -30,7 +30,7 @@ const char *command_check_ping(const struct command *command, const struct argum
 void command_ping(struct command_context *context)
 {
     const bool listens = context->client != NULL && client_info_is_subscriber(context->client);
-    if (listens && context->reply->protocol == 2 && context->arguments_count <= 2) { /* as a message */
+    if (listens && context->client->protocol == 2 && context->arguments_count <= 2) { /* as a message */
         const struct argument text =
             context->arguments_count == 2 ? context->arguments[1] : (struct argument){(const uint8_t *)"", 0};
         reply_array(context->reply, 2);

@@ -309,11 +309,13 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
 }
 
 /* Behind writes of its connection, a read may take a place in the log. On a follower only that of a plain
- * client, and not where data is cold: it would be read from the disk for one command after the other. */
+ * client, and not where data is cold: it would be read from the disk for one command after the other.
+ * Nor one that would be refused for its rules, as a transaction that only publishes: alone it needs none. */
 static bool may_take_place(const struct replica *replica, const struct request *request)
 {
     const bool may_travel = request->client->info.is_plain && !map_is_cold(replica->map);
-    return !transaction_watches(request->call.command) && (replica_leads(replica) || may_travel);
+    return !transaction_watches(request->call.command) &&
+           (replica_leads(replica) || (may_travel && versions_needed(replica, &request->call) == 0));
 }
 
 static enum begin_result begin_read(struct replica *replica, const struct request *request)

@@ -112,6 +112,37 @@ static void publish_gets_into_no_entry_that_an_older_member_reads(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_transaction_without_writes_publishes_beside_an_older_member(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 4);
+    cluster_node(cluster, 3)->adjust = know_rules_before_messages;
+    cluster_start_all(cluster);
+    (void)cluster_await_leader(cluster);
+    cluster_run(cluster, 1000);
+    for (uint64_t id = 1; id <= 2; id++) { /* one of them follows */
+        struct cluster_client *client = plain_client(cluster_node(cluster, id));
+        cluster_send_lines(client, LINES("SET k v", "MULTI", "PUBLISH c m", "EXEC"));
+        cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
+        client = plain_client(cluster_node(cluster, id));
+        cluster_send_lines(client, LINES("SET k v", "MULTI", "PUBSUB NUMPAT", "EXEC"));
+        cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
+    }
+    cluster_destroy(cluster);
+}
+
+static void the_script_of_a_subscriber_is_none_itself(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 6);
+    struct cluster_client *client = plain_client(cluster_find_leader(cluster));
+    cluster_send_lines(client, LINES("HELLO 3", "SUBSCRIBE c"));
+    cluster_run(cluster, 100);
+    cluster_forget_received(client);
+    ask(client, "EVAL \"return redis.call('PING')\" 0", "+PONG\r\n");
+    cluster_destroy(cluster);
+}
+
 static void requests_behind_subscribe_are_judged_by_it(void **state)
 {
     (void)state;
@@ -290,6 +321,8 @@ int main(void)
         cmocka_unit_test(what_is_not_carried_out_publishes_nothing),
         cmocka_unit_test(a_transaction_that_runs_again_publishes_once),
         cmocka_unit_test(publish_gets_into_no_entry_that_an_older_member_reads),
+        cmocka_unit_test(a_transaction_without_writes_publishes_beside_an_older_member),
+        cmocka_unit_test(the_script_of_a_subscriber_is_none_itself),
         cmocka_unit_test(requests_behind_subscribe_are_judged_by_it),
         cmocka_unit_test(own_messages_stand_between_whole_replies),
         cmocka_unit_test(who_loses_the_right_to_a_channel_is_closed_at_every_node),
