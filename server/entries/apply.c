@@ -111,7 +111,8 @@ static void run_command(struct replica *replica, const struct command_call *call
         .maybe_pause = may_pause ? maybe_pause : NULL,
         .pause_context = replica,
     };
-    /* A script was counted when it ran. Of a pop, the command inside counts; and ONCE, where it is answered. */
+    /* A script was counted when it ran. Of a pop, the command inside counts; and ONCE, where it is
+     * answered. */
     if ((application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
         (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1))) {
         command_run(&context);
