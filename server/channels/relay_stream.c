@@ -26,6 +26,7 @@ bool relay_stream_receive(struct relay_stream *stream, const struct bus_channels
     stream->handed = frame->handed > stream->handed ? frame->handed : stream->handed;
     byte_buffer_append(&stream->in, frame->payload->bytes, size);
     stream->received += size;
+    stream->frames_count = 0;
     if (size > 0 && stream->answer_ms == 0) {
         stream->answer_ms = now_ms + RELAY_ANSWER_MS;
     }
@@ -49,6 +50,13 @@ bool relay_stream_next_frame(struct relay_stream *stream, bool is_handed, uint64
     if (size == 0 && !is_due) {
         return false;
     }
+    stream->frames_count = stream->frames_ms == now_ms ? stream->frames_count : 0;
+    if (!is_due && size < RELAY_PIECE_BYTES_MAX && stream->frames_count >= RELAY_FLOOD_FRAMES) {
+        stream->answer_ms = now_ms + 1;
+        return false;
+    }
+    stream->frames_ms = now_ms;
+    stream->frames_count++;
     stream->told_received = stream->received;
     stream->told_handed = is_handed ? stream->received : stream->told_handed;
     stream->answer_ms = stream->told_handed == stream->received ? 0 : now_ms + RELAY_ANSWER_MS;

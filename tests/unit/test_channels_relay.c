@@ -45,6 +45,28 @@ static void a_message_goes_only_where_somebody_listens(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_flood_of_messages_shares_frames(void **state)
+{
+    (void)state;
+    enum { MESSAGES = 20 };
+    struct cluster *cluster = cluster_create_led(3, 2);
+    struct cluster_client *subscriber = subscriber_at(cluster_node(cluster, 2));
+    struct cluster_client *publisher = cluster_connect(cluster_node(cluster, 1), 0);
+    struct cluster_link *link = cluster_link(cluster, 1, 2);
+    cluster_run(cluster, 500);
+    link->held = true;
+    for (int i = 0; i < MESSAGES; i++) {
+        cluster_send(publisher, "PUBLISH c m");
+        cluster_settle(cluster);
+    }
+    cluster_run(cluster, 2);
+    assert_int_equal(cluster_count_frames(link, BUS_MESSAGE_CHANNELS), RELAY_FLOOD_FRAMES + 1);
+    link->held = false;
+    cluster_run(cluster, 10);
+    assert_int_equal(strlen(cluster_received(subscriber)), MESSAGES * strlen(MESSAGE("c", "m")));
+    cluster_destroy(cluster);
+}
+
 static void a_subscription_is_confirmed_when_all_members_know_it(void **state)
 {
     (void)state;
@@ -234,6 +256,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_reaches_every_node_and_all_subscribers_count),
         cmocka_unit_test(a_message_goes_only_where_somebody_listens),
+        cmocka_unit_test(a_flood_of_messages_shares_frames),
         cmocka_unit_test(a_subscription_is_confirmed_when_all_members_know_it),
         cmocka_unit_test(a_silent_member_is_waited_for_once),
         cmocka_unit_test(a_restart_disturbs_no_subscriber_of_other_nodes),
