@@ -7,6 +7,7 @@
 #include "field_times.h"
 
 #include "collection_internal.h"
+#include "tree_change.h"
 
 enum { TIME_BYTES = 8, BY_FIELD = 'f', BY_TIME = 't' };
 
@@ -79,13 +80,18 @@ void field_times_clear(struct collection *it, struct argument field)
     }
 }
 
-/* The leaf of a small hash becomes its only node. */
+/* The leaf of a small hash becomes a node, or several: it may be larger than a node is. */
 static void begin_times(struct collection *it)
 {
     struct tree_nodes *nodes = &it->nodes;
     if (!nodes->has_id) {
         it->items.top = nodes->next++;
         tree_nodes_put(nodes, it->items.top, 0, nodes->small.bytes, nodes->small.size);
+        struct tree_path path;
+        if (tree_seek_position(&it->items, 0, &path)) {
+            tree_splice(&it->items, &path,
+                        &(struct tree_splice){.from = NODE_HEAD_BYTES, .to = NODE_HEAD_BYTES});
+        }
     }
     it->members.order = TREE_BY_BYTES;
     tree_reset(&it->members);

@@ -330,7 +330,8 @@ static void on_worker_step(void *target, uint64_t step)
     ask(worker);
     step_in(worker, PATIENCE_US);
     if (percent(sim, 20)) {
-        sim_after(sim, soon(sim) / 4, on_push_for, worker, below(sim, PUSHERS));
+        const uint64_t pusher = below(sim, PUSHERS); /* by itself: compilers order arguments as they like */
+        sim_after(sim, soon(sim) / 4, on_push_for, worker, pusher);
     }
     if (percent(sim, sim->knobs.worker_breaks_percent / 2)) {
         sim_after(sim, percent(sim, 50) ? soon(sim) : around(sim, PATIENCE_US / 4), on_disturbance, worker,

@@ -184,15 +184,15 @@ static void questions_need_a_login_unless_they_are_opened(void **state)
     (void)state;
     struct cluster *cluster = sentinel_cluster(3, 8, listen_with_password);
     static const struct {
-        uint32_t listener;
         const char *line;
+        uint32_t listener;
         bool is_opened;
-    } cases[] = {{SENTINEL, ADDRESS, true},        {SENTINEL, "PING", true},
-                 {SENTINEL, "HELLO 3", true},      {SENTINEL, "CLIENT SETNAME a", true},
-                 {SENTINEL, "CLIENT LIST", false}, {SENTINEL, "CLIENT KILL ID 1", false},
-                 {SENTINEL, "INFO", false},        {PLAIN, ADDRESS, true},
-                 {PLAIN, "PING", false},           {PLAIN, "HELLO 3", false},
-                 {PLAIN, "GET a", false},          {PLAIN, "ONCE t 1 SENTINEL myid", false}};
+    } cases[] = {{ADDRESS, SENTINEL, true},        {"PING", SENTINEL, true},
+                 {"HELLO 3", SENTINEL, true},      {"CLIENT SETNAME a", SENTINEL, true},
+                 {"CLIENT LIST", SENTINEL, false}, {"CLIENT KILL ID 1", SENTINEL, false},
+                 {"INFO", SENTINEL, false},        {ADDRESS, PLAIN, true},
+                 {"PING", PLAIN, false},           {"HELLO 3", PLAIN, false},
+                 {"GET a", PLAIN, false},          {"ONCE t 1 SENTINEL myid", PLAIN, false}};
     for (size_t i = 0; i < sizeof cases / sizeof *cases; i++) {
         for (uint64_t id = 1; id <= 2; id++) {
             struct cluster_client *client = cluster_connect(cluster_node(cluster, id), cases[i].listener);

@@ -67,7 +67,7 @@ static void a_leader_that_is_cut_off_tells_of_another_and_closes(void **state)
     cluster_isolate(cluster, node->id);
     cluster_run(cluster, SENT_AWAY_MS + 1000);
     const uint64_t other = sentinel_named(node);
-    for (size_t i = 0; i < sizeof clients / sizeof *clients; i++) {
+    for (size_t i = 0; i < sizeof clients / sizeof(struct cluster_client *); i++) {
         assert_null(clients[i]->client);
         if (i < 2) {
             assert_string_equal(sentinel_take(clients[i]), switched(node->id, other));
@@ -88,7 +88,7 @@ static void a_new_member_is_told(void **state)
     assert_true(cluster_start_node(&cluster->nodes[1]));
     cluster_run(cluster, 5000);
     char id[41];
-    (void)snprintf(id, sizeof id, "%s", sentinel_ask(&cluster->nodes[1], SENTINEL, "SENTINEL myid"));
+    (void)snprintf(id, sizeof id, "%.40s", sentinel_ask(&cluster->nodes[1], SENTINEL, "SENTINEL myid"));
     assert_string_equal(sentinel_take(client),
                         sentinel_text("*3 message +sentinel sentinel %s in2 26379 @ shop in1 6379", id));
     cluster_destroy(cluster);

@@ -57,7 +57,7 @@ static void places_in_lines_count_as_memory_of_requests(void **state)
     replica_options(node->replica)->pending_bytes_max = 100 * 1000;
     char line[8000] = "BLPOP";
     for (int i = 1000; i >= 0; i--) { /* the last one is the time-out */
-        (void)snprintf(line + strlen(line), 8, " %d", i);
+        (void)snprintf(line + strlen(line), sizeof line - strlen(line), " %d", i);
     }
     struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
     cluster_send(client, line);
