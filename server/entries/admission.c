@@ -37,7 +37,8 @@ static const char *refuse_for_maxmemory(const struct replica *replica, const str
         once_read(&once, walk.call.arguments, walk.call.count) == NULL &&
         map_look(replica->map, walk.call.database, once.token.bytes, once.token.size, &kept);
     transaction_end_walk(&walk);
-    return is_repeated ? NULL : once.is_alone ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
+    const bool is_alone = once.is_alone || call->command->opcode == COMMAND_OPCODE_POP; /* without MULTI */
+    return is_repeated ? NULL : is_alone ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
 }
 
 const char *admission_refuses(const struct replica *replica, const struct command_call *call,

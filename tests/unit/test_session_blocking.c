@@ -341,6 +341,7 @@ static void many_items_go_back_even_if_there_is_no_room(void **state)
     replica_options(cluster_find_leader(cluster)->replica)->data_bytes_max = 1;
     cluster_run(cluster, 1000);
     cluster_tell_leader(cluster, "RPUSH q x", "-OOM");
+    cluster_tell_leader(cluster, "BLMOVE q p LEFT LEFT 0", "-OOM");
     pop_for_nobody(cluster, cluster_find_leader(cluster), "BLMPOP 0 1 q LEFT COUNT 900", true);
     assert_string_equal(ask_leader(cluster, "LRANGE q 0 -1"), list);
     free(list);
