@@ -6,10 +6,10 @@
  *
  * After each entry, the first ones of a line that has items get their *turn*. A waiter of this node then
  * sends its command again, and keeps its place if it finds nothing. A waiter of another node is given a
- * moment for that. After it, all of that node's are passed over until its pop comes.
+ * moment for that. If its pop is late, that node's waiters are passed over until it comes.
  *
- * The lines decide only who asks, never what the answer is. So they are no replicated state: a node that has
- * started anew knows fewer waiters of the others, and its own ask early.
+ * The lines decide only who asks, never what the answer is. So they need not be in snapshots. After a
+ * restart a node knows fewer waiters of other nodes, and its own may ask before their turn.
  *
  * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
  * - Its time ends only while no pop is on its way.
@@ -545,7 +545,7 @@ static bool must_shed(const struct replica *replica)
     return replica->pending_bytes >= replica->options.pending_bytes_max;
 }
 
-/* Nobody knows what the entries that it stands for have done. */
+/* The snapshot may have filled any key, and settled any pop. */
 void blocking_on_snapshot(struct replica *replica)
 {
     waiting_lines_change_all(lines_of(replica));
