@@ -1,10 +1,11 @@
-# kvd: see README.md. `make run` starts a three-node cluster, `make test` runs every test.
+# kvd: see README.md. `make run` starts a three-node cluster, `make test` runs the main tests.
 #
 #   make            build/kvd, build/kvcli and what else can be built
 #   make run        a three-node cluster on 127.0.0.1, clients on 7000, 7001, 7002
 #   make install    programs, manual pages and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
 #   make deb        a Debian package in build/, for the Debian that this machine runs
-#   make test       everything that CI runs
+#   make test       the main tests, in five minutes; `make check` is the same
+#   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers
 #   make test-package
 #                   the Debian package, in fresh systems of Debian 12 and 13; PYTEST="-k trixie" and the like are handed on
 #   make unit       unit tests only          make unit V=asan   under address/leak/UB sanitizers
@@ -13,17 +14,19 @@
 #   make sim        build/kvsim, the simulator (tests/sim)
 #   make soak       the simulator with new seeds for MINUTES (30); seeds that fail stay in build/failed-seeds;
 #                   SOAK="--set snapshots=1": each with members that come and go
-#   make mutants    proves that the simulator finds known bugs; rewrites the table in tests/sim/README.md
+#   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
 #                   what the manifest of deploy/kubernetes says, in containers: needs a Docker engine
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: about 45 minutes; PYTEST="-k RQ"
+#   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
-#                   Redis' own tests, in a checkout of Redis 7.0.15, against docs/redis-suite.md; UNITS="expire keyspace"
+#                   Redis' own tests, in a checkout of Redis 7.0.15, against tests/redis-suite/results.md; UNITS="expire keyspace"
 #   make newer-redis
 #                   fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
+#   make pictures   the pictures of the manual; the chart only after `make bench`
 #   make clean
 #
 # V=<variant>: release (default, in build/), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
@@ -72,7 +75,7 @@ say = @printf '  %-4s %s\n' '$(1)' '$(2)'
 endif
 
 # Only what shows the version is compiled with it, and anew when it changes.
-RELEASE := 0.1.0
+RELEASE := 0.4.0
 BUILD_NAME ?= $(shell git describe --always --dirty 2>/dev/null || echo unknown)
 VERSION_FLAGS = -DKVD_VERSION='"$(RELEASE)"' -DKVD_BUILD='"$(BUILD_NAME)"'
 VERSIONED := $(shell grep -rlE 'KVD_VERSION|KVD_BUILD' --include='*.c' server client)
@@ -86,7 +89,7 @@ another-version:
 $(patsubst %.c,$(B)/objects/%.o,$(VERSIONED)): another-version
 endif
 
-# One library per folder; each sees only the folders that it may know (docs/architecture.md).
+# One library per folder; each sees only the folders that it may know (docs/internals/architecture.md).
 INCLUDE_raft := -Iraft
 INCLUDE_format := -Istorage/format
 INCLUDE_storage_lmdb := -Istorage/lmdb $(INCLUDE_format)
@@ -163,7 +166,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-package test-kubernetes check applications queues monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
 # Only a rule names them, and they are kept all the same.
 .PRECIOUS: $(B)/objects/tests/unit/%.o
 
@@ -344,7 +347,7 @@ soak: sim
 	@$(B)/kvsim $(SOAK) --seeds $$(date +%s)000:100000000 --seconds $$(($(MINUTES) * 60)) --run-seconds 600 --keep-failures $(B)/failed-seeds
 
 mutants: sim
-	@tests/sim/mutants/run --table tests/sim/README.md
+	@tests/sim/mutants/run --table tests/sim/mutants/results.md
 
 # ---- bench (tests/bench) -------------------------------------------------------------------------
 
@@ -392,13 +395,22 @@ bench: bench-programs
 
 # TESTS="unit cluster" runs only these suites; tests/run --list names them.
 test:
-	@tests/install-packages
-	@tests/run $(TESTS)
+	@tests/install-packages $(if $(TESTS),test,short)
+	@tests/run $(or $(TESTS),--short)
 
-# What a reviewer asks for before a commit, in a few minutes: fewer rounds, no thread sanitizer, no containers.
-check:
+test-all:
 	@tests/install-packages
-	@KVD_TEST_ROUNDS=2 tests/run compile unit scripts cluster clients unit-asan
+	@tests/run --rest
+
+check: test
+
+CHART := $(B)/bench-results/cells.svg
+pictures:
+	@tests/install-packages pictures
+	@$(MAKE) --no-print-directory -j2 programs
+	for name in cluster write; do dot -Tsvg -o docs/pictures/$$name.svg docs/pictures/$$name.dot || exit 1; done
+	tests/page/failover_picture.py docs/pictures/web-ui.png
+	[ ! -e $(CHART) ] || cp $(CHART) docs/pictures/benchmark.svg
 
 # Clients and libraries of several languages, through 20 failovers (tests/applications).
 GO ?= $(firstword $(wildcard /usr/local/go/bin/go) go)
@@ -422,6 +434,11 @@ $(B)/applications/hiredis: tests/applications/programs/hiredis.c
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(CFLAGS) -o $@ $< -lhiredis
+
+proofs:
+	@tests/install-packages
+	@$(MAKE) --no-print-directory -j2 programs
+	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short tests/proofs $(PYTEST)
 
 # Prometheus and the alerts and the dashboard of deploy/prometheus (tests/monitoring).
 monitoring: programs

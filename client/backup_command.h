@@ -1,9 +1,9 @@
 /* backup_command.h: `kvcli backup` and `kvcli verify`.
  *
- * A backup comes from a node as a stream of pieces (docs/design.md), is checked as it comes, written beside
- * the file under "<file>.part", and gets its name when all of it is on the disk: one that is interrupted, or
- * not sound, leaves no file. It holds everything that was acknowledged before it was asked for, for the node
- * is asked a linearizable question first (not with --stale).
+ * A backup comes from a node as a stream of pieces (docs/internals/design.md), is checked as it comes,
+ * written beside the file under "<file>.part", and gets its name when all of it is on the disk: one that is
+ * interrupted, or not sound, leaves no file. It holds everything that was acknowledged before it was asked
+ * for, for the node is asked a linearizable question first (not with --stale).
  */
 #ifndef BACKUP_COMMAND_H
 #define BACKUP_COMMAND_H

@@ -318,7 +318,8 @@ static bool only_reads(const struct command_list *list, const char *name)
 {
     const struct own_word *word = own_words_find(name);
     const struct command_entry *entry = command_list_find(list, name, strlen(name));
-    return word != NULL ? word->kind != OWN_WORD_CHANGE : entry != NULL && !entry->may_change;
+    return word != NULL ? word->kind != OWN_WORD_CHANGE && word->kind != OWN_WORD_FINALIZE
+                        : entry != NULL && !entry->may_change;
 }
 
 static bool has_wrong_subcommand(const struct command_entry *entry, const struct command_line *line)
@@ -398,8 +399,8 @@ static void interactive_run_own(struct interactive *interactive, const struct co
 static bool line_is_own_command(const struct command_line *line)
 {
     const struct own_word *word = own_words_find(line->arguments[0].bytes);
-    return word != NULL &&
-           (word->kind == OWN_WORD_CHANGE || word->kind == OWN_WORD_BACKUP || word->kind == OWN_WORD_VERIFY);
+    return word != NULL && (word->kind == OWN_WORD_CHANGE || word->kind == OWN_WORD_FINALIZE ||
+                            word->kind == OWN_WORD_BACKUP || word->kind == OWN_WORD_VERIFY);
 }
 
 /* False: the person wants to end. */

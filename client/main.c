@@ -189,6 +189,7 @@ static int run_action(const struct options *options, int argc, char **argv)
     case OPTIONS_BACKUP:
     case OPTIONS_VERIFY:
     case OPTIONS_CHANGE:
+    case OPTIONS_FINALIZE:
     case OPTIONS_PIPE:
     case OPTIONS_SCAN:
     case OPTIONS_BIG_KEYS:

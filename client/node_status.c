@@ -116,6 +116,7 @@ static void endpoint_take_port(struct endpoint *endpoint, struct span value)
 static void member_parse_field(struct node_status_member *member, struct span key, struct span value)
 {
     const struct field fields[] = {
+        {"rules", .number = &member->rules},
         {"match", .number = &member->match_index},
         {"snapshot_keys", .number = &member->snapshot_keys},
         {"snapshot_keys_total", .number = &member->snapshot_keys_total},
@@ -194,6 +195,7 @@ static void status_parse_field(struct node_status *status, struct span key, stru
     struct span id;
     const struct field fields[] = {
         {"node_id", .number = &status->node_id},
+        {"rules_version", .number = &status->rules_version},
         {"term", .number = &status->term},
         {"leader_id", .number = &status->leader_id},
         {"transferee", .number = &status->transferee},

@@ -26,6 +26,7 @@ struct node_status_member {
     char progress[NODE_STATUS_WORD_BYTES_MAX];
     uint64_t match_index;
     bool active;
+    uint64_t rules;                        /* the highest cluster version that it supports; 0: not known */
     struct endpoint bus;                   /* where the others reach it; port 0: not known */
     char kind[NODE_STATUS_WORD_BYTES_MAX]; /* "voter", "learner", "outgoing", "none" */
     char goal[NODE_STATUS_WORD_BYTES_MAX]; /* "join", "voter", "replace-<id>", "" */
@@ -43,6 +44,7 @@ struct node_status {
     uint64_t transferee;
     uint64_t commit_index, applied_index, last_index, durable_index, first_index;
     uint64_t key_count, uptime_ms;
+    uint64_t rules_version;
     uint64_t membership_index;
     char membership[NODE_STATUS_WORD_BYTES_MAX]; /* "stable", "changing", "joint" */
     char cluster_id[NODE_STATUS_WORD_BYTES_MAX];

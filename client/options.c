@@ -25,6 +25,7 @@ void options_append_help(struct byte_buffer *text)
                 "                       | transfer [ID] [--no-wait]\n"
                 "       kvcli [options] backup FILE [--from HOST:PORT] [--stale]\n"
                 "       kvcli verify FILE\n"
+                "       kvcli [options] finalize\n"
                 "       kvcli [options] --pipe < COMMANDS\n"
                 "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
                 "       kvcli [options] help [command]\n"
@@ -349,6 +350,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
         return OPTIONS_STATUS;
     case OWN_WORD_CHANGE:
         return OPTIONS_CHANGE;
+    case OWN_WORD_FINALIZE:
+        return OPTIONS_FINALIZE;
     case OWN_WORD_BACKUP:
         return OPTIONS_BACKUP;
     case OWN_WORD_VERIFY:

@@ -25,6 +25,7 @@ enum options_action {
     OPTIONS_COMMAND, /* argv[first_argument...] is a command; with none: interactive, or lines from stdin */
     OPTIONS_STATUS,
     OPTIONS_CHANGE, /* word and arguments are a change of the members, or of who leads */
+    OPTIONS_FINALIZE,
     OPTIONS_BACKUP,
     OPTIONS_VERIFY,
     OPTIONS_PIPE,        /* commands from standard input, without waiting for each reply */

@@ -21,7 +21,7 @@ x-node: &node
     dockerfile: deploy/Dockerfile
     args:
       BUILD_NAME: ${COMPOSE_KVD_BUILD:-unknown}
-  restart: unless-stopped # ... also of one that ended with code 2, 4 or 6: docs/deployment.md, "When a node does not stay up"
+  restart: unless-stopped # ... also of one that ended with code 2, 4 or 6: see docs/install-docker.md
   stop_grace_period: 20s
   # kvd writes to its volume only. /tmp is for backups on their way out: `docker cp` reads volumes, but no tmpfs.
   read_only: true

@@ -299,7 +299,7 @@ void raft_step(struct raft *raft, const struct raft_message *message)
         return;
     }
     if (message->term > raft->hard_state.term && speaks_of_own_term(message)) {
-        raft_become_follower(raft, message->term);
+        raft_election_on_newer_term(raft, message);
     }
     if (message->term < raft->hard_state.term) {
         route_old(raft, message);
@@ -369,7 +369,7 @@ void raft_peer_contact(struct raft *raft, raft_node_id peer)
     /* The leader that was held for lost lives, unless it has shown that it leads no more, or this node
      * has gone on to campaign since for another reason. */
     bool believed = peer == raft->leader;
-    bool lost = raft->election.hurried && raft->role != RAFT_CANDIDATE && !raft->term_leader_gone;
+    bool lost = raft->election.link_broke && raft->role != RAFT_CANDIDATE && !raft->term_leader_gone;
     if (believed || lost) {
         raft_follow_leader(raft, peer);
     }
@@ -397,4 +397,9 @@ void raft_compacted(struct raft *raft, struct raft_entry_id base)
 {
     raft_log_compact(&raft->log, base);
     raft->replication_due = raft->role == RAFT_LEADER;
+}
+
+void raft_shrink_cache(struct raft *raft, uint64_t bytes_max)
+{
+    raft_log_shrink(&raft->log, bytes_max);
 }

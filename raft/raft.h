@@ -145,10 +145,10 @@ struct raft_config {
     raft_node_id id;
     uint64_t seed; /* of all that is random; differs between nodes and between a node's starts */
 
-    uint32_t election_timeout_ms;   /* the least; drawn from [t, 2t) each time: thesis 3.4 */
+    uint32_t election_timeout_ms;   /* t. A leader gets [t, 1.2t), an election [t, 2t): thesis 3.4 */
     uint32_t heartbeat_interval_ms; /* well under election_timeout_ms */
     uint32_t unreachable_delay_ms;  /* pre-vote starts within [1, this] after the leader's
-                                       connection broke, again and again while it stays broken */
+                                       connection broke; it is repeated so while a leader is missed */
     uint32_t disk_stall_timeout_ms; /* a persist job older than this makes a leader step down */
 
     uint32_t append_bytes_max;      /* payload bytes in one APPEND (at least one entry is sent) */
@@ -312,6 +312,9 @@ void raft_log_read_done(struct raft *raft, uint64_t read_id, const struct raft_e
 
 /* The log on disk starts after `base` now. Precondition: base.index <= applied and durable. */
 void raft_compacted(struct raft *raft, struct raft_entry_id base);
+/* For a node at rest: keeps so many bytes of entries in memory, and all that are not durable and applied.
+ * The others are read back if they are needed. */
+void raft_shrink_cache(struct raft *raft, uint64_t bytes_max);
 
 /* ---- snapshots (thesis chapter 5) ----
  *

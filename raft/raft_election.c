@@ -13,6 +13,8 @@ static uint64_t min_u64(uint64_t a, uint64_t b)
 enum {
     GIVE_WAY_TIMEOUTS = 3, /* election timeouts, at most */
     GIVE_WAY_PARTS = 10,   /* of an election timeout, until it is looked again */
+    SPREAD_PARTS = 5,      /* of an election timeout: followers give a silent leader up within one of them */
+    VOTE_PARTS = 2,        /* of an election timeout: for a vote that nobody has refused */
 };
 
 /* ---- timers ---------------------------------------------------------------------------------- */
@@ -22,6 +24,13 @@ void raft_election_reset_timer(struct raft *raft)
     uint64_t timeout = raft->config.election_timeout_ms;
     raft_assert(timeout > 0);
     raft->election.deadline_ms = raft->now_ms + timeout + raft_random_below(&raft->random, timeout);
+}
+
+void raft_election_await_leader(struct raft *raft)
+{
+    uint64_t timeout = raft->config.election_timeout_ms;
+    raft->election.deadline_ms =
+        raft->now_ms + timeout + raft_random_below(&raft->random, 1 + (timeout - 1) / SPREAD_PARTS);
 }
 
 void raft_election_note_backlog(struct raft *raft)
@@ -34,6 +43,8 @@ void raft_election_note_backlog(struct raft *raft)
 void raft_election_calm(struct raft *raft)
 {
     raft->election.hurried = false;
+    raft->election.link_broke = false;
+    raft->election.has_yielded = false;
     raft->election.hurry_deadline_ms = RAFT_NEVER_MS;
     raft->election.hurry_terms = 0;
 }
@@ -55,7 +66,7 @@ static uint64_t random_delay(struct raft *raft)
     return 1 + raft_random_below(&raft->random, hurry_scale_ms(raft));
 }
 
-static void hurry(struct raft *raft)
+void raft_election_hurry(struct raft *raft)
 {
     raft_assert(raft->leader == RAFT_NODE_NONE);
     if (!raft_configuration_may_campaign(raft)) {
@@ -65,23 +76,29 @@ static void hurry(struct raft *raft)
     raft->election.hurry_deadline_ms = raft->now_ms + random_delay(raft);
 }
 
-/* Gives way to another node that is about to win: it needs a round trip and two disk writes. */
-static void maybe_delay_hurry(struct raft *raft)
+/* A vote needs a round trip and two disk writes. A hurried node lets it take its time, or slow links and
+ * disks would spoil one after the other. */
+static void maybe_await_vote(struct raft *raft)
 {
     if (raft->election.hurried) {
-        raft->election.hurry_deadline_ms = raft->now_ms + hurry_scale_ms(raft) + random_delay(raft);
+        uint64_t least_ms = raft->config.election_timeout_ms / VOTE_PARTS, scale = hurry_scale_ms(raft);
+        raft->election.hurry_deadline_ms =
+            raft->now_ms + (scale > least_ms ? scale : least_ms) + random_delay(raft);
     }
 }
 
-/* How long a hurried candidate waits for votes. */
-static uint64_t hurried_election_ms(struct raft *raft)
+/* A candidate was refused: the vote may be split, and then nothing more will come of it. */
+static void maybe_repeat_soon(struct raft *raft)
 {
-    uint64_t scale = hurry_scale_ms(raft);
-    return scale + raft_random_below(&raft->random, scale);
+    if (raft->election.hurried) {
+        raft->election.hurry_deadline_ms = min_u64(
+            raft->election.hurry_deadline_ms, raft->now_ms + hurry_scale_ms(raft) / 2 + random_delay(raft));
+    }
 }
 
 void raft_election_note_new_term(struct raft *raft)
 {
+    raft->election.has_yielded = false;
     if (raft->election.hurried) {
         raft->election.hurry_terms++;
     }
@@ -113,12 +130,9 @@ static void ask_for_votes(struct raft *raft, enum raft_message_type type, uint64
 
 static void campaign(struct raft *raft, bool force)
 {
-    uint64_t wait_ms = hurried_election_ms(raft); /* by the terms before this one */
     raft_become_candidate(raft);
     raft_election_reset_timer(raft);
-    if (raft->election.hurried) {
-        raft->election.hurry_deadline_ms = raft->now_ms + wait_ms;
-    }
+    maybe_await_vote(raft);
     ask_for_votes(raft, RAFT_MESSAGE_VOTE, raft->hard_state.term, force);
 }
 
@@ -186,6 +200,7 @@ void raft_election_tick(struct raft *raft)
     bool hurry_due = raft->now_ms >= election->hurry_deadline_ms;
     if (timed_out && raft->leader != RAFT_NODE_NONE) {
         raft_forget_leader(raft);
+        raft_election_hurry(raft); /* the others may wait for the leader a moment longer, and not listen */
     }
     if (hurry_due) {
         election->hurry_deadline_ms = raft->now_ms + random_delay(raft);
@@ -233,7 +248,22 @@ void raft_election_on_leader_unreachable(struct raft *raft)
     raft_assert(raft->role == RAFT_FOLLOWER);
     raft_assert(raft->leader != RAFT_NODE_NONE);
     raft_forget_leader(raft);
-    hurry(raft);
+    raft_election_hurry(raft);
+    raft->election.link_broke = raft->election.hurried;
+}
+
+/* A leader that an answer unseats may have met a candidate that came too late. Its followers would wait for
+ * it. A follower that is asked to vote has missed the leader too, and may be the only one who can win. */
+void raft_election_on_newer_term(struct raft *raft, const struct raft_message *message)
+{
+    bool is_answer =
+        message->type == RAFT_MESSAGE_APPEND_RESPONSE || message->type == RAFT_MESSAGE_HEARTBEAT_RESPONSE;
+    bool is_election = message->type == RAFT_MESSAGE_VOTE && !message->force;
+    bool hurries = raft->role == RAFT_LEADER ? is_answer : is_election && raft->leader != RAFT_NODE_NONE;
+    raft_become_follower(raft, message->term);
+    if (hurries) {
+        raft_election_hurry(raft);
+    }
 }
 
 void raft_election_maybe_note_leader_gone(struct raft *raft, const struct raft_message *message)
@@ -251,7 +281,7 @@ void raft_election_maybe_note_leader_gone(struct raft *raft, const struct raft_m
     raft->term_leader_gone = true;
     if (raft->leader != RAFT_NODE_NONE) {
         raft_forget_leader(raft);
-        hurry(raft);
+        raft_election_hurry(raft);
     }
 }
 
@@ -285,6 +315,31 @@ static bool could_vote_for(const struct raft *raft, raft_node_id candidate)
     return vote == candidate || (vote == RAFT_NODE_NONE && raft->leader == RAFT_NODE_NONE);
 }
 
+/* Of two nodes that grant each other's pre-vote, exactly one has the better claim. */
+static bool has_better_claim(const struct raft *raft, const struct raft_message *rival)
+{
+    struct raft_entry_id last = raft_log_last(&raft->log);
+    return rival->log.term == last.term && rival->log.index == last.index && raft->config.id < rival->from;
+}
+
+/* A hurried node gives way to one that it has granted a pre-vote. If both went on, they would split the vote.
+ * It does so once in a term: the other may not hear any answer, and ask for ever. */
+static void maybe_yield(struct raft *raft, const struct raft_message *rival)
+{
+    struct raft_election *election = &raft->election;
+    if (!election->hurried || election->has_yielded ||
+        (raft->role == RAFT_PRE_CANDIDATE && has_better_claim(raft, rival))) {
+        return;
+    }
+    if (raft->role == RAFT_PRE_CANDIDATE) {
+        raft_become_follower(raft, raft->hard_state.term);
+    }
+    uint64_t until_ms = raft->now_ms + hurry_scale_ms(raft) + random_delay(raft);
+    election->has_yielded = true;
+    election->hurry_deadline_ms =
+        until_ms > election->hurry_deadline_ms ? until_ms : election->hurry_deadline_ms;
+}
+
 void raft_election_on_pre_vote(struct raft *raft, const struct raft_message *message)
 {
     uint64_t term = raft->hard_state.term;
@@ -294,7 +349,7 @@ void raft_election_on_pre_vote(struct raft *raft, const struct raft_message *mes
     response.reject = !grant;
     if (grant) {
         response.term = message->term; /* of the election that it would vote in */
-        maybe_delay_hurry(raft);
+        maybe_yield(raft, message);
     }
     raft_send(raft, &response);
 }
@@ -314,7 +369,7 @@ void raft_election_on_vote(struct raft *raft, const struct raft_message *message
             raft->hard_state_dirty = true;
         }
         raft_election_reset_timer(raft); /* thesis 3.4 */
-        maybe_delay_hurry(raft);
+        maybe_await_vote(raft);
     }
     struct raft_message response = raft_new_message(raft, RAFT_MESSAGE_VOTE_RESPONSE, message->from);
     response.reject = !grant;
@@ -352,9 +407,13 @@ void raft_election_on_vote_response(struct raft *raft, const struct raft_message
     if (raft->role != RAFT_CANDIDATE || message->term != raft->hard_state.term) {
         return;
     }
-    if (count_answer(raft, message)) {
-        maybe_win_vote(raft);
+    if (!count_answer(raft, message)) {
+        return;
     }
+    if (message->reject) {
+        maybe_repeat_soon(raft);
+    }
+    maybe_win_vote(raft);
 }
 
 void raft_election_check_invariants(const struct raft *raft)
@@ -364,6 +423,7 @@ void raft_election_check_invariants(const struct raft *raft)
     raft_assert((election->granted & election->refused) == 0);
     raft_assert(((election->granted | election->refused) & ~slots) == 0);
     raft_assert(!election->hurried || (raft->leader == RAFT_NODE_NONE && raft->role != RAFT_LEADER));
+    raft_assert(election->hurried || (!election->link_broke && !election->has_yielded));
     raft_assert(election->hurried == (election->hurry_deadline_ms != RAFT_NEVER_MS));
     raft_assert(raft->role == RAFT_PRE_CANDIDATE || raft->role == RAFT_CANDIDATE ||
                 (election->granted | election->refused) == 0);

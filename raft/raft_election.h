@@ -17,6 +17,10 @@
 void raft_election_note_backlog(struct raft *raft);
 /* Draws a new election timeout in [t, 2t) from now. */
 void raft_election_reset_timer(struct raft *raft);
+/* The leader was heard of. Draws from [t, 1.2t): clients wait for as long as a silent one is waited for. */
+void raft_election_await_leader(struct raft *raft);
+/* The leader is lost: pre-votes follow each other quickly, until there is a new one. */
+void raft_election_hurry(struct raft *raft);
 /* A leader lives: no hurry any more. */
 void raft_election_calm(struct raft *raft);
 /* The term was raised: an election is under way, here or elsewhere. */
@@ -29,6 +33,8 @@ uint64_t raft_election_deadline_ms(const struct raft *raft);
 void raft_election_campaign_by_force(struct raft *raft);
 /* Candidate: own vote may have become durable. */
 void raft_election_on_persisted(struct raft *raft);
+/* The message is of a higher term: this node follows in it. */
+void raft_election_on_newer_term(struct raft *raft, const struct raft_message *message);
 /* The connection to the leader broke. */
 void raft_election_on_leader_unreachable(struct raft *raft);
 

@@ -41,9 +41,11 @@ struct raft_election {
     uint64_t backlog_end;
     uint64_t gives_way_until_ms;
 
-    /* The leader's connection broke and nothing was heard of any leader since: try again and again.
+    /* The leader is lost, and nothing was heard of any leader since: try again and again.
      * hurried => leader == RAFT_NODE_NONE and role != LEADER. */
     bool hurried;
+    bool link_broke;            /* that is why: any byte of that leader ends the hurry */
+    bool has_yielded;           /* to another's pre-vote, in this hurry and this term */
     uint64_t hurry_deadline_ms; /* RAFT_NEVER_MS unless hurried */
     uint32_t hurry_terms; /* terms that were begun in this hurry, here or elsewhere, and brought no leader */
 };

@@ -143,6 +143,19 @@ const struct raft_entry *raft_log_cached(const struct raft_log *log, uint64_t in
     return index < log->cache_first ? NULL : &slot_at(log, index)->entry;
 }
 
+static void cache_move(struct raft_log *log, uint32_t capacity)
+{
+    struct raft_log_slot *cache = raft_memory_allocate(capacity, sizeof *cache);
+    uint32_t count = (uint32_t)cache_count(log);
+    for (uint32_t i = 0; i < count; i++) {
+        cache[i] = *slot_at(log, log->cache_first + i);
+    }
+    free(log->cache);
+    log->cache = cache;
+    log->cache_head = 0;
+    log->cache_capacity = capacity;
+}
+
 static void cache_reserve(struct raft_log *log, uint64_t needed)
 {
     raft_assert(needed <= UINT32_MAX / 2);
@@ -153,15 +166,7 @@ static void cache_reserve(struct raft_log *log, uint64_t needed)
     while (capacity < needed) {
         capacity *= 2;
     }
-    struct raft_log_slot *cache = raft_memory_allocate(capacity, sizeof *cache);
-    uint32_t count = (uint32_t)cache_count(log);
-    for (uint32_t i = 0; i < count; i++) {
-        cache[i] = *slot_at(log, log->cache_first + i);
-    }
-    free(log->cache);
-    log->cache = cache;
-    log->cache_head = 0;
-    log->cache_capacity = capacity;
+    cache_move(log, capacity);
 }
 
 static uint64_t bytes_up_to(const struct raft_log *log, uint64_t index)
@@ -347,17 +352,33 @@ bool raft_log_persisted(struct raft_log *log, uint64_t sequence)
     return rose;
 }
 
-void raft_log_evict(struct raft_log *log)
+static void evict_up_to(struct raft_log *log, uint64_t evictable, uint64_t bytes_max)
 {
-    uint64_t evictable = min_u64(log->durable, log->commit);
     while (log->cache_first <= evictable) {
         uint64_t bytes = raft_log_bytes_after(log, 0) + cache_count(log) * ENTRY_OVERHEAD_BYTES;
-        if (bytes <= log->cache_bytes_max) {
+        if (bytes <= bytes_max) {
             break;
         }
         cache_drop_first(log);
     }
     raft_assert(log->cache_first <= log->unsaved_first);
+}
+
+void raft_log_evict(struct raft_log *log)
+{
+    evict_up_to(log, min_u64(log->durable, log->commit), log->cache_bytes_max);
+}
+
+void raft_log_shrink(struct raft_log *log, uint64_t bytes_max)
+{
+    evict_up_to(log, min_u64(log->durable, log->applied), bytes_max);
+    uint32_t capacity = log->cache_capacity;
+    while (capacity > 64 && capacity / 4 >= cache_count(log)) {
+        capacity /= 2;
+    }
+    if (capacity < log->cache_capacity) {
+        cache_move(log, capacity);
+    }
 }
 
 uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index)

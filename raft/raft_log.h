@@ -106,6 +106,8 @@ bool raft_log_persisted(struct raft_log *log, uint64_t sequence);
 
 /* Drops durable and committed entries from the front of an overfull cache. */
 void raft_log_evict(struct raft_log *log);
+/* The same for applied entries, down to `bytes_max`. Frees slots that are not needed any more. */
+void raft_log_shrink(struct raft_log *log, uint64_t bytes_max);
 /* Payload bytes of the cached entries after `index`. O(1). */
 uint64_t raft_log_bytes_after(const struct raft_log *log, uint64_t index);
 

@@ -13,6 +13,7 @@
 
 #include "raft_assert.h"
 #include "raft_change.h"
+#include "raft_election.h"
 #include "raft_internal.h"
 #include "raft_memory.h"
 #include "raft_role.h"
@@ -277,6 +278,7 @@ void raft_replication_tick(struct raft *raft)
         raft->quorum_deadline_ms = quorum_contact_ms(raft) + raft->config.election_timeout_ms;
         if (raft->now_ms >= raft->quorum_deadline_ms) { /* check-quorum: thesis 6.2 (pitfall 4) */
             raft_become_follower(raft, raft->hard_state.term);
+            raft_election_hurry(raft); /* who still hears this node learns that it leads no more */
             return;
         }
     }

@@ -95,7 +95,7 @@ void raft_follow_leader(struct raft *raft, raft_node_id leader)
     raft->term_leader_gone = false;
     raft->leader_contact_ms = raft->now_ms;
     raft_election_calm(raft);
-    raft_election_reset_timer(raft);
+    raft_election_await_leader(raft);
 }
 
 void raft_forget_leader(struct raft *raft)

@@ -1,4 +1,4 @@
-# kvd on Kubernetes: three pods with a volume each. docs/deployment.md tells how to use it.
+# kvd on Kubernetes: three pods with a volume each. docs/install-kubernetes.md tells how to use it.
 #
 # All pods have the same settings but for their own name. Their ids are theirs by their volumes: a pod that has lost its volume
 # joins again under a new id, and takes the place of the lost member (KVD_ID: auto).

@@ -1,5 +1,5 @@
 # The volume of the pod kvd-0, without a node: for `kvd restore` and `kvd force-new-cluster`, while no pod of the StatefulSet runs.
-# The settings are those of kvd-0 in kvd.yaml. docs/deployment.md tells how to use it.
+# The settings are those of kvd-0 in kvd.yaml. docs/backup.md tells how to use it.
 apiVersion: v1
 kind: Pod
 metadata:

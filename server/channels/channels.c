@@ -48,6 +48,8 @@ static const char *refuse_apart(const struct subscriber *subscriber, const struc
                 : "ERR a client of a Sentinel may have 64 subscriptions, with names of up to 256 bytes";
 }
 
+enum { SUBSCRIPTION_BYTES = 128 }; /* what one counts for request-memory, beside its name */
+
 const char *channels_refuse(const struct replica *replica, const struct subscriber *subscriber,
                             enum channel_kind kind, const struct argument *names, uint32_t count)
 {
@@ -64,10 +66,13 @@ const char *channels_refuse(const struct replica *replica, const struct subscrib
         patterns += is_new && kind == CHANNEL_PATTERN;
         bytes += is_new ? names[i].size : 0;
     }
-    return subscriptions > CHANNELS_SUBSCRIPTIONS_MAX || patterns > CHANNELS_PATTERNS_MAX ||
-                   bytes > CHANNELS_NAME_BYTES_MAX
-               ? "ERR too many subscriptions at this node: 1000000 are possible, to 100000 patterns and 128 "
-                 "MiB of names"
+    if (subscriptions > CHANNELS_SUBSCRIPTIONS_MAX || patterns > CHANNELS_PATTERNS_MAX ||
+        bytes > CHANNELS_NAME_BYTES_MAX) {
+        return "ERR too many subscriptions at this node: 1000000 are possible, to 100000 patterns and 128 "
+               "MiB of names";
+    }
+    return subscriptions * SUBSCRIPTION_BYTES + bytes > replica_request_bytes_max(replica)
+               ? "ERR too many subscriptions for this node's memory (request-memory)"
                : NULL;
 }
 

@@ -1,4 +1,4 @@
-/* channels.h: publish and subscribe, for the whole cluster. The promises are in docs/messages.md. */
+/* channels.h: publish and subscribe, for the whole cluster. The promises are in docs/pubsub.md. */
 #ifndef CHANNELS_H
 #define CHANNELS_H
 

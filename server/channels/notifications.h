@@ -1,5 +1,5 @@
 /* notifications.h: the events of keys (key_events.h) become messages to the subscribers of this node. The
- * promises are in docs/notifications.md.
+ * promises are in docs/pubsub.md.
  *
  * Each node makes its own, while it applies entries: none travels. Those of a command leave when it has
  * ended: behind its reply, and before the next command runs. None is dropped: applying waits instead.

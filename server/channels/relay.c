@@ -26,7 +26,7 @@
 
 enum {
     UNHANDED_BYTES_MAX = 1024 * 1024, /* for one member: then publishers wait */
-    SILENCE_MS = 1000,                /* and an election timeout */
+    SILENCE_MS = 500,                 /* and an election timeout: by default less than 2 s in all */
     GRACE_MS = 2 * RELAY_ANSWER_MS,   /* ... and then this, in case both nodes stood still */
 };
 

@@ -7,7 +7,9 @@
  * - the client closed its sending side: what it sent is answered, then we close (`printf ... | nc` gets its
  * replies). To know when all is answered we put an answer of our own behind it, which is not passed on;
  * - the replica says "closing" (QUIT, a protocol error): the output is sent, then io_client_finish();
- * - the socket breaks: at once.
+ * - the client is gone, or the socket breaks: all whole requests that have arrived are still read and carried
+ * out, and their replies are thrown away;
+ * - the client speaks HTTP: at once.
  *
  * Input that is more than a little waits in line, in `input` or in the socket: see connection.h.
  *
@@ -188,7 +190,8 @@ static size_t parse(struct connection *connection, const uint8_t *bytes, size_t 
         }
         connection->parser.is_stranger = replica_client_is_stranger(connection->client);
         switch (resp_parser_feed(&connection->parser, bytes + at, size - at, &consumed)) {
-        case RESP_PARSER_NEED_MORE:
+        case RESP_PARSER_NEED_MORE: /* a client whose request arrives slowly is not idle */
+            replica_client_info(connection->client)->last_command_ms = connection->owner->loop->now_ms;
             return at + consumed;
         case RESP_PARSER_REQUEST:
             if (connection->parser.arguments_count > 0) {
@@ -328,13 +331,13 @@ static void on_bytes(void *context, const uint8_t *bytes, size_t size)
     settle_input(connection);
 }
 
-static void on_end(void *context, bool is_broken)
+static void on_end(void *context, enum io_end end)
 {
     struct connection *connection = context;
 
     if (connection->client != NULL) {
-        connection->broken |= is_broken;
-        connection->input_ended = true;
+        connection->is_deaf |= (end & IO_END_OF_OUTPUT) != 0;
+        connection->input_ended |= (end & IO_END_OF_INPUT) != 0;
         replica_client_hang_up(connection->owner->loop->replica, connection->client);
         settle_input(connection);
         connection_on_ready(connection);
@@ -391,12 +394,23 @@ static void write_output(struct connection *connection)
     }
 }
 
+/* Also those that were on their way. */
+static void throw_output_away(struct connection *connection)
+{
+    size_t size;
+
+    connection->leaving = 0;
+    while ((size = byte_buffer_size(replica_client_output(connection->client))) > 0) {
+        replica_client_sent(connection->owner->loop->replica, connection->client, size);
+    }
+}
+
 static void on_written(void *context, size_t size)
 {
     struct connection *connection = context;
 
     if (connection->client != NULL) {
-        if (size > 0 && !replica_client_is_cut_off(connection->client)) {
+        if (size > 0 && !connection->is_deaf && !replica_client_is_cut_off(connection->client)) {
             note_sent(connection, size);
         }
         connection_on_ready(connection); /* written at the end of the turn, like all replies */
@@ -409,12 +423,16 @@ void connection_flush(struct connection *connection)
     struct replica *replica = connection->owner->loop->replica;
     struct replica_client *client = connection->client;
 
-    if (!connection->broken && !replica_client_is_cut_off(client) && !replica_client_output_waits(client)) {
+    if (!connection->broken && !replica_client_is_cut_off(client) && !replica_client_output_waits(client) &&
+        !connection->is_deaf) {
         write_output(connection);
     }
-    if (connection->broken) {
+    if (connection->broken || (connection->is_deaf && connection->backup != NULL)) {
         connection_end(connection, io_client_close);
         return;
+    }
+    if (connection->is_deaf) {
+        throw_output_away(connection);
     }
     bool sent_all = byte_buffer_size(replica_client_output(client)) == 0;
 

@@ -3,7 +3,8 @@
  * If they were not read, both sides would wait for ever. So whoever is held back and takes nothing is read
  * on. Its requests wait as it sent them, which is the shortest form: their replies may be a thousand times as
  * long. Whoever takes replies, or waits for the cluster, is slowed down by TCP. Whoever waits for items is
- * read on, too: otherwise nobody would see that it has gone.
+ * read on, too: otherwise nobody would see that it has gone. For that, some of what stands behind a blocking
+ * command is read at once, before an item is taken.
  *
  * When these backlogs have no more room, the largest one is refused: from then on the client's requests are
  * counted and thrown away. When it reads at last, it gets its earlier replies, and an error for each of these
@@ -40,8 +41,12 @@ bool connection_is_read_on(struct connection *connection)
     if (connection->held_back) {
         arm_timer(connection->owner);
     }
-    return connection->is_refused ? byte_buffer_size(&connection->input) < SLICE_BYTES
-                                  : connection->reads_on && has_room(connection->owner);
+    const bool has_little = byte_buffer_size(&connection->input) < SLICE_BYTES;
+    if (connection->is_refused) {
+        return has_little;
+    }
+    return has_room(connection->owner) &&
+           (connection->reads_on || (has_little && replica_client_asks_for_items(connection->client)));
 }
 
 static void begin_refusal(struct connection *connection)
@@ -71,7 +76,7 @@ static uint64_t look_at_held(struct connection *connection)
     const struct connections *owner = connection->owner;
     const uint64_t nothing_ms = replica_client_takes_nothing_ms(owner->loop->replica, connection->client);
     connection->reads_on = connection->reads_on || nothing_ms >= LOOK_MS;
-    io_client_set_reading(connection->socket, connection->reads_on && has_room(owner));
+    io_client_set_reading(connection->socket, connection_is_read_on(connection));
     return nothing_ms;
 }
 

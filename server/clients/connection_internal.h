@@ -37,6 +37,7 @@ struct connection {
     bool is_refused;   /* its requests are only counted */
     bool input_ended;  /* the client sends no more, or it is not listened to any more */
     bool end_told;     /* ... and the replica knows: by an error, or by our mark */
+    bool is_deaf;      /* nothing reaches the client any more: its replies are thrown away */
     bool broken;       /* close without another word */
     bool on_ready_list, on_resume_list;
     uint64_t refused_count;      /* requests that are still to be answered with an error */

@@ -29,20 +29,25 @@ void io_port_deinit(struct io_port *port)
 
 /* ---- the end --------------------------------------------------------------------------------- */
 
-static void tell_end(struct io_socket *socket, bool is_broken)
+static void tell_end(struct io_socket *socket, enum io_end end)
 {
     if (socket->is_opening) {
         io_handshake_fail(socket, "the system watches no more sockets");
         return;
     }
-    io_socket_set_reading(socket, false);
-    if (is_broken) { /* it would be writable all the time */
-        (void)event_del(&socket->write_event);
-        socket->is_full = true;
-    }
-    if (!socket->has_ended || is_broken) {
+    const int known = (socket->has_ended ? IO_END_OF_INPUT : 0) | (socket->is_deaf ? IO_END_OF_OUTPUT : 0);
+    const int news = (int)end & ~known;
+    if ((news & IO_END_OF_INPUT) != 0) {
+        io_socket_set_reading(socket, false);
         socket->has_ended = true;
-        socket->port->events.on_end(socket->owner, is_broken);
+    }
+    if ((news & IO_END_OF_OUTPUT) != 0) { /* it would be writable all the time */
+        (void)event_del(&socket->write_event);
+        byte_buffer_deinit(&socket->output);
+        socket->is_deaf = true;
+    }
+    if (news != 0) {
+        socket->port->events.on_end(socket->owner, (enum io_end)news);
     }
 }
 
@@ -95,7 +100,7 @@ static bool throw_away(struct io_socket *socket)
 void io_socket_finish(struct io_socket *socket)
 {
     const enum transport_state state =
-        socket->has_ended ? TRANSPORT_BROKEN : transport_end_output(&socket->transport);
+        socket->has_ended || socket->is_deaf ? TRANSPORT_BROKEN : transport_end_output(&socket->transport);
     if (state == TRANSPORT_BROKEN) {
         io_socket_close(socket);
         return;
@@ -136,7 +141,7 @@ static void on_readable(evutil_socket_t file, short what, void *context)
         return;
     }
     if (what == EV_TIMEOUT) {
-        tell_end(socket, true);
+        tell_end(socket, IO_END_OF_BOTH);
         return;
     }
     if (socket->is_opening) {
@@ -150,7 +155,7 @@ static void on_readable(evutil_socket_t file, short what, void *context)
     if (got > 0) {
         socket->port->events.on_bytes(socket->owner, socket->port->scratch, (size_t)got);
     } else if (got == 0 || (errno != EAGAIN && errno != EINTR)) {
-        tell_end(socket, got < 0);
+        tell_end(socket, got < 0 ? IO_END_OF_BOTH : IO_END_OF_INPUT);
     }
 }
 
@@ -178,7 +183,7 @@ static size_t send_now(struct io_socket *socket, const uint8_t *bytes, size_t si
     }
     const ssize_t sent = transport_write(&socket->transport, bytes, size);
     if (sent < 0 && errno != EAGAIN && errno != EINTR) {
-        tell_end(socket, true);
+        tell_end(socket, IO_END_OF_OUTPUT);
         return 0;
     }
     io_socket_set_full(socket, sent < (ssize_t)size);
@@ -187,8 +192,8 @@ static size_t send_now(struct io_socket *socket, const uint8_t *bytes, size_t si
 
 size_t io_socket_send(struct io_socket *socket, const uint8_t *bytes, size_t size)
 {
-    const size_t sent = socket->is_full ? 0 : send_now(socket, bytes, size);
-    if (sent < size && socket->port->keeps_output) {
+    const size_t sent = socket->is_full || socket->is_deaf ? 0 : send_now(socket, bytes, size);
+    if (sent < size && socket->port->keeps_output && !socket->is_deaf) {
         byte_buffer_append(&socket->output, bytes + sent, size - sent);
     }
     return sent;
@@ -200,7 +205,7 @@ static void on_writable(evutil_socket_t file, short what, void *context)
     size_t sent = 0;
     (void)file;
     if (what == EV_TIMEOUT) {
-        tell_end(socket, true);
+        tell_end(socket, IO_END_OF_BOTH);
         return;
     }
     if (socket->is_opening) {

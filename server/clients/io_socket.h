@@ -26,6 +26,12 @@ enum {
     IO_AWAKE_MAX = 500,
 };
 
+enum io_end {
+    IO_END_OF_INPUT = 1,  /* the client sends no more */
+    IO_END_OF_OUTPUT = 2, /* nothing reaches it any more; what it has sent is still read */
+    IO_END_OF_BOTH = IO_END_OF_INPUT | IO_END_OF_OUTPUT,
+};
+
 /* What a socket tells. `owner` is the one of io_socket_open(). */
 struct io_events {
     /* Only with TLS, and the first event then: the handshake is over. With a problem, a constant text, the
@@ -34,7 +40,7 @@ struct io_events {
     void (*on_bytes)(void *owner, const uint8_t *bytes, size_t size);
     /* So many of the bytes that the socket kept have left; it takes more. */
     void (*on_written)(void *owner, size_t size);
-    void (*on_end)(void *owner, bool is_broken); /* the client sends no more */
+    void (*on_end)(void *owner, enum io_end end); /* each direction is told of once */
     /* The last event, after one of the calls that end the socket. After io_socket_release() the transport
      * belongs to the owner; else its file is -1. */
     void (*on_closed)(void *owner, struct transport transport);
@@ -68,7 +74,8 @@ struct io_socket {
     struct io_socket *next, *previous;
     bool is_opening; /* the handshake is not over */
     bool is_reading;
-    bool is_full;   /* the system takes no more: write_event is added, unless the socket is broken */
+    bool is_full;   /* the system takes no more: write_event is added */
+    bool is_deaf;   /* nothing reaches the client any more */
     bool has_ended; /* nothing more comes from the client */
     bool lingers;
     bool is_closed;

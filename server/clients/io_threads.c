@@ -31,7 +31,7 @@ enum order {
     ORDER_RELEASE,
     ORDER_END_THREAD, /* about no client */
 };
-enum event_kind { EVENT_OPEN, EVENT_BYTES, EVENT_WRITTEN, EVENT_END, EVENT_BROKEN, EVENT_CLOSED };
+enum event_kind { EVENT_OPEN, EVENT_BYTES, EVENT_WRITTEN, EVENT_END, EVENT_CLOSED };
 
 struct io_client {
     struct io_socket socket;
@@ -84,10 +84,10 @@ static void on_own_written(void *owner, size_t size)
     begin_turn(client)->events.on_written(client->owner, size);
 }
 
-static void on_own_end(void *owner, bool is_broken)
+static void on_own_end(void *owner, enum io_end end)
 {
     const struct io_client *client = owner;
-    begin_turn(client)->events.on_end(client->owner, is_broken);
+    begin_turn(client)->events.on_end(client->owner, end);
 }
 
 static void on_own_closed(void *owner, struct transport transport)
@@ -127,9 +127,9 @@ static void on_written(void *owner, size_t size)
     tell(owner, EVENT_WRITTEN, (const uint8_t *)&size, sizeof size);
 }
 
-static void on_end(void *owner, bool is_broken)
+static void on_end(void *owner, enum io_end end)
 {
-    tell(owner, is_broken ? EVENT_BROKEN : EVENT_END, NULL, 0);
+    tell(owner, EVENT_END, (const uint8_t *)&end, sizeof end);
 }
 
 static void on_closed(void *owner, struct transport transport)
@@ -221,6 +221,7 @@ static void take_event(struct io_threads *io, const struct io_record *event, con
     struct io_client *client = event->about;
     const char *problem;
     struct transport transport;
+    enum io_end end;
     size_t size;
     switch ((enum event_kind)event->kind) {
     case EVENT_OPEN:
@@ -235,8 +236,8 @@ static void take_event(struct io_threads *io, const struct io_record *event, con
         io->events.on_written(client->owner, size);
         return;
     case EVENT_END:
-    case EVENT_BROKEN:
-        io->events.on_end(client->owner, event->kind == EVENT_BROKEN);
+        memcpy(&end, bytes, sizeof end);
+        io->events.on_end(client->owner, end);
         return;
     case EVENT_CLOSED:
         memcpy(&transport, bytes, sizeof transport);

@@ -116,6 +116,11 @@ struct collection_walk {
 };
 void collection_walk_begin(struct collection_walk *walk, struct collection *it, uint64_t first,
                            bool backwards);
+/* It will take so many items. Only time depends on it. */
+static inline void collection_walk_expect(struct collection_walk *walk, uint64_t count)
+{
+    walk->walk.expected = count;
+}
 bool collection_walk_next(struct collection_walk *walk, struct item *item);
 
 /* Not for lists. Visits about `count` items, from a cursor on (0: the beginning), and returns the cursor to
@@ -123,5 +128,10 @@ bool collection_walk_next(struct collection_walk *walk, struct item *item);
  * meanwhile. A cursor is valid on every node. visit() must change nothing. */
 uint64_t collection_scan(struct collection *it, uint64_t cursor, size_t count,
                          void (*visit)(void *context, const struct item *item), void *context);
+/* These members will be looked up next; they stand `step` bytes apart. Only time depends on it. */
+void collection_expect_members(struct collection *it, const struct argument *first, size_t step,
+                               size_t count);
+/* So many items from this cursor on will be visited. Only time depends on it. */
+void collection_scan_ahead(struct collection *it, uint64_t cursor, uint64_t count);
 
 #endif

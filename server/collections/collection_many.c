@@ -2,6 +2,7 @@
 #include "collection_internal.h"
 #include "item_list.h"
 #include "storage_memory.h"
+#include "tree_ahead.h"
 #include "tree_change.h"
 #include "tree_merge.h"
 
@@ -14,6 +15,7 @@ static void copy_range(struct collection *it, uint64_t first, uint64_t end, stru
     struct collection_walk walk;
     struct item item;
     collection_walk_begin(&walk, it, first, false);
+    collection_walk_expect(&walk, end - first);
     for (; first < end && collection_walk_next(&walk, &item); first++) {
         item_list_add(copies, &item);
     }
@@ -191,6 +193,22 @@ static uint64_t remove_from_leaf(struct collection *it, uint64_t first, uint64_t
     return removed;
 }
 
+/* The members of a range of a sorted set are spread over the tree by hash. */
+static void ask_for_members(struct collection *it, uint64_t first, uint64_t count)
+{
+    struct collection_walk walk;
+    struct item item;
+    count = count < TREE_AHEAD_ITEMS ? count : TREE_AHEAD_ITEMS;
+    collection_walk_begin(&walk, it, first, false);
+    collection_walk_expect(&walk, count);
+    for (uint64_t i = 0; i < count && collection_walk_next(&walk, &item) && tree_reads_ahead(&it->members);
+         i++) {
+        if (tree_ask_for(&it->members, item.a) && i == 0) {
+            return;
+        }
+    }
+}
+
 static void build_without(struct collection *it, uint64_t first, uint64_t count)
 {
     struct item_list rest = copy_without(it, first, count);
@@ -213,6 +231,9 @@ void collection_remove_range(struct collection *it, uint64_t first, uint64_t cou
         return;
     }
     while (count > 0 && !it->nodes.is_damaged) {
+        if (tree_reads_ahead(&it->members)) {
+            ask_for_members(it, first, count);
+        }
         count -= remove_from_leaf(it, first, count);
     }
     if (it->items.count == 0) {

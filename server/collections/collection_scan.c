@@ -3,6 +3,7 @@
  * meanwhile. */
 #include "collection_internal.h"
 #include "storage_hash.h"
+#include "tree_ahead.h"
 
 struct visit {
     void (*call)(void *context, const struct item *item);
@@ -50,11 +51,34 @@ static uint64_t hash_behind(const struct tree_path *path)
     return storage_get_u64_big(hash);
 }
 
+static struct tree *tree_by_hash(struct collection *it)
+{
+    return it->type == COLLECTION_SORTED_SET ? &it->members : &it->items;
+}
+
+void collection_expect_members(struct collection *it, const struct argument *first, size_t step, size_t count)
+{
+    tree_ask_for_next(tree_by_hash(it), first, step, count);
+}
+
+void collection_scan_ahead(struct collection *it, uint64_t cursor, uint64_t count)
+{
+    struct tree *tree = tree_by_hash(it);
+    struct tree_path path;
+    uint8_t hash[TREE_HASH_BYTES];
+    storage_put_u64_big(hash, cursor);
+    if (tree_reads_ahead(tree) && tree_seek_ranked(tree, (struct argument){hash, sizeof hash}, &path) &&
+        count > node_entries(path.leaf.bytes)) {
+        const uint32_t here = node_entries(path.leaf.bytes);
+        tree_read_ahead(tree, path.before + here, count - here, false);
+    }
+}
+
 uint64_t collection_scan(struct collection *it, uint64_t cursor, size_t count,
                          void (*visit)(void *context, const struct item *item), void *context)
 {
     struct visit visited = {visit, context, 0};
-    struct tree *tree = it->type == COLLECTION_SORTED_SET ? &it->members : &it->items;
+    struct tree *tree = tree_by_hash(it);
     struct tree_path path;
     uint8_t hash[TREE_HASH_BYTES];
     assert(it->type != COLLECTION_LIST);

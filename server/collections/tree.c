@@ -49,6 +49,13 @@ static bool choose_by_key(const struct map_node *node, struct argument key, stru
     return true;
 }
 
+bool tree_find_child(const struct map_node *node, struct argument key, struct node_child *child)
+{
+    struct tree_path path;
+    uint32_t index = 0;
+    return choose_by_key(node, key, &path, &index) && node_find_child(node, index, child);
+}
+
 /* 0: the node is damaged. */
 static inline uint32_t items_of_child(const struct map_node *node, uint32_t index)
 {
@@ -123,6 +130,11 @@ bool tree_seek_key(struct tree *tree, struct argument key, struct tree_path *pat
     return seek(tree, &(struct target){.key = &key}, path);
 }
 
+bool tree_seek_ranked(struct tree *tree, struct argument key, struct tree_path *path)
+{
+    return seek(tree, &(struct target){.key = &key, .is_ranked = true}, path);
+}
+
 bool tree_seek_position(struct tree *tree, uint64_t position, struct tree_path *path)
 {
     return seek(tree, &(struct target){.position = position}, path);
@@ -177,8 +189,7 @@ bool tree_rank(struct tree *tree, struct argument a, uint64_t *rank)
     struct tree_path path;
     struct tree_place place = {0};
     assert(tree->order == TREE_BY_BYTES);
-    const bool is_sound = seek(tree, &(struct target){.key = &a, .is_ranked = true}, &path) &&
-                          find_in_leaf(tree, &path.leaf, a, &place);
+    const bool is_sound = tree_seek_ranked(tree, a, &path) && find_in_leaf(tree, &path.leaf, a, &place);
     *rank = is_sound ? path.before + place.index : 0;
     return is_sound;
 }

@@ -71,6 +71,10 @@ bool tree_seek_position(struct tree *tree, uint64_t position, struct tree_path *
 bool tree_find(struct tree *tree, struct argument a, struct tree_path *path, struct tree_place *place);
 /* How many items are before `a`, which need not be there. In a tree by bytes. */
 bool tree_rank(struct tree *tree, struct argument a, uint64_t *rank);
+/* The child of an inner node below which this key belongs. */
+bool tree_find_child(const struct map_node *node, struct argument key, struct node_child *child);
+/* As tree_seek_key(), with path->before. */
+bool tree_seek_ranked(struct tree *tree, struct argument key, struct tree_path *path);
 /* Where the item with this index begins in the leaf, from the item at `from` on, which has index 0. */
 bool tree_skip_items(struct tree *tree, const struct map_node *leaf, size_t *from, uint64_t index);
 

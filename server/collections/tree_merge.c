@@ -3,6 +3,7 @@
 
 #include "storage_hash.h"
 #include "storage_memory.h"
+#include "tree_ahead.h"
 #include "tree_change.h"
 #include "tree_cut.h"
 
@@ -129,6 +130,7 @@ void tree_merge(struct tree *tree, const struct tree_new_item *items, size_t cou
     uint8_t hash[TREE_HASH_BYTES];
     struct tree_path path;
     for (size_t i = 0, next; i < count; i = next) {
+        tree_ask_for_next(tree, &items[i].item.a, sizeof items[i], count - i);
         if (!tree_seek_key(tree, tree_key(tree, items[i].item.a, hash), &path)) {
             return;
         }

@@ -2,10 +2,13 @@
  * walk back. */
 #include "tree_walk.h"
 
+#include "tree_ahead.h"
+
 void tree_walk_begin(struct tree_walk *walk, struct tree *tree, uint64_t first, bool backwards)
 {
     walk->tree = tree;
-    walk->position = first;
+    walk->position = walk->begin = first;
+    walk->expected = 0;
     walk->backwards = backwards;
     walk->first = walk->end = walk->known = 0;
     walk->places_count = 0;
@@ -14,6 +17,11 @@ void tree_walk_begin(struct tree_walk *walk, struct tree *tree, uint64_t first, 
 static bool enter_leaf(struct tree_walk *walk)
 {
     struct tree_path path;
+    if (tree_reads_ahead(walk->tree)) { /* if nobody knows how far it goes: as far again as it has come */
+        const uint64_t passed = walk->backwards ? walk->begin - walk->position : walk->position - walk->begin;
+        tree_read_ahead(walk->tree, walk->position,
+                        walk->expected > passed ? walk->expected - passed : passed, walk->backwards);
+    }
     if (!tree_seek_position(walk->tree, walk->position, &path)) {
         return false;
     }

@@ -11,6 +11,8 @@ struct tree_walk {
     struct tree *tree;
     uint64_t position; /* of the next item */
     bool backwards;
+    /* To read ahead: its first position, and how many items it will take if its caller knows that, or 0. */
+    uint64_t begin, expected;
     struct map_node leaf;
     uint64_t first, end;               /* positions of the leaf's items */
     uint64_t known;                    /* the first whose place is known; they are `places_count` */

@@ -27,8 +27,9 @@ enum {
      * made for (server/members/versions.c). 2: address books remember. 3: nothing here; an earlier kvd may
      * keep files of its log's journal from then on. 4: cursors of SCAN that fit into a double; durations that
      * a clock set back does not make longer. 5: the commands and options that name it as what they need
-     * (command_rules_needed()). 6: users. 7: databases beside number 0. 8: collections. */
-    COMMAND_RULES_VERSION = 8,
+     * (command_rules_needed()). 6: users. 7: databases beside number 0. 8: collections. 9: each draw of SPOP
+     * is a new one; commands and answers that came with that. */
+    COMMAND_RULES_VERSION = 9,
     COMMAND_RULES_VERSION_OF_MEMORY = 2,
     COMMAND_RULES_VERSION_OF_SHORT_CURSORS = 4,
     COMMAND_RULES_VERSION_OF_DURATIONS = 4,
@@ -37,7 +38,11 @@ enum {
     COMMAND_RULES_VERSION_OF_DATABASES = 7,
     COMMAND_RULES_VERSION_OF_COLLECTIONS = 8,
     COMMAND_RULES_VERSION_OF_MESSAGES = 8, /* PUBLISH and PUBSUB within an entry */
-    COMMAND_RULES_VERSION_MIN = 1,         /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_DRAWS = 9,
+    COMMAND_RULES_VERSION_OF_NEW_ANSWERS = 9, /* that ONCE keeps: HSCAN NOVALUES, some errors */
+    COMMAND_RULES_VERSION_OF_SAVING = 9,      /* WAITAOF, BGSAVE and their like within an entry */
+    COMMAND_RULES_VERSION_OF_HIDDEN_POPS = 9, /* tickets tell of pops that a snapshot may have hidden */
+    COMMAND_RULES_VERSION_MIN = 1,            /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024,
@@ -124,9 +129,24 @@ struct command_items {
     uint64_t looked_at, bytes, written, removed, large_node_bytes;
 };
 
+/* What makes the random draws of one log entry differ from each other, and from those of other entries: see
+ * types/item_draw.h. */
+struct command_draws {
+    bool are_counted; /* false: the entry draws as before COMMAND_RULES_VERSION_OF_DRAWS */
+    uint64_t seed;    /* the map's digest before the entry, or that of COMMAND_OPCODE_SEED */
+    uint64_t of_writes, of_kept_reads;
+};
+
+/* Who has a connection's writes on disk. */
+struct command_copies {
+    bool is_local;  /* the node that it is connected to */
+    int64_t others; /* members */
+};
+
 struct encoding_settings;
 struct key_events;
 struct pubsub_functions;
+struct request_memory;
 struct user_store;
 
 struct command_context {
@@ -141,11 +161,15 @@ struct command_context {
     uint64_t log_time_ms; /* decides what has expired: a key with 0 < expiry_ms <= log_time_ms is absent */
     /* reads: now, never below log_time_ms, for what is left of a TTL; writes: == log_time_ms */
     uint64_t clock_ms;
-    struct map_version version; /* writes: what a changed value gets */
-    struct key_events *events;  /* writes: see key_events.h; NULL: nobody hears of them */
+    struct map_version version;  /* writes: what a changed value gets */
+    struct command_draws *draws; /* writes: of their entry; NULL: they are not counted */
+    struct key_events *events;   /* writes: see key_events.h; NULL: nobody hears of them */
     /* reads: the caller can wait until log time has caught up with clock_ms. Else log time alone decides what
      * is there, and clock_ms only tells what is left */
     bool can_wait;
+    /* reads: a number for their draws, which each draw increases. A read that runs again begins with the
+     * same one, and so needs the same pages. NULL: the map's work is taken */
+    uint64_t *read_draws;
     /* out, reads that can wait: a key past its expiry by clock_ms but not by log_time_ms was met. The reply
      * is thrown away, and the read waits */
     bool met_due_key;
@@ -155,9 +179,12 @@ struct command_context {
      * changes nothing from there on. A key of another type is one cause, a limit another. */
     const char *refusal;
     struct command_items items;
+    struct request_memory *memory; /* NULL: it has no limit */
+    bool replies_alone; /* a transaction of one command, whose client has sent no MULTI: no array around it */
     /* A write with COMMAND_MAY_CHANGE_NOTHING that is run as a read. Out: it would have changed something,
      * and its reply is thrown away. */
     bool is_trial, would_change;
+    bool counts_change; /* a trial that has to count in `items` what it would change: write_cost.c */
     /* A command with COMMAND_BLOCKS whose client can wait. Out: it has found nothing, and runs again. */
     bool may_block, blocks;
     /* The reply becomes a part of the map: it must be what earlier versions of kvd answer, to the byte. */
@@ -183,7 +210,7 @@ struct command_context {
     bool counts_elsewhere; /* on the node whose client gets the reply */
     /* local commands */
     struct client_info *client;
-    int64_t copies;               /* WAIT: other members that have the writes of this connection */
+    struct command_copies copies; /* WAIT, WAITAOF, SAVE */
     const struct node_view *node; /* COMMAND_NEEDS_VIEW */
     struct byte_buffer
         *watched; /* WATCH and its like: the connection's keys, as transaction_walk.h writes them */
@@ -198,6 +225,8 @@ struct command_context {
      * hash (server/rights/password.h); NULL: the connection is as a new one. */
     enum command_login (*log_in)(struct command_context *context, const struct argument *user,
                                  const struct argument *password);
+    void (*begin_checkpoint)(void *session); /* BGSAVE */
+    void (*release_memory)(void *session);   /* MEMORY PURGE */
     bool knows_all_users; /* as of when the command arrived: what is unknown now is wrong */
     bool asks_for_users;  /* out: it has to know that, and runs again when it does */
     bool is_held;         /* ... or later: too many wrong passwords have come from there */
@@ -249,12 +278,15 @@ struct command {
     /* Writes that older members do not know, which would have to apply them: */
     uint16_t rules;         /* the version that the command needs; 0: any */
     command_rules rules_of; /* for options that are newer than the command; may be NULL */
+    /* A local command that they do not know: the version that a transaction with it needs, in the log. */
+    uint16_t rules_inside;
 };
 
 struct command_subcommand {
     const char *name; /* "setname" */
     int16_t arity;    /* the two names included */
-    uint32_t flags;   /* for COMMAND only; COMMAND_READ: it has the keys of the command's row */
+    /* For COMMAND only, but COMMAND_LOCAL. COMMAND_READ: it has the keys of the command's row. */
+    uint32_t flags;
     command_function run;
     const char *summary;
     const char *syntax;
@@ -280,6 +312,11 @@ const struct command *command_by_opcode(uint16_t opcode); /* NULL: unknown */
 /* What stands before its arguments when it is run. */
 struct argument command_name_argument(const struct command *command);
 
+/* COMMAND_LOCAL, of the command or of the subcommand that the arguments name: MEMORY STATS. */
+bool command_is_local(const struct command *command, const struct argument *arguments, uint32_t count);
+/* The reply becomes a part of the map, by older rules than these: it must be as it was before them. */
+bool command_answers_as_before(const struct command_context *context, uint32_t rules);
+
 bool command_arity_fits(int arity, uint32_t count); /* `arity` as in a row */
 
 /* What can be said before a command is executed or proposed: arity, subcommand, key and value sizes, the
@@ -292,7 +329,8 @@ const char *command_validate_form(const struct command *command, const struct ar
 /* The rules version that all members have to know before this may go into the log. */
 uint32_t command_rules_needed(const struct command *command, const struct argument *arguments,
                               uint32_t count);
-/* "ERR unknown command 'x', with args beginning with: 'a' 'b' " in `buffer`, exactly as Redis words it. */
+/* "ERR unknown command 'x', with args beginning with: 'a' 'b' " in `buffer`, exactly as Redis words it.
+ * Behind it stands what kvd has in its place (command_hints.h). */
 const char *command_unknown_error(const struct argument *arguments, uint32_t count, char *buffer,
                                   size_t buffer_bytes);
 /* The first key's position in `arguments`, 0: the command has none. */
@@ -353,6 +391,10 @@ enum { COMMAND_OPCODE_CLUSTER_CONFIG = 912 };
 
 /* Internal: a pop whose client can wait, in the form of a transaction (types/blocking_pop.h). */
 enum { COMMAND_OPCODE_POP = 913 };
+
+/* Internal: stands before what a script did, if it has drawn. Its argument: the seed that it drew with, as 8
+ * bytes little-endian. */
+enum { COMMAND_OPCODE_SEED = 914 };
 
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */

@@ -9,6 +9,7 @@
 #include "command_functions.h"
 #include "command_key_use.h"
 #include "command_text.h"
+#include "request_memory.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -412,7 +413,7 @@ static void docs_reply_named(struct command_context *context)
         if (pass == 1) {
             reply_map(context->reply, found);
         }
-        for (uint32_t i = 2; i < context->arguments_count; i++) {
+        for (uint32_t i = 2; i < context->arguments_count && request_memory_take(context, 0); i++) {
             const struct command_subcommand *subcommand;
             const struct command *command = command_find_full(&context->arguments[i], &subcommand);
             char name[64];

@@ -71,7 +71,6 @@ COMMAND_CHECK(command_check_setrange);
 
 /* commands_lcs.c */
 void command_lcs(struct command_context *context);
-COMMAND_CHECK(command_check_lcs);
 
 /* commands_compare.c */
 void command_digest(struct command_context *context);
@@ -203,9 +202,17 @@ extern const struct command_subcommand COMMAND_CLUSTER_SUBCOMMANDS[];
 
 /* commands_replication.c */
 void command_role(struct command_context *context);
-/* The arguments of WAIT. NULL, or the error. */
-const char *command_read_wait(const struct argument *arguments, int64_t *wanted, int64_t *timeout_ms);
+/* The arguments of WAIT or WAITAOF. NULL, or the error. */
+const char *command_read_wait(const struct argument *arguments, uint32_t count, struct command_copies *wanted,
+                              int64_t *timeout_ms);
 void command_wait(struct command_context *context);
+void command_waitaof(struct command_context *context);
+
+/* commands_save.c */
+void command_save(struct command_context *context);
+void command_bgsave(struct command_context *context);
+void command_bgrewriteaof(struct command_context *context);
+void command_lastsave(struct command_context *context);
 
 /* commands_sentinel.c */
 extern const struct command_subcommand COMMAND_SENTINEL_SUBCOMMANDS[];

@@ -19,13 +19,20 @@ static void append_upper(struct byte_buffer *line, const char *name)
     }
 }
 
+/* MEMORY PURGE and STATS came later than the first answers that ONCE has kept. */
+static bool is_shown(const struct command_context *context, const struct command_subcommand *row)
+{
+    return (row->flags & COMMAND_LOCAL) == 0 ||
+           !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS);
+}
+
 void command_help(struct command_context *context)
 {
     const struct command *command = context->command;
     bool runs_alone = command->run != NULL;
     size_t rows_count = 0;
-    while (command->subcommands[rows_count].name != NULL) {
-        rows_count++;
+    for (const struct command_subcommand *row = command->subcommands; row->name != NULL; row++) {
+        rows_count += is_shown(context, row);
     }
     struct byte_buffer line = {0};
     reply_array(context->reply, 1 + (runs_alone ? 2u : 0u) + 2 * rows_count);
@@ -38,6 +45,9 @@ void command_help(struct command_context *context)
         send_line(context, &line);
     }
     for (const struct command_subcommand *row = command->subcommands; row->name != NULL; row++) {
+        if (!is_shown(context, row)) {
+            continue;
+        }
         append_upper(&line, row->name);
         if (row->syntax[0] != '\0') {
             command_text_append(&line, " %s", row->syntax);

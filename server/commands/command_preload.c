@@ -1,26 +1,31 @@
 /* command_preload.c: see command_preload.h. */
 #include "command_preload.h"
 
+#include "map_pages.h"
 #include "transaction_walk.h"
 
-static void add_keys(struct map_preload *preload, const struct command_call *call)
+static bool add_keys(struct map *map, const struct command_call *call)
 {
     const bool replaces = command_only_replaces(call->command, call->count);
+    bool takes_more = true;
     uint32_t key = 0;
-    while ((key = command_next_key(call->command, call->arguments, call->count, key)) != 0) {
+    while (takes_more && (key = command_next_key(call->command, call->arguments, call->count, key)) != 0) {
         const struct argument *name = &call->arguments[key];
-        map_preload_add(preload, call->database, name->bytes, name->size, replaces);
+        takes_more = map_preload(map, call->database, name->bytes, name->size, replaces);
     }
+    return takes_more;
 }
 
-void command_preload(struct map_preload *preload, const struct command_call *call)
+bool command_preload(struct map *map, const struct command_call *call)
 {
     if (!transaction_is(call->command)) {
-        add_keys(preload, call);
-        return;
+        return add_keys(map, call);
     }
+    bool takes_more = true;
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-    while (transaction_walk_next(&walk)) {
-        add_keys(preload, &walk.call);
+    while (takes_more && transaction_walk_next(&walk)) {
+        takes_more = add_keys(map, &walk.call);
     }
+    transaction_end_walk(&walk);
+    return takes_more;
 }

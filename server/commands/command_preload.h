@@ -1,18 +1,13 @@
-/* command_preload.h: the keys that commands will look up are read from the disk together, while data is cold
- * (map_preload.h).
- */
+/* command_preload.h: while data is cold, the keys of the next commands are read from the disk together
+ * (map_pages.h). */
 #ifndef COMMAND_PRELOAD_H
 #define COMMAND_PRELOAD_H
 
 #include "command_call.h"
-#include "map_preload.h"
 
-/* So many commands together. The loop may have to wait for all of their pages, but not for as long as an
- * election timeout. With 32, a leader lost its place where the disk read one page after the other, each in
- * 8 ms (measured). */
-enum { COMMAND_PRELOAD_STEP = 16 };
+enum { COMMAND_PRELOAD_STEP = 32 }; /* commands */
 
-/* Adds the command's keys. */
-void command_preload(struct map_preload *preload, const struct command_call *call);
+/* Adds the missing pages of the command's keys to the map's waiter. False: it takes no more. */
+bool command_preload(struct map *map, const struct command_call *call);
 
 #endif

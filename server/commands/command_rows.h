@@ -6,7 +6,8 @@
  *
  * Where the keys after the first have a specification of their own, the row goes on with `.other_key_flags`.
  * A write that came later goes on with the rules version that it needs: `NULL, .rules = 5)`. Where only some
- * of its options came later, `.rules_of = function` tells.
+ * of its options came later, `.rules_of = function` tells. A local command that came later has
+ * `.rules_inside`, for it may stand in a transaction.
  *
  * Opcodes are on disk and travel between nodes: a number is never changed and never used again (the unit test
  * holds them). 101.. string, 201.. generic, 301.. server, 401.. connection, 451.. channels, 501.. cluster,
@@ -29,6 +30,13 @@ COMMAND_ROW(auth, 404, -2,
                 COMMAND_NO_AUTH | COMMAND_CONNECTION,
             0, 0, 0, command_auth, NULL, "connection", "1.0.0", "O(1)", "Logs the connection in.",
             "[username] password", NULL, NULL, NULL)
+COMMAND_ROW(bgrewriteaof, 316, 1, COMMAND_LOCAL | COMMAND_ADMIN | COMMAND_NOSCRIPT, 0, 0, 0,
+            command_bgrewriteaof, NULL, "server", "1.0.0", "O(1)",
+            "Begins a checkpoint on this node, after which its log can be shortened.", "", NULL, NULL, NULL,
+            .rules_inside = COMMAND_RULES_VERSION_OF_SAVING)
+COMMAND_ROW(bgsave, 317, -1, COMMAND_LOCAL | COMMAND_ADMIN | COMMAND_NOSCRIPT, 0, 0, 0, command_bgsave, NULL,
+            "server", "1.0.0", "O(1)", "Begins a checkpoint on this node.", "[SCHEDULE]", NULL, NULL, NULL,
+            .rules_inside = COMMAND_RULES_VERSION_OF_SAVING)
 COMMAND_ROW(bitcount, 132, -2, COMMAND_READ, 1, 1, 1, command_bitcount, NULL, "bitmap", "2.6.0",
             "O(N) where N is the size of the value", "Counts the bits that are 1.",
             "key [start end [BYTE | BIT]]", "RO access", NULL, NULL)
@@ -191,15 +199,22 @@ COMMAND_ROW(keys, 216, 2, COMMAND_READ | COMMAND_DANGEROUS, 0, 0, 0, command_key
             "generic", "1.0.0", "O(N) where N is the number of keys that begin as the pattern does",
             "Returns all keys that match a pattern.", "pattern", NULL,
             "request_policy:all_shards nondeterministic_output_order", NULL)
+COMMAND_ROW(lastsave, 318, 1,
+            COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ADMIN,
+            0, 0, 0, command_lastsave, NULL, "server", "1.0.0", "O(1)",
+            "Tells the Unix time of this node's last checkpoint.", "", NULL, "nondeterministic_output", NULL,
+            .rules_inside = COMMAND_RULES_VERSION_OF_SAVING)
 COMMAND_ROW(latency, 309, -2, COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_CONTAINER, 0, 0, 0, NULL, NULL,
             "server", "2.8.13", "Depends on the subcommand.", "About the time that commands take.", "", NULL,
             NULL, COMMAND_LATENCY_SUBCOMMANDS)
-COMMAND_ROW(lcs, 122, -3, COMMAND_READ, 1, 2, 1, command_lcs, command_check_lcs, "string", "7.0.0",
+COMMAND_ROW(lcs, 122, -3, COMMAND_READ, 1, 2, 1, command_lcs, NULL, "string", "7.0.0",
             "O(N * M) where N and M are the sizes of the values",
             "Finds the longest common subsequence of two values.",
             "key1 key2 [LEN] [IDX] [MINMATCHLEN len] [WITHMATCHLEN]", "RO access", NULL, NULL)
 COMMAND_ROW(memory, 310, -2, COMMAND_READ | COMMAND_LOOKS | COMMAND_CONTAINER, 2, 2, 1, NULL, NULL, "server",
-            "4.0.0", "Depends on the subcommand.", "About the room that keys take.", "", "RO", NULL,
+            "4.0.0", "Depends on the subcommand.",
+            "About the memory of this node, and the room that keys take.", "", "RO", NULL,
             COMMAND_MEMORY_SUBCOMMANDS)
 COMMAND_ROW(mget, 103, -2, COMMAND_READ | COMMAND_FAST, 1, -1, 1, command_mget, NULL, "string", "1.0.0",
             "O(N) where N is the number of keys", "Returns several values.", "key [key ...]", "RO access",
@@ -236,7 +251,7 @@ COMMAND_ROW(object, 221, -2, COMMAND_READ | COMMAND_LOOKS | COMMAND_CONTAINER, 2
             "2.2.3", "Depends on the subcommand.", "About the form that values have.", "", "RO", NULL,
             COMMAND_OBJECT_SUBCOMMANDS)
 COMMAND_ROW(once, 222, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_NOSCRIPT, 1, 1, 1, command_once,
-            command_check_once, "generic", "kvd 0.2", "That of the command",
+            command_check_once, "generic", "kvd 0.1.0", "That of the command",
             "Carries out a write, or a transaction, unless that was done before with this token. Answers the "
             "same each time.",
             "token seconds [command [arg [arg ...]]]", "RW access insert", NULL, NULL, .rules = 5)
@@ -320,6 +335,11 @@ COMMAND_ROW(role, 312, 1,
                 COMMAND_FAST | COMMAND_ADMIN,
             0, 0, 0, command_role, NULL, "server", "2.8.12", "O(1)",
             "Tells whether this node leads, and who else is there.", "", NULL, NULL, NULL)
+COMMAND_ROW(save, 319, 1, COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_ADMIN | COMMAND_NOSCRIPT, 0, 0, 0,
+            command_save, NULL, "server", "1.0.0",
+            "O(N) where N is the number of changes since the last checkpoint",
+            "Writes a checkpoint on this node, and waits for it.", "", NULL, NULL, NULL,
+            .rules_inside = COMMAND_RULES_VERSION_OF_SAVING)
 COMMAND_ROW(scan, 208, -2, COMMAND_READ, 0, 0, 0, command_scan, command_check_scan, "generic", "2.8.0",
             "O(1) for a call, O(N) for all keys", "Walks through the keys.",
             "cursor [MATCH pattern] [COUNT count] [TYPE type]", NULL,
@@ -391,6 +411,11 @@ COMMAND_ROW(wait, 415, 3, COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_CONNECTION,
             "generic", "3.0.0", "O(1)",
             "Waits until so many other nodes have this connection's writes on disk.", "numreplicas timeout",
             NULL, "request_policy:all_shards response_policy:agg_min", NULL)
+COMMAND_ROW(waitaof, 416, 4, COMMAND_LOCAL | COMMAND_CONNECTION, 0, 0, 0, command_waitaof, NULL, "generic",
+            "7.2.0", "O(1)",
+            "Waits until this node, and so many others, have this connection's writes on disk.",
+            "numlocal numreplicas timeout", NULL, "request_policy:all_shards response_policy:agg_min", NULL,
+            .rules_inside = COMMAND_RULES_VERSION_OF_SAVING)
 COMMAND_ROW(watch, 414, -2,
             COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST | COMMAND_ALLOW_BUSY, 1, -1, 1,
             command_watch, NULL, "transactions", "2.2.0", "O(1) for every key",

@@ -1,10 +1,12 @@
 /* command_run.c: what holds for every command: arity, sizes, subcommands, unknown names. */
 #include "command_functions.h"
+#include "command_hints.h"
 #include "command_text.h"
 #include "dump_payload.h"
 #include "item_limits.h"
 #include "number_parse.h"
 #include "once.h"
+#include "request_memory.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -15,6 +17,20 @@ enum { SHOWN_BYTES_MAX = 128 }; /* of a client's words in an error text, as in R
 bool command_arity_fits(int arity, uint32_t count)
 {
     return arity >= 0 ? count == (uint32_t)arity : count >= (uint32_t)-arity;
+}
+
+bool command_is_local(const struct command *command, const struct argument *arguments, uint32_t count)
+{
+    if ((command->flags & COMMAND_LOCAL) != 0 || command->subcommands == NULL || count < 2) {
+        return (command->flags & COMMAND_LOCAL) != 0;
+    }
+    const struct command_subcommand *subcommand = command_find_subcommand(command, &arguments[1]);
+    return subcommand != NULL && (subcommand->flags & COMMAND_LOCAL) != 0;
+}
+
+bool command_answers_as_before(const struct command_context *context, uint32_t rules)
+{
+    return context->keeps_reply && map_get_meta(context->map)->rules_version < rules;
 }
 
 /* The keys that stand at even steps: first, and one past the last; false when the command has no keys, or
@@ -136,8 +152,9 @@ static const char *find_subcommand(const struct command *command, const struct a
         upper[i] = (char)(command->name[i] & ~0x20);
     }
     const int size = word->size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)word->size;
-    snprintf(buffer, buffer_bytes, "ERR unknown subcommand '%.*s'. Try %s HELP.", size,
-             (const char *)word->bytes, upper);
+    const char *hint = command_hint_for_subcommand(command->name, word);
+    snprintf(buffer, buffer_bytes, "ERR unknown subcommand '%.*s'. Try %s HELP.%s%s", size,
+             (const char *)word->bytes, upper, hint == NULL ? "" : " ", hint == NULL ? "" : hint);
     return buffer;
 }
 
@@ -199,6 +216,10 @@ const char *command_unknown_error(const struct argument *arguments, uint32_t cou
         at += written;
         shown += written;
     }
+    const char *hint = command_hint(&arguments[0]);
+    if (hint != NULL) {
+        snprintf(buffer + at, buffer_bytes - (size_t)at, "- %s", hint);
+    }
     return buffer;
 }
 
@@ -229,6 +250,9 @@ void command_run(struct command_context *context)
     } else if ((command->flags & COMMAND_COLLECTION) == 0 ||
                items_may_go_on(context)) { /* limits are shared */
         command->run(context);
+    }
+    if (context->memory != NULL) {
+        context->memory->kept_bytes = 0;
     }
     if (context->refusal != NULL) {
         if (out != NULL) {

@@ -2,8 +2,8 @@
  *
  * AUTH [user] password                  all of it
  * HELLO version AUTH user password ...  the two after AUTH
- * CONFIG SET name value ...             all but the first name
- * ACL SETUSER user rule ...             all behind SETUSER; and the same of its other subcommands
+ * CONFIG SET name value ...             what follows the name of a secret
+ * ACL SETUSER user rule ...             all behind SETUSER; the same of other subcommands about users
  */
 #include "command_secrets.h"
 
@@ -17,6 +17,25 @@ static bool is_in_hello(const struct argument *arguments, uint32_t place)
            (place >= 4 && command_word_is(&arguments[place - 2], "auth"));
 }
 
+static bool has_part(const struct argument *name, const char *part)
+{
+    const size_t size = strlen(part);
+    for (size_t i = 0; i + size <= name->size; i++) {
+        if (command_word_is(&(struct argument){.bytes = name->bytes + i, .size = size}, part)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* By parts of the name, so that those of Redis count, too, and most that are mistyped. */
+static bool names_secret(const struct argument *name)
+{
+    enum { NAME_BYTES_MAX = 64 };
+    return name->size > NAME_BYTES_MAX || has_part(name, "pass") || has_part(name, "masterauth") ||
+           has_part(name, "primaryauth") || (has_part(name, "secret") && !has_part(name, "secret-file"));
+}
+
 bool command_argument_is_secret(const struct command *command, const struct argument *arguments,
                                 uint32_t place)
 {
@@ -26,7 +45,12 @@ bool command_argument_is_secret(const struct command *command, const struct argu
     if (strcmp(command->name, "hello") == 0) {
         return is_in_hello(arguments, place);
     }
-    return place >= (strcmp(command->name, "auth") == 0     ? 1U
-                     : strcmp(command->name, "config") == 0 ? 3U
-                                                            : 2U);
+    if (strcmp(command->name, "auth") == 0) {
+        return place >= 1;
+    }
+    if (strcmp(command->name, "config") == 0) {
+        return place >= 3 && !command_word_is(&arguments[1], "get") && names_secret(&arguments[place - 1]);
+    }
+    return place >= 2 && !command_word_is(&arguments[1], "cat") && !command_word_is(&arguments[1], "log") &&
+           !command_word_is(&arguments[1], "genpass");
 }

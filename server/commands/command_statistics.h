@@ -7,7 +7,7 @@
  *
  * Looking at the clock would take longer than some commands. Of calls in quick succession only every
  * sixteenth is timed, and stands for those before it. Whatever may take COMMAND_LATENCY_US is always timed;
- * and so is every call while the slow log wants quicker ones.
+ * and so is every call while the slow log or LATENCY wants quicker ones.
  */
 #ifndef COMMAND_STATISTICS_H
 #define COMMAND_STATISTICS_H
@@ -20,7 +20,7 @@
 enum {
     COMMAND_ERROR_CODES_MAX = 64,
     COMMAND_ERROR_CODE_BYTES_MAX = 32,
-    COMMAND_LATENCY_US = 10000, /* a command that takes so long is an event of LATENCY */
+    COMMAND_LATENCY_US = 10000, /* the default of latency-monitor-threshold */
     COMMAND_LATENCIES_MAX = 128,
 };
 

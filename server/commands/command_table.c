@@ -10,6 +10,7 @@
 #include "command_text.h"
 #include "geo_commands.h"
 #include "hash_commands.h"
+#include "item_draw.h"
 #include "list_commands.h"
 #include "set_commands.h"
 #include "sort_commands.h"
@@ -76,7 +77,7 @@ static const struct command CLOCK = {
     .run = command_clock,
     .check = command_check_clock,
     .group = "generic",
-    .since = "kvd 0.2",
+    .since = "kvd 0.1.0",
     .complexity = "O(1)",
     .summary = "Tells how far the wall clock is ahead of log time.",
     .syntax = "offset",
@@ -112,6 +113,16 @@ static const struct command POP = {
     .run = command_ticketed_pop,
     .group = "transactions",
     .rules = COMMAND_RULES_VERSION_OF_COLLECTIONS,
+};
+
+static const struct command SEED = {
+    .name = "kvd.seed",
+    .opcode = COMMAND_OPCODE_SEED,
+    .arity = 2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = item_draw_take_seed,
+    .group = "generic",
+    .rules = COMMAND_RULES_VERSION_OF_DRAWS,
 };
 
 static const struct command ORIGIN = {
@@ -213,7 +224,7 @@ static const struct command *const INTERNAL[] = {
     &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
     &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
     &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP};
+    &CLUSTER_CONFIG,  &POP,       &SEED};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

@@ -20,7 +20,7 @@
 #define ERROR_ABANDONED  "ERR this node leads no more" /* no client gets it: the script runs again */
 #define ERROR_WRONG_TYPE "WRONGTYPE Operation against a key holding the wrong kind of value"
 
-#define ERROR_PATTERN_TOO_LONG "ERR pattern is too long"
+#define ERROR_PATTERN_TOO_LONG "ERR pattern is too long: at most 1024 bytes are possible"
 /* With COMMAND_REPLY_BYTES_MAX. */
 #define ERROR_REPLY_TOO_LONG "ERR reply is too long: at most %d bytes are possible"
 

@@ -97,15 +97,27 @@ static void client_setinfo(struct command_context *context)
     }
 }
 
-/* kvd removes no client for the memory it uses, so the wish is always granted. */
-static void client_no_evict(struct command_context *context)
+static void switch_flag(struct command_context *context, bool *flag)
 {
     const struct argument *word = &context->arguments[2];
     if (command_word_is(word, "on") || command_word_is(word, "off")) {
+        *flag = command_word_is(word, "on");
         reply_simple(context->reply, "OK");
     } else {
         reply_error(context->reply, ERROR_SYNTAX);
     }
+}
+
+/* kvd removes no client for the memory it uses, so the wish is always granted. */
+static void client_no_evict(struct command_context *context)
+{
+    switch_flag(context, &context->client->no_evict);
+}
+
+/* Nor does it note when keys are read. */
+static void client_no_touch(struct command_context *context)
+{
+    switch_flag(context, &context->client->no_touch);
 }
 
 /* Whether this answer and those that follow are sent at all is decided as they arrive: session/silence.c. */
@@ -206,8 +218,8 @@ static const char *user_name(const struct client_info *client)
     return client->user == NULL ? "default" : client->user;
 }
 
-/* As in Redis: O monitor, P subscriber, x in a transaction, b blocked, r may read from a follower, N none of
- * these. */
+/* As in Redis: O monitor, P subscriber, x in a transaction, b blocked, r may read from a follower,
+ * e NO-EVICT, T NO-TOUCH, N none of these. */
 static void write_flags(const struct client_info *client, char flags[8])
 {
     size_t size = 0;
@@ -225,6 +237,12 @@ static void write_flags(const struct client_info *client, char flags[8])
     }
     if (client->readonly) {
         flags[size++] = 'r';
+    }
+    if (client->no_evict) {
+        flags[size++] = 'e';
+    }
+    if (client->no_touch) {
+        flags[size++] = 'T';
     }
     if (size == 0) {
         flags[size++] = 'N';
@@ -344,6 +362,7 @@ struct client_killing {
     const struct argument *address;       /* NULL: any */
     const struct argument *local_address; /* NULL: any */
     const struct argument *user;          /* NULL: any */
+    uint64_t age_min_s;
     unsigned types;
     bool spares_self;
     uint64_t count;
@@ -363,6 +382,7 @@ static void kill_visit(void *killing_pointer, const struct client_info *client)
         (killing->address != NULL && !is_text(killing->address, client->address)) ||
         (killing->local_address != NULL && !is_text(killing->local_address, client->local_address)) ||
         (killing->user != NULL && !is_text(killing->user, user_name(client))) ||
+        seconds_since(context->node->now_ms, client->created_ms) < killing->age_min_s ||
         (is_self && killing->spares_self)) {
         return;
     }
@@ -386,6 +406,15 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
             return false;
         }
         killing->id = (uint64_t)id;
+    } else if (command_word_is(word, "maxage")) {
+        int64_t age_s;
+        const bool is_number = number_parse_int64(value->bytes, value->size, &age_s);
+        if (!is_number || age_s < 1) {
+            reply_error(reply, is_number ? "ERR maxage should be greater than 0"
+                                         : "ERR maxage is not an integer or out of range");
+            return false;
+        }
+        killing->age_min_s = (uint64_t)age_s;
     } else if (command_word_is(word, "addr")) {
         killing->address = value;
     } else if (command_word_is(word, "laddr")) {
@@ -451,13 +480,15 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
     {"kill", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_kill, "Closes connections of this node.",
      "<ip:port | [ID client-id] [ADDR ip:port] [LADDR ip:port] [TYPE <normal | master | replica | pubsub>] "
-     "[USER username] [SKIPME <YES | NO>]>",
+     "[USER username] [SKIPME <YES | NO>] [MAXAGE seconds]>",
      NULL},
     {"list", -2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_list, "Describes all connections of this node.",
      "[TYPE <normal | master | replica | pubsub> | ID client-id [client-id ...]]", "nondeterministic_output"},
     {"no-evict", 3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_no_evict, "Does nothing: kvd evicts no clients.", "<ON | OFF>", NULL},
+    {"no-touch", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_no_touch,
+     "Does nothing: kvd does not note when keys are read.", "<ON | OFF>", NULL},
     {"pause", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_pause, "Lets the clients of this node wait, or only those that write.", "timeout [WRITE | ALL]",
      NULL},

@@ -10,6 +10,7 @@
 #include "command_text.h"
 #include "commands_pubsub.h"
 #include "glob.h"
+#include "request_memory.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -42,7 +43,7 @@ static void list_flags(uint32_t flags, struct word_list *list)
     add_word_if(list, (flags & COMMAND_WRITE) != 0, "write");
     add_word_if(list, (flags & COMMAND_READ) != 0, "readonly");
     add_word_if(list, (flags & COMMAND_GROWS) != 0, "denyoom");
-    /* ROLE, the only fast one, has the category without the flag. */
+    /* ROLE and LASTSAVE, the fast ones, have the category without the flag. */
     add_word_if(list, (flags & COMMAND_ADMIN) != 0 && (flags & COMMAND_FAST) == 0, "admin");
     add_word_if(list, (flags & COMMAND_PUBSUB) != 0, "pubsub");
     add_word_if(list, (flags & (COMMAND_NOSCRIPT | COMMAND_NO_AUTH)) != 0, "noscript");
@@ -233,9 +234,13 @@ static void reply_description(struct reply *reply, const struct command *row,
         add_word_if(&flags, true, "no_mandatory_keys");
         add_word_if(&flags, true, "skip_monitor");
     }
-    if (is_of_group(command, "transactions")) { /* EXEC runs others, which show themselves */
-        add_word_if(&flags, true, strcmp(command->name, "exec") == 0 ? "skip_slowlog" : "allow_busy");
-    }
+    add_word_if(&flags,
+                command->run == command_save || command->run == command_bgsave ||
+                    command->run == command_bgrewriteaof,
+                "no_async_loading");
+    add_word_if(&flags, command->run == command_save, "no_multi");
+    add_word_if(&flags, strcmp(command->name, "exec") == 0,
+                "skip_slowlog"); /* those inside show themselves */
     bool has_range = has_keys && (command->keys_count_at == 0 || command->keys_count_at > command->first_key);
     reply_bulk_text(reply, name);
     reply_integer(reply, subcommand == NULL ? command->arity : subcommand->arity);
@@ -297,7 +302,7 @@ static void command_info_subcommand(struct command_context *context)
         return;
     }
     reply_array(context->reply, context->arguments_count - 2);
-    for (uint32_t i = 2; i < context->arguments_count; i++) {
+    for (uint32_t i = 2; i < context->arguments_count && request_memory_take(context, 0); i++) {
         const struct command_subcommand *subcommand;
         const struct command *command = command_find_full(&context->arguments[i], &subcommand);
         if (command == NULL) {

@@ -8,13 +8,13 @@
  */
 #include "cluster_settings.h"
 #include "command_functions.h"
-#include "command_statistics.h"
 #include "command_text.h"
 #include "glob.h"
 #include "key_events.h"
 #include "number_parse.h"
 #include "renamed_settings.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -35,7 +35,6 @@ static const struct {
     {"databases", "256"},
     {"dir", NULL},
     {"hll-sparse-max-bytes", "3000"}, /* the same on all nodes */
-    {"latency-monitor-threshold", NULL},
     {"maxclients", NULL},
     {"maxmemory-clients", "0"},
     {"maxmemory-samples", "5"},
@@ -45,26 +44,19 @@ static const struct {
     {"replicaof", ""},
     {"save", ""},
     {"slaveof", ""},
-    {"timeout", "0"},
 };
 enum { ANSWERS_COUNT = sizeof ANSWERS / sizeof ANSWERS[0] };
 
 static uint64_t find_number(const struct node_view *node, const char *name)
 {
-    const struct {
-        const char *name;
-        uint64_t value;
-    } NUMBERS[] = {
-        {"latency-monitor-threshold", COMMAND_LATENCY_US / 1000},
-        {"maxclients", node->clients_max},
-        {"port", node->port},
-        {"proto-max-bulk-len", MAP_VALUE_BYTES_MAX},
-    };
-    size_t i = 0;
-    while (strcmp(NUMBERS[i].name, name) != 0) {
-        i++;
+    if (strcmp(name, "maxclients") == 0) {
+        return node->clients_max;
     }
-    return NUMBERS[i].value;
+    if (strcmp(name, "port") == 0) {
+        return node->port;
+    }
+    assert(strcmp(name, "proto-max-bulk-len") == 0);
+    return MAP_VALUE_BYTES_MAX;
 }
 
 struct config_answer {

@@ -178,7 +178,7 @@ void command_reset(struct command_context *context)
     client->name[0] = '\0';
     client->protocol = 2;
     client->readonly = false;
-    client->asking = false;
+    client->asking = client->no_evict = client->no_touch = false;
     client->is_monitor = false;
     *context->selection = (struct selection){0};
     context->reply->protocol = 2;

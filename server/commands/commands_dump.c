@@ -8,6 +8,7 @@
 #include "number_parse.h"
 #include "open_key.h"
 #include "rdb_collection.h"
+#include "request_memory.h"
 
 /* Payloads have moments of the wall clock. */
 static uint64_t moment_of(const struct command_context *context, uint64_t due_ms)
@@ -33,6 +34,7 @@ static void dump_collection(struct open_key *open, const struct map_value *value
         rdb_collection_write_head(payload, type, open_key_count(open));
     }
     collection_walk_begin(&walk, &open->it, 0, false);
+    collection_walk_expect(&walk, open_key_count(open));
     while (fits && collection_walk_next(&walk, &item) && items_may_look_at(context, 1) &&
            items_may_read(context, item.a.size + item.b.size)) {
         if (has_times) {
@@ -222,9 +224,10 @@ static void store_collection(struct command_context *context, const struct rdb_c
 static const char *restore_collection(struct command_context *context, uint64_t expiry_ms)
 {
     const struct argument *payload = &context->arguments[3];
+    const uint64_t bytes_left = ITEMS_BYTES_MAX - context->items.bytes, memory = request_memory_left(context);
     const struct rdb_collection_limits limits = {
         .items_max = ITEMS_WRITTEN_MAX - context->items.written,
-        .bytes_max = ITEMS_BYTES_MAX - context->items.bytes,
+        .bytes_max = memory < bytes_left ? memory : bytes_left,
         .element_bytes_max = MAP_VALUE_BYTES_MAX,
         .hash_seed = map_get_meta(context->map)->hash_seed,
     };
@@ -234,9 +237,14 @@ static const char *restore_collection(struct command_context *context, uint64_t 
     const char *error = NULL;
     (void)items_may_read(context, collection.bytes);
     (void)items_may_write(context, collection.list.count);
+    const bool lacks_memory = result == RDB_COLLECTION_TOO_MANY_BYTES && memory < bytes_left;
+    const bool fits =
+        items_may_keep(context, collection.list.count, lacks_memory ? memory + 1 : collection.bytes);
     switch (result) {
     case RDB_COLLECTION_OK:
-        store_collection(context, &collection, expiry_ms);
+        if (fits) {
+            store_collection(context, &collection, expiry_ms);
+        }
         break;
     case RDB_COLLECTION_OTHER_TYPE:
         error = "ERR Bad data format: kvd does not have this type of value";
@@ -296,6 +304,10 @@ void command_restore(struct command_context *context)
     }
     if (error == NULL) {
         error = restore_value(context, expiry_ms);
+    }
+    if (error == TOO_LONG && !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS)) {
+        error = "ERR Bad data format: the value is too long: at most 8 MiB are possible for a string or an "
+                "element, and 64 MiB for a collection";
     }
     if (error == NULL) {
         reply_simple(context->reply, "OK");

@@ -9,6 +9,7 @@
  */
 #include "command_functions.h"
 #include "command_text.h"
+#include "memory_stats.h"
 #include "metrics.h"
 #include "queue_names.h"
 
@@ -128,20 +129,16 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
     append(text, node, "writes_pending", METRIC_WRITES_PENDING);
 }
 
-/* Memory is what the system says that the process has, so nothing is lost between that and the allocator. */
 static void write_memory_parts(struct byte_buffer *text, const struct node_view *node)
 {
-    const uint64_t used = node->memory_resident_bytes, peak = node->usage.memory_peak_bytes;
-    const uint64_t at_start = node->process == NULL ? 0 : node->process->memory_bytes;
-    const uint64_t beside = at_start + node->client_memory_bytes;
-    const uint64_t data = used > beside ? used - beside : 0;
+    const struct memory_stats stats = memory_stats_of(node);
+    const uint64_t used = stats.used;
     command_text_append(text, "used_memory_peak_perc:%.2f%%\r\nused_memory_startup:%llu\r\n",
-                        peak == 0 ? 0 : 100 * (double)used / (double)peak, (ull)at_start);
+                        stats.peak_percent, (ull)stats.at_start);
     command_text_append(text,
                         "used_memory_overhead:%llu\r\nused_memory_dataset:%llu\r\n"
                         "used_memory_dataset_perc:%.2f%%\r\n",
-                        (ull)(used - data), (ull)data,
-                        used <= at_start ? 0 : 100 * (double)data / (double)(used - at_start));
+                        (ull)(used - stats.data), (ull)stats.data, stats.data_percent);
     command_text_append(text,
                         "allocator_allocated:%llu\r\nallocator_active:%llu\r\nallocator_resident:%llu\r\n",
                         (ull)used, (ull)used, (ull)used);

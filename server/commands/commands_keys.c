@@ -8,6 +8,7 @@
 #include "command_text.h"
 #include "key_access.h"
 #include "map_walk.h"
+#include "request_memory.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -18,6 +19,7 @@ enum {
     /* RANDOMKEY: keys next to each other in the order of hashes, of which it takes one. The more there are,
      * the more evenly are all chosen: a key's share depends on the gaps between so many hashes. */
     RANDOM_CANDIDATES = 16,
+    KEY_REPLY_BYTES = 8,                      /* around a key in a reply, about */
     RANDOM_WORK_BYTES_MAX = 64 * 1024 * 1024, /* where keys were removed that are still on the disk */
 };
 
@@ -51,7 +53,8 @@ static void keys_visit(void *walk_pointer, const uint8_t *key, size_t key_size, 
         return;
     }
     walk->count++;
-    if (byte_buffer_size(&walk->replies) <= COMMAND_REPLY_BYTES_MAX) {
+    if (byte_buffer_size(&walk->replies) <= COMMAND_REPLY_BYTES_MAX &&
+        request_memory_take(walk->context, key_size + KEY_REPLY_BYTES)) {
         struct reply reply = {.out = &walk->replies, .protocol = walk->context->reply->protocol};
         reply_bulk(&reply, key, key_size);
     }
@@ -95,7 +98,7 @@ void command_keys(struct command_context *context)
                            KEYS_LOOKED_AT_MAX);
     } else if (byte_buffer_size(&walk.replies) > COMMAND_REPLY_BYTES_MAX) {
         reply_error_format(context->reply, ERROR_REPLY_TOO_LONG, COMMAND_REPLY_BYTES_MAX);
-    } else {
+    } else if (context->refusal == NULL) {
         reply_array(context->reply, walk.count);
         if (context->reply->out != NULL && walk.count > 0) {
             byte_buffer_append(context->reply->out, byte_buffer_front(&walk.replies),
@@ -144,7 +147,7 @@ void command_randomkey(struct command_context *context)
 {
     struct map *map = context->map;
     const uint64_t work_end = map_work_bytes(map) + RANDOM_WORK_BYTES_MAX;
-    const uint64_t begin = next_random(map, map_work_bytes(map) ^ context->clock_ms << 32);
+    const uint64_t begin = key_draw_for_read(context);
     struct random_walk walk = {.context = context, .random = begin, .begin = begin};
     uint64_t cursor = begin;
     bool is_whole = false;

@@ -41,14 +41,6 @@ static const char *lcs_parse(const struct argument *arguments, uint32_t count, s
                : NULL;
 }
 
-const char *command_check_lcs(const struct command *command, const struct argument *arguments, uint32_t count,
-                              char *buffer, size_t buffer_bytes)
-{
-    (void)command, (void)buffer, (void)buffer_bytes;
-    struct lcs_options options;
-    return lcs_parse(arguments, count, &options);
-}
-
 static void reply_text(struct reply *reply, struct common_subsequence *common)
 {
     struct byte_buffer text = {0};
@@ -104,12 +96,17 @@ void command_lcs(struct command_context *context)
 {
     struct lcs_options options;
     const char *error = lcs_parse(context->arguments, context->arguments_count, &options);
-    if (error != NULL) {
-        reply_error(context->reply, error);
-        return;
-    }
     const struct map_value a = key_read(context, &context->arguments[1]);
     const struct map_value b = key_read(context, &context->arguments[2]);
+    if (context->refusal != NULL &&
+        !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS)) {
+        context->refusal = "ERR The specified keys must contain string values"; /* before wrong options */
+    } else if (error != NULL) {
+        context->refusal = error;
+    }
+    if (context->refusal != NULL) {
+        return;
+    }
     const uint64_t pairs = (uint64_t)a.size * b.size;
     if (pairs > LCS_PAIRS_MAX) {
         reply_error_format(

@@ -351,7 +351,7 @@ static void raft_transfer(struct command_context *context)
 }
 
 /* RAFT BACKUP. What follows is on the connection instead of a reply, and the connection is for nothing else
- * any more (docs/design.md, "Backups"). */
+ * any more (docs/internals/design.md, "Backups"). */
 static void raft_backup(struct command_context *context)
 {
     context->wants_backup = true;

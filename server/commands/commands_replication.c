@@ -1,4 +1,4 @@
-/* commands_replication.c: ROLE and WAIT, by which clients of Redis ask about its replicas. */
+/* commands_replication.c: ROLE, WAIT and WAITAOF, by which clients of Redis ask about its replicas. */
 #include "command_functions.h"
 #include "command_text.h"
 #include "number_parse.h"
@@ -48,12 +48,37 @@ void command_role(struct command_context *context)
     reply_integer(context->reply, (int64_t)node->applied_index);
 }
 
-const char *command_read_wait(const struct argument *arguments, int64_t *wanted, int64_t *timeout_ms)
+static const char *read_numbers_of_waitaof(const struct argument *arguments, struct command_copies *wanted)
 {
-    if (!number_parse_int64(arguments[1].bytes, arguments[1].size, wanted)) {
+    int64_t local;
+    if (!number_parse_int64(arguments[1].bytes, arguments[1].size, &local)) {
         return ERROR_NOT_AN_INTEGER;
     }
-    if (!number_parse_int64(arguments[2].bytes, arguments[2].size, timeout_ms)) {
+    if (local < 0 || local > 1) {
+        return "ERR value is out of range, value must between 0 and 1";
+    }
+    wanted->is_local = local == 1;
+    return number_parse_int64(arguments[2].bytes, arguments[2].size, &wanted->others) && wanted->others >= 0
+               ? NULL
+               : "ERR value is out of range, must be positive";
+}
+
+const char *command_read_wait(const struct argument *arguments, uint32_t count, struct command_copies *wanted,
+                              int64_t *timeout_ms)
+{
+    enum { COUNT_OF_WAITAOF = 4 };
+    const struct argument *timeout = &arguments[count - 1];
+    const char *error = NULL;
+    *wanted = (struct command_copies){0};
+    if (count == COUNT_OF_WAITAOF) {
+        error = read_numbers_of_waitaof(arguments, wanted);
+    } else if (!number_parse_int64(arguments[1].bytes, arguments[1].size, &wanted->others)) {
+        error = ERROR_NOT_AN_INTEGER;
+    }
+    if (error != NULL) {
+        return error;
+    }
+    if (!number_parse_int64(timeout->bytes, timeout->size, timeout_ms)) {
         return "ERR timeout is not an integer or out of range";
     }
     return *timeout_ms < 0 ? "ERR timeout is negative" : NULL;
@@ -62,7 +87,15 @@ const char *command_read_wait(const struct argument *arguments, int64_t *wanted,
 /* The session has waited, if there was a reason to. */
 void command_wait(struct command_context *context)
 {
-    int64_t wanted, timeout_ms;
-    context->refusal = command_read_wait(context->arguments, &wanted, &timeout_ms);
-    reply_integer(context->reply, context->copies);
+    struct command_copies wanted;
+    int64_t timeout_ms;
+    context->refusal = command_read_wait(context->arguments, context->arguments_count, &wanted, &timeout_ms);
+    reply_integer(context->reply, context->copies.others);
+}
+
+void command_waitaof(struct command_context *context)
+{
+    reply_array(context->reply, 2);
+    reply_integer(context->reply, context->copies.is_local ? 1 : 0);
+    command_wait(context);
 }

@@ -47,7 +47,7 @@ static uint64_t scan_encode_cursor(uint64_t hash, bool is_short)
 static const char *scan_parse(const struct argument *arguments, uint32_t count, struct scan_options *options)
 {
     const char *error = scan_options_read_cursor(options, &arguments[1]);
-    return error != NULL ? error : scan_options_read(options, arguments + 2, count - 2, true);
+    return error != NULL ? error : scan_options_read(options, arguments + 2, count - 2, SCAN_TAKES_TYPE);
 }
 
 const char *command_check_scan(const struct command *command, const struct argument *arguments,

@@ -1,8 +1,9 @@
-/* commands_server.c: MEMORY USAGE and TIME. */
+/* commands_server.c: MEMORY and TIME. */
 #include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "map_record.h"
+#include "memory_stats.h"
 #include "number_parse.h"
 #include "open_key.h"
 
@@ -53,8 +54,18 @@ static void memory_usage(struct command_context *context)
     reply_integer(context->reply, (int64_t)(record + nodes + row + (value.expiry_ms == 0 ? 0 : row)));
 }
 
+static void memory_purge(struct command_context *context)
+{
+    context->release_memory(context->session);
+    reply_simple(context->reply, "OK");
+}
+
 const struct command_subcommand COMMAND_MEMORY_SUBCOMMANDS[] = {
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"purge", 2, COMMAND_LOCAL, memory_purge, "Gives this node's free memory back to the system.", "",
+     "request_policy:all_shards response_policy:all_succeeded"},
+    {"stats", 2, COMMAND_LOCAL, memory_stats_command, "Tells how much memory this node has, and for what.",
+     "", "nondeterministic_output request_policy:all_shards response_policy:special"},
     {"usage", -3, COMMAND_READ, memory_usage, "Tells how many bytes of the data's file a key takes.",
      "key [SAMPLES count]", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},

@@ -7,6 +7,7 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "number_parse.h"
+#include "request_memory.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -237,7 +238,8 @@ static void latency_histogram(struct command_context *context)
     if (context->arguments_count == 2) {
         command_counts_visit(statistics, COMMAND_COUNTS_FOR_INFO, NULL, write_histogram, &histograms);
     }
-    for (uint32_t i = 2; i < context->arguments_count; i++) {
+    for (uint32_t i = 2; i < context->arguments_count && context->refusal == NULL; i++) {
+        const size_t before = byte_buffer_size(&text);
         const struct command_subcommand *subcommand;
         const struct command *command = command_find_full(&context->arguments[i], &subcommand);
         if (command != NULL && subcommand == NULL) {
@@ -246,6 +248,7 @@ static void latency_histogram(struct command_context *context)
             command_counts_visit_one(statistics, COMMAND_COUNTS_FOR_INFO, command, subcommand,
                                      write_histogram, &histograms);
         }
+        (void)request_memory_take(context, 2 * (byte_buffer_size(&text) - before));
     }
     reply_map(context->reply, histograms.count);
     append_reply(context->reply, &text);

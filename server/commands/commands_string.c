@@ -2,6 +2,7 @@
 #include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "request_memory.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -36,6 +37,9 @@ void command_mget(struct command_context *context)
         if (out != NULL && byte_buffer_size(out) - before_bytes > COMMAND_REPLY_BYTES_MAX) {
             out->end = out->start + before_bytes;
             reply_error_format(context->reply, ERROR_REPLY_TOO_LONG, COMMAND_REPLY_BYTES_MAX);
+            return;
+        }
+        if (!request_memory_take(context, 0)) {
             return;
         }
     }

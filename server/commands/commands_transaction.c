@@ -6,6 +6,7 @@
 #include "command_functions.h"
 #include "key_access.h"
 #include "once.h"
+#include "request_memory.h"
 #include "transaction_work.h"
 
 #include <endian.h>
@@ -70,6 +71,7 @@ uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t
                                 : is_local ? of_database
                                            : command_call_rules(&walk.call);
         rules = needed > rules ? needed : rules;
+        rules = walk.call.command->rules_inside > rules ? walk.call.command->rules_inside : rules;
     }
     return rules;
 }
@@ -357,10 +359,11 @@ static void run_one(struct command_context *context, const struct transaction_wa
     }
 }
 
-static bool takes_long(const struct command *command)
+static bool takes_long(const struct command_call *call)
 {
+    const struct command *command = call->command;
     return (command->flags & (COMMAND_READ | COMMAND_LOCAL)) != 0 && (command->flags & COMMAND_FAST) == 0 &&
-           command->first_key == 0;
+           (command->first_key == 0 || command_is_local(command, call->arguments, call->count));
 }
 
 /* What the commands before have done. */
@@ -390,7 +393,7 @@ static void run_limited(struct command_context *context, const struct transactio
 {
     enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 512 * 1024 * 1024 };
     const uint32_t flags = walk->call.command->flags;
-    if (takes_long(walk->call.command)) {
+    if (takes_long(&walk->call)) {
         run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
     } else if ((flags & COMMAND_WRITE) != 0) {
         run_one(context, walk, &done->of_writes);
@@ -409,23 +412,29 @@ static void carry_out(struct command_context *context)
     const size_t begin = out == NULL ? 0 : byte_buffer_size(out);
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
     struct done done = {0};
-    reply_array(context->reply, walk.left);
+    const bool is_limited = context->memory != NULL && !context->keeps_reply &&
+                            context->memory->bytes_max < COMMAND_REPLY_BYTES_MAX;
+    const uint64_t bytes_max = is_limited ? context->memory->bytes_max : COMMAND_REPLY_BYTES_MAX;
+    if (!context->replies_alone) {
+        reply_array(context->reply, walk.left);
+    }
     while (transaction_walk_next(&walk)) {
         run_limited(context, &walk, &done);
         if (context->met_due_key) {
             transaction_end_walk(&walk);
             break;
         }
-        if (out != NULL && context->reply->out != NULL &&
-            byte_buffer_size(out) - begin > COMMAND_REPLY_BYTES_MAX) {
+        if (out != NULL && context->reply->out != NULL && !context->replies_alone &&
+            byte_buffer_size(out) - begin > bytes_max) {
             context->reply->out = NULL; /* the rest is done, and not told */
         }
     }
     if (out != NULL && context->reply->out == NULL) {
         context->reply->out = out;
         out->end = out->start + begin;
-        reply_error(context->reply,
-                    "ERR the transaction was carried out, but its replies have more than 64 MiB");
+        reply_error_format(context->reply,
+                           "ERR the transaction was carried out, but its replies have more than %u MiB%s",
+                           (unsigned)(bytes_max >> 20), is_limited ? " (request-memory)" : "");
     }
 }
 

@@ -5,7 +5,7 @@
  * with, plus one. A register keeps the largest number. From all of them the number of elements is estimated,
  * with a standard error of 0.81 %.
  *
- * A value (docs/on-disk-format.md has no more to say about it than "a string"):
+ * A value (docs/internals/formats.md has no more to say about it than "a string"):
  *   0  "HYLL"
  *   4  encoding: 0 dense, 1 sparse
  *   5  three bytes that are not used

@@ -108,6 +108,14 @@ struct map_value key_read(struct command_context *context, const struct argument
     return key_find_string(context, key, &value) ? value : (struct map_value){.type = MAP_VALUE_STRING};
 }
 
+uint64_t key_draw_for_read(const struct command_context *context)
+{
+    const uint64_t number = context->read_draws != NULL
+                                ? (*context->read_draws)++
+                                : map_work_bytes(context->map) ^ context->clock_ms << 32;
+    return map_hash_key(context->map, (const uint8_t *)&number, sizeof number);
+}
+
 void key_tell_expiry(struct command_context *context, const struct argument *key,
                      const struct map_value *value)
 {

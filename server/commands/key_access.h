@@ -31,6 +31,8 @@ uint64_t key_own_expiry(const struct map_value *value);
 bool key_has_due_fields(const struct command_context *context, const struct map_value *value);
 /* Whether it is there, for a value that map_scan() shows. */
 bool key_is_visible(struct command_context *context, const struct map_value *value);
+/* A random number for a read: it is this node's own affair. */
+uint64_t key_draw_for_read(const struct command_context *context);
 /* For commands that look at many keys: the work counts as the map's (map_work_bytes()). */
 bool key_matches(struct command_context *context, const struct argument *pattern, const uint8_t *key,
                  size_t key_size);

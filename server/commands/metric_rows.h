@@ -133,7 +133,7 @@ METRIC_ROW(LOG_LIMIT, GAUGE, PLAIN, node->log_limit_bytes, "log_limit_bytes",
            "With more in the log, writes that make the data grow are refused")
 METRIC_ROW(LOG_FILE, GAUGE, PLAIN, node->log_file_bytes, "log_file_bytes", "Size of the log's files")
 METRIC_ROW(DATA_BYTES, GAUGE, PLAIN, node->data_bytes, "data_bytes",
-           "Size of the data in its file, as of the last checkpoint")
+           "Size of the stored data, without the empty parts of its pages, as of the last checkpoint")
 METRIC_ROW(DATA_LIMIT, GAUGE, PLAIN, node->data_limit_bytes, "data_limit_bytes",
            "With more data, writes that make it grow are refused")
 METRIC_ROW(MAP_FILE, GAUGE, PLAIN, node->map_file_bytes, "data_file_bytes", "Size of the data's file")

@@ -44,7 +44,8 @@ const char *once_read(struct once *once, const struct argument *arguments, uint3
     return NULL;
 }
 
-const char *once_check_command(const struct command *command)
+const char *once_check_command(const struct command *command, const struct argument *arguments,
+                               uint32_t count)
 {
     /* What a script answers is in the log. */
     const bool walks =
@@ -52,7 +53,7 @@ const char *once_check_command(const struct command *command)
     if (once_is(command)) {
         return "ERR ONCE stands right behind MULTI, without a command, and covers the whole transaction";
     }
-    if ((command->flags & COMMAND_LOCAL) != 0 || walks) {
+    if (command_is_local(command, arguments, count) || walks) {
         return "ERR ONCE cannot keep the answer of this command: it may differ between nodes";
     }
     return NULL;
@@ -79,7 +80,7 @@ const char *command_check_once(const struct command *command, const struct argum
     if ((inner->flags & COMMAND_WRITE) == 0 && !is_script) {
         return "ERR ONCE is for writes and scripts: other commands can be sent again as they are";
     }
-    error = once_check_command(inner);
+    error = once_check_command(inner, arguments + 3, count - 3);
     return error == NULL ? command_validate(inner, arguments + 3, count - 3, buffer, buffer_bytes) : error;
 }
 

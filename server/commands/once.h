@@ -22,7 +22,8 @@ bool once_is(const struct command *command);
 /* NULL, or the error. */
 const char *once_read(struct once *once, const struct argument *arguments, uint32_t count);
 /* NULL, or why this command's answer cannot be kept. */
-const char *once_check_command(const struct command *command);
+const char *once_check_command(const struct command *command, const struct argument *arguments,
+                               uint32_t count);
 
 /* True: there is nothing to carry out, and context->reply has the first answer, or an error. */
 bool once_answer(struct command_context *context, const struct once *once);

@@ -36,14 +36,23 @@ const char *scan_options_read_cursor(struct scan_options *options, const struct 
 }
 
 const char *scan_options_read(struct scan_options *options, const struct argument *arguments, uint32_t count,
-                              bool takes_type)
+                              unsigned takes)
 {
-    for (uint32_t i = 0; i < count; i += 2) {
+    _Static_assert(COMMAND_PATTERN_BYTES_MAX == 1024, "the error says so");
+    const bool is_old = (takes & SCAN_ANSWERS_AS_BEFORE) != 0;
+    for (uint32_t i = 0; i < count; i++) {
         const struct argument *word = &arguments[i];
+        if (!is_old && command_word_is(word, "novalues")) {
+            if ((takes & SCAN_TAKES_NOVALUES) == 0) {
+                return "ERR NOVALUES option can only be used in HSCAN";
+            }
+            options->no_values = true;
+            continue;
+        }
         if (i + 1 == count) {
             return ERROR_SYNTAX;
         }
-        const struct argument *value = &arguments[i + 1];
+        const struct argument *value = &arguments[++i];
         if (command_word_is(word, "count")) {
             int64_t number;
             if (!number_parse_int64(value->bytes, value->size, &number)) {
@@ -55,10 +64,10 @@ const char *scan_options_read(struct scan_options *options, const struct argumen
             options->count = number > SCAN_COUNT_MAX ? SCAN_COUNT_MAX : (size_t)number;
         } else if (command_word_is(word, "match")) {
             if (value->size > COMMAND_PATTERN_BYTES_MAX) {
-                return ERROR_PATTERN_TOO_LONG;
+                return is_old ? "ERR pattern is too long" : ERROR_PATTERN_TOO_LONG;
             }
             options->pattern = value->size == 1 && value->bytes[0] == '*' ? NULL : value;
-        } else if (takes_type && command_word_is(word, "type")) {
+        } else if ((takes & SCAN_TAKES_TYPE) != 0 && command_word_is(word, "type")) {
             options->type = value;
         } else {
             return ERROR_SYNTAX;

@@ -15,7 +15,6 @@
 #include "command_functions.h"
 #include "commands_databases.h"
 #include "map_copy_cost.h"
-#include "map_preload.h"
 #include "transaction_walk.h"
 
 #include <stdlib.h>
@@ -34,6 +33,7 @@ struct sizes {
     struct map *map;
     struct place *places;
     uint32_t count;
+    uint64_t unknown_bytes;           /* of a value that only the disk has */
     uint8_t databases[MAP_DATABASES]; /* which one each was before the transaction: SWAPDB may be in it */
 };
 
@@ -52,14 +52,14 @@ static uint32_t *place_of(const struct sizes *sizes, uint8_t database, const str
     return &sizes->places[i].size;
 }
 
-/* A value that only the disk has counts as a small one. */
 static uint64_t size_of(const struct sizes *sizes, uint8_t database, const struct argument *key)
 {
     uint32_t *place = place_of(sizes, database, key);
     uint64_t present = 0;
     if (*place == 0) {
-        (void)map_record_size(sizes->map, sizes->databases[database], key->bytes, key->size,
-                              !map_is_cold(sizes->map), &present);
+        if (!map_record_size(sizes->map, sizes->databases[database], key->bytes, key->size, &present)) {
+            present = sizes->unknown_bytes;
+        }
         *place = (uint32_t)present + 1;
     }
     return *place - 1;
@@ -115,21 +115,24 @@ static uint32_t count_arguments(const struct argument *arguments, uint32_t count
     return all;
 }
 
-bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count)
+struct work {
+    uint64_t of_writes, of_reads;
+};
+
+static struct work add_up(struct map *map, const struct argument *arguments, uint32_t count, uint32_t all,
+                          uint64_t unknown_bytes)
 {
-    const uint32_t all = map == NULL ? 0 : count_arguments(arguments, count);
-    if (all <= TRANSACTION_SHORT) {
-        return false;
-    }
-    struct sizes sizes = {
-        .map = map, .places = calloc((size_t)all * 2, sizeof *sizes.places), .count = all * 2};
+    struct sizes sizes = {.map = map,
+                          .places = calloc((size_t)all * 2, sizeof *sizes.places),
+                          .count = all * 2,
+                          .unknown_bytes = unknown_bytes};
     if (sizes.places == NULL) {
         abort();
     }
     for (uint32_t i = 0; i < MAP_DATABASES; i++) {
         sizes.databases[i] = (uint8_t)i;
     }
-    uint64_t work = 0;
+    struct work work = {0};
     uint8_t pair[2];
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     while (transaction_walk_next(&walk)) {
@@ -140,11 +143,30 @@ bool transaction_works_too_long(struct map *map, const struct argument *argument
         } else if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
             continue;
         } else if ((walk.call.command->flags & COMMAND_WRITE) != 0) {
-            work += work_of_write(&sizes, &walk.call);
+            work.of_writes += work_of_write(&sizes, &walk.call);
         } else if ((walk.call.command->flags & COMMAND_LOOKS) == 0) {
-            work += work_of_read(&sizes, &walk.call);
+            work.of_reads += work_of_read(&sizes, &walk.call);
         }
     }
     free(sizes.places);
-    return work > TRANSACTION_WORK_BYTES_MAX;
+    return work;
+}
+
+/* A value that only the disk has counts as a small one: nobody is refused on suspicion. */
+bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count)
+{
+    const uint32_t all = map == NULL ? 0 : count_arguments(arguments, count);
+    if (all <= TRANSACTION_SHORT) {
+        return false;
+    }
+    const struct work work = add_up(map, arguments, count, all, 0);
+    return work.of_writes + work.of_reads > TRANSACTION_WORK_BYTES_MAX;
+}
+
+uint64_t transaction_copied_bytes(struct map *map, const struct argument *arguments, uint32_t count)
+{
+    const uint32_t all = count_arguments(arguments, count);
+    const uint64_t large = map_large_values_bytes(map);
+    const uint64_t unknown = large < MAP_VALUE_BYTES_MAX ? large : MAP_VALUE_BYTES_MAX;
+    return all == 0 ? 0 : add_up(map, arguments, count, all, unknown).of_writes;
 }

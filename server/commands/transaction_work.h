@@ -20,5 +20,7 @@ enum {
 
 /* With the values that the map has now. */
 bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count);
+/* The most that its writes copy of values, without the elements of collections. */
+uint64_t transaction_copied_bytes(struct map *map, const struct argument *arguments, uint32_t count);
 
 #endif

@@ -125,6 +125,23 @@ static bool is_due(const struct replica *replica)
            replica->now_ms >= sweep_ms(replica);
 }
 
+bool checkpoint_has(const struct replica *replica, uint64_t index)
+{
+    const struct map *map = replica->map;
+    return map == NULL || map_durable_index(map) >= index ||
+           (map_get_meta(map)->applied_index == 0 && !replica->is_within_entry);
+}
+
+void checkpoint_ask(struct replica *replica, uint64_t index)
+{
+    struct checkpointing *checkpointing = replica->checkpointing;
+    if (checkpoint_has(replica, index)) {
+        checkpointing->saved_ms = replica->now_ms;
+    } else if (checkpointing->urgent_index < index) {
+        checkpointing->urgent_index = index;
+    }
+}
+
 /* ---- how fast ------------------------------------------------------------------------------------ */
 
 static bool is_waited_for(const struct replica *replica)
@@ -203,7 +220,7 @@ static void note_time(struct replica *replica)
     const uint64_t taken_ms = replica->now_ms - checkpointing->begun_ms;
     const uint64_t paused_ms = map_checkpoint_paused_ms(checkpointing->frozen);
     replica->statistics->checkpoints_ms_total += taken_ms;
-    checkpointing->ended_ms = replica->now_ms;
+    checkpointing->ended_ms = checkpointing->saved_ms = replica->now_ms;
     checkpointing->last_took_ms = taken_ms > paused_ms ? taken_ms - paused_ms : 0;
 }
 
@@ -259,7 +276,7 @@ uint64_t checkpoint_deadline_ms(const struct replica *replica)
     if (replica->map_write == NULL && !waits_for_log(replica)) {
         deadline_ms = disk_space_map_check_ms(replica);
     }
-    if (has_work(replica) && replica->checkpointing->frozen == NULL) {
+    if (has_work(replica) && replica->checkpointing->frozen == NULL && !replica->is_within_entry) {
         const uint64_t idle_ms = replica->checkpointing->last_write_ms + replica->options.checkpoint_idle_ms;
         const uint64_t wanted_ms = disk_space_checkpoint_ms(replica);
         deadline_ms = idle_ms < deadline_ms ? idle_ms : deadline_ms;

@@ -20,6 +20,7 @@ struct checkpointing {
     uint64_t last_write_ms; /* when commands were last applied */
     uint64_t begun_ms;      /* when the present checkpoint began */
     uint64_t ended_ms;      /* when the last one ended; 0: there was none */
+    uint64_t saved_ms;      /* the same, or when one was asked for and there was nothing to write */
     uint64_t last_took_ms;  /* the time that the last one took; 0: there was none */
     uint64_t next_entry_us; /* meanwhile no entry is proposed before this time (proposal_pace.c) */
 };
@@ -30,6 +31,9 @@ void checkpoint_tick(struct replica *replica);
 void checkpoint_choose_phase(struct replica *replica); /* at the start */
 /* Called before the commands of an entry are applied. `clock_ms`: the entry's log time. */
 void checkpoint_note_commands(struct replica *replica, uint64_t clock_ms);
+/* SAVE and its like: the map on disk is to have this entry, which is applied or being applied. */
+void checkpoint_ask(struct replica *replica, uint64_t index);
+bool checkpoint_has(const struct replica *replica, uint64_t index);
 /* Called in every turn, and while the replica stops. */
 void checkpoint_set_speed(struct replica *replica);
 void checkpoint_on_done(struct replica *replica, const struct disk_job *job);

@@ -15,8 +15,10 @@
  * A log that takes too much of log-map-size, because a checkpoint hangs, counts as low on space, too. When
  * the data takes too much of data-map-size, growth is refused and checkpoints follow soon.
  *
- * maxmemory is a limit that users choose, with the rules of Redis. Only what a checkpoint has measured counts
- * for it: changes in memory may replace as much as they add. When they might go beyond it, one follows soon.
+ * maxmemory is a limit that users choose, with the rules of Redis. What is stored counts for it, and not the
+ * pages: those stay half empty when keys go. Only what a checkpoint has measured counts: changes in memory
+ * may replace as much as they add. When they might go beyond it, one follows soon. The keys in the map of an
+ * older kvd are counted first, in slices. Until then its pages count.
  *
  * This is the only file that decides whether there is room for a command.
  */
@@ -40,6 +42,8 @@ enum {
     LOG_SHARES_ENOUGH = 10, /* above half: so much may be kept for members that are behind (persist.c) */
     MAP_SHARES = 3,         /* of data-map-size: one is for data */
     LIMIT_SHARES = 64, /* of maxmemory: changes of less than one get no checkpoint of their own below it */
+    COUNT_PAGES = 64,  /* in one slice */
+    COUNT_PAUSE_FACTOR = 8, /* a pause is so many times as long as the slice before it */
 };
 
 /* Each text begins like that of Redis: clients look at the first word. */
@@ -171,7 +175,7 @@ static bool is_map_short(const struct replica *replica)
 bool disk_space_is_over_maxmemory(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;
-    return limit != 0 && replica->map != NULL && find_usage(replica)->used_bytes > limit;
+    return limit != 0 && replica->map != NULL && find_usage(replica)->stored_bytes > limit;
 }
 
 /* The next checkpoint may find the data on the other side of it. */
@@ -182,8 +186,8 @@ static bool may_cross_maxmemory(const struct replica *replica)
         return false;
     }
     const struct map_usage *usage = find_usage(replica);
-    return usage->used_bytes > limit || (usage->used_bytes + 2 * usage->buffer_bytes > limit &&
-                                         usage->buffer_bytes > limit / LIMIT_SHARES);
+    return usage->stored_bytes > limit || (usage->stored_bytes + 2 * usage->buffer_bytes > limit &&
+                                           usage->buffer_bytes > limit / LIMIT_SHARES);
 }
 
 static void tell_of_maxmemory(struct replica *replica)
@@ -193,7 +197,7 @@ static void tell_of_maxmemory(struct replica *replica)
         replica->disk_space->was_over_maxmemory = is_over;
         replica_log(replica, is_over ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO,
                     is_over ? "over-maxmemory" : "over-maxmemory-ended", "data_bytes=%llu maxmemory=%llu",
-                    (unsigned long long)find_usage(replica)->used_bytes,
+                    (unsigned long long)find_usage(replica)->stored_bytes,
                     (unsigned long long)replica->options.data_bytes_max);
     }
 }
@@ -204,8 +208,11 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     struct log_store_usage log;
     map_get_usage(replica->map, &map);
     log_store_get_usage(replica->options.log, &log);
-    view->data_bytes = map.used_bytes;
-    view->data_limit_bytes = map.map_bytes / MAP_SHARES;
+    /* What is empty on the pages takes room in the file, too. */
+    const uint64_t share = map.map_bytes / MAP_SHARES;
+    const uint64_t empty = map.used_bytes > map.stored_bytes ? map.used_bytes - map.stored_bytes : 0;
+    view->data_bytes = map.stored_bytes;
+    view->data_limit_bytes = share > empty ? share - empty : 1;
     if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes) {
         view->data_limit_bytes = replica->options.data_bytes_max;
     }
@@ -240,6 +247,9 @@ static bool has_majority_room(const struct replica *replica)
 /* Asked by the leader, and by other nodes before they send it a command. */
 const char *disk_space_refuses_growth(const struct replica *replica)
 {
+    if (replica->map == NULL) {
+        return NULL;
+    }
     if (is_map_short(replica)) {
         return MAP_ERROR;
     }
@@ -306,6 +316,41 @@ void disk_space_on_map_job_done(struct replica *replica, const struct disk_job *
     disk_space_note_map(replica, job);
 }
 
+static uint64_t count_due_ms(const struct replica *replica)
+{
+    const struct disk_space *space = replica->disk_space;
+    return space->is_counting || map_is_counted(replica->map) || snapshot_is_taking_over(replica)
+               ? UINT64_MAX
+               : space->count_ms;
+}
+
+static void maybe_count(struct replica *replica)
+{
+    if (replica->now_ms < count_due_ms(replica)) {
+        return;
+    }
+    struct disk_job *job = disk_job_create(DISK_JOB_MAP_COUNT, replica->options.log);
+    job->map = replica->map;
+    job->room.pages = COUNT_PAGES;
+    replica->disk_space->is_counting = true;
+    replica->disk_space->count_ms = replica->now_ms;
+    replica_submit(replica, job);
+}
+
+/* The disk is left to others between two slices, unless writes wait for the count. */
+void disk_space_on_counted(struct replica *replica, const struct disk_job *job)
+{
+    struct disk_space *space = replica->disk_space;
+    const uint64_t took_ms = replica->now_ms - space->count_ms;
+    space->is_counting = false;
+    space->usage_mark = 0;
+    space->count_ms =
+        replica->now_ms + (disk_space_is_over_maxmemory(replica) ? 0 : 1 + took_ms * COUNT_PAUSE_FACTOR);
+    if (job->status != STORAGE_OK) {
+        replica_stop_for_storage(replica, job->status, job->error.text);
+    }
+}
+
 void disk_space_note_checkpoint(struct replica *replica, bool written)
 {
     if (!written && !replica->disk_space->checkpoint_is_full) {
@@ -348,6 +393,7 @@ void disk_space_tick(struct replica *replica)
     tell_of_maxmemory(replica);
     maybe_hand_over(replica);
     maybe_reserve_for_map(replica);
+    maybe_count(replica);
 }
 
 uint64_t disk_space_log_check_ms(const struct replica *replica)
@@ -379,7 +425,7 @@ uint64_t disk_space_checkpoint_ms(const struct replica *replica)
 
 uint64_t disk_space_deadline_ms(const struct replica *replica)
 {
-    return replica->is_low_on_space && replica_leads(replica) && has_majority_room(replica)
-               ? replica->disk_space->hand_over_ms
-               : UINT64_MAX;
+    const uint64_t count_ms = count_due_ms(replica), hand_over_ms = replica->disk_space->hand_over_ms;
+    const bool hands_over = replica->is_low_on_space && replica_leads(replica) && has_majority_room(replica);
+    return hands_over && hand_over_ms < count_ms ? hand_over_ms : count_ms;
 }

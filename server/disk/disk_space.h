@@ -21,6 +21,8 @@ struct disk_space {
     bool checkpoint_is_full;             /* the last checkpoint found no room */
     uint64_t checkpoint_ms; /* while low: no checkpoint before this, so that not each deletion gets its own */
     struct map_room room_asked; /* the map's file was extended for this much */
+    bool is_counting;           /* a slice of the map is being counted ... */
+    uint64_t count_ms;          /* ... since then; else when the next one is due */
     uint64_t hand_over_ms;      /* no attempt to hand over before this */
 };
 
@@ -42,6 +44,7 @@ void disk_space_on_map_replaced(struct replica *replica);
 void disk_space_note_log(struct replica *replica, const struct disk_job *job);
 void disk_space_note_map(struct replica *replica, const struct disk_job *job);
 void disk_space_on_map_job_done(struct replica *replica, const struct disk_job *job);
+void disk_space_on_counted(struct replica *replica, const struct disk_job *job);
 /* `written`: false if the checkpoint found no room. */
 void disk_space_note_checkpoint(struct replica *replica, bool written);
 void disk_space_tick(struct replica *replica);

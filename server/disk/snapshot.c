@@ -18,6 +18,7 @@
 #include "map_readers.h"
 #include "membership.h"
 #include "notifications.h"
+#include "page_reads.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -239,7 +240,7 @@ void snapshot_tick(struct replica *replica, bool is_log_idle)
 {
     struct snapshots *snapshots = replica->snapshots;
     if (snapshots->state != SNAPSHOT_LOADED || !is_log_idle || replica->jobs_out > 0 ||
-        replica->is_within_entry) {
+        replica->is_within_entry || replica->page_reads->locks_count > 0) {
         return;
     }
     if (!raft_install_snapshot(replica->raft, snapshots->upto, snapshots->membership)) {

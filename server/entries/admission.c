@@ -54,7 +54,7 @@ const char *admission_refuses(const struct replica *replica, const struct comman
     if (refusal != NULL || !transaction_is(call->command)) {
         return refusal;
     }
-    if (copy_weight_of_command(replica, call) > COMMAND_SOURCES_BYTES_MAX) {
+    if (copy_weight_is_too_much(replica, call)) {
         return "ERR the transaction changes too many large values: 64 MiB of them are possible";
     }
     return transaction_works_too_long(replica->map, call->arguments, call->count) ? ERROR_TRANSACTION_WORK

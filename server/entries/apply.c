@@ -15,16 +15,22 @@
 #include "notifications.h"
 #include "replica_state.h"
 #include "report.h"
+#include "request_memory.h"
 #include "rules.h"
 #include "statistics.h"
 #include "transaction_walk.h"
+#include "versions.h"
 
 #include <endian.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { PREFETCH_STEP = 8 };
+enum {
+    PREFETCH_STEP = 8,
+    PRELOAD_ROUNDS = 2, /* mostly only leaves are missing, and then the pages of large values */
+    REPLY_KEEP_BYTES = 64 * 1024,
+};
 
 /* ---- one entry ----------------------------------------------------------------------------------- */
 
@@ -44,23 +50,61 @@ static uint64_t find_work_end(const struct replica *replica)
            (is_awaited && work > APPLY_WORK_PER_ANSWERS ? APPLY_WORK_PER_ANSWERS : work);
 }
 
+static bool takes_turns_alone(const struct replica *replica, const struct command_call *call)
+{
+    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
+    return (uint64_t)call->count * STEP_WORK_MAX > turn_work(replica) ||
+           ((call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2);
+}
+
+static bool has_long_step(const struct replica *replica, const struct command_call *transaction)
+{
+    bool has_one = false;
+    struct transaction_walk walk = transaction_begin_walk(transaction->arguments, transaction->count);
+    while (transaction_walk_next(&walk)) {
+        const uint32_t kind = walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST);
+        has_one = has_one || kind == COMMAND_COLLECTION || takes_turns_alone(replica, &walk.call);
+    }
+    return has_one;
+}
+
+/* What a script did may be hundreds of thousands of commands, which take effect as one. One command may
+ * change as many elements. */
+static bool takes_turns(const struct replica *replica, const struct command_call *call)
+{
+    return takes_turns_alone(replica, call) ||
+           (transaction_is(call->command) && has_long_step(replica, call));
+}
+
+static bool has_time(const struct replica *replica)
+{
+    return map_work_bytes(replica->map) < replica->application->work_end;
+}
+
 static void maybe_pause(void *context)
 {
     const struct replica *replica = context;
-    const struct application *application = replica->application;
-    if (map_work_bytes(replica->map) >= application->step.work_end) {
-        fiber_pause(application->step.fiber);
+    if (!has_time(replica)) {
+        page_wait_pause(&replica->application->wait);
     }
 }
 
-/* `kept`: the reply, if it is not with the client yet. */
-static void end_request(struct replica *replica, struct requester requester, const struct command_call *call,
-                        const struct byte_buffer *kept, bool runs_again)
+/* Few commands may be much work, too: each may make or copy a large value. */
+static void maybe_pause_late(void *context)
 {
-    struct byte_buffer *out =
-        kept == NULL ? NULL : replica->requesters->begin_answer(replica, requester).reply.out;
+    const struct replica *replica = context;
+    const uint64_t done = map_work_bytes(replica->map), end = replica->application->work_end;
+    if (done > end && done - end > APPLY_WORK_PER_TURN) {
+        page_wait_pause(&replica->application->wait);
+    }
+}
+
+/* `out`: where its reply belongs. */
+static void end_request(struct replica *replica, struct requester requester, const struct command_call *call,
+                        struct byte_buffer *out, bool runs_again)
+{
     if (out != NULL) {
-        byte_buffer_append(out, byte_buffer_front(kept), byte_buffer_size(kept));
+        byte_buffer_move(out, &replica->application->reply);
     }
     if (runs_again) {
         replica->requesters->give_back(replica, requester, NULL);
@@ -72,22 +116,43 @@ static void end_request(struct replica *replica, struct requester requester, con
     replica->requesters->end_answer(replica, requester);
 }
 
+/* After a wait for the disk the turn's work ends with this command. So reads get their turn between two. */
+static void run_on_map(struct replica *replica, struct command_context *context,
+                       const struct client_info *info, bool is_counted)
+{
+    struct application *application = replica->application;
+    const uint32_t waits_count = application->wait.waiter.waits_count;
+    application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
+    replica->is_within_command = true;
+    (void)map_set_waiter(replica->map, &application->wait.waiter);
+    if (is_counted) {
+        statistics_run(replica, context, info);
+    } else {
+        command_run(context);
+    }
+    (void)map_set_waiter(replica->map, NULL);
+    replica->is_within_command = false;
+    if (application->wait.waiter.waits_count != waits_count) {
+        application->work_end = 0;
+    }
+}
+
 /* `number`: the command's place in the entry; 0 for a read. */
 static void run_command(struct replica *replica, const struct command_call *call, struct requester requester,
                         uint32_t number)
 {
-    const struct application *application = replica->application;
+    struct application *application = replica->application;
     struct answer answer = {.reply = {.protocol = 2}};
     if (requester.client != NULL) {
         answer = replica->requesters->begin_answer(replica, requester);
     }
-    /* Where a reply belongs may be elsewhere after a pause. */
-    struct byte_buffer kept = {0};
-    const bool may_pause = application->step.is_long;
+    struct byte_buffer *out = answer.reply.out;
+    const uint64_t parts_count = application->parts_count;
     const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
-    if (is_pop || (may_pause && answer.reply.out != NULL)) {
-        answer.reply.out = &kept;
-    }
+    answer.reply.out = is_pop || out != NULL ? &application->reply : NULL;
+    struct request_memory memory;
+    request_memory_init(&memory, replica_request_bytes_max(replica), 0);
+    memory.is_in_log = true;
     struct command_context context = {
         .command = call->command,
         .arguments = call->arguments,
@@ -98,6 +163,7 @@ static void run_command(struct replica *replica, const struct command_call *call
         .log_time_ms = application->log_time_ms,
         .clock_ms = application->log_time_ms,
         .version = {.index = application->entry.id.index, .command = number},
+        .draws = &application->draws,
         .events = replica->notifications->heard,
         .watched = answer.watched,
         .selection = answer.selection,
@@ -105,29 +171,37 @@ static void run_command(struct replica *replica, const struct command_call *call
         .sent = answer.sent,
         .subcommand = answer.subcommand,
         .capitals = answer.capitals,
+        .memory = &memory,
+        .replies_alone = answer.replies_alone,
         .has_changed_users = answer.has_changed_users,
         .session = answer.session,
         .encodings = replica->options.encodings,
-        .maybe_pause = may_pause ? maybe_pause : NULL,
+        .maybe_pause = takes_turns(replica, call)                 ? maybe_pause
+                       : transaction_is(call->command) && !is_pop ? maybe_pause_late
+                                                                  : NULL,
         .pause_context = replica,
     };
-    /* A script was counted when it ran. Of a pop, the command inside counts; and ONCE, where it is
-     * answered. */
-    if ((application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
-        (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1))) {
-        command_run(&context);
-    } else {
-        statistics_run(replica, &context, answer.info);
-    }
+    /* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE,
+     * where it is answered. */
+    const bool was_counted =
+        answer.replies_alone ||
+        (application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
+        (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1));
+    run_on_map(replica, &context, answer.info, !was_counted);
     if (replica->has_blocked_clients) {
         replica->requesters->note_write(replica, call);
     }
     if (is_pop) {
-        replica->requesters->end_pop(replica, requester, call, context.blocks ? NULL : &kept);
+        const bool has_reply = !context.blocks && !application->wait.gives_up;
+        replica->requesters->end_pop(replica, requester, call, has_reply ? &application->reply : NULL);
     } else if (requester.client != NULL) {
-        end_request(replica, requester, call, may_pause ? &kept : NULL, context.runs_again);
+        if (application->parts_count != parts_count) { /* after a pause it may belong elsewhere */
+            out = replica->requesters->begin_answer(replica, requester).reply.out;
+        }
+        end_request(replica, requester, call, out, context.runs_again);
     }
-    byte_buffer_deinit(&kept);
+    byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
+    byte_buffer_trim(&application->reply, REPLY_KEEP_BYTES);
 }
 
 /* A read that this node runs at a place of the entry. Valid until the next call. */
@@ -152,28 +226,25 @@ static void run_read(struct replica *replica, struct requester requester, const 
     run_command(replica, &call, requester, 0);
 }
 
-/* Before every 16th command or riding read: preloads it and those behind it. */
+/* While data is cold, the pages of the next commands are read together. */
 static void maybe_preload(struct replica *replica)
 {
     struct application *application = replica->application;
     const struct entry_commands *commands = &application->commands;
-    const uint32_t waiters_count = application->batch == NULL ? 0 : application->batch->waiters_count;
-    uint32_t waiter = application->next_waiter, number = application->next_command;
-    struct map_preload preload;
-    if ((waiters_count > 0 ? waiter : number) % COMMAND_PRELOAD_STEP != 0 ||
-        !map_preload_begin(&preload, replica->map)) {
+    const uint32_t first = application->next_command;
+    if (first % COMMAND_PRELOAD_STEP != 0 || !map_is_cold(replica->map)) {
         return;
     }
-    for (uint32_t i = 0; i < COMMAND_PRELOAD_STEP; i++, waiter++) {
-        if (waiter < waiters_count && application->batch->waiters[waiter].is_read) {
-            const struct command_call call = decode_read(application, riding_read(application, waiter));
-            command_preload(&preload, &call);
-        } else if (number < commands->count) {
-            const struct command_call call = entry_commands_call(commands, number++);
-            command_preload(&preload, &call);
+    (void)map_set_waiter(replica->map, &application->wait.waiter);
+    bool has_waited = true;
+    for (int round = 0; round < PRELOAD_ROUNDS && has_waited; round++) {
+        for (uint32_t i = first; i < commands->count && i < first + COMMAND_PRELOAD_STEP; i++) {
+            const struct command_call call = entry_commands_call(commands, i);
+            (void)command_preload(replica->map, &call);
         }
+        has_waited = map_await_pages(replica->map);
     }
-    map_preload_end(&preload);
+    (void)map_set_waiter(replica->map, NULL);
 }
 
 /* Takes the client that waits at the next place of the entry. It gets its answer now. */
@@ -187,16 +258,15 @@ static struct requester take_requester(struct application *application)
 
 /* Runs the reads that stand before the next command. False: the turn's work is used up before all have
  * run. */
-static bool run_riding_reads(struct replica *replica, uint64_t work_end)
+static bool run_riding_reads(struct replica *replica)
 {
     struct application *application = replica->application;
     const struct batch *batch = application->batch;
     while (batch != NULL && application->next_waiter < batch->waiters_count &&
            batch->waiters[application->next_waiter].is_read) {
-        if (map_work_bytes(replica->map) >= work_end) {
+        if (!has_time(replica)) {
             return false;
         }
-        maybe_preload(replica);
         const uint32_t waiter = application->next_waiter;
         const struct requester requester = take_requester(application);
         if (requester.client != NULL) {
@@ -256,6 +326,7 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     }
     const uint64_t log_time_ms = log_time_of(replica, header);
     checkpoint_note_commands(replica, log_time_ms);
+    application->draws = versions_begin_draws(replica, header->rules_version);
     map_begin_entry(replica->map, entry->id.index, entry->id.term, log_time_ms);
     raise_rules(replica, entry, header->rules_version);
     notifications_begin_entry(replica, entry->id);
@@ -302,58 +373,6 @@ static void note_origin(struct replica *replica, const struct argument *argument
     }
 }
 
-static void run_step(void *context)
-{
-    struct replica *replica = context;
-    const struct application *application = replica->application;
-    run_command(replica, &application->step.call, application->step.requester, application->step.number);
-}
-
-static bool takes_turns_alone(const struct replica *replica, const struct command_call *call)
-{
-    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
-    return (uint64_t)call->count * STEP_WORK_MAX > turn_work(replica) ||
-           ((call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2);
-}
-
-static bool has_long_step(const struct replica *replica, const struct command_call *transaction)
-{
-    bool has_one = false;
-    struct transaction_walk walk = transaction_begin_walk(transaction->arguments, transaction->count);
-    while (transaction_walk_next(&walk)) {
-        const uint32_t kind = walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST);
-        has_one = has_one || kind == COMMAND_COLLECTION || takes_turns_alone(replica, &walk.call);
-    }
-    return has_one;
-}
-
-/* What a script did may be hundreds of thousands of commands, which take effect as one. One command may
- * change as many elements. */
-static bool takes_turns(const struct replica *replica, const struct command_call *call)
-{
-    return takes_turns_alone(replica, call) ||
-           (transaction_is(call->command) && has_long_step(replica, call));
-}
-
-static void run_write(struct replica *replica, const struct command_call *call, struct requester requester,
-                      uint32_t number)
-{
-    struct application *application = replica->application;
-    application->step.call = *call;
-    application->step.requester = requester;
-    application->step.number = number;
-    if (!takes_turns(replica, call)) {
-        run_step(replica);
-        return;
-    }
-    if (application->step.fiber == NULL) {
-        application->step.fiber = fiber_create();
-    }
-    application->step.is_long = true;
-    replica->is_within_command = !fiber_begin(application->step.fiber, run_step, replica);
-    application->step.is_long = false;
-}
-
 static void apply_next_command(struct replica *replica)
 {
     struct application *application = replica->application;
@@ -377,7 +396,7 @@ static void apply_next_command(struct replica *replica)
     }
     application->next_command++;
     if (!own.is_read) {
-        run_write(replica, &call, requester, number);
+        run_command(replica, &call, requester, number);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);
     }
@@ -396,6 +415,11 @@ static void end_commands(struct replica *replica)
     raft_payload_unref(application->entry.payload);
     replica->is_within_entry = false;
     replica->checkpointing->last_write_ms = replica->now_ms;
+    if (replica->wakes_between_entries) {
+        replica->wakes_between_entries = false;
+        replica->application->work_end = 0;
+        replica_wake(replica, WAKE_ORDER);
+    }
     if (replica->has_blocked_clients) {
         replica->requesters->end_entry(replica);
     }
@@ -411,27 +435,23 @@ static void note_applied(struct replica *replica)
 }
 
 /* False: the turn's work is used up before all have left. */
-static bool send_events(struct replica *replica, uint64_t work_end)
+static bool send_events(struct replica *replica)
 {
-    return !key_events_wait(&replica->notifications->events) || notifications_send(replica, work_end);
+    return !key_events_wait(&replica->notifications->events) ||
+           notifications_send(replica, replica->application->work_end);
 }
 
 /* True: the whole entry is applied. False: it goes on in the next turn. */
-static bool continue_entry(struct replica *replica, uint64_t work_end)
+static bool continue_entry(struct replica *replica)
 {
     struct application *application = replica->application;
-    application->step.work_end = work_end;
-    if (replica->is_within_command) {
-        replica->is_within_command = !fiber_go_on(application->step.fiber);
-    }
-    while (!replica->is_within_command && send_events(replica, work_end) &&
-           run_riding_reads(replica, work_end)) {
+    while (!application->wait.gives_up && send_events(replica) && run_riding_reads(replica)) {
         if (application->next_command == application->commands.count) {
             end_commands(replica);
             note_applied(replica);
             return true;
         }
-        if (map_work_bytes(replica->map) >= work_end) {
+        if (!has_time(replica)) {
             return false;
         }
         maybe_preload(replica);
@@ -481,12 +501,11 @@ bool apply_is_due(const struct replica *replica)
     return raft_get_commit(replica->raft) > map_get_meta(replica->map)->applied_index;
 }
 
-bool apply_committed(struct replica *replica)
+static void apply_entries(void *context)
 {
-    const uint64_t work_end = find_work_end(replica);
+    struct replica *replica = context;
     uint64_t bytes = 0;
     uint32_t entries = 0;
-    replica->application->is_left = false;
     while (!replica->stopping) {
         const struct raft_entry *entry;
         if (!replica->is_within_entry) {
@@ -507,24 +526,52 @@ bool apply_committed(struct replica *replica)
                 break;
             }
         }
-        if (replica->is_within_entry && !continue_entry(replica, work_end)) {
+        if (replica->is_within_entry && !continue_entry(replica)) {
             replica->application->is_left = true;
             break;
         }
         entries++;
+        replica->application->has_applied = true;
     }
-    return entries > 0;
+}
+
+bool apply_committed(struct replica *replica)
+{
+    struct application *application = replica->application;
+    struct page_wait *wait = &application->wait;
+    application->is_left = application->has_applied = false;
+    if (!apply_is_due(replica) || !page_wait_is_over(replica, wait) ||
+        replica->page_reads->locks_count > (wait->locks_map ? 1 : 0)) {
+        return false;
+    }
+    if (application->fiber == NULL) {
+        application->fiber = fiber_create();
+        page_wait_init(replica, wait, application->fiber);
+    }
+    application->work_end = find_work_end(replica);
+    application->parts_count++;
+    application->is_paused = application->is_paused
+                                 ? !fiber_go_on(application->fiber)
+                                 : !fiber_begin(application->fiber, apply_entries, replica);
+    if (application->is_paused) {
+        application->is_left = page_wait_is_over(replica, wait);
+    }
+    return application->has_applied;
 }
 
 /* Clients that wait for the rest of a half applied entry get no answer. */
 void apply_destroy(struct replica *replica)
 {
     struct application *application = replica->application;
-    if (replica->is_within_command) { /* the rest of it is done in memory, where nobody will see it */
-        application->step.work_end = UINT64_MAX;
-        replica->is_within_command = !fiber_go_on(application->step.fiber);
+    application->wait.gives_up = true; /* the command comes to some end in memory, where nobody will see it */
+    if (application->is_paused) {
+        application->work_end = UINT64_MAX;
+        application->parts_count++;
+        (void)fiber_go_on(application->fiber);
     }
-    fiber_destroy(application->step.fiber);
+    fiber_destroy(application->fiber);
+    page_wait_deinit(replica, &application->wait);
+    byte_buffer_deinit(&application->reply);
     if (replica->is_within_entry) {
         replica->is_within_entry = false;
         raft_payload_unref(application->entry.payload);

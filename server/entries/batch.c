@@ -105,7 +105,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->waiters_count = 0;
     batch->commands_count = batch->clients_writes = 0;
     batch->weight = batch->clients_bytes = 0;
-    batch->rules_needed = 0;
+    batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;
     batch->changes_users = batch->may_fill = false;
@@ -174,8 +174,7 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0;
     copy_weight_note_command(replica, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
-    const uint32_t rules = versions_needed(replica, call);
-    batch->rules_needed = rules > batch->rules_needed ? rules : batch->rules_needed;
+    versions_note_command(replica, &batch->rules, call);
     add_waiter(replica, batch, (struct waiter){.requester = requester, .offset = offset});
 }
 
@@ -235,7 +234,7 @@ bool batch_has_scripts(const struct replica *replica)
 }
 
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,
-                      const struct command_call *call, uint64_t clock_ms)
+                      const struct command_call *call, uint64_t clock_ms, bool has_old_draws)
 {
     struct batch_list *list = &replica->batches->unsealed;
     if (!batch_has_scripts(replica)) {
@@ -249,6 +248,7 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
     if (origin.process_id != 0) {
         begin_origin(replica, list->first, origin.process_id, origin.number);
     }
+    list->first->rules.has_old_draws |= has_old_draws;
     add_command(replica, list->first, requester, call, copy_weight_of_command(replica, call));
     if (origin.process_id != 0) {
         add_to_origin(list->first);
@@ -365,8 +365,8 @@ void batch_seal(struct replica *replica)
            (replica->map == NULL || !map_is_full(replica->map))) {
         struct batch *batch = replica->batches->unsealed.first;
         const bool had_room = batch_has_room(replica);
-        const uint32_t rules = versions_of_entry(replica, batch->rules_needed);
-        if (rules < batch->rules_needed) { /* a member has left since: begin_write() looks again */
+        const uint32_t rules = versions_of_entry(replica, &batch->rules);
+        if (rules == 0) { /* members have come or gone since: begin_write() looks again */
             if (has_forwarded(&replica->batches->unsealed)) {
                 (void)raft_transfer_leadership(replica->raft, RAFT_NODE_NONE); /* whose term gets them anew */
             }

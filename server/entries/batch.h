@@ -6,6 +6,7 @@
 #include "command_call.h"
 #include "raft.h"
 #include "requester.h"
+#include "versions.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -34,10 +35,10 @@ struct batch {
         uint64_t process_id, next;
         uint32_t count_at, end; /* 0: there is none */
     } origin;
-    uint64_t script_clock_ms;        /* it holds what scripts wrote, who saw this log time; 0: it does not */
-    bool changes_users;              /* one of these did: see users_mark.h */
-    bool may_fill;                   /* a key for which clients of other nodes wait */
-    uint32_t rules_needed;           /* by its commands, see versions.c */
+    uint64_t script_clock_ms; /* it holds what scripts wrote, who saw this log time; 0: it does not */
+    bool changes_users;       /* one of these did: see users_mark.h */
+    bool may_fill;            /* a key for which clients of other nodes wait */
+    struct entry_rules rules;
     struct byte_buffer large_values; /* that it brings: what copy_weight.c has counted of them */
     uint32_t clients_writes;         /* of its commands: not the purge, which nobody waits for */
     struct raft_entry_id id;         /* once proposed */
@@ -71,7 +72,7 @@ void batch_add_forwarded(struct replica *replica, uint64_t process_id, uint64_t 
                          const struct command_call *call);
 /* What a script wrote, at this log time: part of the next entry. `origin`: for another node, or {0, 0}. */
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,
-                      const struct command_call *call, uint64_t clock_ms);
+                      const struct command_call *call, uint64_t clock_ms, bool has_old_draws);
 /* ... which has not left yet. */
 bool batch_has_scripts(const struct replica *replica);
 /* What was added last changes users. */

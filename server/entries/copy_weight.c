@@ -18,7 +18,6 @@
 #include "replica_state.h"
 
 #include "map_copy_cost.h"
-#include "map_preload.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
 
@@ -87,30 +86,32 @@ static uint64_t largest_on_its_way(const struct replica *replica, const struct a
     return UINT64_C(1) << n;
 }
 
-static uint64_t present_size(const struct replica *replica, uint8_t database, const struct argument *key)
+/* `unknown`: here and below, the size of a value that only the disk has. */
+static uint64_t present_size(const struct replica *replica, uint8_t database, const struct argument *key,
+                             uint64_t unknown)
 {
     uint64_t bytes = 0;
-    if (replica->map != NULL &&
-        !map_value_size(replica->map, database, key->bytes, key->size, !map_is_cold(replica->map), &bytes)) {
-        return UNKNOWN_VALUE_BYTES;
+    if (replica->map != NULL && !map_value_size(replica->map, database, key->bytes, key->size, &bytes)) {
+        return unknown;
     }
     return bytes;
 }
 
 /* The largest value that one of the keys has, or may have by then. */
-static uint64_t largest_of_keys(const struct replica *replica, const struct command_call *call)
+static uint64_t largest_of_keys(const struct replica *replica, const struct command_call *call,
+                                uint64_t unknown)
 {
     uint64_t largest = 0;
     for (uint32_t i = 0; (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
         const uint64_t coming = largest_on_its_way(replica, &call->arguments[i]);
-        const uint64_t present = present_size(replica, call->database, &call->arguments[i]);
+        const uint64_t present = present_size(replica, call->database, &call->arguments[i], unknown);
         const uint64_t bytes = present > coming ? present : coming;
         largest = bytes > largest ? bytes : largest;
     }
     return largest;
 }
 
-static uint64_t weigh_one(const struct replica *replica, const struct command_call *call)
+static uint64_t weigh_one(const struct replica *replica, const struct command_call *call, uint64_t unknown)
 {
     const struct command *command = call->command;
     const bool is_write = (command->flags & COMMAND_WRITE) != 0; /* a transaction has reads, too */
@@ -118,7 +119,7 @@ static uint64_t weigh_one(const struct replica *replica, const struct command_ca
         return 0;
     }
     if ((command->flags & COMMAND_COPIES) != 0) {
-        return largest_of_keys(replica, call);
+        return largest_of_keys(replica, call, unknown);
     }
     if ((command->flags & COMMAND_COLLECTION) != 0) {
         return (uint64_t)(call->count - 2) * ARGUMENT_OF_COLLECTION_BYTES;
@@ -127,28 +128,26 @@ static uint64_t weigh_one(const struct replica *replica, const struct command_ca
     uint64_t largest = largest_on_its_way(replica, key), bytes;
     if (command->value_bytes != NULL) {
         bytes = command->value_bytes(call->arguments, call->count);
-        largest = bytes > largest && bytes > present_size(replica, call->database, key) ? bytes : largest;
+        largest =
+            bytes > largest && bytes > present_size(replica, call->database, key, unknown) ? bytes : largest;
     }
     if (replica->map == NULL || map_large_values_bytes(replica->map) <= WEIGHT_OF_ENTRY_MAX) {
         return largest;
     }
-    if (!map_copy_cost(replica->map, call->database, key->bytes, key->size, !map_is_cold(replica->map),
-                       &bytes)) {
-        bytes = UNKNOWN_VALUE_BYTES;
+    if (!map_copy_cost(replica->map, call->database, key->bytes, key->size, &bytes)) {
+        bytes = unknown;
     }
     return bytes > largest ? bytes : largest;
 }
 
 /* A transaction weighs what its writes do to large values. It may have many commands for small ones. */
-uint64_t copy_weight_of_command(const struct replica *replica, const struct command_call *call)
+static uint64_t weigh_transaction(const struct replica *replica, const struct command_call *call,
+                                  uint64_t unknown)
 {
-    if (!transaction_is(call->command)) {
-        return weigh_one(replica, call);
-    }
     uint64_t weight = 0, of_collections = 0;
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     while (transaction_walk_next(&walk)) {
-        const uint64_t of_one = weigh_one(replica, &walk.call);
+        const uint64_t of_one = weigh_one(replica, &walk.call, unknown);
         if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
             of_collections += of_one;
         } else if (of_one > SMALL_VALUE_BYTES) {
@@ -160,6 +159,17 @@ uint64_t copy_weight_of_command(const struct replica *replica, const struct comm
     return weight > of_collections ? weight : of_collections;
 }
 
+uint64_t copy_weight_of_command(const struct replica *replica, const struct command_call *call)
+{
+    return transaction_is(call->command) ? weigh_transaction(replica, call, UNKNOWN_VALUE_BYTES)
+                                         : weigh_one(replica, call, UNKNOWN_VALUE_BYTES);
+}
+
+bool copy_weight_is_too_much(const struct replica *replica, const struct command_call *transaction)
+{
+    return weigh_transaction(replica, transaction, 0) > COMMAND_SOURCES_BYTES_MAX;
+}
+
 void copy_weight_note_command(struct replica *replica, struct byte_buffer *counted,
                               const struct command_call *call, uint64_t weight)
 {
@@ -169,7 +179,7 @@ void copy_weight_note_command(struct replica *replica, struct byte_buffer *count
     }
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     while (transaction_walk_next(&walk)) {
-        const uint64_t of_one = weigh_one(replica, &walk.call);
+        const uint64_t of_one = weigh_one(replica, &walk.call, UNKNOWN_VALUE_BYTES);
         note_one(replica, counted, &walk.call, of_one);
     }
 }

@@ -22,6 +22,8 @@ struct large_values {
 };
 
 uint64_t copy_weight_of_command(const struct replica *replica, const struct command_call *call);
+/* Values that only the disk has do not count here: nobody is refused on suspicion. */
+bool copy_weight_is_too_much(const struct replica *replica, const struct command_call *transaction);
 /* What the command, of this weight, brings is on its way to the map from now on; `counted` remembers it. */
 void copy_weight_note_command(struct replica *replica, struct byte_buffer *counted,
                               const struct command_call *call, uint64_t weight);

@@ -8,6 +8,7 @@
 
 #include "batch.h"
 #include "clocks.h"
+#include "page_reads.h"
 #include "replica_state.h"
 
 #include <endian.h>
@@ -29,11 +30,32 @@ void leader_commands_set_clock(struct replica *replica)
     }
 }
 
+/* False also if the disk has to be read first: then the replica has another turn when that is done. */
+static bool find_next_expiry(const struct replica *replica, struct page_waiter *waiter, uint64_t *expiry_ms,
+                             bool *is_by_wall_clock)
+{
+    if (!replica_leads(replica) || replica->batches->purge_in_flight) {
+        return false;
+    }
+    (void)map_set_waiter(replica->map, waiter);
+    const bool is_found = map_next_expiry(replica->map, expiry_ms);
+    if (is_by_wall_clock != NULL) {
+        *is_by_wall_clock = is_found && map_has_wall_clock_expiry(replica->map);
+    }
+    (void)map_set_waiter(replica->map, NULL);
+    return is_found;
+}
+
 void leader_commands_purge(struct replica *replica)
 {
+    struct page_wait *wait = &replica->page_reads->of_expiry;
     uint64_t expiry_ms;
-    if (!replica_leads(replica) || replica->batches->purge_in_flight ||
-        !map_next_expiry(replica->map, &expiry_ms)) {
+    if (!page_wait_is_over(replica, wait)) {
+        return;
+    }
+    wait->waiter = (struct page_waiter){.bytes_max = PAGE_WAIT_BYTES};
+    if (!find_next_expiry(replica, &wait->waiter, &expiry_ms, NULL)) {
+        page_wait_begin(replica, wait);
         return;
     }
     const uint64_t clock_ms = clocks_stamp_ms(replica);
@@ -45,16 +67,20 @@ void leader_commands_purge(struct replica *replica)
 
 uint64_t leader_commands_deadline_ms(const struct replica *replica)
 {
+    struct page_waiter nobody = {0};
     uint64_t expiry_ms;
-    if (!replica_leads(replica) || replica->batches->purge_in_flight ||
-        !map_next_expiry(replica->map, &expiry_ms)) {
+    bool is_by_wall_clock;
+    if (!page_wait_is_over(replica, &replica->page_reads->of_expiry)) {
         return UINT64_MAX;
+    }
+    if (!find_next_expiry(replica, &nobody, &expiry_ms, &is_by_wall_clock)) {
+        return nobody.has_missed ? replica->now_ms + 1 : UINT64_MAX;
     }
     const uint64_t clock_ms = clocks_stamp_ms(replica);
     uint64_t wait_ms = expiry_ms > clock_ms ? expiry_ms - clock_ms : 0;
     /* A moment of the wall clock may come early because the clock is set. Nothing tells the replica, so it
      * looks. */
-    if (wait_ms > CLOCK_LOOK_INTERVAL_MS && map_has_wall_clock_expiry(replica->map)) {
+    if (wait_ms > CLOCK_LOOK_INTERVAL_MS && is_by_wall_clock) {
         wait_ms = CLOCK_LOOK_INTERVAL_MS;
     }
     return replica->now_ms + wait_ms;

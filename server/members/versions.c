@@ -14,7 +14,8 @@
  * they wait for an entry that needs them, and may be agreed but not in force for a long time. So whatever an
  * older member would refuse or do differently must say so: also a read within a transaction, and what travels
  * to the leader. A new cluster has no way back to keep open, and takes the newest rules at once: afterwards
- * it could not while a member is away.
+ * it could not while a member is away. Rules that change what an old command does (those of SPOP) are needed
+ * by no command: applications would close the way back without doing anything new. SWAPDB 0 0 asks for them.
  *
  * Commands. What older members do not know must not get into the log before: the command table says what a
  * command needs (command_rules_needed()). It is refused as long as that is not agreed, and an entry that has
@@ -31,6 +32,8 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
+
+#include "commands_databases.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -64,7 +67,8 @@ static uint32_t needed(const struct replica *replica)
  * come back as an older kvd. But a cluster without keys does not wait for that. */
 static bool has_announced(const struct replica *replica, const struct peer *peer)
 {
-    return peer != NULL && peer->hello_known && (peer->dialled || map_all_keys(replica->map) == 0);
+    return peer != NULL && peer->hello_known &&
+           (peer->dialled || (replica->map != NULL && map_all_keys(replica->map) == 0));
 }
 
 uint32_t versions_agreed(const struct replica *replica)
@@ -87,13 +91,35 @@ uint32_t versions_agreed(const struct replica *replica)
     return least > in_force ? least : in_force;
 }
 
-uint32_t versions_of_entry(const struct replica *replica, uint32_t rules_needed)
+uint32_t versions_of_entry(const struct replica *replica, const struct entry_rules *entry)
 {
     const uint32_t in_force = rules_in_force(replica), agreed = versions_agreed(replica);
     const uint32_t unasked = in_force > RULES_RISING_UNASKED ? in_force : RULES_RISING_UNASKED;
     /* Also if it has written before all members were heard: every release knows more than the first rules. */
     const bool is_new = in_force == COMMAND_RULES_VERSION_MIN;
-    return is_new || rules_needed > unasked || agreed < unasked ? agreed : unasked;
+    const bool rises = is_new || entry->needed > unasked || entry->wants_newest || agreed < unasked;
+    const uint32_t rules = rises ? agreed : unasked;
+    const bool draws_differ = entry->has_old_draws && versions_begin_draws(replica, rules).are_counted;
+    return rules < entry->needed || draws_differ ? 0 : rules;
+}
+
+/* Scripts draw before their entry has its rules. So the rules before the entry decide, unless it is the first
+ * one that may have sets. */
+struct command_draws versions_begin_draws(const struct replica *replica, uint32_t rules_of_entry)
+{
+    const uint32_t in_force = rules_in_force(replica);
+    const uint32_t rules = in_force < COMMAND_RULES_VERSION_OF_COLLECTIONS ? rules_of_entry : in_force;
+    return (struct command_draws){.are_counted = rules >= COMMAND_RULES_VERSION_OF_DRAWS,
+                                  .seed = map_digest(replica->map)};
+}
+
+void versions_note_command(const struct replica *replica, struct entry_rules *entry,
+                           const struct command_call *call)
+{
+    const uint32_t rules = versions_needed(replica, call);
+    uint8_t pair[2];
+    entry->needed = rules > entry->needed ? rules : entry->needed;
+    entry->wants_newest |= command_swaps(call, pair) && pair[0] == pair[1];
 }
 
 /* ---- commands ------------------------------------------------------------------------------------ */

@@ -12,12 +12,23 @@
 
 struct replica;
 
+/* What the commands of an entry ask of its rules. */
+struct entry_rules {
+    uint32_t needed;
+    bool wants_newest;  /* that all members know, although it does not need them: SWAPDB 0 0 */
+    bool has_old_draws; /* its scripts have drawn as before COMMAND_RULES_VERSION_OF_DRAWS */
+};
+
 uint16_t versions_bus(void); /* the newest bus version that this node speaks */
 /* The newest rules that all members know, or those in force. */
 uint32_t versions_agreed(const struct replica *replica);
-/* Leader: the rules to write into the next entry, whose commands need these. Less than they need: not all
- * members know them. */
-uint32_t versions_of_entry(const struct replica *replica, uint32_t rules_needed);
+void versions_note_command(const struct replica *replica, struct entry_rules *entry,
+                           const struct command_call *call);
+/* Leader: the rules to write into the next entry. 0: not all members know those that it needs, or its scripts
+ * have drawn by other ones. */
+uint32_t versions_of_entry(const struct replica *replica, const struct entry_rules *entry);
+/* For the next entry, which has these rules and is not begun yet. */
+struct command_draws versions_begin_draws(const struct replica *replica, uint32_t rules_of_entry);
 /* The rules that this command needs; 0: those that are in force. */
 uint32_t versions_needed(const struct replica *replica, const struct command_call *call);
 /* Leader: NULL, or why this command may not go into the log: it needs rules that not all members know. The

@@ -39,7 +39,7 @@ static void fill_state(const struct replica *replica, struct bus_vitals *own)
     if (replica->map != NULL) {
         struct map_usage usage;
         map_get_usage(replica->map, &usage);
-        own->data_bytes = usage.used_bytes;
+        own->data_bytes = usage.stored_bytes;
         own->applied_index = map_get_meta(replica->map)->applied_index;
     }
 }

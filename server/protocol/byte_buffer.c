@@ -26,16 +26,18 @@ void byte_buffer_deinit(struct byte_buffer *buffer)
 }
 
 /* New memory is given by the page when it is touched, which takes longer than filling the page: so large
- * buffers ask for large pages. */
+ * buffers ask for the large pages that lie within them. They are not aligned for that: the C library does not
+ * put an aligned block where one of its size was freed, so the heap would grow to several times as much. */
 static uint8_t *allocate(size_t capacity)
 {
-    uint8_t *bytes =
-        capacity < LARGE_PAGE_BYTES ? malloc(capacity) : aligned_alloc(LARGE_PAGE_BYTES, capacity);
+    uint8_t *bytes = malloc(capacity);
     if (bytes == NULL) {
         abort();
     }
-    if (capacity >= LARGE_PAGE_BYTES) {
-        (void)madvise(bytes, capacity, MADV_HUGEPAGE); /* a system that has none does without */
+    if (capacity > LARGE_PAGE_BYTES) { /* a system that has none does without */
+        const size_t before = LARGE_PAGE_BYTES - (uintptr_t)bytes % LARGE_PAGE_BYTES;
+        (void)madvise(bytes + before, (capacity - before) / LARGE_PAGE_BYTES * LARGE_PAGE_BYTES,
+                      MADV_HUGEPAGE);
     }
     return bytes;
 }
@@ -89,6 +91,19 @@ void byte_buffer_append(struct byte_buffer *buffer, const void *bytes, size_t si
     }
     memcpy(byte_buffer_reserve(buffer, size), bytes, size);
     buffer->end += size;
+}
+
+void byte_buffer_move(struct byte_buffer *to, struct byte_buffer *from)
+{
+    enum { COPIED_BYTES_MAX = 64 * 1024 };
+    if (byte_buffer_size(to) == 0 && byte_buffer_size(from) > COPIED_BYTES_MAX) {
+        const struct byte_buffer empty = *to;
+        *to = *from;
+        *from = empty;
+        return;
+    }
+    byte_buffer_append(to, byte_buffer_front(from), byte_buffer_size(from));
+    byte_buffer_consume(from, byte_buffer_size(from));
 }
 
 void byte_buffer_consume(struct byte_buffer *buffer, size_t size)

@@ -33,6 +33,8 @@ void byte_buffer_deinit(struct byte_buffer *buffer);
 uint8_t *byte_buffer_reserve(struct byte_buffer *buffer, size_t size);
 void byte_buffer_commit(struct byte_buffer *buffer, size_t size);
 void byte_buffer_append(struct byte_buffer *buffer, const void *bytes, size_t size);
+/* Appends all of `from`, which is empty then. Much is not copied if `to` is empty. */
+void byte_buffer_move(struct byte_buffer *to, struct byte_buffer *from);
 /* Drops `size` bytes from the front. */
 void byte_buffer_consume(struct byte_buffer *buffer, size_t size);
 /* Gives memory back when the buffer is empty and holds more than `keep_bytes`. */

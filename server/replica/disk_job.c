@@ -2,8 +2,10 @@
 #include "disk_job.h"
 
 #include <assert.h>
+#include <malloc.h>
 #include <stdlib.h>
 #include <string.h>
+#include <unistd.h>
 
 /* raft/ and storage/log/ know nothing of each other. Here their numbers are compared. */
 _Static_assert((int)RAFT_ENTRY_MEMBERSHIP == (int)LOG_ENTRY_MEMBERSHIP,
@@ -18,6 +20,7 @@ struct disk_job *disk_job_create(enum disk_job_kind kind, struct log_store *log)
     }
     job->kind = kind;
     job->log = log;
+    job->file = -1;
     switch (kind) {
     case DISK_JOB_LOG_WRITE:
     case DISK_JOB_IDENTITY:
@@ -27,6 +30,8 @@ struct disk_job *disk_job_create(enum disk_job_kind kind, struct log_store *log)
     case DISK_JOB_CHECKPOINT:
     case DISK_JOB_MAP_ROOM:
     case DISK_JOB_MAP_SCRUB:
+    case DISK_JOB_MAP_COUNT:
+    case DISK_JOB_SPARE_MEMORY:
         job->queue = DISK_QUEUE_MAP;
         break;
     case DISK_JOB_LOG_READ:
@@ -34,6 +39,9 @@ struct disk_job *disk_job_create(enum disk_job_kind kind, struct log_store *log)
     case DISK_JOB_LOG_MOVE:
     case DISK_JOB_PLACES:
         job->queue = DISK_QUEUE_READ;
+        break;
+    case DISK_JOB_PAGES:
+        job->queue = DISK_QUEUE_PAGES;
         break;
     }
     return job;
@@ -47,6 +55,10 @@ void disk_job_destroy(struct disk_job *job)
     for (uint32_t i = 0; i < job->entries_count; i++) {
         raft_payload_unref(job->entries[i].payload);
     }
+    if (job->file >= 0) {
+        (void)close(job->file);
+    }
+    page_list_deinit(&job->pages);
     free(job->entries);
     free(job->log_entries);
     free(job);
@@ -141,8 +153,19 @@ void disk_job_run(struct disk_job *job)
     case DISK_JOB_MAP_SCRUB:
         job->status = map_scrub_run(job->map, job->scrub_bytes_max, &job->map_slice, &job->error);
         break;
+    case DISK_JOB_MAP_COUNT:
+        job->status = map_count_some(job->map, job->room.pages, &job->error);
+        break;
+    case DISK_JOB_SPARE_MEMORY:
+        map_free_spare_pages(job->map);
+        log_store_free_spare_pages(job->log);
+        (void)malloc_trim(0);
+        break;
     case DISK_JOB_PLACES:
         job->status = data_directory_check_places(job->directory, job->log, job->map, &job->error);
+        break;
+    case DISK_JOB_PAGES:
+        page_list_read(&job->pages, job->file);
         break;
     case DISK_JOB_LOG_READ:
         assert(job->entries_count == 0);

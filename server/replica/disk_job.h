@@ -12,15 +12,17 @@
 #include "log_identity.h"
 #include "log_scrub.h"
 #include "map_scrub.h"
+#include "page_cache.h"
 #include "raft.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 enum disk_queue {
-    DISK_QUEUE_LOG,  /* writes of the log environment */
-    DISK_QUEUE_MAP,  /* checkpoints */
-    DISK_QUEUE_READ, /* reads of old log entries, and other work that can wait */
+    DISK_QUEUE_LOG,   /* writes of the log environment */
+    DISK_QUEUE_MAP,   /* checkpoints */
+    DISK_QUEUE_READ,  /* reads of old log entries, and other work that can wait */
+    DISK_QUEUE_PAGES, /* reads of the map, which commands wait for */
     DISK_QUEUES_COUNT,
 };
 
@@ -34,7 +36,10 @@ enum disk_job_kind {
     DISK_JOB_LOG_MOVE,   /* log_store_move_journal() */
     DISK_JOB_LOG_SETTLE, /* log_store_settle(); made by the runtime, as the last job of all */
     DISK_JOB_MAP_SCRUB,
-    DISK_JOB_PLACES, /* data_directory_check_places() */
+    DISK_JOB_PLACES,       /* data_directory_check_places() */
+    DISK_JOB_MAP_COUNT,    /* map_count_some() */
+    DISK_JOB_SPARE_MEMORY, /* gives memory back to the system */
+    DISK_JOB_PAGES,        /* page_list_read() */
 };
 
 struct disk_job {
@@ -64,10 +69,13 @@ struct disk_job {
     uint64_t scrub_from, scrub_bytes_max;
     struct log_scrub_slice log_slice; /* result */
     struct map_scrub_slice map_slice; /* result */
-    /* CHECKPOINT, MAP_ROOM, MAP_SCRUB, PLACES */
+    /* CHECKPOINT, MAP_ROOM, MAP_SCRUB, MAP_COUNT, SPARE_MEMORY, PLACES */
     struct map *map;
     const struct data_directory *directory; /* for PLACES; may be NULL */
-    struct map_room room;
+    struct map_room room;                   /* MAP_COUNT: so many pages */
+    /* PAGES */
+    struct page_list pages;
+    int file; /* its own: the map may be replaced meanwhile */
 
     /* result */
     enum storage_status status;

@@ -138,7 +138,7 @@ void replica_client_refuse_request(struct replica *replica, struct replica_clien
 void replica_client_protocol_error(struct replica *replica, struct replica_client *client, const char *text);
 /* The client may not be served. The error, with its code, is all that it gets, and then it is closing. */
 void replica_client_deny(struct replica *replica, struct replica_client *client, const char *error);
-/* The client sends no more, but requests of it may still be held back. It waits for no items any more. */
+/* The client has closed its side, or is gone. Its requests may still come, but it waits for no items. */
 void replica_client_hang_up(struct replica *replica, struct replica_client *client);
 /* The client sends no more. It is closing when all earlier requests are answered. */
 void replica_client_end_of_input(struct replica *replica, struct replica_client *client);
@@ -155,6 +155,8 @@ void replica_set_subscribers_lag(struct replica *replica, bool they_lag);
 bool replica_client_wants_input(struct replica *replica, struct replica_client *client);
 /* How long there have been replies for the client of which it took none, or it has waited for items. */
 uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const struct replica_client *client);
+/* One of its unanswered requests is a blocking command. */
+bool replica_client_asks_for_items(const struct replica_client *client);
 /* Read no more from the client, and close its connection when the output is sent. */
 bool replica_client_is_closing(const struct replica_client *client);
 /* The client was cut off because it did not read its replies. They are lost, and nothing more may be written

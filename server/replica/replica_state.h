@@ -56,19 +56,21 @@ struct replica {
     raft_node_id last_leader_known; /* 0 until the first one */
     uint64_t leaderless_since_ms;   /* 0: a leader is known */
     uint64_t plain_clients_look_ms; /* when those that came meanwhile are sent away; 0: nobody is */
+    uint64_t idle_clients_look_ms;  /* see idle_clients.c */
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
     bool has_monitors;              /* somebody wants to see all commands: see server/session/monitors.h */
     bool has_blocked_clients;       /* one of any node has waited for items: see server/session/blocking.c */
     uint32_t wakes;                 /* see replica_wake() */
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
 
-    bool is_within_entry;   /* only a part of an entry is applied: the map is between two states */
-    bool is_within_command; /* ... and only a part of a command: nobody may read the map */
-    bool is_low_on_space;   /* see disk_space.c */
-    bool is_damaged;        /* its disk: see scrub.c, lost_files.c */
-    bool log_is_full;       /* the last write of the log found no room */
-    bool is_alone;          /* this node is the only member */
-    bool wants_commit_hint; /* the commit index is written to disk at the end of this turn */
+    bool is_within_entry;       /* only a part of an entry is applied: the map is between two states */
+    bool is_within_command;     /* ... and only a part of a command: nobody may read the map */
+    bool wakes_between_entries; /* requests are looked at again when the entry is applied */
+    bool is_low_on_space;       /* see disk_space.c */
+    bool is_damaged;            /* its disk: see scrub.c, lost_files.c */
+    bool log_is_full;           /* the last write of the log found no room */
+    bool is_alone;              /* this node is the only member */
+    bool wants_commit_hint;     /* the commit index is written to disk at the end of this turn */
 
     bool stopping;          /* io.stop was called: no message or answer leaves any more */
     bool shutting_down;     /* an orderly end has begun: see shutdown.c */
@@ -92,6 +94,7 @@ struct replica {
     struct member_story *member_story;
     struct membership *membership;
     struct notifications *notifications;
+    struct page_reads *page_reads;
     struct peers *peers;
     struct persistence *persist;
     struct promises *promises;
@@ -114,6 +117,11 @@ struct replica {
 static inline void replica_wake(struct replica *replica, enum wake_reason reason)
 {
     replica->wakes |= 1u << reason;
+}
+
+static inline uint64_t replica_request_bytes_max(const struct replica *replica)
+{
+    return replica->options.request_bytes_max != 0 ? replica->options.request_bytes_max : 256 << 20;
 }
 
 /* Gives a job to the disk. */

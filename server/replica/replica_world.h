@@ -101,6 +101,8 @@ struct replica_io {
     void (*start_backup)(void *context, void *connection, const struct backup_order *order);
     /* Fills in bytes that nobody can guess, for ACL GENPASS. */
     void (*fill_random)(void *context, uint8_t *bytes, size_t size);
+    /* Gives memory that is free back to the system, for MEMORY PURGE. May be NULL. */
+    void (*release_memory)(void *context);
     /* Remove all maps but the live one from the disk. May be NULL. */
     void (*map_replaced)(void *context);
 };
@@ -163,6 +165,8 @@ struct replica_options {
     /* Requests and replies of one client in flight, before nothing more is read from it. */
     uint64_t client_pending_bytes_max;
     uint64_t pending_bytes_max; /* ... of all clients */
+    /* Memory that one request may take: for its reply, or for what it changes. 0: kvd's own. */
+    uint64_t request_bytes_max;
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     bool follower_reads_stale;
     bool outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
@@ -173,6 +177,8 @@ struct replica_options {
     uint32_t acl_log_entries_max; /* kept for ACL LOG */
     uint64_t slow_command_us;     /* SLOWLOG keeps commands that take so long; UINT64_MAX: none */
     uint32_t slow_commands_max;   /* ... the last ones of them */
+    uint64_t latency_event_us;    /* LATENCY tells of commands that take so long; 0: of none */
+    uint64_t idle_timeout_ms;     /* clients that do nothing for longer are closed; 0: never */
     /* Limits of the Raft core (struct raft_config). 0: kvd's own. */
     uint32_t append_bytes_max, inflight_messages_max, inflight_bytes_max;
     uint64_t cache_bytes_max, unstable_bytes_max;

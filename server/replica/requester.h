@@ -37,6 +37,7 @@ struct answer {
     const struct command *sent; /* by the client; NULL: nobody waits */
     const struct command_subcommand *subcommand;
     uint32_t capitals;
+    bool replies_alone;
     bool *has_changed_users;
     void *session;
 };

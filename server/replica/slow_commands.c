@@ -125,14 +125,16 @@ void slow_commands_note(const struct replica *replica, struct command_statistics
     if (microseconds >= replica->options.slow_command_us) {
         keep(replica, &commands->slow_log, context, client, microseconds);
     }
-    if (microseconds >= COMMAND_LATENCY_US) {
+    if (replica->options.latency_event_us != 0 && microseconds >= replica->options.latency_event_us) {
         note_latency(replica, commands, microseconds);
     }
 }
 
 bool slow_commands_want_quick_ones(const struct replica *replica)
 {
-    return replica->options.slow_command_us < COMMAND_LATENCY_US && replica->options.slow_commands_max > 0;
+    const struct replica_options *options = &replica->options;
+    return (options->slow_command_us < COMMAND_LATENCY_US && options->slow_commands_max > 0) ||
+           (options->latency_event_us != 0 && options->latency_event_us < COMMAND_LATENCY_US);
 }
 
 void slow_commands_deinit(struct command_slow_log *log)

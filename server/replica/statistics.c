@@ -10,7 +10,7 @@
 #include "replica_state.h"
 #include "slow_commands.h"
 
-#include "map_preload.h"
+#include "map_pages.h"
 #include "transaction_walk.h"
 
 #include <stdio.h>
@@ -154,7 +154,8 @@ void statistics_run(struct replica *replica, struct command_context *context,
     uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
     command_run(context);
     uint64_t nanoseconds = is_timed ? statistics_clock_ns(replica) - begun_ns : 0;
-    if (context->met_due_key || context->would_change || context->asks_for_users || context->blocks) {
+    if (context->met_due_key || context->would_change || context->asks_for_users || context->blocks ||
+        (context->map != NULL && map_has_missed(context->map))) {
         return; /* it will be run again */
     }
     if (context->counts_elsewhere) {

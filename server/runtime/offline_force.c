@@ -58,6 +58,27 @@ static enum storage_status open_map(const struct config *config, struct forcing 
     return map_open(&options, &forcing->map, error);
 }
 
+/* A log that has lost its content looks unused, too. Then the map shows that it was used. */
+static enum storage_status refuse_unused_log(const struct config *config, struct forcing *forcing,
+                                             struct storage_error *error)
+{
+    const char *map = data_directory_map_path(forcing->directory, log_store_map_generation(forcing->log));
+    const enum storage_status status = access(map, F_OK) == 0 ? open_map(config, forcing, error) : STORAGE_OK;
+    if (status != STORAGE_OK) {
+        return status;
+    }
+    const uint64_t applied_index = forcing->map == NULL ? 0 : map_get_meta(forcing->map)->applied_index;
+    if (applied_index > 0) {
+        (void)snprintf(error->text, sizeof error->text,
+                       "the map has applied entry %" PRIu64 ", but the log belongs to no cluster",
+                       applied_index);
+        return STORAGE_CORRUPT;
+    }
+    (void)snprintf(error->text, sizeof error->text,
+                   "it belongs to no cluster: nothing was ever written that could be lost");
+    return STORAGE_INCOMPATIBLE;
+}
+
 static enum storage_status open_all(struct config *config, struct forcing *forcing,
                                     struct forced_cluster *found, struct storage_error *error)
 {
@@ -86,9 +107,7 @@ static enum storage_status open_all(struct config *config, struct forcing *forci
     if (status == STORAGE_OK && is_known && found->identity.formation == LOG_FORMATION_FORMED) {
         status = open_map(config, forcing, error);
     } else if (status == STORAGE_OK) {
-        (void)snprintf(error->text, sizeof error->text,
-                       "it belongs to no cluster: nothing was ever written that could be lost");
-        status = STORAGE_INCOMPATIBLE;
+        status = refuse_unused_log(config, forcing, error);
     }
     return status != STORAGE_OK ? status : forced_cluster_examine(forcing->log, forcing->map, found, error);
 }

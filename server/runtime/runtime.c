@@ -3,6 +3,7 @@
 
 #include "private_memory.h"
 #include "process_facts.h"
+#include "process_memory.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -162,6 +163,7 @@ static void turn(struct runtime *runtime)
     replica_end_turn(runtime->loop.replica);
     runtime_follow_plain_clients(runtime);
     runtime_stay_open_to_administrator(runtime);
+    runtime_watch_memory(runtime);
     if (runtime->bus != NULL) {
         bus_flush(runtime->bus);
     }
@@ -276,6 +278,8 @@ static bool make_loop(struct runtime *runtime)
     watch_signals(runtime, true);
     loop->log = &runtime->log;
     loop_set_memory();
+    runtime_set_heaps();
+    process_memory_lock_code();
     loop->base = loop_make_base();
     startup_random(&loop->random_state, sizeof loop->random_state);
     runtime->workers = disk_workers_create(disk_job_run);

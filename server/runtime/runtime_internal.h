@@ -5,6 +5,7 @@
  * runtime_settings.c  CONFIG GET and SET
  * runtime_reload.c    settings, certificates and secrets, read again
  * runtime_clients.c   the ports for clients
+ * runtime_memory.c    when memory is given back
  * runtime_http.c      the HTTP port
  * runtime_administrator.c    the administrator's socket
  */
@@ -24,6 +25,12 @@
 
 #include <event2/event_struct.h>
 #include <signal.h>
+
+struct runtime_memory {
+    uint64_t start_bytes;
+    uint64_t looked_ms, looked_us; /* the last look: when, and the processor time used by then */
+    uint64_t given_ms, given_us;   /* the same for the last time that memory was given back */
+};
 
 struct runtime {
     struct config *config;
@@ -56,6 +63,7 @@ struct runtime {
     uint64_t drain_until_ms; /* ... nor from then on; once `stopping` */
     enum replica_exit code;
     uint64_t resident_bytes, resident_read_ms;
+    struct runtime_memory memory;
     struct node_view_process process;
     /* Where clients are listened to, for INFO; "": nobody has asked yet. */
     char bind[CONFIG_LISTENERS_MAX * (BUS_HOST_BYTES_MAX + 1)];
@@ -87,6 +95,12 @@ void runtime_announce_listeners(const struct runtime *runtime,
 void runtime_open_to_clients(struct runtime *runtime);
 /* Each turn. */
 void runtime_follow_plain_clients(struct runtime *runtime);
+
+/* runtime_memory.c */
+/* Before there are other threads. */
+void runtime_set_heaps(void);
+/* Each turn. */
+void runtime_watch_memory(struct runtime *runtime);
 
 /* runtime_http.c */
 /* If the settings want it. */

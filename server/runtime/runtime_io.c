@@ -4,6 +4,7 @@
 #include "process_memory.h"
 #include "process_usage.h"
 
+#include <malloc.h>
 #include <stdio.h>
 #include <time.h>
 #include <unistd.h>
@@ -95,6 +96,14 @@ static void io_fill_random(void *context, uint8_t *bytes, size_t size)
 {
     (void)context;
     startup_random(bytes, size);
+}
+
+static void io_release_memory(void *context)
+{
+    struct runtime *runtime = context;
+
+    (void)malloc_trim(0);
+    runtime->resident_read_ms = 0; /* the next INFO shows it */
 }
 
 static uint64_t io_clock_ns(void *context)
@@ -206,9 +215,10 @@ enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct m
         .map_bytes = (size_t)runtime->config->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = (size_t)runtime->config->write_buffer_bytes,
+        .dirty_bytes_max = runtime->config->request_memory_bytes / 2,
         .reserve_bytes = runtime->config->disk_reserve_bytes,
         .paces_syncs = true,
-        .preloads = MAP_PRELOADS_COLD_DATA,
+        .checks = PAGE_CHECKS_COLD_DATA,
     };
 
     return map_open(&options, map, error);
@@ -228,6 +238,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .clock_ns = io_clock_ns,
         .wall_clock_us = io_wall_clock_us,
         .fill_random = io_fill_random,
+        .release_memory = io_release_memory,
         .send_snapshot = io_send_snapshot,
         .start_backup = io_start_backup,
         .map_replaced = io_map_replaced,

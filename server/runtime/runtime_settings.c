@@ -21,12 +21,15 @@ void runtime_fill_changeable(const struct config *config, struct replica_options
     options->log_tail_bytes = config->log_tail_bytes;
     options->client_pending_bytes_max = config->client_pending_bytes;
     options->pending_bytes_max = config->pending_bytes;
+    options->request_bytes_max = config->request_memory_bytes;
     options->follower_reads_stale = config->follower_reads == 1;
     options->puts_doubts_back = config->pops_in_doubt == 1;
     options->outage_closes = config->plain_outage == 1;
     options->acl_log_entries_max = (uint32_t)config->acl_log_entries;
     options->slow_command_us = config->slow_command_us;
     options->slow_commands_max = (uint32_t)config->slow_commands_max;
+    options->latency_event_us = config->latency_event_ms * 1000;
+    options->idle_timeout_ms = config->idle_timeout_s * 1000;
     (void)snprintf(options->default_password, sizeof options->default_password, "%s",
                    config->requirepass + (config->requirepass[0] == '#'));
 }
@@ -153,6 +156,12 @@ static bool make_changes(struct runtime *runtime, const struct config_change *ch
                        "only the passwords count that ACL has given the user default: change them by ACL "
                        "SETUSER default, and then requirepass");
         return false;
+    }
+    for (uint32_t i = 0; i < count; i++) {
+        if (config_doubts_change(&changes[i], problem, problem_bytes)) {
+            *wrong = i * 2;
+            return false;
+        }
     }
     const bool have_changed = config_change(runtime->config, changes, count, wrong, problem, problem_bytes);
 

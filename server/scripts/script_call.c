@@ -1,6 +1,9 @@
 /* script_call.c: see script_call.h. */
 #include "script_call.h"
 
+#include "command_hints.h"
+
+#include <stdio.h>
 #include <string.h>
 #include <strings.h>
 
@@ -31,18 +34,35 @@ static bool find(const struct argument *words, uint32_t count, struct called *ca
     return row->name != NULL;
 }
 
+static const char *explain_unknown(const struct argument *words, uint32_t count,
+                                   char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    const struct command *command = command_find(words[0].bytes, words[0].size);
+    const char *hint = command == NULL || count < 2 ? command_hint(&words[0])
+                                                    : command_hint_for_subcommand(command->name, &words[1]);
+    (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR Unknown Redis command called from script%s%s",
+                   hint == NULL ? "" : ". ", hint == NULL ? "" : hint);
+    return buffer;
+}
+
+/* LASTSAVE, which is fast, is only in the category of those for administrators. */
+static bool is_forbidden(uint32_t flags)
+{
+    return (flags & (COMMAND_NOSCRIPT | COMMAND_NO_AUTH)) != 0 ||
+           (flags & (COMMAND_ADMIN | COMMAND_FAST)) == COMMAND_ADMIN;
+}
+
 const struct command *script_call_find(const struct script_call *call)
 {
-    enum { FORBIDDEN = COMMAND_NOSCRIPT | COMMAND_NO_AUTH | COMMAND_ADMIN };
     struct called called;
     const char *error = NULL;
     char buffer[COMMAND_ERROR_BYTES_MAX];
     int count = (int)call->arguments_count;
     if (!find(call->arguments, call->arguments_count, &called)) {
-        error = "ERR Unknown Redis command called from script";
+        error = explain_unknown(call->arguments, call->arguments_count, buffer);
     } else if (called.arity >= 0 ? count != called.arity : count < -called.arity) {
         error = "ERR Wrong number of args calling Redis command from script";
-    } else if ((called.flags & FORBIDDEN) != 0) {
+    } else if (is_forbidden(called.flags)) {
         error = "ERR This Redis command is not allowed from script";
     } else if (call->read_only && (called.flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
         error = "ERR Write commands are not allowed from read-only scripts.";

@@ -153,6 +153,12 @@ void script_commands_run(const struct script_commands *commands, const struct sc
     }
 }
 
+static bool text_only_reads(const struct argument *text)
+{
+    struct script_header header;
+    return !script_header_read(&header, text) || (header.flags & SCRIPT_NO_WRITES) != 0;
+}
+
 bool script_commands_only_reads(const struct script_commands *commands, const struct script_request *request)
 {
     const struct runner *runner = find_runner(request);
@@ -167,12 +173,14 @@ bool script_commands_only_reads(const struct script_commands *commands, const st
                (function->library->functions[function->position].flags & SCRIPT_NO_WRITES) != 0;
     }
     if (runner->kind == KIND_TEXT) {
-        struct script_header header;
-        return !script_header_read(&header, what) || (header.flags & SCRIPT_NO_WRITES) != 0;
+        return text_only_reads(what);
     }
-    struct reply nobody = {0};
-    const struct script *script = find_by_sha1(commands, what, &nobody);
-    return script == NULL || (script->flags & SCRIPT_NO_WRITES) != 0;
+    const struct script *script = script_engine_find(commands->engine, what);
+    const struct script_text *text = script_find_text(commands, what);
+    if (script != NULL) {
+        return (script->flags & SCRIPT_NO_WRITES) != 0;
+    }
+    return text == NULL || text_only_reads(&(struct argument){.bytes = text->bytes, .size = text->size});
 }
 
 /* ---- SCRIPT and FUNCTION ---- */

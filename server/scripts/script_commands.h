@@ -15,6 +15,8 @@
 #include "script_engine.h"
 #include "script_store.h"
 
+#define ERROR_NOT_BUSY "NOTBUSY No scripts in execution right now."
+
 struct script_commands {
     struct script_engine *engine;
     struct script_store *store; /* only which texts were used last changes */

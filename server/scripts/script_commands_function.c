@@ -386,7 +386,7 @@ static void function_kill(const struct script_commands *commands, const struct s
 {
     (void)commands;
     (void)change;
-    reply_error(request->reply, "NOTBUSY No scripts in execution right now.");
+    reply_error(request->reply, ERROR_NOT_BUSY);
 }
 
 const struct script_subcommand FUNCTION_SUBCOMMANDS[] = {

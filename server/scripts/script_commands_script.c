@@ -52,7 +52,7 @@ static void script_kill(const struct script_commands *commands, const struct scr
 {
     (void)commands;
     (void)change;
-    reply_error(request->reply, "NOTBUSY No scripts in execution right now.");
+    reply_error(request->reply, ERROR_NOT_BUSY);
 }
 
 static void script_debug(const struct script_commands *commands, const struct script_request *request,

@@ -245,6 +245,13 @@ static int run_protected(lua_State *L)
     }
     if (status != 0) {
         byte_buffer_consume(job->reply->out, byte_buffer_size(job->reply->out));
+    }
+    if (status == LUA_ERRMEM) {
+        const size_t bytes_max = script_machine_of(L)->heap.bytes_max;
+        reply_error_format(
+            job->reply, "ERR Error running script %s, not enough memory: its values may take %zu MiB%s",
+            job->name, bytes_max >> 20, bytes_max < SCRIPT_MEMORY_BYTES_MAX ? " (request-memory)" : "");
+    } else if (status != 0) {
         script_error_answer(L, job->name, job->reply);
     }
     return 0;

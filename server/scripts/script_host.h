@@ -37,7 +37,10 @@ struct script_host {
      * began. A step takes some nanoseconds. But a few kinds, on tables and strings of many megabytes, take
      * up to some milliseconds: who has to be punctual also sets a timer for script_engine_interrupt(). */
     enum script_verdict (*may_go_on)(void *context, uint64_t steps);
-    const char *time_over; /* told of a run that took too long; NULL: that it did */
+    uint64_t memory_bytes_max; /* of a run, if that is less than SCRIPT_MEMORY_BYTES_MAX; 0: it is not */
+    const char *time_over;     /* told of a run that took too long; NULL: that it did */
+    /* os.clock(): nanoseconds since some moment; NULL: there is no clock */
+    uint64_t (*clock_ns)(void *context);
     /* redis.acl_check_cmd(): whether the client may run a command that there is; NULL: it may. */
     bool (*allows)(void *context, const struct argument *arguments, uint32_t count);
     /* redis.log(); NULL: nobody listens */

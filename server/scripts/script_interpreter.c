@@ -55,6 +55,7 @@ static void open_libraries(lua_State *L)
     lib_table_open(L);
     lib_string_open(L);
     lib_math_open(L);
+    lib_os_open(L);
     lib_bit_open(L);
     lib_struct_open(L);
     lib_cmsgpack_open(L);
@@ -66,7 +67,7 @@ static void open_libraries(lua_State *L)
 static void protect_libraries(lua_State *L)
 {
     static const char *const NAMES[] = {"string", "table", "math",     "coroutine", "bit",
-                                        "struct", "cjson", "cmsgpack", "redis"};
+                                        "struct", "cjson", "cmsgpack", "os",        "redis"};
     for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0]; i++) {
         lua_getglobal(L, NAMES[i]);
         script_protect_table(L);
@@ -121,6 +122,8 @@ bool script_interpreter_run(struct script_machine *machine, const struct script_
     assert(machine->running == NULL);
     machine->host = host;
     machine->protocol = 2;
+    const bool has_less = host->memory_bytes_max != 0 && host->memory_bytes_max < SCRIPT_MEMORY_BYTES_MAX;
+    machine->heap.bytes_max = has_less ? host->memory_bytes_max : SCRIPT_MEMORY_BYTES_MAX;
     script_steps_begin(machine);
     int status = lua_cpcall(machine->lua, function, context);
     machine->running = NULL;

@@ -15,6 +15,7 @@ void lib_coroutine_open(lua_State *L); /* coroutine */
 void lib_table_open(lua_State *L);     /* table */
 void lib_string_open(lua_State *L);    /* string: patterns and rep */
 void lib_math_open(lua_State *L);      /* math: random */
+void lib_os_open(lua_State *L);        /* os: clock */
 void lib_bit_open(lua_State *L);       /* bit */
 void lib_struct_open(lua_State *L);    /* struct */
 void lib_cmsgpack_open(lua_State *L);  /* cmsgpack */

@@ -1,6 +1,7 @@
 /* script_scratch.c: see script_scratch.h. */
 #include "script_scratch.h"
 
+#include <stdlib.h>
 #include <string.h>
 
 struct byte_buffer *script_scratch_begin(lua_State *L)
@@ -15,9 +16,9 @@ struct byte_buffer *script_scratch_begin(lua_State *L)
 uint8_t *script_scratch_reserve(lua_State *L, size_t size)
 {
     struct byte_buffer *buffer = &script_machine_of(L)->scratch;
-    if (size > SCRIPT_SCRATCH_BYTES_MAX - byte_buffer_size(buffer)) {
-        lua_pushliteral(L, "not enough memory");
-        lua_error(L);
+    if (size > script_machine_of(L)->heap.bytes_max - byte_buffer_size(buffer)) {
+        (void)lua_newuserdata(L, SCRIPT_SCRATCH_BYTES_MAX); /* fails, as every other lack of memory does */
+        abort();
     }
     return byte_buffer_reserve(buffer, size);
 }

@@ -1,7 +1,7 @@
 /* script_scratch.h: bytes that a function puts together before they become a string of Lua.
  *
  * There is one such buffer. It is for functions that call nothing of the script while they write. It lies
- * outside of the interpreter's memory and has a limit of its own: SCRIPT_SCRATCH_BYTES_MAX.
+ * outside of the interpreter's memory and may take as much again, SCRIPT_SCRATCH_BYTES_MAX at most.
  */
 #ifndef SCRIPT_SCRATCH_H
 #define SCRIPT_SCRATCH_H

@@ -3,6 +3,7 @@
 
 #include "blocking.h"
 #include "client.h"
+#include "copies.h"
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
@@ -34,6 +35,9 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
 {
     struct replica_client *client = requester.client;
     const struct slot *slot = client_slot(client, requester.number);
+    if ((slot->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
+        client->info.written_index = copies_index_now(replica);
+    }
     return (struct answer){
         .reply = {client_reply_target(client, requester.number), client->info.protocol},
         .info = &client->info,
@@ -43,6 +47,7 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .sent = slot->command,
         .subcommand = find_subcommand(replica, slot),
         .capitals = client_begin_run(client, requester.number),
+        .replies_alone = slot->replies_alone,
         .has_changed_users = &client->access.has_changed_users,
         .session = client,
     };

@@ -111,6 +111,9 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
                     ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
                     : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
     }
+    if (error == NULL && client->wants_no_sentinel) {
+        error = sentinel_access_refuses(client, command, arguments, count);
+    }
     if (error == NULL && replica->options.busy_reply_ms != 0) {
         error = scripting_refuses_as_busy(client, command, arguments, count);
     }
@@ -315,6 +318,9 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     if (command != NULL && (command->flags & (COMMAND_SUBSCRIBES | COMMAND_PUBLISHES)) != 0) {
         client->uses_channels = true;
         client->access.is_changing |= (command->flags & COMMAND_SUBSCRIBES) != 0; /* what it may send next */
+    }
+    if (command != NULL && command->subcommands != NULL) {
+        sentinel_access_note(client, command, arguments, count);
     }
     if (command == NULL || (command->flags & (COMMAND_TAKES_PASSWORDS | COMMAND_NO_AUTH)) == 0) {
         arrive(replica, client, command, arguments, count, USERS_OF_NOW);

@@ -17,7 +17,6 @@
  */
 #include "blocking.h"
 
-#include "copies.h"
 #include "doubts.h"
 #include "errands.h"
 #include "monitors.h"
@@ -37,7 +36,6 @@ enum {
     POP_MS_MAX = 50,                     /* one that took longer has met a failover */
     OTHERS_KEPT_MS_MAX = 60 * 60 * 1000, /* their node may have died */
     LATE_MS_MAX = 1000,                  /* then the node is taken for dead */
-    COPIES_LOOK_MS_MAX = 100,
     SHED_LOOK_MS = 100,
 };
 
@@ -138,11 +136,7 @@ static void time_out(struct replica *replica, struct replica_client *client)
         return;
     }
     struct reply reply = {client_reply_target(client, number), client->info.protocol};
-    if (client->blocked->index != 0) {
-        reply_integer(&reply, copies_count(replica, client->blocked->index));
-    } else {
-        reply_null_array(&reply);
-    }
+    reply_null_array(&reply);
     statistics_note_done(replica, client_slot(client, number)->command);
     client_finish_slot(replica, client, number);
 }
@@ -234,21 +228,15 @@ static void wake(struct replica *replica, struct blocked *blocked)
     }
 }
 
-bool blocking_awaits_copies(struct replica *replica, struct replica_client *client,
-                            const struct command_call *call)
+bool blocking_sleep(struct replica *replica, struct replica_client *client, uint64_t timeout_ms, uint64_t ms)
 {
-    int64_t wanted, timeout_ms;
-    struct blocked *blocked = client->blocked;
-    const uint64_t index = blocked != NULL ? blocked->index : copies_index_now(replica);
-    if (command_read_wait(call->arguments, &wanted, &timeout_ms) != NULL || is_gone(client) ||
-        copies_are_enough(replica, index, wanted) || (blocked != NULL && time_is_over(replica, blocked))) {
+    if (is_gone(client) || (client->blocked != NULL && time_is_over(replica, client->blocked))) {
         return false;
     }
-    blocked = blocked != NULL ? blocked : add_own(replica, client, (uint64_t)timeout_ms);
-    blocked->index = index;
+    struct blocked *blocked =
+        client->blocked != NULL ? client->blocked : add_own(replica, client, timeout_ms);
     blocked->is_asleep = true;
-    const uint64_t look_ms = min_ms(1 + (replica->now_ms - blocked->begun_ms) / 4, COPIES_LOOK_MS_MAX);
-    waiting_lines_set_due(lines_of(replica), blocked, min_ms(replica->now_ms + look_ms, blocked->ends_ms));
+    waiting_lines_set_due(lines_of(replica), blocked, min_ms(replica->now_ms + ms, blocked->ends_ms));
     return true;
 }
 
@@ -350,6 +338,7 @@ static void on_own_pop(struct replica *replica, struct requester requester, uint
     const bool is_undone = !is_there && can_be_undone(content, reply);
     if (is_undone) {
         errands_put_back(replica, database, &content->pop, reply);
+        doubts_on_undone(replica);
     }
     if (client == NULL) {
         return;
@@ -499,11 +488,12 @@ static void on_due(struct replica *replica, struct blocked *blocked)
     } else if (blocked->client == NULL) {
         tell_of_leaving(replica, blocked);
     } else if (time_is_over(replica, blocked) && has_no_pop_on_way(blocked->client) &&
-               blocked_has_waited(blocked)) {
+               (blocked->places != NULL ||
+                (blocked->index != 0 && blocked->unblocking == BLOCKED_ENDS_WITH_ERROR))) {
         time_out(replica, blocked->client);
     } else {
         waiting_lines_set_due(lines_of(replica), blocked, UINT64_MAX);
-        wake(replica, blocked); /* WAIT looks again */
+        wake(replica, blocked); /* WAIT looks again, or answers */
     }
 }
 
@@ -549,7 +539,7 @@ static bool must_shed(const struct replica *replica)
 void blocking_on_snapshot(struct replica *replica)
 {
     waiting_lines_change_all(lines_of(replica));
-    doubts_forget(replica);
+    doubts_on_snapshot(replica);
 }
 
 void blocking_tick(struct replica *replica)

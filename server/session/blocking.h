@@ -1,4 +1,4 @@
-/* blocking.h: clients that wait for items, or for copies of their writes. See blocking.c. */
+/* blocking.h: clients that wait for items. See blocking.c. */
 #ifndef BLOCKING_H
 #define BLOCKING_H
 
@@ -16,9 +16,9 @@ static inline bool blocking_holds(const struct replica_client *client, uint64_t 
  * False: the request is over. */
 bool blocking_begin(struct replica *replica, struct replica_client *client, const struct command_call *call,
                     struct ticketed_pop *pop);
-/* The client's first request is WAIT. True: it sleeps, and comes again. */
-bool blocking_awaits_copies(struct replica *replica, struct replica_client *client,
-                            const struct command_call *call);
+/* For disk_waits.h: the client's first request comes again after `ms`. Its time-out (0: none) counts from the
+ * first call. False: that is over, or the client is gone. */
+bool blocking_sleep(struct replica *replica, struct replica_client *client, uint64_t timeout_ms, uint64_t ms);
 /* CLIENT UNBLOCK. False: the client does not wait. */
 bool blocking_unblock(struct replica *replica, struct replica_client *client, bool with_error);
 /* True: this read is to see what pops do that are on their way. `known_index`: as in reads.h. */

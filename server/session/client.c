@@ -72,6 +72,12 @@ static void drop_encoded(struct slot *slot)
     slot->encoded = NULL;
 }
 
+uint8_t *client_replace_encoded(struct slot *slot, size_t size)
+{
+    drop_encoded(slot);
+    return client_keep_encoded(slot, size);
+}
+
 static void move_slot(struct slot *to, const struct slot *from)
 {
     *to = *from;
@@ -543,6 +549,11 @@ bool replica_client_output_waits(const struct replica_client *client)
     }
     const struct slot *slot = client_slot(client, client->first_slot);
     return slot->state == SLOT_PROPOSED && slot->command != NULL && transaction_is(slot->command);
+}
+
+bool replica_client_asks_for_items(const struct replica_client *client)
+{
+    return client->first_slot < client->pops_end;
 }
 
 bool replica_client_is_closing(const struct replica_client *client)

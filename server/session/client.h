@@ -46,6 +46,7 @@ struct slot {
     bool has_order;         /* the log is to tell of it: see audit.h */
     bool selects;           /* an EXEC with SELECT inside */
     bool needs_entry;       /* a write that changes something: see trials.c */
+    bool replies_alone;     /* an EXEC that stands for one command: see large_writes.c */
     uint32_t reach;         /* of a long write, see long_writes.c; else 0 */
     uint32_t capitals;      /* in its name, as it was sent: see command_spell() */
     uint32_t judged;        /* its client's access.version when it was found to be allowed; 0: never */
@@ -69,8 +70,9 @@ struct replica_client {
     struct replica_client *next, *previous; /* all open clients, by id */
     struct client_info info;
     struct client_access access;
-    uint64_t credential;   /* a hash of the name and the password that it has given last */
-    bool has_failed_login; /* with another one */
+    uint64_t credential;    /* a hash of the name and the password that it has given last */
+    bool has_failed_login;  /* with another one */
+    bool wants_no_sentinel; /* see sentinel_access.c */
     struct silence silence;
     struct transaction transaction;
     size_t gathered_counted;     /* of its commands, in gathered_bytes of all */
@@ -78,6 +80,8 @@ struct replica_client {
     bool scripts_write;          /* its last script wrote something */
     bool script_travels;         /* its script runs on the leader: later commands wait for its end */
     uint64_t select_end;         /* requests from here on wait for those before: SELECT is in one of them */
+    uint64_t pops_end;           /* the number behind its last blocking command */
+    uint64_t moves_end;          /* large writes from here on wait for those before: see large_writes.c */
     uint64_t round, round_end;   /* requests up to before `round_end` are in this round of scripts */
     struct replica *replica;     /* for the local commands of a transaction */
     bool is_silent;              /* the reply of the request that arrives now is thrown away */
@@ -100,7 +104,7 @@ struct replica_client {
     uint64_t output_moved_ms;  /* when the client last took some of it, or when it became empty */
     bool open;                 /* the connection is there */
     bool closing;              /* it takes no more requests: QUIT, or an error */
-    bool has_hung_up;          /* it sends no more, but not all that it sent has been taken */
+    bool has_hung_up;          /* it has closed, but not all that it sent may have been taken */
     bool cut_off;              /* it did not read its replies: write nothing more, close the connection */
     bool ready;                /* it is on the ready list */
     bool throttled;            /* it was told to stop sending */
@@ -167,6 +171,9 @@ struct doubts {
     uint64_t answered_index; /* its replies have left up to here */
     uint64_t settled_index;  /* ... and the log says so up to here */
     uint64_t settle_ms;      /* when an errand says it */
+    uint64_t undone_index;   /* the last insured pop of this process that it has put back itself */
+    uint64_t hidden_index;   /* of a snapshot that the log has not told of yet; 0: there is none */
+    bool has_insured;        /* this process has sent such a ticket */
 };
 
 /* All clients of this node. */
@@ -175,6 +182,7 @@ struct sessions {
     struct node_view view;          /* for the local command that is run */
     struct access *access;
     struct scripting *scripting;
+    struct locked_read *locked_read;
     uint32_t others_count; /* clients of other nodes, whose scripts run here */
     struct replica_client *clients_first, *clients_last;
     uint64_t clients_count;
@@ -290,6 +298,7 @@ void client_answer_error(struct replica *replica, struct replica_client *client,
 void client_drop_behind(struct replica *replica, struct replica_client *client, uint64_t number);
 /* Room for the encoded command of a slot that has none yet. */
 uint8_t *client_keep_encoded(struct slot *slot, size_t size);
+uint8_t *client_replace_encoded(struct slot *slot, size_t size); /* the same for one that may have some */
 uint8_t *client_copy_encoded(const struct slot *slot);
 /* The request has not begun any more. `encoded` is copied; NULL: the slot still has its own. */
 void client_requeue_slot(struct replica *replica, struct replica_client *client, uint64_t number,

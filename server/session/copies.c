@@ -15,29 +15,45 @@ static int64_t others_count(const struct replica *replica)
     return (int64_t)replica->membership->members.count - 1;
 }
 
-int64_t copies_count(const struct replica *replica, uint64_t index)
+/* How many others must have a committed entry, for it to have a majority. */
+static int64_t others_of_majority(const struct replica *replica, bool may_be_local)
 {
     const struct members *members = &replica->membership->members;
-    struct raft_status status;
-    int64_t voters = 0, holders = 0;
-    if (replica->raft == NULL) {
-        return 0;
-    }
-    raft_get_status(replica->raft, &status);
-    if (status.held_by_all >= index) {
-        return others_count(replica);
-    }
+    int64_t voters = 0;
     for (uint32_t i = 0; i < members->count; i++) {
         voters += membership_is_voter(replica, members->list[i].node_id);
     }
-    for (uint32_t i = 0; i < status.peers_count; i++) {
-        holders += status.peers[i].kind != RAFT_MEMBER_NONE && status.peers[i].match_index >= index;
-    }
-    return holders > voters / 2 ? holders : voters / 2;
+    return voters / 2 + (!may_be_local && voters > 1 && membership_is_settled(replica) ? 1 : 0);
 }
 
-bool copies_are_enough(const struct replica *replica, uint64_t index, int64_t wanted)
+struct command_copies copies_count(const struct replica *replica, uint64_t index, uint64_t node_id)
 {
-    const int64_t count = copies_count(replica, index);
-    return replica->raft == NULL || count >= wanted || count >= others_count(replica);
+    struct raft_status status;
+    if (replica->raft == NULL) {
+        return (struct command_copies){.is_local = true}; /* there are no writes yet */
+    }
+    raft_get_status(replica->raft, &status);
+    if (status.held_by_all >= index) {
+        return (struct command_copies){true, others_count(replica)};
+    }
+    int64_t holders = status.durable_index >= index;
+    bool is_local = holders > 0 && node_id == replica->options.node_id;
+    for (uint32_t i = 0; i < status.peers_count; i++) {
+        const bool holds = status.peers[i].kind != RAFT_MEMBER_NONE && status.peers[i].match_index >= index;
+        holders += holds;
+        is_local = is_local || (holds && status.peers[i].id == node_id);
+    }
+    const int64_t others = holders - is_local;
+    /* Of its own disk a node knows for sure that it lacks the entry. */
+    const bool may_be_local = is_local || node_id != replica->options.node_id || status.commit < index;
+    const int64_t least = others_of_majority(replica, may_be_local);
+    return (struct command_copies){is_local, others > least ? others : least};
+}
+
+bool copies_are_enough(const struct replica *replica, uint64_t index, struct command_copies wanted)
+{
+    const struct command_copies copies = copies_count(replica, index, replica->options.node_id);
+    return replica->raft == NULL ||
+           ((copies.is_local || !wanted.is_local) &&
+            (copies.others >= wanted.others || copies.others >= others_count(replica)));
 }

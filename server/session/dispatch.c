@@ -22,11 +22,13 @@
 #include "command_functions.h"
 #include "databases.h"
 #include "disk_space.h"
+#include "disk_waits.h"
 #include "forwarding.h"
 #include "held_logins.h"
+#include "large_writes.h"
 #include "local_command.h"
 #include "long_writes.h"
-#include "map_preload.h"
+#include "map_pages.h"
 #include "membership_change.h"
 #include "monitors.h"
 #include "old_rights.h"
@@ -35,6 +37,7 @@
 #include "reads.h"
 #include "redirect.h"
 #include "replica_state.h"
+#include "request_memory.h"
 #include "scripting.h"
 #include "statistics.h"
 #include "subscribers.h"
@@ -135,8 +138,7 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     if (request->number != client->first_slot || client_output_is_full(replica, client, false)) {
         return WAIT_ORDER;
     }
-    if (request->call.command->run == command_wait &&
-        blocking_awaits_copies(replica, client, &request->call)) {
+    if (disk_waits_hold(replica, client, &request->call)) {
         return WAIT_ORDER;
     }
     if (old_rights_may_mislead(client, request->call.arguments, request->call.count)) {
@@ -149,6 +151,9 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
         return refuse(replica, request, refusal);
     }
     struct reply reply = {client_reply_target(client, request->number), client->info.protocol};
+    struct request_memory memory;
+    request_memory_init(&memory, replica_request_bytes_max(replica),
+                        reply.out == NULL ? 0 : byte_buffer_size(reply.out));
     struct command_context context = {
         .command = request->call.command,
         .arguments = request->call.arguments,
@@ -156,6 +161,7 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
         .reply = &reply,
         .database = request->call.database,
         .selection = &client->info.selection,
+        .memory = &memory,
     };
     client->next_slot++; /* it does not wait any more, and INFO says so */
     local_command_fill(client, &context);
@@ -230,6 +236,29 @@ static bool waits_for_values(const struct request *request)
            request->client->proposed_count > 0;
 }
 
+/* Cluster clients send CONFIG SET to every node. */
+static bool may_travel(const struct request *request)
+{
+    return request->client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG;
+}
+
+/* The leader tries it first. A pop that waits for items cannot go that way. */
+static enum begin_result begin_large_write(struct replica *replica, const struct request *request)
+{
+    struct replica_client *client = request->client;
+    struct request_memory memory = {.bytes_max = replica_request_bytes_max(replica)};
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const char *refusal = request->call.command->opcode == COMMAND_OPCODE_POP
+                              ? request_memory_exceed(&memory)
+                              : admission_refuses(replica, &request->call, buffer);
+    if (refusal != NULL) {
+        return refuse(replica, request, refusal);
+    }
+    large_writes_lead(client, request->number, &request->call);
+    replica_wake(replica, WAKE_ORDER);
+    return WAIT_ORDER; /* it begins again, as what it is now */
+}
+
 static enum begin_result begin_write(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
@@ -247,15 +276,19 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     if (client->reading_count > 0 && request->number != client->first_slot) {
         return WAIT_ORDER;
     }
+    if (!replica_leads(replica) && !may_travel(request)) {
+        return redirect(replica, request);
+    }
+    const enum large_write large = large_writes_judge(client, request->number, &request->call);
+    if (large != LARGE_WRITE_NO) {
+        return large == LARGE_WRITE_MAYBE ? begin_large_write(replica, request) : WAIT_ORDER;
+    }
     if (long_writes_may_be_one(request->call.command) &&
         long_writes_hold(client, request->number, &request->call)) {
         return WAIT_ROOM;
     }
     if (!replica_leads(replica)) {
-        /* Cluster clients send CONFIG SET to every node. */
-        const bool travels =
-            client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG;
-        return travels ? forward(replica, request) : redirect(replica, request);
+        return forward(replica, request);
     }
     if (!batch_has_room(replica)) {
         return WAIT_ROOM;
@@ -308,14 +341,14 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     return BEGUN;
 }
 
-/* Behind writes of its connection, a read may take a place in the log. On a follower only that of a plain
- * client, and not where data is cold: it would be read from the disk for one command after the other.
- * Nor one that would be refused for its rules, as a transaction that only publishes: alone it needs none. */
+/* Behind writes of its connection, a read may take a place in the log. Not while data is cold: all writes
+ * would wait for its pages. On a follower only that of a plain client, and not one that would be refused for
+ * its rules, as a transaction that only publishes: alone it needs none. */
 static bool may_take_place(const struct replica *replica, const struct request *request)
 {
-    const bool may_travel = request->client->info.is_plain && !map_is_cold(replica->map);
-    return !transaction_watches(request->call.command) &&
-           (replica_leads(replica) || (may_travel && versions_needed(replica, &request->call) == 0));
+    return !transaction_watches(request->call.command) && !map_is_cold(replica->map) &&
+           (replica_leads(replica) ||
+            (request->client->info.is_plain && versions_needed(replica, &request->call) == 0));
 }
 
 static enum begin_result begin_read(struct replica *replica, const struct request *request)
@@ -365,13 +398,15 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
 static enum begin_result forward_script(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
-    struct byte_buffer *watched = &client->transaction.watched;
+    struct byte_buffer none = {0};
+    struct byte_buffer *watched =
+        client_slot(client, request->number)->replies_alone ? &none : &client->transaction.watched;
     struct request whole = *request;
     if (client_is_fenced(replica, client)) {
         return WAIT_ORDER;
     }
     if (byte_buffer_size(watched) > 0 && replica->is_within_entry) {
-        replica_wake(replica, WAKE_ORDER); /* what the leader has to look at begins between two entries */
+        replica->wakes_between_entries = true; /* what the leader has to look at begins there */
         return WAIT_ORDER;
     }
     struct argument *arguments = malloc((request->call.count + (size_t)1) * sizeof *arguments);
@@ -443,7 +478,7 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
     if (command_runs_script(request->call.command)) {
         return begin_script(replica, request);
     }
-    if ((request->call.command->flags & COMMAND_LOCAL) != 0) {
+    if (command_is_local(request->call.command, request->call.arguments, request->call.count)) {
         return begin_local(replica, request);
     }
     if ((request->call.command->flags & COMMAND_WRITE) != 0) {

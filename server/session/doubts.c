@@ -4,6 +4,7 @@
 #include "client.h"
 #include "errands.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "statistics.h"
 #include "storage_memory.h"
 
@@ -20,29 +21,32 @@ struct doubt {
     struct doubt *next;
     uint64_t process_id, index, since_ms;
     uint8_t database;
+    bool is_hidden;          /* from its node, by a snapshot; then so are the earlier ones of that process */
     struct blocking_pop pop; /* without its keys */
     struct byte_buffer reply;
 };
 
-void doubts_fill_ticket(const struct replica *replica, struct ticket_news *news)
+void doubts_fill_ticket(struct replica *replica, struct ticket_news *news)
 {
     news->answered_index = replica->sessions->doubts.answered_index;
     news->is_insured = replica->options.puts_doubts_back;
+    replica->sessions->doubts.has_insured |= news->is_insured;
 }
 
 bool doubts_are_unsettled(const struct replica *replica)
 {
-    return replica->sessions->doubts.settled_index < replica->sessions->doubts.own_index;
+    const struct doubts *doubts = &replica->sessions->doubts;
+    return doubts->settled_index < doubts->own_index || doubts->hidden_index != 0;
 }
 
 /* Removes those of this process, or of all (0), up to this entry. */
-static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index)
+static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index, bool hidden_too)
 {
     struct doubt **link = &doubts->first;
     struct doubt *kept = NULL;
     while (*link != NULL && (*link)->index <= index) { /* they are in the order of the log */
         struct doubt *doubt = *link;
-        if (process_id == 0 || doubt->process_id == process_id) {
+        if ((process_id == 0 || doubt->process_id == process_id) && (hidden_too || !doubt->is_hidden)) {
             *link = doubt->next;
             doubts->count--;
             byte_buffer_deinit(&doubt->reply);
@@ -57,7 +61,14 @@ static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index)
 
 void doubts_forget(struct replica *replica)
 {
-    drop(&replica->sessions->doubts, 0, UINT64_MAX);
+    drop(&replica->sessions->doubts, 0, UINT64_MAX, true);
+}
+
+static void hide(struct doubts *doubts, uint64_t process_id, uint64_t index)
+{
+    for (struct doubt *doubt = doubts->first; doubt != NULL && doubt->index <= index; doubt = doubt->next) {
+        doubt->is_hidden = doubt->is_hidden || doubt->process_id == process_id;
+    }
 }
 
 void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
@@ -67,14 +78,18 @@ void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_c
     const struct ticket_news *news = &content->news;
     const uint64_t index = map_get_meta(replica->map)->applied_index + 1;
     const bool is_in_doubt = reply != NULL && news->is_insured;
+    const bool is_settlement = content->ticket.number == 0;
+    const uint64_t hidden_index = is_settlement ? news->left_ms : 0;
     if (content->ticket.process_id == replica->process_id) {
         doubts->settled_index =
             news->answered_index > doubts->settled_index ? news->answered_index : doubts->settled_index;
         doubts->settle_ms = doubts_are_unsettled(replica) ? doubts->settle_ms : replica->now_ms + SETTLE_MS;
         doubts->own_index = is_in_doubt ? index : doubts->own_index;
+        doubts->hidden_index = hidden_index >= doubts->hidden_index ? 0 : doubts->hidden_index;
         return;
     }
-    drop(doubts, content->ticket.process_id, news->answered_index);
+    drop(doubts, content->ticket.process_id, news->answered_index, is_settlement && news->is_insured);
+    hide(doubts, content->ticket.process_id, hidden_index);
     if (is_in_doubt) {
         struct doubt *doubt = storage_allocate(sizeof *doubt);
         *doubt = (struct doubt){.process_id = content->ticket.process_id,
@@ -89,15 +104,47 @@ void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_c
     }
 }
 
-static void settle(struct replica *replica, uint64_t process_id, uint64_t index)
+static bool all_know_hidden_pops(const struct replica *replica)
+{
+    return rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_HIDDEN_POPS;
+}
+
+static void settle(struct replica *replica, uint64_t process_id, struct ticket_news news)
 {
     struct ticketed_pop settlement;
-    pop_ticket_write(&settlement, (struct ticket){.process_id = process_id},
-                     &(struct ticket_news){.answered_index = index}, NULL, NULL);
+    pop_ticket_write(&settlement, (struct ticket){.process_id = process_id}, &news, NULL, NULL);
     errands_add(replica, &settlement.call);
 }
 
-/* All of the first one's process. What was taken last goes back first. */
+/* The errand may fail at once, as it does on a node that was removed. So the next one waits. */
+static void settle_own(struct replica *replica)
+{
+    struct doubts *doubts = &replica->sessions->doubts;
+    settle(replica, replica->process_id,
+           (struct ticket_news){.left_ms = doubts->hidden_index, .answered_index = doubts->answered_index});
+    doubts->settle_ms = replica->now_ms + SETTLE_MS;
+}
+
+void doubts_on_undone(struct replica *replica)
+{
+    replica->sessions->doubts.undone_index = replica->sessions->doubts.own_index;
+}
+
+void doubts_on_snapshot(struct replica *replica)
+{
+    struct doubts *doubts = &replica->sessions->doubts;
+    doubts_forget(replica);
+    if (!doubts->has_insured || !all_know_hidden_pops(replica)) {
+        return;
+    }
+    if (doubts->undone_index > doubts->settled_index) { /* nobody knows what became of that errand */
+        doubts->answered_index = doubts->settled_index;
+    }
+    doubts->hidden_index = map_get_meta(replica->map)->applied_index;
+    settle_own(replica);
+}
+
+/* All of the first one's process, or its hidden ones. What was taken last goes back first. */
 static void put_back(struct replica *replica)
 {
     struct doubts *doubts = &replica->sessions->doubts;
@@ -106,7 +153,7 @@ static void put_back(struct replica *replica)
     uint64_t index = 0;
     size_t count = 0;
     for (const struct doubt *doubt = doubts->first; doubt != NULL; doubt = doubt->next) {
-        if (doubt->process_id == process_id) {
+        if (doubt->process_id == process_id && doubt->is_hidden == doubts->first->is_hidden) {
             found[count++] = doubt;
             index = doubt->index;
         }
@@ -116,8 +163,9 @@ static void put_back(struct replica *replica)
         errands_put_back(replica, found[count]->database, &found[count]->pop, &found[count]->reply);
     }
     free(found);
-    settle(replica, process_id, index);
-    drop(doubts, process_id, index);
+    settle(replica, process_id,
+           (struct ticket_news){.answered_index = index, .is_insured = all_know_hidden_pops(replica)});
+    drop(doubts, process_id, index, true);
 }
 
 /* A leader that is new has to hear of the others first. */
@@ -150,12 +198,14 @@ void doubts_tick(struct replica *replica)
                              : doubts->leads_since_ms == 0 ? replica->now_ms
                                                            : doubts->leads_since_ms;
     if (replica->now_ms >= settle_ms(replica)) {
-        settle(replica, replica->process_id, doubts->answered_index);
+        settle_own(replica);
     }
     while (doubts->first != NULL && replica->now_ms >= put_back_ms(replica)) {
         put_back(replica);
     }
-    doubts->answered_index = meta->applied_index;
+    if (doubts->hidden_index == 0) {
+        doubts->answered_index = meta->applied_index;
+    }
 }
 
 uint64_t doubts_deadline_ms(const struct replica *replica)

@@ -4,6 +4,9 @@
  * to which entry its replies have left. Until then, all other nodes keep a copy of each item. What is not
  * settled after some seconds, the leader puts back, and settles in that node's name.
  *
+ * A node that is sent a snapshot does not see its pops in it. It says so before it settles anything later.
+ * Those pops stay in doubt, whatever it says then, until the leader puts them back.
+ *
  * A job is then never lost with a node, but may come twice.
  */
 #ifndef DOUBTS_H
@@ -14,10 +17,14 @@
 struct replica;
 
 /* Of a ticket of this node that leaves now. */
-void doubts_fill_ticket(const struct replica *replica, struct ticket_news *news);
+void doubts_fill_ticket(struct replica *replica, struct ticket_news *news);
 /* A ticket of any node is applied. `reply`: what its pop took and could put back; NULL: nothing. */
 void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
                    const struct byte_buffer *reply);
+/* This node puts back what its pop has just taken. */
+void doubts_on_undone(struct replica *replica);
+/* The map is that of a snapshot now. */
+void doubts_on_snapshot(struct replica *replica);
 /* At the end of a turn, when its replies are about to leave. */
 void doubts_tick(struct replica *replica);
 uint64_t doubts_deadline_ms(const struct replica *replica);

@@ -3,9 +3,10 @@
 
 #include "acl.h"
 #include "apply.h"
+#include "checkpoint.h"
 #include "client.h"
-#include "command_functions.h"
 #include "copies.h"
+#include "disk_waits.h"
 #include "login.h"
 #include "peers.h"
 #include "pubsub.h"
@@ -16,6 +17,22 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+static void begin_checkpoint(void *session)
+{
+    struct replica *replica = ((struct replica_client *)session)->replica;
+    checkpoint_ask(replica, copies_index_now(replica));
+}
+
+/* At most once in a turn: a pipeline of these would hold the loop. */
+static void release_memory(void *session)
+{
+    struct replica *replica = ((struct replica_client *)session)->replica;
+    if (replica->io.release_memory != NULL && replica->statistics->memory_released_ms != replica->now_ms) {
+        replica->statistics->memory_released_ms = replica->now_ms;
+        replica->io.release_memory(replica->io.context);
+    }
+}
 
 void local_command_fill(struct replica_client *client, struct command_context *context)
 {
@@ -31,11 +48,11 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->session = client;
     context->map = replica->map; /* for the settings of the cluster */
     context->watched = &client->transaction.watched;
-    if (context->command->run == command_wait) {
-        context->copies = copies_count(replica, client->blocked != NULL ? client->blocked->index
-                                                                        : copies_index_now(replica));
-    }
-    if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0) {
+    context->copies = disk_waits_count(client, context->command);
+    context->begin_checkpoint = begin_checkpoint;
+    context->release_memory = release_memory;
+    const bool is_subcommand = (context->command->flags & COMMAND_LOCAL) == 0; /* MEMORY STATS */
+    if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0 || is_subcommand) {
         struct node_view *view = &replica->sessions->view;
 
         replica_fill_view(replica, client->info.listener, view);
@@ -84,7 +101,7 @@ void local_command_run_inside(struct command_context *context)
 {
     struct replica_client *client = context->session;
     context->sent = NULL;
-    if ((context->command->flags & COMMAND_LOCAL) != 0) {
+    if (command_is_local(context->command, context->arguments, context->arguments_count)) {
         run_local(client, context);
     } else if (was_counted(client->replica, context->command)) {
         command_run(context);

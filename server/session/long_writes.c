@@ -12,16 +12,17 @@
 
 #include "command_functions.h"
 #include "map_copy_cost.h"
-#include "map_preload.h"
 #include "replica_state.h"
 #include "set_commands.h"
 #include "sorted_set_commands.h"
 #include "transaction_walk.h"
+#include "write_cost.h"
 
 enum {
     REACH_ON_WAY_MAX = 256 * 1024, /* some 10 ms; one more write may go beyond it */
     LONG_REACH_MIN = 8 * 1024,
     ARGUMENT_REACH = 16,
+    LARGE_ITEM_BYTES = 64 * 1024,
     COLD_KEY_REACH = 32 * 1024, /* the loop does not wait for the disk here */
     RESTORE_PAYLOAD_AT = 3,
 };
@@ -29,13 +30,12 @@ enum {
 /* A string or a small collection is copied as a whole, which takes next to no time. */
 static uint64_t reach_of_key(struct map *map, const struct command_call *call, const struct argument *key)
 {
-    const bool may_wait = !map_is_cold(map);
     uint64_t bytes = 0, whole = 0;
-    if (!map_value_size(map, call->database, key->bytes, key->size, may_wait, &bytes)) {
+    if (!map_value_size(map, call->database, key->bytes, key->size, &bytes)) {
         return COLD_KEY_REACH;
     }
     if ((call->command->flags & COMMAND_COLLECTION) == 0) {
-        (void)map_record_size(map, call->database, key->bytes, key->size, may_wait, &whole);
+        (void)map_record_size(map, call->database, key->bytes, key->size, &whole);
     }
     return bytes > whole ? bytes - whole : 0;
 }
@@ -55,6 +55,15 @@ static uint64_t reach_of_sources(struct map *map, const struct command_call *cal
     return intersects ? least * count : sum;
 }
 
+/* A pop of a few bytes answers or moves a whole element. A pipeline of them must not all be on their way. */
+static uint64_t reach_of_large_item(struct map *map, const struct command_call *call)
+{
+    const bool may_have_one = (call->command->flags & COMMAND_COLLECTION) != 0 && map != NULL &&
+                              map_large_nodes_bytes(map) > MAP_VALUE_BYTES_MAX;
+    const uint64_t bytes = may_have_one ? write_cost_taken_item(map, call) : 0;
+    return bytes < LARGE_ITEM_BYTES ? 0 : bytes;
+}
+
 static uint64_t reach_of_one(struct map *map, const struct command_call *call)
 {
     const uint32_t flags = call->command->flags, copies = COMMAND_COPIES | COMMAND_TAKES_TURNS;
@@ -64,7 +73,7 @@ static uint64_t reach_of_one(struct map *map, const struct command_call *call)
         return payload->size > 0 && payload->bytes[0] != 0 ? payload->size : 0; /* 0: a string */
     }
     const bool looks_at_keys = (flags & copies) == copies && named < REACH_ON_WAY_MAX && map != NULL;
-    return named + (looks_at_keys ? reach_of_sources(map, call) : 0);
+    return named + (looks_at_keys ? reach_of_sources(map, call) : reach_of_large_item(map, call));
 }
 
 static uint64_t reach_of(struct map *map, const struct command_call *call)

@@ -25,7 +25,8 @@
 #include "replica_state.h"
 
 enum {
-    TIME_LEFT_PARTS = 5, /* a command that begins late still has 1 / TIME_LEFT_PARTS of its time */
+    /* A command that begins late still has one such part of its time. By default that ends before 2 s. */
+    TIME_LEFT_PARTS = 10,
     /* So many times its limit a command may be late while the cluster is busy. */
     LATE_TIMES = 3,
     LATE_LOOK_MS = 100,

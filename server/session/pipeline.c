@@ -1,6 +1,6 @@
 /* pipeline.c: the requests of a connection begin in their order. One that cannot begin parks its client.
  *
- * -CLUSTERDOWN is sent only for commands that were certainly not appended (redis-cluster-contract, rule 5),
+ * -CLUSTERDOWN is sent only for commands that were certainly not appended (cluster contract, rule 5),
  * when their time is over.
  */
 #include "pipeline.h"
@@ -11,6 +11,7 @@
 #include "databases.h"
 #include "dispatch.h"
 #include "patience.h"
+#include "pop_ticket.h"
 #include "redirect.h"
 #include "replica_state.h"
 #include "returning_clients.h"
@@ -132,6 +133,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     slot->has_order = command_clears(command) || command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
                       (transaction_is(command) && client->transaction.has_clear);
     slot->selects = transaction_is(command) && client->transaction.has_select;
+    client->pops_end = pop_ticket_is_needed(&request.call) ? client->end_slot : client->pops_end;
     /* The client may do this: arrival.c has looked. Whether it may do a transaction is still to be judged. */
     slot->judged = transaction_is(command) ? 0 : client->access.version;
     enum begin_result result = is_next ? dispatch_begin(replica, &request) : WAIT_ORDER;

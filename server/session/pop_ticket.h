@@ -1,7 +1,10 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
  * The ticket is u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 is_insured;
- * little-endian.
+ * little-endian. One with the number 0 has no command, and settles pops of its process (doubts.h). From rules
+ * version 9 on, two of its fields say more:
+ * - left_ms, unless 0, is an index: a snapshot may have hidden the pops behind answered_index up to there;
+ * - is_insured: the leader has sent it, and has put the items back.
  */
 #ifndef POP_TICKET_H
 #define POP_TICKET_H

@@ -14,24 +14,13 @@
  * and HGETALL, have a budget of their own. So a GET passes them, however many of them wait.
  */
 #include "reads.h"
-#include "access.h"
-#include "blocking.h"
-#include "pubsub.h"
 
-#include "batch.h"
+#include "blocking.h"
 #include "client.h"
-#include "clocks.h"
-#include "command_preload.h"
-#include "forwarding.h"
-#include "leader_commands.h"
-#include "local_command.h"
-#include "monitors.h"
-#include "patience.h"
+#include "cold_reads.h"
+#include "page_reads.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "scripting.h"
-#include "statistics.h"
-#include "watching.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -159,6 +148,14 @@ static bool waits_for_entries(const struct replica *replica, const struct read_r
            round->index > map_get_meta(replica->map)->applied_index;
 }
 
+/* The time in which entries cannot be applied because the disk is read does not count. */
+static uint64_t round_due_ms(const struct replica *replica, const struct read_round *round)
+{
+    const uint64_t held_up_ms = replica->page_reads->held_up_ms;
+    return (round->asked_ms > held_up_ms ? round->asked_ms : held_up_ms) +
+           replica->options.command_timeout_ms;
+}
+
 /* Ends rounds whose entries do not arrive. The Raft core ends those that are not confirmed. */
 void reads_expire(struct replica *replica)
 {
@@ -168,8 +165,7 @@ void reads_expire(struct replica *replica)
     *slow_work -= *slow_work < READS_SLOW_WORK_PER_TURN ? *slow_work : READS_SLOW_WORK_PER_TURN;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
         struct read_round *round = &replica->reads->rounds[i];
-        if (waits_for_entries(replica, round) &&
-            replica->now_ms - round->asked_ms >= replica->options.command_timeout_ms) {
+        if (waits_for_entries(replica, round) && replica->now_ms >= round_due_ms(replica, round)) {
             round->read_id = 0;
             round->confirmed = false;
             give_back(replica, &round->list);
@@ -182,9 +178,8 @@ uint64_t reads_deadline_ms(const struct replica *replica)
     uint64_t deadline_ms = UINT64_MAX;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
         const struct read_round *round = &replica->reads->rounds[i];
-        uint64_t round_due_ms = round->asked_ms + replica->options.command_timeout_ms;
-        if (waits_for_entries(replica, round) && round_due_ms < deadline_ms) {
-            deadline_ms = round_due_ms;
+        if (waits_for_entries(replica, round) && round_due_ms(replica, round) < deadline_ms) {
+            deadline_ms = round_due_ms(replica, round);
         }
     }
     return deadline_ms;
@@ -192,63 +187,11 @@ uint64_t reads_deadline_ms(const struct replica *replica)
 
 /* ---- serving ------------------------------------------------------------------------------------- */
 
-/* When a key is over. Log time moves with entries only, and stands still while nobody leads. So a key's time
- * may have ended though log time has not come so far, and such a read waits for an entry. A follower that has
- * just started may not know what time it is: any key's time may have ended. */
-static void set_time(const struct replica *replica, struct reader reader, struct command_context *context)
-{
-    const bool leads = replica_leads(replica);
-    context->log_time_ms = map_get_meta(replica->map)->log_time_ms;
-    context->clock_ms = clocks_stamp_ms(replica);
-    if (reader.is_stale) { /* waits for nobody */
-        context->log_time_ms = context->clock_ms;
-        return;
-    }
-    context->can_wait = leads || rules_in_force(replica) >= command_by_opcode(COMMAND_OPCODE_ORIGIN)->rules;
-    if (context->can_wait && !leads && clocks_told_ms(replica) == 0) {
-        context->clock_ms = UINT64_MAX;
-    }
-}
-
-/* By our clock a key has expired, but log time has not come so far. So the read takes a place in the log,
- * behind what removes such keys. The entry's time stamp decides. */
-static void ride_after_expiry(struct replica *replica, struct replica_client *client, uint64_t number,
-                              const struct command_context *context)
-{
-    const struct requester requester = {client, number};
-    const bool leads = replica_leads(replica);
-    if (client_is_fenced(replica, client) || (!leads && !forwarding_has_room(replica))) {
-        client_requeue_slot(replica, client, number, NULL);
-        return;
-    }
-    patience_begin(replica, client_slot(client, number));
-    const struct command_call call = command_call_of(context);
-    if (leads) {
-        leader_commands_purge(replica);
-        batch_add_read(replica, requester, &call);
-    } else {
-        forwarding_add(replica, requester, &call);
-    }
-    client_note_proposed(replica, client, number);
-}
-
-/* A write comes here as a trial (trials.c). */
-static void run_in_log(struct replica *replica, struct replica_client *client, uint64_t number,
-                       const struct command_context *context)
-{
-    if (context->is_trial) {
-        client_slot(client, number)->needs_entry = true;
-        client_requeue_slot(replica, client, number, NULL);
-    } else {
-        ride_after_expiry(replica, client, number, context);
-    }
-}
-
-/* The disk is too slow for all clients that want to read from it, or others' scripts take too long. */
+/* The disk hangs, or others' scripts take too long. */
 static bool has_waited_too_long(const struct replica *replica, struct reader reader)
 {
     const struct slot *slot = client_slot(reader.client, reader.slot);
-    return (map_is_cold(replica->map) || command_runs_script(slot->command)) &&
+    return (command_runs_script(slot->command) || page_reads_hang(replica)) &&
            reader.client->origin.process_id == 0 && reader.slot == reader.client->first_slot &&
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
@@ -278,80 +221,48 @@ static void run_script(struct replica *replica, struct replica_client *client, u
     }
 }
 
-static void run(struct replica *replica, struct reader reader)
+/* False: it waits for the disk, and runs again. */
+static bool run(struct replica *replica, struct reader *reader)
 {
-    struct replica_client *client = reader.client;
-    const uint64_t number = reader.slot;
+    struct replica_client *client = reader->client;
+    const uint64_t number = reader->slot;
     if (drop_if_closed(replica, client, number)) {
-        return;
+        return true;
     }
-    if (has_waited_too_long(replica, reader)) {
+    if (has_waited_too_long(replica, *reader)) {
         client_answer_error(replica, client, number, REPLICA_CLUSTERDOWN_ERROR);
-        return;
+        return true;
     }
-    struct slot *slot = client_slot(client, number);
+    const struct slot *slot = client_slot(client, number);
     assert(slot->state == SLOT_READING && slot->encoded != NULL);
     if (command_runs_script(slot->command)) {
         run_script(replica, client, number);
-        return;
+        return true;
     }
     if (client_output_is_full(replica, client, true)) {
         client_requeue_slot(replica, client, number, NULL); /* until the client has taken its replies */
-        return;
+        return true;
     }
-    const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
-    const char *refusal =
-        access_refuses(client, slot->command, arguments->items, arguments->count, RIGHTS_AT_COMMAND);
-    if (refusal != NULL) {
-        client_answer_error(replica, client, number, refusal);
-        return;
-    }
-    struct byte_buffer *out = client_reply_target(client, number);
-    size_t out_bytes = byte_buffer_size(out);
-    struct reply reply = {out, client->info.protocol};
-    struct selection selection = client->info.selection; /* it may be run again */
-    struct command_context context = {
-        .command = slot->command,
-        .arguments = arguments->items,
-        .arguments_count = arguments->count,
-        .reply = &reply,
-        .database = client->info.selection.database,
-        .selection = &selection,
-        .map = replica->map,
-        .encodings = replica->options.encodings,
-        .watched = &client->transaction.watched,
-        .run_inside = local_command_run_inside,
-        .capitals = client_begin_run(client, number),
-        .session = client,
-        .knows_all_users = true,
-        .is_trial = (slot->command->flags & COMMAND_WRITE) != 0,
-    };
-    set_time(replica, reader, &context);
-    if ((slot->command->flags & COMMAND_LOCAL) != 0) { /* about users: it asked for the newest */
-        local_command_fill(client, &context);
-    }
-    uint64_t work_before = map_work_bytes(replica->map);
+    const uint64_t work_before = map_work_bytes(replica->map);
     uint64_t *work = is_slow(slot) ? &replica->reads->slow_work : &replica->reads->waiting_turn.work;
-    statistics_run(replica, &context, &client->info);
+    const bool has_run = cold_reads_try(replica, reader);
     *work += map_work_bytes(replica->map) - work_before;
-    if (client->uses_channels) {
-        pubsub_end_read(client, context.met_due_key);
+    return has_run;
+}
+
+/* False: as above. */
+static bool serve(struct replica *replica, struct reader *reader)
+{
+    const bool is_served = run(replica, reader);
+    if (is_served && reader->cold != NULL) {
+        cold_reads_forget(replica, reader);
     }
-    if (context.met_due_key || context.would_change) {
-        out->end = out->start + out_bytes;
-        run_in_log(replica, client, number, &context);
-        return;
-    }
-    client->info.selection = selection;
-    const struct command_call call = command_call_of(&context);
-    monitors_tell(replica, client, &call);
-    watching_maybe_begin(replica, client);
-    client_finish_slot(replica, client, number);
+    return is_served;
 }
 
 /* An earlier request of its client is unanswered, clients that waited for its key pop first, slow reads have
- * had their share, or its script waits for the log. Scripts of other nodes run in the order in which they
- * came, so they also wait until this node leads again or is known not to. */
+ * had their share, it waits for the disk, or its script waits for the log. Scripts of other nodes run in
+ * the order in which they came, so they also wait until this node leads again or is known not to. */
 static bool waits_for_turn(struct replica *replica, struct reader reader)
 {
     if (!client_takes_replies(reader.client)) {
@@ -360,6 +271,7 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     const struct slot *slot = client_slot(reader.client, reader.slot);
     if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
+               (reader.cold != NULL && cold_reads_wait(replica, &reader)) ||
                (replica->sessions->blocking.turns_count > 0 &&
                 blocking_goes_first(replica, reader.client, slot, replica->reads->known_index)) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
@@ -380,10 +292,8 @@ static bool share_is_used_up(const struct replica *replica)
 
 static void run_or_wait(struct replica *replica, struct reader reader)
 {
-    if (share_is_used_up(replica) || waits_for_turn(replica, reader)) {
+    if (share_is_used_up(replica) || waits_for_turn(replica, reader) || !serve(replica, &reader)) {
         list_append(&replica->reads->waiting_turn, reader);
-    } else {
-        run(replica, reader);
     }
 }
 
@@ -392,11 +302,7 @@ void reads_add_stale(struct replica *replica, struct replica_client *client, uin
     const struct reader reader = {
         .client = client, .slot = slot, .database = client->info.selection.database, .is_stale = true};
     assert(slot == client->first_slot);
-    if (map_is_cold(replica->map)) {
-        list_append(&replica->reads->stale, reader); /* to be preloaded with others */
-    } else {
-        run_or_wait(replica, reader);
-    }
+    run_or_wait(replica, reader);
 }
 
 void reads_add_unconfirmed(struct replica *replica, struct replica_client *client, uint64_t slot)
@@ -409,17 +315,17 @@ static void serve_waiting(struct replica *replica)
 {
     struct reader_list *list = &replica->reads->waiting_turn;
     bool served = true;
-    while (served && list->count > 0 && !share_is_used_up(replica)) {
+    while (served && list->count > 0 && (!share_is_used_up(replica) || page_reads_hang(replica))) {
         uint32_t kept = 0;
         served = false;
         for (uint32_t i = 0; i < list->count; i++) {
             struct reader reader = list->readers[i];
-            if (!has_waited_too_long(replica, reader) &&
-                (share_is_used_up(replica) || waits_for_turn(replica, reader))) {
-                list->readers[kept++] = reader;
-            } else {
-                run(replica, reader);
+            const bool waits = !has_waited_too_long(replica, reader) &&
+                               (share_is_used_up(replica) || waits_for_turn(replica, reader));
+            if (!waits && serve(replica, &reader)) {
                 served = true;
+            } else {
+                list->readers[kept++] = reader;
             }
         }
         list->count = kept;
@@ -438,29 +344,6 @@ static int find_served_round(const struct replica *replica)
         }
     }
     return oldest;
-}
-
-/* Before every 16th read: preloads it and those behind it. Missing pages use up this turn's share, so that
- * messages leave before the reads are run, in the next turn. */
-static void maybe_preload(struct replica *replica, const struct reader_list *list)
-{
-    struct map_preload preload;
-    if (list->first % COMMAND_PRELOAD_STEP != 0 || !map_preload_begin(&preload, replica->map)) {
-        return;
-    }
-    const uint64_t work_before = map_work_bytes(replica->map);
-    for (uint32_t i = list->first; i < list->count && i < list->first + COMMAND_PRELOAD_STEP; i++) {
-        const struct reader reader = list->readers[i];
-        if (client_takes_replies(reader.client) && !has_waited_too_long(replica, reader)) {
-            const struct slot *slot = client_slot(reader.client, reader.slot);
-            const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
-            const struct command_call call = {slot->command, arguments->items, arguments->count,
-                                              reader.database};
-            command_preload(&preload, &call);
-        }
-    }
-    map_preload_end(&preload);
-    replica->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
 }
 
 /* Keys are spread all over the memory, and waiting for it would be much of the work. So what later reads need
@@ -495,7 +378,6 @@ static void note_known(struct replica *replica, const struct read_round *round)
 static bool serve_list(struct replica *replica, struct reader_list *list)
 {
     while (list->first < list->count && !share_is_used_up(replica)) {
-        maybe_preload(replica, list);
         prefetch_keys(replica, list);
         run_or_wait(replica, list->readers[list->first++]);
     }
@@ -510,7 +392,6 @@ void reads_serve(struct replica *replica)
 {
     replica->scripts_wait = false; /* who waits still says so again */
     serve_waiting(replica);        /* first: they have waited longest */
-    (void)serve_list(replica, &replica->reads->stale);
     int number;
     while (!share_is_used_up(replica) && (number = find_served_round(replica)) >= 0) {
         struct read_round *round = &replica->reads->rounds[number];
@@ -526,25 +407,28 @@ void reads_serve(struct replica *replica)
 
 bool reads_are_left(const struct replica *replica)
 {
+    if (replica->is_within_command) {
+        return false; /* they go on when it does */
+    }
     if (slow_share_is_used_up(replica) && replica->reads->waiting_turn.count > 0) {
         return true;
     }
-    return share_is_used_up(replica) && (replica->reads->waiting_turn.count > 0 ||
-                                         replica->reads->stale.count > 0 || find_served_round(replica) >= 0);
+    return share_is_used_up(replica) &&
+           (replica->reads->waiting_turn.count > 0 || find_served_round(replica) >= 0);
 }
 
 void reads_destroy(struct replica *replica)
 {
-    struct reader_list *lists[READ_ROUNDS_MAX * 2 + 3];
+    struct reader_list *lists[READ_ROUNDS_MAX * 2 + 2];
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
         lists[i] = &replica->reads->rounds[i].list;
     }
     lists[READ_ROUNDS_MAX * 2] = &replica->reads->gathering;
     lists[READ_ROUNDS_MAX * 2 + 1] = &replica->reads->waiting_turn;
-    lists[READ_ROUNDS_MAX * 2 + 2] = &replica->reads->stale;
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2 + 3; i++) {
+    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2 + 2; i++) {
         for (uint32_t r = lists[i]->first; r < lists[i]->count; r++) {
             struct reader reader = lists[i]->readers[r];
+            cold_reads_forget(replica, &reader);
             client_finish_slot(replica, reader.client, reader.slot);
             client_maybe_free(replica, reader.client);
         }

@@ -3,6 +3,7 @@
 #define REPLICA_READS_H
 
 #include "raft.h"
+#include "read_run.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -15,14 +16,6 @@ enum {
     READ_ROUNDS_MAX = 4,                /* rounds without an answer */
     READS_WORK_PER_TURN = 4 << 20,      /* in map_work_bytes(): the budget of a turn */
     READS_SLOW_WORK_PER_TURN = 1 << 20, /* ... for reads that are not O(1) or O(log n) */
-};
-
-struct reader {
-    struct replica_client *client;
-    uint64_t slot;
-    uint64_t key_hash; /* 0: not known */
-    uint8_t database;
-    bool is_stale; /* the local map is good enough */
 };
 
 struct reader_list {
@@ -43,8 +36,7 @@ struct read_round {
 struct reads {
     uint64_t slow_work;              /* that counts against READS_SLOW_WORK_PER_TURN */
     struct reader_list gathering;    /* for the next round */
-    struct reader_list stale;        /* that need no round, while data is cold */
-    struct reader_list waiting_turn; /* for earlier requests, the budget, or the log; no round any more */
+    struct reader_list waiting_turn; /* for earlier requests, the budget, the disk or the log; no round */
     struct read_round rounds[READ_ROUNDS_MAX * 2]; /* waiting for an answer or for entries; read_id 0: free */
     uint64_t known_ms;    /* this node has all that was acknowledged before; 0: not known */
     uint64_t known_index; /* of the round that was served last */

@@ -104,37 +104,15 @@ static const char *refuse_publish(const struct replica *replica, struct command_
     return versions_refuse_command(replica, &call, buffer);
 }
 
-static bool makes_elements(struct map *map, const struct command_call *call)
-{
-    struct map_value source;
-    if (call->command->run != command_copy) {
-        return (call->command->flags & COMMAND_COLLECTION) != 0;
-    }
-    return map_look(map, call->database, call->arguments[1].bytes, call->arguments[1].size, &source) &&
-           source.has_nodes;
-}
-
-/* Each command of collections has its limits, but a loop of them would take any memory, on all nodes. Strings
- * have no such limit: scripts that worked in earlier releases go on working. */
-static const char *find_excess(const struct scripting *scripting, const struct command_call *call)
-{
-    enum { DRAFT_BYTES_MAX = 256 << 20 };
-    if (script_output_size(&scripting->writes) + command_call_size(call) > SCRIPT_OUTPUT_BYTES_MAX) {
-        return ERROR_SCRIPT_OUTPUT;
-    }
-    return makes_elements(scripting->replica->map, call) &&
-                   map_draft_bytes(scripting->replica->map) > scripting->draft_bytes_before + DRAFT_BYTES_MAX
-               ? "ERR The script's changes take more than 256 MiB of memory. Nothing of it was carried out. "
-                 "Let it do less at a time."
-               : NULL;
-}
-
 /* Why the script may not call it now; NULL: it may. */
 static const char *find_refusal(struct scripting *scripting, const struct command_call *call,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct replica *replica = scripting->replica;
     const uint32_t flags = call->command->flags;
+    if (scripting->excess != NULL) {
+        return scripting->excess;
+    }
     if (scripting->job.is_lost) { /* within its last command: there is no draft */
         return ERROR_ABANDONED;
     }
@@ -155,8 +133,9 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     if ((flags & COMMAND_GROWS) != 0) {
         refusal = refuse_growth(scripting);
     }
-    if (refusal == NULL && (refusal = find_excess(scripting, call)) != NULL) {
-        scripting->excess = refusal;
+    if (refusal == NULL &&
+        script_output_size(&scripting->writes) + command_call_size(call) > SCRIPT_OUTPUT_BYTES_MAX) {
+        scripting->excess = refusal = ERROR_SCRIPT_OUTPUT;
     }
     return refusal;
 }
@@ -177,11 +156,21 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .clock_ms = scripting->round.clock_ms,
         .version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                     .command = scripting->writes.count},
+        .draws = &scripting->round.draws,
+        .memory = &scripting->memory,
         .session = scripting->client,
         .maybe_pause = script_turns_maybe_pause_command,
         .pause_context = scripting,
         .is_abandoned = &scripting->job.is_lost,
     };
+}
+
+void script_calls_check_memory(struct scripting *scripting, struct command_context *context)
+{
+    context->refusal = NULL;
+    if (!request_memory_take(context, 0) || scripting->memory.is_exceeded) {
+        scripting->excess = scripting->memory.error;
+    }
 }
 
 void script_calls_keep(struct scripting *scripting, const struct script_state_entry *entry)
@@ -242,12 +231,17 @@ static void run_call(void *context, const struct script_call *asked)
         return;
     }
     struct command_context run = script_calls_context(scripting, &call, asked->reply);
-    if ((command->flags & COMMAND_LOCAL) != 0) {
+    if (command_is_local(command, call.arguments, call.count)) {
         local_command_fill(scripting->client, &run);
     }
     run.capitals = command_capitals(&call.arguments[0]);
     run.is_trial = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
     run_counted(scripting, &run);
+    script_calls_check_memory(scripting, &run);
+    if (scripting->wait.waiter.has_missed) { /* the script is over, and the command did not get its pages */
+        asked->reply->out->end = asked->reply->out->start + begin;
+        reply_error(asked->reply, ERROR_ABANDONED);
+    }
     scripting->job.saw_draft = scripting->job.saw_draft || run.is_ahead_of_map;
     if (!scripting->job.was_counted) {
         monitors_tell_call(scripting->replica, &call);
@@ -285,6 +279,11 @@ static enum script_verdict may_go_on(void *context, uint64_t steps)
                                       : SCRIPT_TIMED_OUT;
 }
 
+static uint64_t read_clock_ns(void *context)
+{
+    return statistics_clock_ns(((const struct scripting *)context)->replica);
+}
+
 /* ---- the rest ------------------------------------------------------------------------------------ */
 
 static void log_text(void *context, enum script_log_level level, const char *text, size_t size)
@@ -303,7 +302,8 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     scripting->client = client;
     scripting->was_stopped = scripting->has_written = scripting->is_once = false;
     scripting->excess = NULL;
-    scripting->draft_bytes_before = map_draft_bytes(replica->map);
+    request_memory_init(&scripting->memory, replica_request_bytes_max(replica), 0);
+    scripting->memory.draft_before = map_draft_bytes(replica->map);
     scripting->is_over_maxmemory = scripting->changes_users = false;
     script_output_clear(&scripting->writes);
 }
@@ -315,9 +315,9 @@ struct script_host script_calls_host(struct scripting *scripting)
         .refuses = refuse_script,
         .call = run_call,
         .may_go_on = may_go_on,
-        .time_over =
-            "Script ran for too long and was stopped. Nothing of it was carried out. Let it do less at a "
-            "time, or raise script-timeout.",
+        .memory_bytes_max = scripting->memory.bytes_max,
+        .time_over = SCRIPT_TIME_OVER,
+        .clock_ns = read_clock_ns,
         .allows = allows,
         .log = log_text,
     };

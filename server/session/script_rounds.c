@@ -12,6 +12,7 @@
 #include "clocks.h"
 #include "copy_weight.h"
 #include "replica_state.h"
+#include "versions.h"
 
 #include "map_copy_cost.h"
 #include "transaction_walk.h"
@@ -25,6 +26,16 @@ static bool is_entry_full(const struct replica *replica)
             batch->weight >= WEIGHT_OF_ENTRY_MAX || map_draft_bytes(replica->map) >= WEIGHT_OF_ENTRY_MAX);
 }
 
+void scripting_maybe_end_round(struct replica *replica)
+{
+    struct scripting *scripting = replica->sessions->scripting;
+    if (scripting->round.is_on && !scripting->job.is_paused && !batch_has_scripts(replica)) {
+        map_draft_drop(replica->map);
+        scripting->round.is_on = scripting->round.is_over = false;
+        users_ahead_forget(&scripting->users_ahead);
+    }
+}
+
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
@@ -32,11 +43,7 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
         replica->scripts_wait = true;
         return running_script_is_asked_for(replica, client_slot(client, number));
     }
-    if (scripting->round.is_on && !batch_has_scripts(replica)) { /* its entry has left */
-        map_draft_drop(replica->map);
-        scripting->round.is_on = scripting->round.is_over = false;
-        users_ahead_forget(&scripting->users_ahead);
-    }
+    scripting_maybe_end_round(replica);
     if (replica->now_ms < scripting->rest_until_ms) {
         return false;
     }
@@ -89,6 +96,7 @@ bool script_rounds_enter(struct replica *replica)
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
         scripting->round.number++;
         scripting->round.clock_ms = clocks_stamp_ms(replica);
+        scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));
         script_state_follow(&scripting->state, &row);
     }
     return scripting->round.is_on;
@@ -102,6 +110,7 @@ void script_rounds_leave(struct replica *replica, bool is_proposed)
         map_draft_drop(replica->map);
     } else {
         /* The draft is not what the entry will do. */
-        scripting->round.is_over = (scripting->was_stopped && scripting->has_written) || scripting->is_once;
+        scripting->round.is_over = (scripting->was_stopped && scripting->has_written) || scripting->is_once ||
+                                   scripting->job.is_lost;
     }
 }

@@ -1,4 +1,5 @@
-/* script_transactions.c: an EXEC that contains a script, or a write while keys are watched.
+/* script_transactions.c: an EXEC that contains a script, or a write while keys are watched, or that may take
+ * too much memory (large_writes.c).
  *
  * It runs as a script does: on the leader, with nothing in the log that is not applied. So what is watched is
  * compared with the very state that the transaction will meet, and nobody else has to compare anything.
@@ -39,20 +40,27 @@ static void run_script(struct scripting *scripting, const struct transaction_wal
     byte_buffer_deinit(&answer);
 }
 
-/* `items`: the limits that the writes will share when they are applied. */
-static void run_write(struct scripting *scripting, const struct transaction_walk *walk,
-                      struct command_items *items)
+/* What the commands of an EXEC share when they are applied. */
+struct shared {
+    struct command_items items; /* the limits of its writes */
+    struct byte_buffer replies; /* nobody gets these, but they count for its memory */
+};
+
+static void run_on_draft(struct scripting *scripting, const struct transaction_walk *walk,
+                         struct shared *shared)
 {
-    struct reply nobody = {0};
-    struct command_context context = script_calls_context(scripting, &walk->call, &nobody);
-    context.items = *items;
+    const bool is_write = (walk->call.command->flags & COMMAND_WRITE) != 0;
+    struct reply reply = {.out = &shared->replies, .protocol = scripting->client->info.protocol};
+    struct command_context context = script_calls_context(scripting, &walk->call, &reply);
+    context.items = is_write ? shared->items : context.items;
     command_run(&context);
-    *items = context.items;
-    scripting->has_written = true;
+    script_calls_check_memory(scripting, &context);
+    shared->items = is_write ? context.items : shared->items;
+    scripting->has_written = scripting->has_written || is_write;
 }
 
 static const char *run_next(struct scripting *scripting, const struct transaction_walk *walk,
-                            struct command_items *items)
+                            struct shared *shared)
 {
     scripting->is_once = scripting->is_once || once_is(walk->call.command);
     monitors_tell(scripting->replica, scripting->client, &walk->call);
@@ -60,11 +68,13 @@ static const char *run_next(struct scripting *scripting, const struct transactio
     scripting->selection.was_refused |= scripting->selection.database != walk->call.database;
     scripting->selection.database = walk->call.database;
     if (command_runs_script(walk->call.command)) {
+        scripting->job.has_no_timeout = false;
         run_script(scripting, walk);
     } else {
         script_output_add(&scripting->transaction, &walk->call);
-        if ((walk->call.command->flags & COMMAND_WRITE) != 0) {
-            run_write(scripting, walk, items);
+        /* With ONCE all nodes make the replies of reads, whatever they take. */
+        if ((walk->call.command->flags & (COMMAND_WRITE | (scripting->is_once ? COMMAND_READ : 0))) != 0) {
+            run_on_draft(scripting, walk, shared);
         }
     }
     (void)command_selects(&walk->call, &scripting->selection);
@@ -94,26 +104,32 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     const struct command_call call = {command_by_opcode(COMMAND_OPCODE_LED_TRANSACTION), arguments->items,
                                       arguments->count, scripting->selection.database};
     struct command_context context = script_calls_context(scripting, &call, reply);
-    context.watched = &scripting->client->transaction.watched;
+    struct byte_buffer none = {0};
+    context.watched = client_slot(scripting->client, scripting->job.number)->replies_alone
+                          ? &none
+                          : &scripting->client->transaction.watched;
+    scripting->job.has_no_timeout = byte_buffer_size(context.watched) == 0; /* until a script comes */
     if (transaction_answer_again(&context) || !transaction_can_compare(context.map, context.watched)) {
         return false;
     }
-    if (!transaction_is_unchanged(&context)) {
+    /* A job that gave up on a page finds no key. It gets its error below. */
+    if (!transaction_is_unchanged(&context) && !scripting->wait.waiter.has_missed) {
         reply_null_array(reply);
         return false;
     }
     script_output_clear(&scripting->transaction);
     struct transaction_walk walk = transaction_begin_walk(arguments->items, arguments->count);
-    struct command_items items = {0};
+    struct shared shared = {0};
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *error = scripting->client->origin.process_id == 0
                             ? NULL /* it was asked when the request came */
                             : admission_refuses(scripting->replica, &call, buffer);
     monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
     while (error == NULL && transaction_walk_next(&walk)) {
-        error = run_next(scripting, &walk, &items);
+        error = run_next(scripting, &walk, &shared);
     }
     transaction_end_walk(&walk);
+    byte_buffer_deinit(&shared.replies);
     monitors_tell_word(scripting->replica, scripting->client, scripting->selection.database, "exec");
     if (error == NULL && transaction_works_too_long(context.map, arguments->items, arguments->count)) {
         error = ERROR_TRANSACTION_WORK; /* its scripts made values large, for the reads behind them */

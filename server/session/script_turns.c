@@ -2,7 +2,8 @@
  *
  * A script cannot be cut into steps, so it runs on a stack of its own (fiber.h) and pauses when its part of a
  * turn is over: between two instructions of Lua, two commands of an EXEC, or two steps of a long write. Then
- * messages, disks and other clients have their turn.
+ * messages, disks and other clients have their turn. It also pauses for pages of the disk (page_reads.h).
+ * A tenth of that time counts as its own: a reboot should not fail scripts, but writes wait for them.
  *
  * What holds between its parts: no entry leaves, so the map stays as the script saw it below its draft. Reads
  * see the map without the draft, and go on. Writes and other scripts wait, and that time does not count for
@@ -24,6 +25,7 @@ enum {
     LONG_US = 20 * 1000,
     REST_MS_MAX = 100,
     TIMEOUT_MS = 5000,
+    DISK_WAIT_PARTS = 10,
     GIVE_TIME_PARTS = 4, /* of command-timeout: so often those who wait get more time */
 };
 
@@ -37,13 +39,14 @@ bool script_turns_may_go_on(const struct scripting *scripting)
     const struct script_job *job = &scripting->job;
     const uint64_t set_ms = scripting->replica->options.script_timeout_ms;
     const uint64_t limit_ns = (set_ms == 0 ? TIMEOUT_MS : set_ms) * 1000000;
-    return !job->is_lost && !job->is_killed && job->used_ns + part_ns(scripting) <= limit_ns;
+    return !job->is_lost && !job->is_killed &&
+           (job->has_no_timeout || job->used_ns + part_ns(scripting) <= limit_ns);
 }
 
 void script_turns_maybe_pause(struct scripting *scripting)
 {
     if (part_ns(scripting) > (uint64_t)PART_US * 1000 && script_turns_may_go_on(scripting)) {
-        fiber_pause(scripting->fiber);
+        page_wait_pause(&scripting->wait);
     }
 }
 
@@ -51,7 +54,7 @@ void script_turns_maybe_pause_command(void *context)
 {
     struct scripting *scripting = context;
     if (!scripting->job.is_lost && part_ns(scripting) > (uint64_t)PART_US * 1000) {
-        fiber_pause(scripting->fiber);
+        page_wait_pause(&scripting->wait);
     }
 }
 
@@ -73,11 +76,13 @@ static bool is_on_its_way(const struct replica *replica)
 }
 
 /* Once in a turn. Often enough that nobody's time runs out because of scripts, be it one long one or many
- * short ones. Time in which they hold up nobody does not count. */
+ * short ones, or because of a slow disk. Time in which they hold up nobody does not count. */
 static void maybe_give_time(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    const bool hold_up = scripting->job.is_paused || is_on_its_way(replica);
+    const bool hold_up =
+        page_reads_hold_up_writes(replica) ||
+        (replica->page_reads->locks_count == 0 && (scripting->job.is_paused || is_on_its_way(replica)));
     const uint64_t end_ms =
         hold_up || replica->now_ms < scripting->rest_until_ms ? replica->now_ms : scripting->rest_until_ms;
     if (end_ms > scripting->counted_ms) {
@@ -112,6 +117,15 @@ static void seal_earlier(struct replica *replica)
     }
 }
 
+static void run_job(void *context)
+{
+    struct scripting *scripting = context;
+    (void)map_set_waiter(scripting->replica->map, &scripting->wait.waiter);
+    scripting_run_job(scripting);
+    (void)map_set_waiter(scripting->replica->map, NULL);
+    page_wait_deinit(scripting->replica, &scripting->wait);
+}
+
 /* The next part, or the first one. */
 static void run_part(struct scripting *scripting, bool is_first)
 {
@@ -119,7 +133,7 @@ static void run_part(struct scripting *scripting, bool is_first)
     struct script_job *job = &scripting->job;
     struct client_access *access = &scripting->client->access;
     const bool has_client = scripting->client->open;
-    const bool sees_draft = !job->is_lost; /* else it only comes to its end */
+    const bool sees_draft = !job->is_lost || scripting->wait.locks_map; /* else it only comes to its end */
     if (!has_client) {
         access->account = job->account; /* it goes on with the rights of who has left */
     }
@@ -127,8 +141,13 @@ static void run_part(struct scripting *scripting, bool is_first)
         map_draft_on(replica->map);
     }
     job->resumed_ns = statistics_clock_ns(replica);
-    job->is_paused = is_first ? !fiber_begin(scripting->fiber, scripting_run_job, scripting)
-                              : !fiber_go_on(scripting->fiber);
+    if (scripting->wait.locks_map) {
+        job->used_ns += (job->resumed_ns - job->paused_ns) / DISK_WAIT_PARTS;
+    }
+    scripting->wait.gives_up =
+        job->is_lost || (scripting->wait.locks_map && !script_turns_may_go_on(scripting));
+    job->is_paused =
+        is_first ? !fiber_begin(scripting->fiber, run_job, scripting) : !fiber_go_on(scripting->fiber);
     const uint64_t ns = part_ns(scripting);
     if (!has_client) {
         access->account = NULL;
@@ -138,6 +157,7 @@ static void run_part(struct scripting *scripting, bool is_first)
     }
     map_add_work(replica->map, ns * MAP_WORK_BYTES_PER_US / 1000);
     job->used_ns += ns;
+    job->paused_ns = job->resumed_ns + ns;
     if (job->is_paused) {
         seal_earlier(replica);
     } else {
@@ -158,12 +178,20 @@ void script_turns_begin(struct scripting *scripting)
     job->used_ns = 0;
     job->term = raft_get_term(scripting->replica->raft);
     job->is_lost = job->is_killed = false;
+    page_wait_init(scripting->replica, &scripting->wait, scripting->fiber);
     run_part(scripting, true);
 }
 
 bool scripting_is_busy(const struct replica *replica)
 {
     return replica->sessions->scripting->job.is_paused;
+}
+
+bool scripting_can_go_on(const struct replica *replica)
+{
+    const struct scripting *scripting = replica->sessions->scripting;
+    return scripting->job.is_paused && !replica->is_within_entry &&
+           page_wait_is_over(replica, &scripting->wait);
 }
 
 void scripting_abandon(struct replica *replica)
@@ -185,7 +213,7 @@ void scripting_go_on(struct replica *replica)
     }
     if (!replica_leads(replica) || raft_get_term(replica->raft) != scripting->job.term) {
         scripting_abandon(replica);
-    } else if (!replica->is_within_entry) { /* what earlier scripts did is applied, in parts, too */
+    } else if (scripting_can_go_on(replica)) { /* what earlier scripts did is applied, in parts, too */
         run_part(scripting, false);
     }
 }

@@ -169,6 +169,16 @@ void scripting_run_inside(struct scripting *scripting, const struct transaction_
     run_counted(scripting, &context);
 }
 
+static void propose_seed(struct replica *replica, const struct scripting *scripting)
+{
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_SEED);
+    const uint64_t seed = htole64(scripting->round.draws.seed);
+    const struct argument arguments[] = {command_name_argument(command),
+                                         {.bytes = (const uint8_t *)&seed, .size = sizeof seed}};
+    batch_add_script(replica, (struct requester){0}, (struct script_origin){0},
+                     &(struct command_call){command, arguments, 2, 0}, scripting->round.clock_ms, false);
+}
+
 /* It is a part of the next entry. */
 static void propose(struct replica *replica, struct replica_client *client, uint64_t number,
                     const struct command *command, struct argument reply, const struct script_output *output)
@@ -183,7 +193,12 @@ static void propose(struct replica *replica, struct replica_client *client, uint
     }
     const struct command_call call = {command, arguments, output->count + TRANSACTION_FIRST_COMMAND,
                                       client->info.selection.database};
-    batch_add_script(replica, requester, client->origin, &call, scripting->round.clock_ms);
+    const bool has_drawn = scripting->round.draws.of_writes > 0 && !scripting->was_stopped;
+    if (has_drawn && scripting->round.draws.are_counted) {
+        propose_seed(replica, scripting);
+    }
+    batch_add_script(replica, requester, client->origin, &call, scripting->round.clock_ms,
+                     has_drawn && !scripting->round.draws.are_counted);
     if (is_for_other) {
         client_finish_slot(replica, client, number);
     } else {
@@ -210,6 +225,10 @@ static void limit_script(struct scripting *scripting, struct byte_buffer *answer
 {
     const size_t bytes = script_output_size(&scripting->writes) + byte_buffer_size(answer);
     const char *error = NULL;
+    if (scripting->wait.waiter.has_missed && !scripting->was_stopped) { /* it has ended by itself since */
+        scripting->excess = scripting->job.is_killed ? "ERR Script killed by user with SCRIPT KILL..."
+                                                     : "ERR " SCRIPT_TIME_OVER;
+    }
     if (scripting->excess != NULL) {
         scripting->was_stopped = true;
         error = scripting->excess;
@@ -267,6 +286,8 @@ void scripting_run_job(void *context)
     struct scripting *scripting = context;
     struct script_job *job = &scripting->job;
     (void)client_begin_run(scripting->client, job->number);
+    scripting->round.draws.seed = next_seed(scripting);
+    scripting->round.draws.of_writes = 0;
     /* All is applied, so these are the newest users. */
     const char *refusal = access_refuses(scripting->client, job->command, job->arguments.items,
                                          job->arguments.count, RIGHTS_AT_COMMAND);
@@ -323,6 +344,8 @@ void scripting_end_job(struct scripting *scripting)
     } else {
         answer_now(replica, client, job->number, answer);
     }
+    script_output_clear(&scripting->writes);
+    script_output_clear(&scripting->transaction);
     user_account_release(job->account);
     argument_list_deinit(&job->arguments);
     byte_buffer_deinit(&job->answer);

@@ -39,6 +39,10 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
 void scripting_go_on(struct replica *replica);
 /* One is on its way: no entry may leave. */
 bool scripting_is_busy(const struct replica *replica);
+/* ... and waits neither for an entry nor for the disk. */
+bool scripting_can_go_on(const struct replica *replica);
+/* Frees the draft when the entry of its round has left. */
+void scripting_maybe_end_round(struct replica *replica);
 /* The error for a request that arrives now, if a script is beyond busy-reply-threshold (not 0); or NULL. */
 const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
                                       const struct argument *arguments, uint32_t count);

@@ -7,6 +7,8 @@
 #include "client.h"
 #include "command_call.h"
 #include "fiber.h"
+#include "page_reads.h"
+#include "request_memory.h"
 #include "script_engine.h"
 #include "script_state.h"
 #include "transaction_walk.h"
@@ -20,6 +22,10 @@
 enum { SCRIPT_OUTPUT_BYTES_MAX = 22 * 1024 * 1024 };
 #define ERROR_SCRIPT_OUTPUT                                                                                  \
     "ERR The script wrote more than 22 MiB. Nothing of it was carried out. Let it do less at a time."
+
+#define SCRIPT_TIME_OVER                                                                                     \
+    "Script ran for too long and was stopped. Nothing of it was carried out. Let it do less at a time, or "  \
+    "raise script-timeout."
 
 struct replica;
 
@@ -45,10 +51,11 @@ struct script_job {
     struct reply reply;
     struct user_account *account; /* of its client; NULL: it has none */
     bool saw_draft;               /* of others; or a time that the log has not reached */
+    bool has_no_timeout;          /* an EXEC of commands that have limits of their own */
     bool is_exec;                 /* one that is to be carried out */
     uint64_t term;                /* in which this node leads */
     /* Its time: */
-    uint64_t used_ns, resumed_ns;
+    uint64_t used_ns, resumed_ns, paused_ns;
     bool is_paused;
     bool is_lost;   /* this node leads no more, or ends */
     bool is_killed; /* SCRIPT KILL */
@@ -63,16 +70,18 @@ struct running_script {
 
 struct scripting {
     struct script_engine *engine;
-    struct fiber *fiber; /* that the job runs on */
+    struct fiber *fiber;   /* that the job runs on */
+    struct page_wait wait; /* of that fiber */
     struct script_job job;
     struct running_script running;
     uint64_t seeds_count;      /* that scripts have had for their random numbers */
     struct script_state state; /* what SCRIPT LOAD and FUNCTION LOAD keep */
     struct {
-        uint64_t number;   /* 1, 2, 3, ... */
-        uint64_t clock_ms; /* log time for its scripts and its entry */
-        bool is_on;        /* there is a draft, and its entry has not left */
-        bool is_over;      /* nobody else may see the draft */
+        uint64_t number;            /* 1, 2, 3, ... */
+        uint64_t clock_ms;          /* log time for its scripts and its entry */
+        struct command_draws draws; /* of the job that runs */
+        bool is_on;                 /* there is a draft, and its entry has not left */
+        bool is_over;               /* nobody else may see the draft */
     } round;
     struct users_ahead users_ahead; /* changed in this round */
     uint64_t rest_until_ms;         /* others have their turn */
@@ -88,9 +97,9 @@ struct scripting {
     bool has_written;                  /* into the draft */
     bool was_stopped;                  /* nothing of it is kept */
     const char *excess; /* the error of one that wrote more than the log or the memory takes; or NULL */
-    uint64_t draft_bytes_before; /* of other scripts */
-    bool is_over_maxmemory;      /* and so a script was refused before it ran */
-    uint32_t script_flags;       /* of the one that runs */
+    struct request_memory memory;
+    bool is_over_maxmemory; /* and so a script was refused before it ran */
+    uint32_t script_flags;  /* of the one that runs */
     bool changes_users;
     char call_error[64]; /* the last one that a command answered */
     bool is_once;        /* its answer will be a part of the map, and is not in the draft */
@@ -143,6 +152,8 @@ void script_calls_begin(struct replica *replica, struct replica_client *client);
 void script_calls_keep(struct scripting *scripting, const struct script_state_entry *entry);
 /* What a script may ask of the server: redis.call() and the like. */
 struct script_host script_calls_host(struct scripting *scripting);
+/* After a command on the draft: sets `excess` if the job has taken more than request-memory. */
+void script_calls_check_memory(struct scripting *scripting, struct command_context *context);
 /* To run a command on the draft. */
 struct command_context script_calls_context(struct scripting *scripting, const struct command_call *call,
                                             struct reply *reply);

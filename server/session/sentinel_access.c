@@ -5,6 +5,12 @@
  *
  * With `sentinel-login no`, everybody may do there what a client needs to find the master. At a plain
  * listener that opens SENTINEL and nothing else.
+ *
+ * A plain listener is both a server and a Sentinel. StackExchange.Redis asks each server SENTINEL MASTERS,
+ * and takes it for a Sentinel, with no database but 0, unless the answer is an error. redis-py needs an
+ * answer to the same question. So only those get the error who have come for data. StackExchange.Redis shows
+ * that before, by CONFIG GET databases and by its name in CLIENT SETINFO. It sends neither to what it expects
+ * to be a Sentinel, and its users may turn off either.
  */
 #include "sentinel_access.h"
 
@@ -71,4 +77,36 @@ bool sentinel_access_is_free(const struct replica_client *client, const struct c
                                  : row == NULL                           ? BY_RIGHTS
                                                                          : row->freedom;
     return freedom == IF_LOGGED_IN ? sentinel_access_may_listen(client) : freedom == IF_OPEN && is_open;
+}
+
+/* Users may add to the name. */
+static bool names_stackexchange(const struct argument *name)
+{
+    static const char NAME[] = "SE.Redis";
+    return name->size >= sizeof NAME - 1 && memcmp(name->bytes, NAME, sizeof NAME - 1) == 0;
+}
+
+void sentinel_access_note(struct replica_client *client, const struct command *command,
+                          const struct argument *arguments, uint32_t count)
+{
+    const bool asks_for_databases = count == 3 && strcmp(command->name, "config") == 0 &&
+                                    command_word_is(&arguments[1], "get") &&
+                                    command_word_is(&arguments[2], "databases");
+    const bool names_library = count == 4 && names_itself(command, arguments, count) &&
+                               command_word_is(&arguments[2], "lib-name") &&
+                               names_stackexchange(&arguments[3]);
+    if (client->info.is_plain && !client->info.is_sentinel && (asks_for_databases || names_library)) {
+        client->wants_no_sentinel = true;
+    }
+}
+
+const char *sentinel_access_refuses(const struct replica_client *client, const struct command *command,
+                                    const struct argument *arguments, uint32_t count)
+{
+    return client->wants_no_sentinel && command->opcode == COMMAND_OPCODE_SENTINEL && count == 2 &&
+                   command_word_is(&arguments[1], "masters")
+               ? "ERR this connection uses the node as a server, not as a Sentinel: ask SENTINEL MASTERS on "
+                 "a "
+                 "new connection"
+               : NULL;
 }

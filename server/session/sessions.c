@@ -10,6 +10,8 @@
 #include "doubts.h"
 #include "errands.h"
 #include "held_logins.h"
+#include "idle_clients.h"
+#include "locked_read.h"
 #include "old_rights.h"
 #include "pause.h"
 #include "pipeline.h"
@@ -27,6 +29,7 @@ void sessions_start(struct replica *replica)
     replica->requesters = &CLIENT_ANSWERS;
     replica->sessions->access = access_create();
     replica->sessions->scripting = scripting_create();
+    replica->sessions->locked_read = locked_read_create();
     replica->sessions->held_logins = held_logins_create(replica->options.seed);
     replica->sessions->parked_next_ms = UINT64_MAX;
     replica->sessions->output_check_ms = UINT64_MAX;
@@ -54,6 +57,7 @@ void sessions_destroy(struct replica *replica)
     argument_list_deinit(&replica->sessions->arguments);
     byte_buffer_deinit(&replica->sessions->subscribers.packing);
     scripting_destroy(replica->sessions->scripting);
+    locked_read_destroy(replica);
     access_destroy(replica->sessions->access);
 }
 
@@ -91,7 +95,9 @@ void sessions_end_turn(struct replica *replica)
 {
     sentinel_events_tick(replica);
     plain_clients_tick(replica);
+    idle_clients_tick(replica);
     remote_scripts_end(replica);
+    scripting_maybe_end_round(replica);
     errands_tick(replica);
     doubts_tick(replica);
     audit_tick(replica, false);
@@ -116,6 +122,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
         doubts_deadline_ms(replica),
         replica->sessions->access->old_rights.due_ms,
         plain_clients_deadline_ms(replica),
+        idle_clients_deadline_ms(replica),
         replica->sessions->login_log.due_ms == 0 ? UINT64_MAX : replica->sessions->login_log.due_ms,
     };
     for (size_t i = 0; i < sizeof others_ms / sizeof others_ms[0]; i++) {
@@ -127,6 +134,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
 bool sessions_are_busy(const struct replica *replica)
 {
     return (replica->wakes != 0 && replica->sessions->parked_first != NULL) || channels_are_busy(replica) ||
+           scripting_can_go_on(replica) || locked_read_can_go_on(replica) ||
            (replica->raft != NULL && reads_are_left(replica));
 }
 

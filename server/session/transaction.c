@@ -47,12 +47,18 @@ static bool logs_in(const struct command *command, const struct argument *argume
     return is(command, "auth") || (is(command, "hello") && i < count);
 }
 
+static bool must_stand_alone(const struct command *command)
+{
+    return (command->flags & COMMAND_ADMIN) != 0 && !is(command, "bgsave") && !is(command, "bgrewriteaof") &&
+           !is(command, "lastsave");
+}
+
 static const char *add(struct transaction *transaction, const struct command *command,
                        const struct argument *arguments, uint32_t count)
 {
     struct byte_buffer *commands = &transaction->commands;
     const size_t size = command_codec_size(arguments + 1, count - 1);
-    if ((command->flags & COMMAND_ADMIN) != 0 || command->opcode == COMMAND_OPCODE_SENTINEL ||
+    if (must_stand_alone(command) || command->opcode == COMMAND_OPCODE_SENTINEL ||
         ((command->flags & COMMAND_NO_AUTH) != 0 && logs_in(command, arguments, count))) {
         return abort_with(transaction, "ERR Command not allowed inside a transaction");
     }
@@ -114,7 +120,7 @@ static const char *check_once(struct transaction *transaction, const struct comm
         transaction->is_once = true;
         return once_read(&once, arguments, count);
     }
-    return transaction->is_once || once_is(command) ? once_check_command(command) : NULL;
+    return transaction->is_once || once_is(command) ? once_check_command(command, arguments, count) : NULL;
 }
 
 const char *transaction_take(struct transaction *transaction, const struct command *command,

@@ -12,7 +12,7 @@
 #include "trials.h"
 
 #include "clocks.h"
-#include "map_preload.h"
+#include "map_pages.h"
 #include "replica_state.h"
 
 enum { ARGUMENTS_MAX = 64 }; /* nothing pauses a trial */
@@ -40,7 +40,10 @@ bool trials_are_worth_it(struct replica_client *client, uint64_t number, const s
         .log_time_ms = clocks_stamp_ms(replica),
         .is_trial = true,
     };
+    struct page_waiter nobody_waits = {0};
+    struct page_waiter *before = map_set_waiter(replica->map, &nobody_waits);
     command_run(&context);
-    slot->needs_entry = context.would_change;
+    (void)map_set_waiter(replica->map, before);
+    slot->needs_entry = context.would_change || nobody_waits.has_missed;
     return !slot->needs_entry;
 }

@@ -7,6 +7,7 @@
 #include "collection.h"
 #include "disk_space.h"
 #include "history.h"
+#include "map_pages.h"
 #include "membership.h"
 #include "pause.h"
 #include "peers.h"
@@ -85,9 +86,15 @@ static struct queue_length queue_length(void *clients, const struct queue_name *
     const uint8_t *key = (const uint8_t *)name->key;
     const size_t size = strlen(name->key);
     struct map_value value;
-    if (replica->map == NULL || !map_look(replica->map, name->database, key, size, &value) ||
-        (value.type != MAP_VALUE_LIST && value.type != MAP_VALUE_SORTED_SET) ||
-        !map_get(replica->map, name->database, key, size, &value)) {
+    if (replica->map == NULL) {
+        return (struct queue_length){0};
+    }
+    struct page_waiter *waiter = map_set_waiter(replica->map, NULL); /* the view cannot last over a pause */
+    const bool is_queue = map_look(replica->map, name->database, key, size, &value) &&
+                          (value.type == MAP_VALUE_LIST || value.type == MAP_VALUE_SORTED_SET) &&
+                          map_get(replica->map, name->database, key, size, &value);
+    (void)map_set_waiter(replica->map, waiter);
+    if (!is_queue) {
         return (struct queue_length){0};
     }
     const struct tree_home home = {.calls = &MAP_NODE_CALLS, .map = replica->map, .is_read_only = true};
@@ -322,7 +329,7 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
     view->checkpoints_ms_total = statistics->checkpoints_ms_total;
     const struct checkpointing *checkpointing = replica->checkpointing;
     view->checkpoint_age_ms =
-        replica->now_ms - (checkpointing->ended_ms == 0 ? replica->started_ms : checkpointing->ended_ms);
+        replica->now_ms - (checkpointing->saved_ms == 0 ? replica->started_ms : checkpointing->saved_ms);
     view->checkpoint_took_ms = checkpointing->last_took_ms;
     view->checkpoint_runs_ms = checkpointing->is_out ? replica->now_ms - checkpointing->begun_ms : 0;
     view->checkpoint_lacks_space = replica->disk_space->checkpoint_is_full;
@@ -362,6 +369,15 @@ static struct node_view_messages describe_messages(const struct replica *replica
         .delivered_total = subscribers->delivered_total,
         .dropped_subscribers_total = subscribers->dropped_total,
     };
+}
+
+/* The system counts the peak in another way than the present size, and less exactly. */
+static void raise_memory_peak(struct replica *replica, struct node_view *view)
+{
+    uint64_t *peak = &replica->statistics->memory_peak_bytes;
+    *peak = view->usage.memory_peak_bytes > *peak ? view->usage.memory_peak_bytes : *peak;
+    *peak = view->memory_resident_bytes > *peak ? view->memory_resident_bytes : *peak;
+    view->usage.memory_peak_bytes = *peak;
 }
 
 void replica_fill_view(struct replica *replica, uint32_t listener, struct node_view *view)
@@ -405,4 +421,5 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->queue_length = queue_length;
     view->clients = replica;
     replica->io.fill_view(replica->io.context, view);
+    raise_memory_peak(replica, view);
 }

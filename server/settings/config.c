@@ -1,7 +1,8 @@
 /* config.c: reads the three sources, the weakest first, and collects what is wrong with them.
  *
  * Unknown names are errors everywhere, with one exception: environment variables that Kubernetes makes up for
- * a service called "kvd" (KVD_SERVICE_HOST, KVD_PORT_7000_TCP...) are not ours and are passed over.
+ * a service called "kvd" (KVD_SERVICE_HOST, KVD_PORT_7000_TCP...) are not ours and are passed over. Names
+ * that Redis has are not unknown: see config_redis.c.
  */
 #include "config_internal.h"
 #include "typed_text.h"
@@ -63,13 +64,19 @@ static char *meant_value(const struct setting *setting, const char *value, bool 
     bool is_literal =
         setting->type == SETTING_SECRET || (setting->type == SETTING_PATH && access(value, F_OK) == 0);
 
+    if (setting->type == SETTING_LIST && strlen(value) < CONFIG_TEXT_BYTES_MAX) {
+        if (may_have_comment) {
+            typed_text_cut_comment(copy);
+        }
+        char *list = config_clean_list(setting, copy);
+
+        free(copy);
+        return list;
+    }
     if (!is_literal) {
         char *clean = typed_text_clean(copy, may_have_comment);
 
         memmove(copy, clean, strlen(clean) + 1);
-    }
-    for (char *at = copy; setting->type == SETTING_LIST && *at != '\0'; at++) {
-        *at = isspace((unsigned char)*at) ? ' ' : *at; /* several lines, as YAML has them */
     }
     return copy;
 }
@@ -146,6 +153,24 @@ static void apply(struct source *source, const struct setting *setting, const ch
     free(meant);
 }
 
+/* False: Redis has no such setting either. */
+static bool apply_of_redis(struct source *source, const char *origin, const char *name, const char *value)
+{
+    char *copy = config_copy_text(value);
+    const char *clean = typed_text_clean(copy, source->may_have_comments);
+    const struct setting *setting = config_translate(name, &clean);
+    const bool is_known = setting != NULL || config_is_of_redis(name);
+
+    if (setting != NULL) {
+        apply(source, setting, origin, clean);
+    } else if (is_known) {
+        config_take_of_redis(source->config, source->errors, origin, name, clean);
+    }
+    explicit_bzero(copy, strlen(value)); /* it may be a password */
+    free(copy);
+    return is_known;
+}
+
 static void report_unknown(struct source *source, const char *origin, const char *name)
 {
     const struct setting *nearest = config_nearest_setting(name);
@@ -204,17 +229,17 @@ static void read_line(struct source *source, char *line, const char *origin)
         value = trim_value(*equals == '=' ? equals + 1 : value + typed_text_blank_size(value));
         *name_end = '\0';
     }
+    const struct setting *setting = config_find_setting(name);
+    const bool is_list = setting != NULL && setting->type == SETTING_LIST; /* "a", "b" */
     size_t size = strlen(value);
 
-    if (size >= 2 && value[0] == '"' && value[size - 1] == '"') {
+    if (!is_list && size >= 2 && value[0] == '"' && value[size - 1] == '"') {
         value[size - 1] = '\0';
         value++;
     }
-    const struct setting *setting = config_find_setting(name);
-
     if (setting != NULL) {
         apply(source, setting, origin, value);
-    } else {
+    } else if (!apply_of_redis(source, origin, name, value)) {
         report_unknown(source, origin, name);
     }
 }
@@ -289,7 +314,7 @@ static void read_variable(struct source *source, const char *name, size_t name_s
     }
     if (setting != NULL && strcmp(expected, variable) == 0) {
         apply(source, setting, origin, value);
-    } else if (!is_of_kubernetes(variable)) {
+    } else if (!is_of_kubernetes(variable) && !apply_of_redis(source, origin, lower, value)) {
         const struct setting *nearest = setting != NULL ? setting : config_nearest_setting(lower);
 
         if (nearest != NULL) {
@@ -416,6 +441,28 @@ static void find_requests(int count, char *const *arguments, enum config_request
     }
 }
 
+/* One that is none of kvd's. The value of one of Redis goes up to the next flag: --save 60 1. Returns how
+ * many arguments it takes. */
+static int read_other_flag(struct source *source, const char *origin, const struct flag *flag,
+                           char *const *arguments, int left)
+{
+    const char *equals = strchr(arguments[0], '=');
+    char value[CONFIG_TEXT_BYTES_MAX];
+    const int words_max = equals != NULL ? 0 : config_is_of_redis(flag->name) ? left : 1;
+    int taken = 1;
+
+    (void)snprintf(value, sizeof value, "%s", equals != NULL ? equals + 1 : "");
+    for (; taken < left && taken <= words_max && strncmp(arguments[taken], "--", 2) != 0; taken++) {
+        const size_t used = strlen(value);
+
+        (void)snprintf(value + used, sizeof value - used, "%s%s", taken > 1 ? " " : "", arguments[taken]);
+    }
+    if (!apply_of_redis(source, origin, flag->name, value)) {
+        report_unknown(source, origin, flag->name);
+    }
+    return taken;
+}
+
 static void read_flags(struct source *source, int count, char *const *arguments)
 {
     struct flag flag;
@@ -436,12 +483,7 @@ static void read_flags(struct source *source, int count, char *const *arguments)
                 config_error_add(source->errors, "%s: takes no value.", origin);
             }
         } else if (setting == NULL && find_flag(flag.name) == NULL) {
-            report_unknown(source, origin, flag.name);
-            flag.arguments = 1; /* what follows may be a flag */
-            if (i + 1 < count && strncmp(arguments[i + 1], "--", 2) != 0 &&
-                strchr(arguments[i], '=') == NULL) {
-                flag.arguments = 2;
-            }
+            flag.arguments = read_other_flag(source, origin, &flag, arguments + i, count - i);
         } else if (flag.value == NULL) {
             config_error_add(source->errors, "%s: a value is missing.", origin);
         } else if (setting != NULL) {
@@ -473,6 +515,7 @@ bool config_read_values(struct config *config, int arguments_count, char *const 
     *errors = (struct config_errors){0};
     *request = CONFIG_RUN;
     set_defaults(config);
+    config->passed_over = config_copy_text("");
     find_requests(arguments_count, arguments, request, &file);
     if (file == NULL) {
         file = environment_value(environment, "KVD_CONFIG");
@@ -508,6 +551,12 @@ bool config_read(struct config *config, int arguments_count, char *const *argume
     } else {
         config_fit_machine(config);
     }
+    if (errors->count > 0 && config->passed_over[0] != '\0') {
+        char sentence[CONFIG_TEXT_BYTES_MAX / 2];
+
+        config_say_passed_over(config, sentence, sizeof sentence);
+        config_error_add(errors, "No error, but %s.", sentence);
+    }
     return errors->count == 0;
 }
 
@@ -523,5 +572,6 @@ void config_deinit(struct config *config)
         free(config->origins[i]);
     }
     free(config->config_file);
+    free(config->passed_over);
     explicit_bzero(config, sizeof *config);
 }

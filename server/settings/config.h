@@ -79,7 +79,7 @@ struct config {
     uint64_t scrub_rate_bytes, scrub_pause_ms;
     uint64_t snapshot_rate_bytes, snapshot_pinned_bytes;
     uint64_t io_threads, clients_max, client_pending_bytes, pending_bytes, client_memory_bytes,
-        pipeline_memory_bytes;
+        request_memory_bytes, pipeline_memory_bytes;
     char *tls_cert_file, *tls_key_file, *tls_key_file_pass;
     char *tls_client_cert_file, *tls_client_key_file, *tls_client_key_file_pass;
     char *tls_ca_cert_file, *tls_ca_cert_dir;
@@ -94,6 +94,7 @@ struct config {
     uint64_t protected_mode; /* 0 no, 1 yes */
     char *requirepass;       /* "#" and the hash of the password; "": there is none */
     uint64_t acl_log_entries, slow_command_us, slow_commands_max;
+    uint64_t latency_event_ms, idle_timeout_s;
     char *queues;
     struct encoding_settings encodings;
     uint64_t list_listpack_size, list_compress_depth; /* only told again */
@@ -103,6 +104,7 @@ struct config {
     /* What follows from them. */
     bool password_is_odd; /* of requirepass: see config_password_is_odd() */
     char *config_file;    /* "" */
+    char *passed_over;    /* names of Redis that have no meaning here, with commas between them */
     /* By their place in the table: where settings were set ("kvd.conf:7", "flag --id"); NULL: by nobody. */
     char *origins[CONFIG_SETTINGS_MAX];
     bool is_from_file[CONFIG_SETTINGS_MAX]; /* the configuration file */
@@ -185,6 +187,9 @@ struct config_change {
 /* Makes all changes, or none. False: `problem` says why not, and *wrong which change it is about. */
 bool config_change(struct config *config, const struct config_change *changes, uint32_t count,
                    uint32_t *wrong, char *problem, size_t problem_bytes) __attribute__((warn_unused_result));
+/* True: the value may not be what was meant, and `problem` says why. CONFIG SET refuses it. A node still
+ * starts with it, and warns. */
+bool config_doubts_change(const struct config_change *change, char *problem, size_t problem_bytes);
 /* From the files that the settings name. False: `problem` says why, and nothing has changed. */
 bool config_read_secrets_again(struct config *config, char *problem, size_t problem_bytes)
     __attribute__((warn_unused_result));

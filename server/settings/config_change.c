@@ -1,6 +1,7 @@
 /* config_change.c: settings that can be changed while a node runs: numbers that are looked up each time, what
  * the members prove to each other, and how TLS is spoken. */
 #include "config_internal.h"
+#include "queue_names.h"
 
 #include <stddef.h>
 #include <stdlib.h>
@@ -36,6 +37,9 @@ static const char *const CHANGEABLE[] = {
     "maxmemory-policy",
     "queues",
     "pops-in-doubt",
+    "timeout",
+    "latency-monitor-threshold",
+    "request-memory",
 };
 
 static const char *const SECRETS[] = {"secret-file", "old-secret-file", "cluster-secret"};
@@ -77,7 +81,22 @@ static bool change_one(const struct config *before, struct config *config, const
         *config_text(config, setting) = NULL;
     }
     config->password_is_odd &= setting->offset != offsetof(struct config, requirepass);
-    return config_set(config, setting, change->value, problem, problem_bytes);
+    char *list = setting->type == SETTING_LIST ? config_clean_list(setting, change->value) : NULL;
+    const bool is_set =
+        config_set(config, setting, list != NULL ? list : change->value, problem, problem_bytes);
+    free(list);
+    return is_set;
+}
+
+bool config_doubts_change(const struct config_change *change, char *problem, size_t problem_bytes)
+{
+    if (strcmp(change->name, "queues") != 0) {
+        return false;
+    }
+    char *list = config_clean_list(config_find_setting("queues"), change->value);
+    const bool is_odd = queue_names_find_odd(list, problem, problem_bytes);
+    free(list);
+    return is_odd;
 }
 
 /* Of the texts in which two configurations differ, those of the first one. */

@@ -52,6 +52,15 @@ extern const size_t config_flags_count;
 const struct setting *config_find_setting(const char *name);
 /* The setting whose name is nearest to `name`, or NULL if none is near. */
 const struct setting *config_nearest_setting(const char *name);
+/* The setting that Redis calls so, or NULL. *value becomes kvd's word for it. */
+const struct setting *config_translate(const char *name, const char **value);
+/* It is a setting of Redis, and none of kvd (config_redis.c). */
+bool config_is_of_redis(const char *name);
+/* Of such a name: it is passed over, or an error says what stands in its place. */
+void config_take_of_redis(struct config *config, struct config_errors *errors, const char *origin,
+                          const char *name, const char *value);
+/* One sentence, with as many of config->passed_over as fit. */
+void config_say_passed_over(const struct config *config, char *to, size_t to_bytes);
 /* "KVD_ELECTION_TIMEOUT" in `to`. */
 void config_environment_name(const struct setting *setting, char *to, size_t to_bytes);
 
@@ -87,6 +96,9 @@ void config_format_value(const struct setting *setting, uint64_t value, char to[
 /* Sets one value. False: `problem` says why ("is not a duration such as 500ms or 5s"). */
 bool config_set(struct config *config, const struct setting *setting, const char *text, char *problem,
                 size_t problem_bytes);
+
+/* A list in the form that its readers know (config_list.c); free() it. */
+char *config_clean_list(const struct setting *setting, const char *value);
 
 /* "host:port", "[::1]:port", ":port" and "*:port" (host ""). `port_min` 0 or 1. */
 bool config_parse_address(const char *text, size_t size, char *host, uint16_t *port, uint16_t port_min);

@@ -134,11 +134,15 @@ static void print_cell(FILE *to, const char *text)
 
 void config_print_table(FILE *to)
 {
-    (void)fputs("| Setting | Value | Default | What it does |\n| --- | --- | --- | --- |\n", to);
     for (size_t i = 0; i < config_settings_count; i++) {
         const struct setting *setting = &config_settings[i];
         char range[RANGE_BYTES_MAX];
 
+        if (i == 0 || strcmp(setting->group, config_settings[i - 1].group) != 0) {
+            (void)fprintf(
+                to, "%s## %s\n\n| Setting | Value | Default | What it does |\n| --- | --- | --- | --- |\n",
+                i == 0 ? "" : "\n", setting->group);
+        }
         format_range(setting, range);
         (void)fprintf(to, "| `%s`%s | `", setting->name, config_is_changeable(setting) ? " *" : "");
         print_cell(to, setting->placeholder);

@@ -99,6 +99,9 @@ static bool take_over(struct reload *reload, struct config_news *news, char *pro
         swap_origins(reload->config, reload->fresh);
         return false;
     }
+    char *const passed_over = reload->config->passed_over;
+    reload->config->passed_over = reload->fresh->passed_over;
+    reload->fresh->passed_over = passed_over;
     if (news->has_changed[config_find_setting("requirepass") - config_settings]) {
         reload->config->password_is_odd = reload->fresh->password_is_odd;
     }

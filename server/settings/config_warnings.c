@@ -3,6 +3,7 @@
 
 #include "config_internal.h"
 #include "process_memory.h"
+#include "queue_names.h"
 #include "tls_check.h"
 #include "typed_text.h"
 
@@ -242,6 +243,19 @@ static void find_little_memory(config_warn *warn, void *context)
     }
 }
 
+static void find_idle_settings(const struct config *config, config_warn *warn, void *context)
+{
+    char reason[REASON_BYTES_MAX];
+
+    if (config->passed_over[0] != '\0') {
+        config_say_passed_over(config, reason, sizeof reason);
+        warn(context, "settings-of-redis", reason);
+    }
+    if (queue_names_find_odd(config->queues, reason, sizeof reason)) {
+        warn(context, "queue-is-odd", reason);
+    }
+}
+
 void config_find_warnings(const struct config *config, const struct config_facts *facts, config_warn *warn,
                           void *context)
 {
@@ -265,6 +279,7 @@ void config_find_warnings(const struct config *config, const struct config_facts
     if (facts->certificates == NULL) {
         find_bad_certificate(config, facts->tls, warn, context);
     }
+    find_idle_settings(config, warn, context);
     find_file_limit(warn, context);
     find_little_memory(warn, context);
 }

@@ -3,22 +3,37 @@
 
 #include "control_group.h"
 
+#include <link.h>
+#include <stdbool.h>
 #include <stdio.h>
+#include <string.h>
+#include <sys/mman.h>
 #include <sys/resource.h>
 #include <unistd.h>
 
-uint64_t process_memory_resident_bytes(void)
+static uint64_t read_resident_bytes(bool with_files)
 {
-    unsigned long long pages_all = 0, pages_resident = 0;
+    unsigned long long pages_all = 0, pages_resident = 0, pages_of_files = 0;
     FILE *file = fopen("/proc/self/statm", "re");
 
     if (file == NULL) {
         return 0;
     }
-    int fields = fscanf(file, "%llu %llu", &pages_all, &pages_resident);
+    int fields = fscanf(file, "%llu %llu %llu", &pages_all, &pages_resident, &pages_of_files);
 
     (void)fclose(file);
-    return fields == 2 ? (uint64_t)pages_resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+    pages_resident -= with_files ? 0 : pages_of_files;
+    return fields == 3 ? (uint64_t)pages_resident * (uint64_t)sysconf(_SC_PAGESIZE) : 0;
+}
+
+uint64_t process_memory_resident_bytes(void)
+{
+    return read_resident_bytes(true);
+}
+
+uint64_t process_memory_own_bytes(void)
+{
+    return read_resident_bytes(false);
 }
 
 static uint64_t least(uint64_t left, uint64_t right)
@@ -48,4 +63,26 @@ uint64_t process_memory_limit_bytes(void)
     (void)getrlimit(RLIMIT_AS, &address_space);
     return least(least(machine, control_group_find_limit(&of_groups)),
                  address_space.rlim_cur); /* infinity is the greatest number */
+}
+
+static int lock_segments(struct dl_phdr_info *object, size_t size, void *wants_crypto)
+{
+    const bool is_crypto = strstr(object->dlpi_name, "/libcrypto") != NULL;
+
+    (void)size;
+    for (size_t i = 0; i < object->dlpi_phnum && is_crypto == *(const bool *)wants_crypto; i++) {
+        const ElfW(Phdr) *segment = &object->dlpi_phdr[i];
+
+        if (segment->p_type == PT_LOAD) {
+            (void)mlock((const void *)(object->dlpi_addr + segment->p_vaddr), segment->p_filesz);
+        }
+    }
+    return 0;
+}
+
+/* The usual limit is 8 MiB. That is enough for all but libcrypto, so that comes last. */
+void process_memory_lock_code(void)
+{
+    (void)dl_iterate_phdr(lock_segments, &(bool){false});
+    (void)dl_iterate_phdr(lock_segments, &(bool){true});
 }

@@ -163,12 +163,21 @@ static void format_unix_peer(int file, char *to, size_t to_bytes)
     (void)snprintf(to, to_bytes, "unix-uid-%u:%u", (unsigned)who.uid, (unsigned)who.pid);
 }
 
+/* Also after a reset, when getpeername() fails: what the peer sent before can still be read. SO_PEERNAME
+ * wants to be told the size of the address, which is that of our own. */
+static bool find_peer(int file, struct sockaddr_storage *address, socklen_t *size)
+{
+    return getpeername(file, (struct sockaddr *)address, size) == 0 ||
+           (getsockname(file, (struct sockaddr *)address, size) == 0 &&
+            getsockopt(file, SOL_SOCKET, SO_PEERNAME, address, size) == 0);
+}
+
 void socket_format_peer(int file, char *to, size_t to_bytes)
 {
     struct sockaddr_storage address = {0};
     socklen_t size = sizeof address;
 
-    if (getpeername(file, (struct sockaddr *)&address, &size) != 0) {
+    if (!find_peer(file, &address, &size)) {
         (void)snprintf(to, to_bytes, "?");
         return;
     }
@@ -210,7 +219,7 @@ bool socket_is_from_here(int file)
     struct sockaddr_storage address = {0};
     socklen_t size = sizeof address;
 
-    if (getpeername(file, (struct sockaddr *)&address, &size) != 0) {
+    if (!find_peer(file, &address, &size)) {
         return false;
     }
     if (address.ss_family == AF_INET6) {

@@ -37,6 +37,7 @@ struct tls_session {
     const uint8_t *input; /* fetched from the socket, not taken by OpenSSL yet */
     size_t input_bytes;
     int system_error;    /* errno of the last call that failed for good */
+    int output_error;    /* the same of sending to a client, which can still be read */
     const char *problem; /* NULL: it is not broken */
 };
 
@@ -74,6 +75,9 @@ static int give_output(BIO *bio, const char *bytes, int size)
     BIO_clear_retry_flags(bio);
     if (sent < 0 && (errno == EAGAIN || errno == EINTR)) {
         BIO_set_retry_write(bio);
+    } else if (sent < 0 && session->role == TLS_ACCEPT_CLIENT) {
+        session->output_error = errno; /* OpenSSL must not know, or it would give up the input too */
+        return size;
     } else if (sent < 0) {
         session->system_error = errno;
     }
@@ -287,6 +291,10 @@ static ssize_t write_encrypted(struct tls_session *session, const uint8_t *bytes
         const size_t left = size - sent;
         const int result =
             SSL_write(session->ssl, bytes + sent, (int)(left < RECORD_BYTES_MAX ? left : RECORD_BYTES_MAX));
+        if (session->output_error != 0) {
+            errno = session->output_error;
+            return -1;
+        }
         if (result > 0) {
             sent += (size_t)result;
         } else if (look(session, result) == TRANSPORT_AWAITS_ROOM) {

@@ -16,11 +16,13 @@
 #include "history.h"
 #include "join.h"
 #include "leader_story.h"
+#include "locked_read.h"
 #include "lost_files.h"
 #include "map_readers.h"
 #include "member_story.h"
 #include "membership.h"
 #include "notifications.h"
+#include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
 #include "promises.h"
@@ -95,9 +97,15 @@ static uint64_t value_or(uint64_t value, uint64_t otherwise)
     return value != 0 ? value : otherwise;
 }
 
+static uint64_t smaller(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
 static struct raft_config make_raft_config(const struct replica *replica)
 {
     const struct replica_options *options = &replica->options;
+    const uint64_t request = replica_request_bytes_max(replica); /* it follows the node's memory */
     return (struct raft_config){
         .id = options->node_id,
         .seed = options->seed,
@@ -108,9 +116,11 @@ static struct raft_config make_raft_config(const struct replica *replica)
         .append_bytes_max = (uint32_t)value_or(options->append_bytes_max, RAFT_APPEND_BYTES_MAX),
         .inflight_messages_max =
             (uint32_t)value_or(options->inflight_messages_max, RAFT_INFLIGHT_MESSAGES_MAX),
-        .inflight_bytes_max = (uint32_t)value_or(options->inflight_bytes_max, RAFT_INFLIGHT_BYTES_MAX),
-        .cache_bytes_max = value_or(options->cache_bytes_max, RAFT_CACHE_BYTES_MAX),
-        .unstable_bytes_max = value_or(options->unstable_bytes_max, RAFT_UNSTABLE_BYTES_MAX),
+        .inflight_bytes_max =
+            (uint32_t)value_or(options->inflight_bytes_max, smaller(RAFT_INFLIGHT_BYTES_MAX, request / 4)),
+        .cache_bytes_max = value_or(options->cache_bytes_max, smaller(RAFT_CACHE_BYTES_MAX, request / 4)),
+        .unstable_bytes_max =
+            value_or(options->unstable_bytes_max, smaller(RAFT_UNSTABLE_BYTES_MAX, request)),
         .incarnation_of = membership_find_disk,
         .incarnation = replica->identity.disk_id,
     };
@@ -229,6 +239,7 @@ struct replica_parts {
     struct map_readers map_readers;
     struct member_story member_story;
     struct membership membership;
+    struct page_reads page_reads;
     struct peers peers;
     struct persistence persist;
     struct promises promises;
@@ -270,6 +281,7 @@ static struct replica *allocate_parts(void)
     replica->map_readers = &parts->map_readers;
     replica->member_story = &parts->member_story;
     replica->membership = &parts->membership;
+    replica->page_reads = &parts->page_reads;
     replica->peers = &parts->peers;
     replica->persist = &parts->persist;
     replica->promises = &parts->promises;
@@ -303,6 +315,7 @@ static struct replica *allocate(const struct replica_options *options, const str
     replica->forwarding->look_ms = UINT64_MAX;
     /* Not the seed itself, from which can be told when it will stand for election. */
     replica->process_id = (options->seed * UINT64_C(0x9e3779b97f4a7c15)) >> 8 | 1;
+    page_reads_start(replica);
     channels_start(replica);
     sessions_start(replica);
     assert(options->listeners_count <= BUS_LISTENERS_MAX && options->identity.disk_id != 0);
@@ -341,6 +354,7 @@ void replica_destroy(struct replica *replica)
         return;
     }
     scripting_abandon(replica);
+    locked_read_abandon(replica);
     sessions_close(replica);
     apply_destroy(replica);
     batches_destroy(replica);
@@ -348,6 +362,7 @@ void replica_destroy(struct replica *replica)
     sessions_destroy(replica);
     channels_destroy(replica);
     notifications_deinit(replica->notifications);
+    page_reads_destroy(replica);
     persist_destroy(replica);
     snapshot_destroy(replica);
     raft_destroy(replica->raft);

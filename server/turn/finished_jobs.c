@@ -1,9 +1,12 @@
-/* finished_jobs.c: hands each finished disk job to the part that made it. */
+/* finished_jobs.c: see finished_jobs.h. */
+#include "finished_jobs.h"
+
 #include "checkpoint.h"
 #include "creation.h"
 #include "disk_space.h"
 #include "formation.h"
 #include "lost_files.h"
+#include "page_reads.h"
 #include "persist.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -32,8 +35,14 @@ static void on_log_settled(struct replica *replica, const struct disk_job *job)
 
 void replica_on_disk_job_done(struct replica *replica, struct disk_job *job)
 {
+    if (job->kind == DISK_JOB_CHECKPOINT && replica->page_reads->locks_count > 0 &&
+        (job->status == STORAGE_OK || job->status == STORAGE_FULL)) {
+        replica->page_reads->postponed = job;
+        return;
+    }
     replica->map_write = replica->map_write == job ? NULL : replica->map_write;
-    replica->jobs_out -= job->kind == DISK_JOB_LOG_SETTLE ? 0 : 1; /* the runtime made that one */
+    replica->jobs_out -=
+        job->kind == DISK_JOB_LOG_SETTLE || job->kind == DISK_JOB_PAGES ? 0 : 1; /* not counted */
     switch (job->kind) {
     case DISK_JOB_LOG_WRITE:
         persist_on_written(replica, job);
@@ -59,12 +68,29 @@ void replica_on_disk_job_done(struct replica *replica, struct disk_job *job)
     case DISK_JOB_MAP_SCRUB:
         scrub_on_map_done(replica, job);
         break;
+    case DISK_JOB_PAGES:
+        page_reads_on_done(replica, job);
+        break;
     case DISK_JOB_PLACES:
         lost_files_on_looked(replica, job);
+        break;
+    case DISK_JOB_MAP_COUNT:
+        disk_space_on_counted(replica, job);
+        break;
+    case DISK_JOB_SPARE_MEMORY:
         break;
     case DISK_JOB_MAP_ROOM:
         disk_space_on_map_job_done(replica, job);
         break;
     }
     disk_job_destroy(job);
+}
+
+void finished_jobs_catch_up(struct replica *replica)
+{
+    struct disk_job *job = replica->page_reads->postponed;
+    if (job != NULL && replica->page_reads->locks_count == 0) {
+        replica->page_reads->postponed = NULL;
+        replica_on_disk_job_done(replica, job);
+    }
 }

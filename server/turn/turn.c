@@ -7,14 +7,18 @@
 #include "clocks.h"
 #include "commit_times.h"
 #include "disk_space.h"
+#include "finished_jobs.h"
 #include "formation.h"
 #include "forwarding.h"
 #include "join.h"
 #include "leader_commands.h"
 #include "leader_story.h"
+#include "locked_read.h"
 #include "lost_files.h"
+#include "map_copy_cost.h"
 #include "member_story.h"
 #include "membership.h"
+#include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
 #include "remote_scripts.h"
@@ -123,6 +127,7 @@ static void work(struct replica *replica)
             persist_submit(replica);
         }
         bool applied = apply_committed(replica);
+        finished_jobs_catch_up(replica);
         sessions_follow_users(replica);
         sessions_serve_reads(replica);
         const bool has_scripts = batch_has_scripts(replica); /* which ran as reads, and write */
@@ -143,11 +148,13 @@ static void take_turn(struct replica *replica)
         sessions_dispatch(replica);
     } else {
         raft_tick(replica->raft, replica->now_ms);
+        page_reads_note_progress(replica);
         batch_expire(replica);
         sessions_expire_reads(replica);
         shutdown_tick(replica);
         returning_clients_tick(replica);
         scripting_go_on(replica);
+        locked_read_go_on(replica);
         work(replica);
         leader_story_follow(replica);
         member_story_follow(replica);
@@ -155,6 +162,7 @@ static void take_turn(struct replica *replica)
             replica->reports->repeat_ms = replica->now_ms;
         }
         persist_submit(replica);
+        page_reads_tick(replica);
         checkpoint_tick(replica);
         disk_space_tick(replica);
         report_tick(replica);
@@ -177,6 +185,9 @@ void replica_end_turn(struct replica *replica)
 {
     if (!replica->stopping) {
         take_turn(replica);
+    }
+    if (replica->map != NULL) {
+        map_renew_guesses(replica->map);
     }
     if (replica->stopping) { /* the process waits for the disk jobs that are still running */
         if (replica->map != NULL) {
@@ -225,7 +236,7 @@ bool replica_awaits_clients(const struct replica *replica)
 bool replica_is_busy(const struct replica *replica)
 {
     return !replica->stopping && (replica->application->is_left || replica->returning_clients->are_awaited ||
-                                  sessions_are_busy(replica) || scripting_is_busy(replica) ||
+                                  sessions_are_busy(replica) ||
                                   (replica->raft != NULL &&
                                    (raft_has_ready(replica->raft) || map_has_retired_memory(replica->map))));
 }

@@ -47,6 +47,8 @@ struct client_info {
     bool is_stranger;      /* it has to log in first */
     bool is_monitor;       /* MONITOR: it sees the commands of others */
     bool asking;
+    bool no_evict, no_touch;                     /* as CLIENT was told; only shown */
+    uint64_t written_index;                      /* the log entry of its last write; 0: it has none */
     uint32_t channels, patterns, shard_channels; /* to which it has subscribed */
     uint64_t query_bytes;                        /* input from the present request on */
     uint64_t query_room_bytes;                   /* memory that is kept for more of it */

@@ -246,7 +246,7 @@ struct node_view {
     uint32_t scripts_count, functions_count, libraries_count; /* that are kept */
     uint64_t scripts_bytes, functions_bytes;                  /* ... with their libraries */
     uint64_t log_bytes, log_file_bytes, map_file_bytes;
-    uint64_t data_bytes;                        /* in its file, as of the last checkpoint */
+    uint64_t data_bytes;                        /* what is stored, as of the last checkpoint */
     uint64_t log_limit_bytes, data_limit_bytes; /* beyond them, what makes the data grow is refused */
     uint64_t maxmemory_bytes;                   /* as set */
     bool low_space;           /* the disk is nearly full: what makes the data grow is refused */

@@ -78,9 +78,56 @@ static bool is_among(const char *names, const struct queue_name *name)
     return false;
 }
 
-bool queue_names_check(const char *names, char *problem, size_t problem_bytes)
+static size_t count_of(struct part part, const char *characters)
+{
+    size_t count = 0;
+    for (const char *at = part.at; at < part.end; at++) {
+        count += strchr(characters, *at) != NULL ? 1 : 0;
+    }
+    return count;
+}
+
+/* NULL, or why this may not be the key that was meant. */
+static const char *find_doubt(struct part part)
+{
+    const size_t digits = strspn(part.at, "0123456789");
+    if (count_of(part, "\\") > 0) {
+        return NULL;
+    }
+    if (count_of(part, " ;") > 0) {
+        return "may be several keys: write commas between them. In a key, a blank is \\x20 and a semicolon "
+               "\\x3b";
+    }
+    if (count_of(part, "\"'") > 0 || count_of(part, "[({") != count_of(part, "])}")) {
+        return "has a quote or half a pair of brackets: write KEY, KEY. If it is a part of the key, write it "
+               "as \\xNN";
+    }
+    return count_of(part, "=") > 0 && (digits == 0 || part.at[digits] != '=')
+               ? "has no number before its =: write 3=KEY for database 3, or 0= before a key that has one"
+               : NULL;
+}
+
+static void say(struct part part, const char *what, char *problem, size_t problem_bytes)
 {
     enum { SHOWN_MAX = 60 };
+    const int size = part.end - part.at < SHOWN_MAX ? (int)(part.end - part.at) : SHOWN_MAX;
+    (void)snprintf(problem, problem_bytes, "\"%.*s\" %s", size, part.at, what);
+}
+
+bool queue_names_find_odd(const char *names, char *problem, size_t problem_bytes)
+{
+    for (struct part part; next_part(&names, &part);) {
+        const char *doubt = find_doubt(part);
+        if (doubt != NULL) {
+            say(part, doubt, problem, problem_bytes);
+            return true;
+        }
+    }
+    return false;
+}
+
+bool queue_names_check(const char *names, char *problem, size_t problem_bytes)
+{
     struct queue_name name;
     for (struct part part; next_part(&names, &part);) {
         const char *wrong = read_name(part, &name);
@@ -88,8 +135,7 @@ bool queue_names_check(const char *names, char *problem, size_t problem_bytes)
             wrong = "is there twice";
         }
         if (wrong != NULL) {
-            const int size = part.end - part.at < SHOWN_MAX ? (int)(part.end - part.at) : SHOWN_MAX;
-            (void)snprintf(problem, problem_bytes, "\"%.*s\" %s", size, part.at, wrong);
+            say(part, wrong, problem, problem_bytes);
             return false;
         }
     }

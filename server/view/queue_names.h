@@ -24,6 +24,9 @@ struct queue_length {
 
 /* False: `problem` says what is wrong. */
 bool queue_names_check(const char *names, char *problem, size_t problem_bytes);
+/* True: a name looks like several, or like a part of a list in another form, and `problem` says so. One with
+ * \xNN in it never does: who writes that knows the form. */
+bool queue_names_find_odd(const char *names, char *problem, size_t problem_bytes);
 /* Of names that were checked, or NULL; *names moves on. False: there are no more. */
 bool queue_names_next(const char **names, struct queue_name *name);
 

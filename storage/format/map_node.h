@@ -50,6 +50,11 @@ struct map_node_calls {
     /* As put(), for a few bytes within a node that is there. Returns what is added to its hash. */
     uint64_t (*overwrite)(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
                           size_t at, const uint8_t *bytes, size_t size);
+    /* Nodes may have to come from the disk, and it is worth asking for them ahead. May be NULL: never. */
+    bool (*reads_ahead)(struct map *map);
+    /* Only after reads_ahead() was true. Never waits. False: the node is not in memory, and is read with
+     * the next one that get() needs. */
+    bool (*ask)(struct map *map, unsigned database, struct map_tree tree, uint64_t number);
 };
 
 #endif

@@ -25,7 +25,7 @@ struct record_head {
     uint16_t key_size;
 };
 
-enum { PAGE_IS_BRANCH = 1, PAGE_IS_LEAF = 2, VALUE_IS_LARGE = 1 };
+enum { PAGE_IS_BRANCH = 1, PAGE_IS_LEAF = 2, VALUE_IS_TABLE = 2 };
 
 struct record {
     struct record_head head;
@@ -55,7 +55,7 @@ bool lmdb_tree_open(struct lmdb_tree *tree, MDB_txn *transaction, MDB_dbi tables
         .page_bytes = page_bytes,
         .pages_count = information.me_last_pgno + 1,
         .levels = record.levels,
-        .has_large_values = record.large_value_pages > 0,
+        .has_integer_keys = (record.flags & MDB_INTEGERKEY) != 0,
     };
     tree->root = find_page(tree, record.root);
     return tree->root != NULL;
@@ -91,6 +91,20 @@ static size_t count_records(const struct lmdb_tree *tree, const uint8_t *page, u
                : (head.places_end - sizeof head) / sizeof(uint16_t);
 }
 
+static bool is_above(const struct lmdb_tree *tree, const struct record *record, const MDB_val *key)
+{
+    const size_t size = record->head.key_size;
+    size_t numbers[2];
+    if (tree->has_integer_keys && size == sizeof numbers[0] && key->mv_size == size) {
+        memcpy(&numbers[0], record->key, size);
+        memcpy(&numbers[1], key->mv_data, size);
+        return numbers[0] > numbers[1];
+    }
+    const size_t common = size < key->mv_size ? size : key->mv_size;
+    const int order = common == 0 ? 0 : memcmp(record->key, key->mv_data, common);
+    return order > 0 || (order == 0 && size > key->mv_size);
+}
+
 /* The last record whose key is not above this one, and its number. The first of a branch counts as below all
  * keys. */
 static bool find_record(const struct lmdb_tree *tree, const uint8_t *page, uint16_t flags, const MDB_val *key,
@@ -105,12 +119,10 @@ static bool find_record(const struct lmdb_tree *tree, const uint8_t *page, uint1
         if (!read_record(tree, page, middle, record)) {
             return false;
         }
-        const size_t size = record->head.key_size;
-        const int order = memcmp(record->key, key->mv_data, size < key->mv_size ? size : key->mv_size);
-        if (order < 0 || (order == 0 && size <= key->mv_size)) {
-            found = middle;
-        } else {
+        if (is_above(tree, record, key)) {
             end = middle;
+        } else {
+            found = middle;
         }
     }
     *number = found;
@@ -148,18 +160,98 @@ size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
     return count;
 }
 
-const uint8_t *lmdb_tree_find_large(const struct lmdb_tree *tree, const uint8_t *leaf, const MDB_val *key,
-                                    size_t *size)
+/* ---- a whole way; where a page is not as expected, it ends as if all were there ---- */
+
+struct way {
+    lmdb_has_page *has;
+    void *context;
+    bool is_within_key; /* in the tree of one key's values */
+};
+
+static bool has_way(const struct lmdb_tree *tree, const struct lmdb_target *target, const struct way *way);
+
+/* A key with many values has them as the keys of a tree of its own. */
+static bool has_values(const struct lmdb_tree *tree, const struct record *record,
+                       const struct lmdb_target *target, const uint8_t *leaf, const struct way *way)
+{
+    struct table_record table;
+    const uint8_t *value = record->key + record->head.key_size;
+    if ((record->head.flags & VALUE_IS_TABLE) == 0 || value + sizeof table > leaf + tree->page_bytes) {
+        return true;
+    }
+    memcpy(&table, value, sizeof table);
+    struct lmdb_tree values = *tree;
+    values.root = find_page(tree, table.root);
+    values.levels = table.levels;
+    values.has_integer_keys = false;
+    return has_way(&values, &(struct lmdb_target){.key = target->value, .goes_on = target->goes_on},
+                   &(struct way){way->has, way->context, .is_within_key = true});
+}
+
+/* A branch, and the number of a record in it. */
+struct fork {
+    const uint8_t *page;
+    size_t number;
+    unsigned levels; /* below it */
+};
+
+static const uint8_t *find_child(const struct lmdb_tree *tree, const uint8_t *branch, size_t number)
 {
     struct record record;
-    uint64_t number;
-    size_t place;
-    if (!find_record(tree, leaf, PAGE_IS_LEAF, key, &record, &place) || record.head.flags != VALUE_IS_LARGE ||
-        record.head.key_size != key->mv_size || memcmp(record.key, key->mv_data, key->mv_size) != 0 ||
-        record.key + key->mv_size + sizeof number > leaf + tree->page_bytes) {
-        return NULL;
+    return number < count_records(tree, branch, PAGE_IS_BRANCH) && read_record(tree, branch, number, &record)
+               ? find_page_below(tree, &record)
+               : NULL;
+}
+
+/* The first record below the fork. */
+static bool has_first(const struct lmdb_tree *tree, struct fork fork, size_t leaves_ahead,
+                      const struct way *way)
+{
+    struct lmdb_tree below = *tree;
+    below.root = find_child(tree, fork.page, fork.number);
+    below.levels = fork.levels;
+    if (has_way(&below, &(struct lmdb_target){0}, way)) {
+        return true;
     }
-    memcpy(&number, record.key + key->mv_size, sizeof number);
-    *size = sizeof(struct page_head) + (record.head.size[0] | (size_t)record.head.size[1] << 16);
-    return find_page(tree, number);
+    const uint8_t *next = NULL;
+    for (size_t i = 1; i <= leaves_ahead && (next = find_child(tree, fork.page, fork.number + i)) != NULL;
+         i++) {
+        (void)way->has(way->context, next, tree->page_bytes);
+    }
+    return false;
+}
+
+static bool has_way(const struct lmdb_tree *tree, const struct lmdb_target *target, const struct way *way)
+{
+    const uint8_t *page = tree->root;
+    struct fork next = {0}; /* the lowest place at which the way could turn right */
+    struct record record;
+    size_t number = 0;
+    for (unsigned below = tree->levels; page != NULL && below-- > 0;) {
+        if (!way->has(way->context, page, tree->page_bytes)) {
+            return false;
+        }
+        const uint16_t kind = below == 0 ? PAGE_IS_LEAF : PAGE_IS_BRANCH;
+        if (!find_record(tree, page, kind, &target->key, &record, &number)) {
+            return true;
+        }
+        const bool is_last = number + 1 == count_records(tree, page, kind);
+        if (below > 0) {
+            next = is_last ? next : (struct fork){page, number + 1, below};
+            page = find_page_below(tree, &record);
+        } else if (!way->is_within_key && !has_values(tree, &record, target, page, way)) {
+            return false;
+        } else if (target->goes_on && is_last) {
+            return next.page == NULL || has_first(tree, next, target->leaves_ahead, way);
+        } else if (target->goes_on && !way->is_within_key && read_record(tree, page, number + 1, &record)) {
+            return has_values(tree, &record, &(struct lmdb_target){0}, page, way);
+        }
+    }
+    return true;
+}
+
+bool lmdb_tree_has_way(const struct lmdb_tree *tree, const struct lmdb_target *target, lmdb_has_page *has,
+                       void *context)
+{
+    return has_way(tree, target, &(struct way){.has = has, .context = context});
 }

@@ -4,7 +4,7 @@
  * disk. Here a caller follows the way to a key page by page, and can ask for the next page before it is
  * needed. Only for speed: what does not look as expected is left to LMDB.
  *
- * For tables whose keys are compared byte by byte. Pages have the form that lmdb_page.h describes.
+ * For tables whose keys are integers, or are compared byte by byte. lmdb_page.h describes the pages.
  */
 #ifndef LMDB_TREE_H
 #define LMDB_TREE_H
@@ -19,7 +19,7 @@ struct lmdb_tree {
     size_t page_bytes, pages_count;
     const uint8_t *root;
     unsigned levels; /* pages on the way to a record, from the root to the leaf */
-    bool has_large_values;
+    bool has_integer_keys;
 };
 
 /* A table as a read transaction sees it. `tables` is the table of tables: mdb_dbi_open() without a name.
@@ -36,9 +36,18 @@ enum { LMDB_TREE_GROUP = 16 };
 size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,
                            const uint8_t *leaves[LMDB_TREE_GROUP]);
 
-/* The key's value, with the head of its first page, if it has pages of its own; looks at `leaf` only. NULL:
- * it has none, or there is no such key. */
-const uint8_t *lmdb_tree_find_large(const struct lmdb_tree *tree, const uint8_t *leaf, const MDB_val *key,
-                                    size_t *size);
+/* Where a lookup or a cursor goes. */
+struct lmdb_target {
+    MDB_val key;
+    MDB_val value;       /* among those of the key, in a table with MDB_DUPSORT; none: the first */
+    bool goes_on;        /* to the next record, too */
+    size_t leaves_ahead; /* if that is on a leaf that is missing: so many more are shown to has() */
+};
+
+/* Shows has() each page on the way, before it looks at the page. False: has() said so, and the way ends
+ * there. Pages of large values are not on the way. */
+typedef bool lmdb_has_page(void *context, const uint8_t *page, size_t size);
+bool lmdb_tree_has_way(const struct lmdb_tree *tree, const struct lmdb_target *target, lmdb_has_page *has,
+                       void *context);
 
 #endif

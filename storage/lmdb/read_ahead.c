@@ -22,6 +22,15 @@ void read_ahead_ask(const void *address, size_t size)
     }
 }
 
+/* The walk may find its own pages in memory, and then nothing slows it down. It would fill the disk's queue
+ * for seconds, and the reads of clients would wait behind that. A kernel before 5.14 does not wait. */
+static void await_last_request(const struct read_ahead *ahead)
+{
+    if (ahead->asked_size > 0) {
+        (void)madvise((void *)(ahead->begin + ahead->asked_from), ahead->asked_size, MADV_POPULATE_READ);
+    }
+}
+
 /* Brings the stretch that goes on at `at` to the front, or, when there is none, a new one: false. */
 static bool find_stretch(struct read_ahead *ahead, size_t at)
 {
@@ -51,6 +60,9 @@ void read_ahead_note(struct read_ahead *ahead, const void *address)
     }
     const size_t from = (stretch->until > at ? stretch->until : at) / ALIGNMENT * ALIGNMENT;
     const size_t size = ahead->size - from < AHEAD_BYTES ? ahead->size - from : AHEAD_BYTES;
+    await_last_request(ahead);
     read_ahead_ask((const void *)(ahead->begin + from), size);
+    ahead->asked_from = from;
+    ahead->asked_size = size;
     stretch->until = from + size;
 }

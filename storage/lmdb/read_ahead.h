@@ -29,12 +29,13 @@ struct read_ahead {
     uintptr_t begin; /* of the file in memory */
     size_t size;
     struct read_ahead_stretch stretches[READ_AHEAD_STRETCHES]; /* the one that was last used first */
+    size_t asked_from, asked_size;                             /* the only request that may be in flight */
 };
 
 /* Has these bytes of a mapped file read, with the rest of their pages. Does not wait for them. */
 void read_ahead_ask(const void *address, size_t size);
 
-/* This is needed now. What does not lie in the file is ignored. */
+/* This is needed now. What does not lie in the file is ignored. May wait for the disk. */
 void read_ahead_note(struct read_ahead *ahead, const void *address);
 
 #endif

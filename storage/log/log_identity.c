@@ -1,5 +1,5 @@
 /* log_identity.c: the records `identity` and `promises`: to which node, disk and cluster a data directory
- * belongs, and what its node remembers of the others (pitfall 28). docs/on-disk-format.md has their forms.
+ * belongs, and what its node remembers of the others (pitfall 28). docs/internals/formats.md has their forms.
  */
 #include "log_identity.h"
 

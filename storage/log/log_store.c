@@ -8,6 +8,7 @@
 #include "lmdb_environment.h"
 #include "log_store_internal.h"
 #include "log_terms.h"
+#include "spare_pages.h"
 #include "storage_bytes.h"
 #include "storage_lmdb_error.h"
 #include "storage_memory.h"
@@ -391,15 +392,27 @@ void log_store_get_state(const struct log_store *store, struct log_store_state *
     pthread_mutex_unlock(log_store_mutex(store));
 }
 
+void log_store_free_spare_pages(struct log_store *store)
+{
+    bool has_more = true;
+    for (int round = 0; round < SPARE_PAGES_ROUNDS_MAX && has_more; round++) {
+        if (pthread_mutex_trylock(&store->tables_mutex) != 0) {
+            return;
+        }
+        has_more = spare_pages_free_some(store->environment, store->state);
+        pthread_mutex_unlock(&store->tables_mutex);
+    }
+}
+
 void log_store_get_usage(const struct log_store *store, struct log_store_usage *usage)
 {
     pthread_mutex_lock(log_store_mutex(store));
     const uint64_t kept_bytes = store->kept_bytes;
     usage->entries_bytes = store->tables_bytes + kept_bytes;
+    usage->file_bytes = store->file_bytes + kept_bytes;
+    usage->map_bytes = store->map_bytes;
     pthread_mutex_unlock(log_store_mutex(store));
     usage->journal_entries_count = 0;
-    lmdb_environment_get_usage(store->environment, &usage->file_bytes, &usage->map_bytes);
-    usage->file_bytes += kept_bytes;
     if (store->journal != NULL) {
         uint64_t bytes = 0;
         log_journal_count_entries(store->journal, &usage->journal_entries_count, &bytes);

@@ -1,6 +1,6 @@
 /* log_store_internal.h: what log_store*.c, log_scrub.c and log_identity.c share. Not for other folders.
  *
- * "The tables" are those of the log's LMDB environment. docs/on-disk-format.md has their forms, and the
+ * "The tables" are those of the log's LMDB environment. docs/internals/formats.md has their forms, and the
  * records of the table `state`.
  */
 #ifndef LOG_STORE_INTERNAL_H
@@ -74,6 +74,7 @@ struct log_store {
     struct log_store_state published; /* with what is in the journal */
     uint64_t tables_bytes;            /* of entries in the tables */
     uint64_t kept_bytes;              /* of entries in kept files */
+    uint64_t file_bytes, map_bytes;   /* of LMDB, which has them on a page that may not be in memory */
     uint64_t map_generation;
 };
 

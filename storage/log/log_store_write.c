@@ -362,7 +362,11 @@ void log_store_publish_state(struct log_store *store, const struct log_store_sta
 void log_store_publish_bytes(struct log_store *store, uint64_t bytes)
 {
     const uint64_t kept_bytes = kept_files_bytes(&store->kept, store->tables_state.base.index);
+    uint64_t file_bytes = 0, map_bytes = 0;
+    lmdb_environment_get_usage(store->environment, &file_bytes, &map_bytes);
     pthread_mutex_lock(&store->published_mutex);
+    store->file_bytes = file_bytes;
+    store->map_bytes = map_bytes;
     store->tables_bytes = bytes;
     store->kept_bytes = kept_bytes;
     pthread_mutex_unlock(&store->published_mutex);

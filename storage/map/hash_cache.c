@@ -18,6 +18,7 @@ enum {
     KEYS_PER_TWINS = 5, /* on average; pairs that are not split yet have more, and forget a few */
     LEVEL_MIN = 4,
     KEYS_PER_TWINS_MAX = 7, /* if there is no memory for more pairs; one key in 140 is forgotten */
+    SPARSE_PARTS = 8, /* with keys for one of so many parts, the memory is worth more than what is known */
     CACHE_LINE_BYTES = 64,
     SMALL_BYTES = 2 * 1024 * 1024, /* memory behind these may come in huge pages: a small map takes little */
     RELEASE_BYTES = 4 * 1024 * 1024,
@@ -283,6 +284,12 @@ void hash_cache_clear(struct hash_cache *cache)
         give_back(cache, 0, cache->buckets_max);
         cache->generation = 1;
     }
+}
+
+bool hash_cache_is_too_large(const struct hash_cache *cache, size_t keys_count)
+{
+    return cache->buckets_count * sizeof(struct hash_cache_bucket) > SMALL_BYTES &&
+           keys_count < cache->buckets_count / 2 * KEYS_PER_TWINS / SPARSE_PARTS;
 }
 
 bool hash_cache_is_stale(const struct hash_cache *cache)

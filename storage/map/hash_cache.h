@@ -66,6 +66,8 @@ void hash_cache_forget(struct hash_cache *cache, struct hash_cache_key key);
 /* Forgets all keys at once. Their memory is freed by hash_cache_release_some(), some megabytes in each call,
  * until it is no longer stale. */
 void hash_cache_clear(struct hash_cache *cache);
+/* It has grown for far more keys than so many, and only hash_cache_clear() makes it smaller. */
+bool hash_cache_is_too_large(const struct hash_cache *cache, size_t keys_count);
 bool hash_cache_is_stale(const struct hash_cache *cache);
 void hash_cache_release_some(struct hash_cache *cache);
 

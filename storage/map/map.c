@@ -24,8 +24,8 @@ static enum storage_status read_rows(struct map *map, struct storage_error *erro
     for (int kind = 0; kind < MAP_ROWS_COUNT && status == STORAGE_OK; kind++) {
         MDB_val record;
         struct map_row row;
-        status =
-            map_store_read_row(map->store, map->store->reader, (enum map_row_kind)kind, &record, &row, error);
+        status = map_store_read_row(map->store, map->store->reading.transaction, (enum map_row_kind)kind,
+                                    &record, &row, error);
         if (status == STORAGE_OK) {
             map->rows[kind].begun_index = row.begun_index;
             map_row_append(&map->rows[kind], row.bytes, row.size);
@@ -65,7 +65,9 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     const struct map_store_options store = {.directory = options->directory,
                                             .map_bytes = options->map_bytes,
                                             .hash_seed = options->hash_seed,
-                                            .reserve_bytes = options->reserve_bytes};
+                                            .reserve_bytes = options->reserve_bytes,
+                                            .dirty_bytes_max = options->dirty_bytes_max,
+                                            .checks = options->checks};
     enum storage_status status = map_store_open(&store, &opened->store, &opened->meta, &databases, error);
     if (status == STORAGE_OK) {
         status = read_rows(opened, error);
@@ -83,7 +85,6 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     opened->frozen_index = opened->meta.applied_index;
     opened->buffer_bytes_max = options->buffer_bytes_max;
     opened->paces_syncs = options->paces_syncs;
-    opened->preloads = options->preloads;
     opened->node_bytes = options->node_bytes;
     *map = opened;
     return STORAGE_OK;
@@ -205,6 +206,9 @@ bool map_buffers_know(const struct map_part *part, const struct map_name *name)
 
 void map_break_index(struct map *map, const char *index)
 {
+    if (map_has_failed(map)) {
+        return;
+    }
     map_store_break(map->store,
                     "%s: the index \"%s\" of the map disagrees with its data. " STORAGE_DAMAGED_ADVICE,
                     map->store->directory, index);
@@ -292,7 +296,7 @@ bool map_look(struct map *map, unsigned database, const uint8_t *key, size_t key
 /* Takes a key out of the sums. */
 static inline void subtract(struct map *map, struct map_part *part, struct hash_cache_value replaced)
 {
-    assert((part->is.keys > 0 && part->expiring_keys >= replaced.expires) || map_error(map) != NULL);
+    assert((part->is.keys > 0 && part->expiring_keys >= replaced.expires) || map_has_failed(map));
     map_change_sums(map, part, (uint64_t)-1, (uint64_t) - (int64_t)replaced.expires, -replaced.content_hash);
 }
 

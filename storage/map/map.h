@@ -23,7 +23,7 @@
  * then find nothing, and map_error() says why. The caller asks map_error() before any answer leaves, and
  * stops. It also stops when a checkpoint fails; no other one is written (pitfalls 17, 18).
  *
- * On disk: docs/on-disk-format.md.
+ * On disk: docs/internals/formats.md.
  */
 #ifndef MAP_H
 #define MAP_H
@@ -31,6 +31,7 @@
 #include "map_meta.h"
 #include "map_node.h"
 #include "paced_sync.h"
+#include "page_cache.h"
 #include "storage_space.h"
 #include "storage_status.h"
 
@@ -40,21 +41,15 @@
 
 struct map;
 
-/* Whether keys are preloaded (map_preload.h). */
-enum map_preloads {
-    MAP_PRELOADS_NEVER,
-    MAP_PRELOADS_COLD_DATA,
-    MAP_PRELOADS_ALWAYS, /* as if no page were in memory: for tests, which are to run the same each time */
-};
-
 struct map_options {
-    const char *directory;   /* "<data>/map-<generation>", created if missing */
-    size_t map_bytes;        /* LMDB's map size, fixed while open */
-    uint64_t hash_seed;      /* used only when the map is created */
-    size_t buffer_bytes_max; /* memory of one table; the active one may then have to wait: map_is_full() */
-    uint64_t reserve_bytes;  /* disk space for what must go on when the disk is full (space_reserve.h) */
-    bool paces_syncs;        /* large checkpoints pause: map_checkpoint_set_part_due() */
-    enum map_preloads preloads;
+    const char *directory;    /* "<data>/map-<generation>", created if missing */
+    size_t map_bytes;         /* LMDB's map size, fixed while open */
+    uint64_t hash_seed;       /* used only when the map is created */
+    size_t buffer_bytes_max;  /* memory of one table; the active one may then have to wait: map_is_full() */
+    uint64_t dirty_bytes_max; /* memory of a checkpoint's pages (dirty_pages.h); 0: LMDB's own limit */
+    uint64_t reserve_bytes;   /* disk space for what must go on when the disk is full (space_reserve.h) */
+    bool paces_syncs;         /* large checkpoints pause: map_checkpoint_set_part_due() */
+    enum page_checks_mode checks;
     uint32_t node_bytes; /* for tests only: map_node_bytes() */
 };
 
@@ -228,6 +223,8 @@ enum storage_status map_checkpoint_write(struct map_checkpoint *checkpoint,
  * `paces_syncs` a large checkpoint pauses when it is ahead of that (paced_sync.h). */
 void map_checkpoint_set_part_due(struct map_checkpoint *checkpoint, uint32_t part);
 uint64_t map_checkpoint_paused_ms(const struct map_checkpoint *checkpoint);
+/* Changes while a checkpoint gets ahead, whatever it does, and stays if its disk hangs. A system call. */
+uint64_t map_checkpoint_progress(const struct map *map);
 /* After STORAGE_FULL: releases pages that the next try may use. */
 void map_checkpoint_try_again(struct map *map, struct map_checkpoint *checkpoint);
 /* After STORAGE_FULL, instead: undoes the freeze. The two tables become one. The next checkpoint may then
@@ -265,8 +262,21 @@ struct map_usage {
     uint64_t file_bytes;       /* size of data.mdb, which never shrinks */
     uint64_t used_bytes;       /* the part of it that is in use, as of the last checkpoint */
     uint64_t map_bytes;        /* the most that used_bytes can be: refuse growth well before (pitfall 19) */
+    /* Of used_bytes, what keys and rows fill (stored_bytes.h). All of it until the keys are counted. */
+    uint64_t stored_bytes;
 };
 void map_get_usage(const struct map *map, struct map_usage *usage);
+
+/* For a node at rest. The first forgets what it remembers of keys, if most of them have gone. The second
+ * frees what LMDB has kept of earlier checkpoints (spare_pages.h), on the thread that writes them. */
+void map_shrink_cache(struct map *map);
+void map_free_spare_pages(struct map *map);
+
+/* False: the map is of a kvd that did not note how much its keys take. */
+bool map_is_counted(const struct map *map);
+/* Counts the keys on about so many more pages. The thread that writes checkpoints. */
+enum storage_status map_count_some(struct map *map, uint64_t pages,
+                                   struct storage_error *error) STORAGE_MUST_CHECK;
 
 /* How much work the calls have taken so far: bytes of values, and something for each key. For callers that do
  * long work in slices. It differs between nodes. */

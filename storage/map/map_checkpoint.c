@@ -5,8 +5,11 @@
 
 #include "lmdb_environment.h"
 #include "node_checkpoint.h"
+#include "spare_pages.h"
 
+#include <pthread.h>
 #include <string.h>
+#include <time.h>
 
 enum {
     THAW_BYTES_MAX = 8 * 1024 * 1024,
@@ -17,7 +20,8 @@ enum {
     TABLE_BYTES_MAX = 16,
     NODE_TABLE_BYTES_MAX = 64, /* the same for nodes: one small item changes a whole leaf or more */
     RELEASE_BYTES = 4 * 1024 * 1024,
-    RETIRED_BYTES_MIN = 1024 * 1024, /* smaller tables are freed at once */
+    RETIRED_BYTES_MIN = 1024 * 1024,       /* smaller tables are freed at once */
+    RETIRED_BYTES_MORE = 20 * 1024 * 1024, /* than two full tables: beyond that, so are all */
     /* How long a restart takes to apply a change again, on one processor: of a key that the table does not
      * know yet, and of another one. Measured with 3.5 million keys, and with 100,000. */
     NEW_KEY_NS = 600,
@@ -76,7 +80,7 @@ static struct tables_size size_of_frozen(const struct map *map)
 
 static uint64_t replay_part(const struct map *map, uint64_t entries, uint64_t changes)
 {
-    const uint64_t for_pages = map->store->used_bytes / map->store->page_bytes * REPLAY_NS_PER_PAGE;
+    const uint64_t for_pages = map->store->reading.used_bytes / map->store->page_bytes * REPLAY_NS_PER_PAGE;
     const uint64_t whole = for_pages > REPLAY_NS ? for_pages : REPLAY_NS;
     const uint64_t new_keys = entries < changes ? entries : changes;
     return (new_keys * NEW_KEY_NS + (changes - new_keys) * KNOWN_KEY_NS) * PACED_SYNC_WHOLE / whole;
@@ -216,7 +220,10 @@ uint64_t map_checkpoint_index(const struct map_checkpoint *checkpoint)
 
 enum storage_status map_checkpoint_write(struct map_checkpoint *checkpoint, struct storage_error *error)
 {
+    clockid_t clock = 0;
     assert(checkpoint->is_begun && !checkpoint->written);
+    (void)pthread_getcpuclockid(pthread_self(), &clock);
+    atomic_store(&checkpoint->writer_clock, clock);
     if (checkpoint->is_paced) {
         paced_sync_begin(&checkpoint->sync);
     }
@@ -227,6 +234,7 @@ enum storage_status map_checkpoint_write(struct map_checkpoint *checkpoint, stru
     /* If a read has failed, what was applied since is not to be trusted. map_store_write() refuses it. */
     enum storage_status status = map_store_write(checkpoint->store, &changes, &checkpoint->need, error);
     paced_sync_end();
+    atomic_store(&checkpoint->writer_clock, 0);
     checkpoint->written = status == STORAGE_OK;
     return status;
 }
@@ -239,6 +247,15 @@ void map_checkpoint_set_part_due(struct map_checkpoint *checkpoint, uint32_t par
 uint64_t map_checkpoint_paused_ms(const struct map_checkpoint *checkpoint)
 {
     return atomic_load_explicit(&checkpoint->sync.paused_us, memory_order_relaxed) / 1000;
+}
+
+uint64_t map_checkpoint_progress(const struct map *map)
+{
+    const clockid_t clock = atomic_load(&map->checkpoint.writer_clock);
+    struct timespec used;
+    return clock != 0 && clock_gettime(clock, &used) == 0
+               ? (uint64_t)used.tv_sec * 1000000000 + (uint64_t)used.tv_nsec
+               : 0;
 }
 
 void map_checkpoint_try_again(struct map *map, struct map_checkpoint *checkpoint)
@@ -332,12 +349,24 @@ void map_checkpoint_finish(struct map *map, struct map_checkpoint *checkpoint)
     map->durable_index = checkpoint->meta.applied_index;
 }
 
+static uint64_t retired_bytes(const struct map *map)
+{
+    uint64_t bytes = 0;
+    for (const struct write_buffer *retired = map->retired; retired != NULL;
+         retired = retired->next_retired) {
+        bytes += write_buffer_bytes(retired);
+    }
+    return bytes;
+}
+
+/* One command may fill a database and empty it again and again. Tables are then freed as they come. */
 void map_retire_buffer(struct map *map, struct write_buffer *buffer)
 {
     if (buffer == map->nothing) {
         return;
     }
-    if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN) {
+    if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN ||
+        retired_bytes(map) > 2 * (uint64_t)map->buffer_bytes_max + RETIRED_BYTES_MORE) {
         write_buffer_destroy(buffer);
         return;
     }
@@ -361,17 +390,30 @@ void map_free_retired_memory(struct map *map)
     }
 }
 
+void map_shrink_cache(struct map *map)
+{
+    if (hash_cache_is_too_large(&map->hash_cache, map->meta.key_count)) {
+        hash_cache_clear(&map->hash_cache);
+    }
+}
+
+void map_free_spare_pages(struct map *map)
+{
+    bool has_more = true;
+    for (int round = 0; round < SPARE_PAGES_ROUNDS_MAX && has_more; round++) {
+        has_more = spare_pages_free_some(map->store->environment, map->store->meta);
+    }
+}
+
 void map_get_usage(const struct map *map, struct map_usage *usage)
 {
     usage->buffer_bytes = size_of_active(map).bytes + size_of_frozen(map).bytes;
     usage->hash_cache_bytes = hash_cache_bytes(&map->hash_cache);
-    usage->retired_bytes = 0;
-    for (const struct write_buffer *retired = map->retired; retired != NULL;
-         retired = retired->next_retired) {
-        usage->retired_bytes += write_buffer_bytes(retired);
-    }
-    usage->used_bytes = map->store->used_bytes;
-    lmdb_environment_get_usage(map->store->environment, &usage->file_bytes, &usage->map_bytes);
+    usage->retired_bytes = retired_bytes(map);
+    usage->used_bytes = map->store->reading.used_bytes;
+    usage->stored_bytes = map_stored_bytes(map);
+    usage->file_bytes = map->store->reading.file_bytes;
+    usage->map_bytes = map->store->reading.map_bytes;
 }
 
 void map_get_room_wanted(const struct map *map, struct map_room *room)

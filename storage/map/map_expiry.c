@@ -110,7 +110,7 @@ static bool map_expiry_first_of(struct map *map, enum map_expiry_kind kind, stru
             map_expiry_first_of_part(map, map->used[i], kind, first, &found);
         }
     }
-    return found && map_error(map) == NULL;
+    return found && !map_has_failed(map);
 }
 
 static bool map_expiry_first(struct map *map, struct map_expiry *first)
@@ -159,7 +159,7 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare 
                                map_record_get_key(name.bytes, name.size, &record.value, &key) &&
                                spare(context, first.part->is.number, key.bytes, key.size, &record.value);
         const bool is_done = is_spared || map_remove(map, first.part, &name);
-        assert(is_done);
+        assert(is_done || map_has_failed(map));
         purged++;
     }
     return purged;

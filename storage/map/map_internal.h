@@ -29,6 +29,7 @@ struct map_checkpoint {
     bool written;
     bool is_paced;
     struct paced_sync sync;
+    _Atomic clockid_t writer_clock; /* of the processor time of the thread that writes it; 0: none does */
 };
 
 struct map_part {
@@ -64,13 +65,8 @@ struct map {
     size_t buffer_bytes_max;
     bool paces_syncs;
     uint64_t work_bytes;
-    enum map_preloads preloads;
-    struct {                      /* see map_preload.c */
-        uint64_t lookups_checked; /* of store->lookups_total */
-        long waits;               /* of the thread for a page, by then */
-        size_t keys_left;         /* are preloaded; 0: data is not cold */
-    } cold;
-    struct { /* see map_puts.c */
+    uint32_t guesses_count; /* since map_renew_guesses() */
+    struct {                /* see map_puts.c */
         map_forgetting *tell;
         void *context;
         uint64_t known_since; /* a moment */
@@ -161,8 +157,17 @@ bool map_buffers_know(const struct map_part *part, const struct map_name *name);
 void map_forget_puts(struct map *map, uint64_t moment);
 uint64_t map_moment_after(uint64_t index);
 
+/* A lookup may have found nothing although the key is there. */
+static inline bool map_has_failed(const struct map *map)
+{
+    return map_error(map) != NULL || page_checks_have_missed(&map->store->checks);
+}
+
 /* Breaks the map, because this index does not agree with the keys. */
 void map_break_index(struct map *map, const char *index);
+
+/* Of struct map_usage. */
+uint64_t map_stored_bytes(const struct map *map);
 
 /* Nobody reads this table any more. Frees it, or leaves that to map_free_retired_memory(). */
 void map_retire_buffer(struct map *map, struct write_buffer *buffer);

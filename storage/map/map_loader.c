@@ -53,6 +53,7 @@ struct map_loader {
     uint64_t expiring_keys[MAP_DATABASES]; /* of each part */
     uint8_t *membership;                   /* in place of the stream's, or NULL */
     uint32_t membership_size;
+    struct stored_count stored;
 };
 
 static enum storage_status map_loader_fail(const struct map_loader *loader, int result,
@@ -131,7 +132,7 @@ static int map_loader_append(struct map_loader *loader, MDB_val key, MDB_val val
 
 /* ---- chunks ---- */
 
-/* Notes a key for the indexes. */
+/* Notes a key for the indexes, and counts it. */
 static enum storage_status map_loader_index(struct map_loader *loader, const struct map_stream_record *record,
                                             struct storage_error *error)
 {
@@ -142,6 +143,8 @@ static enum storage_status map_loader_index(struct map_loader *loader, const str
         .name = record->name,
         .name_size = record->name_size,
     };
+    loader->stored.parts[record->part] +=
+        stored_bytes_of(record->name, record->name_size, &record->decoded.value);
     enum storage_status status = key_sorter_add(loader->scan, &pair, error);
     if (status == STORAGE_OK && record->decoded.value.expiry_ms != 0) {
         pair.number = record->decoded.value.expiry_ms;
@@ -398,6 +401,10 @@ static enum storage_status map_loader_seal(struct map_loader *loader, struct sto
     if (result == 0) {
         result = map_store_put_meta(store, loader->transaction, meta);
         result = result != 0 ? result : map_loader_put_rows(loader);
+    }
+    if (result == 0) {
+        loader->stored.part = MAP_DATABASES;
+        result = stored_bytes_put(loader->transaction, store->meta, &loader->stored, meta->applied_index);
     }
     free(meta);
     return result == 0 ? map_loader_commit(loader, error) : map_loader_fail(loader, result, error);

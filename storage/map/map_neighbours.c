@@ -99,17 +99,13 @@ static bool remember_group(struct map *map, const struct map_part *part, const s
     const size_t page_bytes = map->store->page_bytes;
     const uint8_t *leaves[LMDB_TREE_GROUP];
     const MDB_val key = map_store_borrow(name->bytes, name->size);
-    const char *table = map->store->parts[map_part_number(map, part)].data_name;
-    struct lmdb_tree tree;
-    if (!lmdb_tree_open(&tree, map->store->reader, map->store->tables, table, page_bytes)) {
-        return false;
-    }
-    const size_t count = lmdb_tree_get_group(&tree, &key, leaves);
+    const struct lmdb_tree *tree = &map->store->reading.data[map_part_number(map, part)];
+    const size_t count = lmdb_tree_get_group(tree, &key, leaves);
     uint8_t *const copies = aligned_alloc(page_bytes, LMDB_TREE_GROUP * page_bytes);
     bool is_among_them = false;
     for (size_t first = 0, run = 0; first < count && copies != NULL; first += run) {
         run = count_run(leaves + first, count - first, page_bytes);
-        const size_t read = remember_run(map, part, leaves[first] - tree.file, run, copies);
+        const size_t read = remember_run(map, part, leaves[first] - tree->file, run, copies);
         is_among_them =
             is_among_them || (place >= leaves[first] && place < leaves[first] + read * page_bytes);
     }

@@ -144,8 +144,8 @@ static bool find_stored(struct map *map, const struct node_name *name, struct ma
     return is_there;
 }
 
-static inline bool find_node(struct map *map, const struct map_part *part, const struct node_name *name,
-                             struct map_node *node)
+static inline const struct write_buffer_entry *
+find_buffered(const struct map *map, const struct map_part *part, const struct node_name *name)
 {
     const struct write_buffer *draft = map_visible_draft(map, part);
     const struct write_buffer_entry *entry = find_in(draft, name);
@@ -153,6 +153,13 @@ static inline bool find_node(struct map *map, const struct map_part *part, const
         entry = find_in(part->active, name);
         entry = entry != NULL ? entry : find_in(map_visible_frozen(part), name);
     }
+    return entry;
+}
+
+static inline bool find_node(struct map *map, const struct map_part *part, const struct node_name *name,
+                             struct map_node *node)
+{
+    const struct write_buffer_entry *entry = find_buffered(map, part, name);
     if (entry == NULL) {
         return !map_hides_store(map, part) && find_stored(map, name, node);
     }
@@ -169,6 +176,19 @@ static bool get_node(struct map *map, unsigned database, struct map_tree tree, u
     const struct map_part *part = map_part_of(map, database);
     const struct node_name name = name_node(map, part, tree, number);
     return number > 0 && find_node(map, part, &name, node);
+}
+
+static bool reads_ahead(struct map *map)
+{
+    return page_checks_may_ask(&map->store->checks);
+}
+
+static bool ask_for_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number)
+{
+    const struct map_part *part = map_part_of(map, database);
+    const struct node_name name = name_node(map, part, tree, number);
+    return find_buffered(map, part, &name) != NULL || map_hides_store(map, part) ||
+           map_store_ask_for_node(map->store, &name.key);
 }
 
 static void count_change(struct map *map, size_t size)
@@ -220,7 +240,7 @@ static uint64_t overwrite_node(struct map *map, unsigned database, struct map_tr
     const struct node_name name = name_node(map, part, tree, number);
     struct write_buffer_entry *entry = own_node(map, part, &name);
     if (entry == NULL) {
-        assert(map_error(map) != NULL);
+        assert(map_has_failed(map));
         return 0;
     }
     assert(number > 0 && at + size <= entry->value_size);
@@ -249,6 +269,8 @@ const struct map_node_calls MAP_NODE_CALLS = {
     .put = put_node,
     .remove = remove_node,
     .overwrite = overwrite_node,
+    .reads_ahead = reads_ahead,
+    .ask = ask_for_node,
 };
 
 /* ---- keys that may have trees ---- */
@@ -279,6 +301,9 @@ bool map_rename(struct map *map, unsigned database, const uint8_t *from, size_t 
 void map_report_damage(struct map *map, unsigned database, const uint8_t *key, size_t key_size)
 {
     uint8_t name[MAP_NAME_BYTES_MAX];
+    if (map_has_failed(map)) {
+        return;
+    }
     const size_t name_size = map_name_make(name, key, key_size);
     map_store_break(map->store,
                     "%s: the key with hash %016llx in database %u has a collection that cannot be read: a "

@@ -26,7 +26,7 @@ struct map_scan_walk {
     void *context;
     const struct write_buffer *tables[MAP_TABLES_MAX];
     size_t tables_count, slots[MAP_TABLES_MAX];
-    const struct map_store_place *place; /* NULL: LMDB is hidden */
+    struct map_store_cursor stored; /* has no place if LMDB is hidden */
     size_t steps;
     size_t visited;
 };
@@ -42,8 +42,8 @@ static bool map_scan_lowest_hash(struct map_scan_walk *walk, uint64_t *hash)
             found = true;
         }
     }
-    if (walk->place != NULL && walk->place->found && (!found || walk->place->number < *hash)) {
-        *hash = walk->place->number;
+    if (walk->stored.place.found && (!found || walk->stored.place.number < *hash)) {
+        *hash = walk->stored.place.number;
         found = true;
     }
     return found;
@@ -76,8 +76,8 @@ static void map_scan_table(struct map_scan_walk *walk, size_t table, uint64_t ha
 static void map_scan_store(struct map_scan_walk *walk, uint64_t hash)
 {
     const unsigned part = map_part_number(walk->map, walk->part);
-    while (walk->place->found && walk->place->number == hash) {
-        const struct map_name name = {walk->place->name, walk->place->name_size, hash};
+    while (walk->stored.place.found && walk->stored.place.number == hash) {
+        const struct map_name name = {walk->stored.place.name, walk->stored.place.name_size, hash};
         if (!map_tables_know(walk->tables, walk->tables_count, &name)) {
             struct map_record record;
             if (map_store_find(walk->map->store, part, name.bytes, name.size, MAP_STORE_CHECK_SMALL,
@@ -85,10 +85,11 @@ static void map_scan_store(struct map_scan_walk *walk, uint64_t hash)
                 map_scan_show(walk, &name, record.value);
             } else {
                 map_break_index(walk->map, "scan");
+                walk->visited++; /* if its page was missed: the call ends where it will end next time */
             }
         }
         walk->steps++;
-        walk->place = map_store_next_scan(walk->map->store, part);
+        map_store_next_scan(walk->map->store, part, &walk->stored);
     }
 }
 
@@ -107,10 +108,10 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
         .part = part,
         .visit = visit,
         .context = context,
-        .place = map_hides_store(map, part)
-                     ? NULL
-                     : map_store_seek_scan(map->store, map_part_number(map, part), cursor),
     };
+    if (!map_hides_store(map, part)) {
+        map_store_seek_scan(map->store, map_part_number(map, part), &walk.stored, cursor);
+    }
     walk.tables_count = map_get_tables(map, part, walk.tables);
     for (size_t i = 0; i < walk.tables_count; i++) {
         walk.slots[i] = write_buffer_seek(walk.tables[i], cursor);
@@ -120,21 +121,21 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
                            ? SIZE_MAX
                            : keys_min * STEPS_PER_KEY_MAX + STEPS_EXTRA_MAX;
     const uint64_t work_begin = map->work_bytes;
-    uint64_t hash = 0, group = map_scan_group(cursor);
+    uint64_t hash = 0, next = 0, group = map_scan_group(cursor);
     while (map_scan_lowest_hash(&walk, &hash)) {
         if (map_scan_group(hash) != group && (walk.visited >= keys_min || walk.steps >= steps_max ||
                                               map->work_bytes - work_begin >= work_max)) {
             assert(map_scan_group(hash) > cursor);
-            return map_scan_group(hash);
+            next = map_scan_group(hash);
+            break;
         }
         group = map_scan_group(hash);
         map->work_bytes += STEP_WORK_BYTES;
         for (size_t i = 0; i < walk.tables_count; i++) {
             map_scan_table(&walk, i, hash);
         }
-        if (walk.place != NULL) {
-            map_scan_store(&walk, hash);
-        }
+        map_scan_store(&walk, hash);
     }
-    return 0;
+    map_store_close_cursor(&walk.stored);
+    return next;
 }

@@ -1,4 +1,5 @@
-/* map_store.c: opening and reading the map's environment; see map_store.h. Writing is in map_store_write.c.
+/* map_store.c: opens the map's environment, and renews its read transaction; see map_store.h. Lookups are in
+ * map_store_read.c, writing is in map_store_write.c.
  */
 #include "map_store.h"
 
@@ -14,6 +15,7 @@
 #include <stdarg.h>
 #include <stdio.h>
 #include <stdlib.h>
+#include <unistd.h>
 
 const char *map_store_error(const struct map_store *store)
 {
@@ -32,17 +34,10 @@ void map_store_break(struct map_store *store, const char *format, ...)
     atomic_store(&store->broken, true);
 }
 
-static void map_store_break_lmdb(struct map_store *store, int result, const char *doing)
+void map_store_break_lmdb(struct map_store *store, int result, const char *doing)
 {
     map_store_break(store, "%s: failed while %s: %s. " STORAGE_DAMAGED_ADVICE, store->directory, doing,
                     mdb_strerror(result));
-}
-
-static void map_store_break_key(struct map_store *store, const uint8_t *name, size_t name_size,
-                                const char *what)
-{
-    map_store_break(store, "%s: the key with hash %016llx %s. " STORAGE_DAMAGED_ADVICE, store->directory,
-                    (unsigned long long)map_name_hash(0, name, name_size), what);
 }
 
 /* ---- opening ---- */
@@ -239,32 +234,102 @@ static int measure_part(struct map_store_part *part, MDB_txn *reader)
     return result;
 }
 
+/* Looks at no page: the transaction knows all tables since open_trees(). */
 static int map_store_measure(struct map_store *store)
 {
-    uint64_t file_bytes = 0;
-    uint64_t map_bytes = 0;
-    uint64_t free_bytes = 0;
-    lmdb_environment_get_usage(store->environment, &file_bytes, &map_bytes);
-    int result = free_pages_bytes(store->reader, 0, &free_bytes);
-    store->used_bytes = file_bytes - free_bytes;
+    int result = MDB_SUCCESS;
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
-        result = measure_part(&store->parts[i], store->reader);
+        result = measure_part(&store->parts[i], store->reading.transaction);
     }
-    return result != 0 ? result : node_store_measure(&store->nodes, store->reader);
+    return result != 0 ? result : node_store_measure(&store->nodes, store->reading.transaction);
 }
 
-static enum storage_status map_store_begin_reading(struct map_store *store, struct storage_error *error)
+static void open_tree(const struct map_store *store, MDB_txn *transaction, const char *table, unsigned part,
+                      struct lmdb_tree *tree)
 {
-    MDB_stat statistics;
-    int result = mdb_env_stat(store->environment, &statistics);
-    store->page_bytes = statistics.ms_psize;
-    if (result == 0) {
-        result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &store->reader);
+    char name[sizeof "expiry.4294967295"];
+    (void)snprintf(name, sizeof name, part == 0 ? "%s" : "%s.%u", table, part);
+    if (!lmdb_tree_open(tree, transaction, store->tables, name, store->page_bytes)) {
+        *tree = (struct lmdb_tree){0};
     }
-    if (result == 0) {
-        result = map_store_measure(store);
+}
+
+/* LMDB looks a table up when a transaction first uses it. Here it uses all. */
+static int open_trees(const struct map_store *store, struct map_store_reading *reading)
+{
+    MDB_txn *const transaction = reading->transaction;
+    struct node_store nodes = {.nodes = store->nodes.nodes, .dead = store->nodes.dead};
+    int result = node_store_measure(&nodes, transaction);
+    open_tree(store, transaction, "nodes", 0, &reading->nodes);
+    for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
+        const struct map_store_part *part = &store->parts[i];
+        struct map_store_part tables = {.data = part->data, .expiry = part->expiry, .scan = part->scan};
+        result = measure_part(&tables, transaction);
+        open_tree(store, transaction, "data", i, &reading->data[i]);
+        open_tree(store, transaction, "expiry", i, &reading->expiry[i]);
+        open_tree(store, transaction, "scan", i, &reading->scan[i]);
     }
-    return result == 0 ? STORAGE_OK : storage_fail_lmdb(error, result, store->directory, "reading the map");
+    return result;
+}
+
+static enum storage_status read_applied_index(const struct map_store *store,
+                                              struct map_store_reading *reading, struct storage_error *error)
+{
+    struct map_meta *meta = storage_allocate(sizeof *meta);
+    bool found = false;
+    const enum storage_status status = map_store_read_meta(store, reading->transaction, meta, &found, error);
+    reading->applied_index = status == STORAGE_OK && found ? meta->applied_index : UINT64_MAX;
+    free(meta);
+    return status;
+}
+
+static void end_transaction(struct map_store_reading *reading)
+{
+    if (reading->transaction != NULL) {
+        mdb_txn_abort(reading->transaction);
+        reading->transaction = NULL;
+    }
+}
+
+enum storage_status map_store_begin_reading(const struct map_store *store, struct map_store_reading *reading,
+                                            struct storage_error *error)
+{
+    uint64_t free_bytes = 0;
+    assert(reading->transaction == NULL);
+    int result = mdb_txn_begin(store->environment, NULL, MDB_RDONLY, &reading->transaction);
+    result = result != 0 ? result : free_pages_bytes(reading->transaction, 0, &free_bytes);
+    result = result != 0 ? result : open_trees(store, reading);
+    lmdb_environment_get_usage(store->environment, &reading->file_bytes, &reading->map_bytes);
+    reading->used_bytes = reading->file_bytes - free_bytes;
+    const enum storage_status status =
+        result == 0 ? read_applied_index(store, reading, error)
+                    : storage_fail_lmdb(error, result, store->directory, "reading the map");
+    if (status != STORAGE_OK) {
+        end_transaction(reading);
+    }
+    return status;
+}
+
+static enum storage_status begin_first_reading(struct map_store *store, struct storage_error *error)
+{
+    store->page_bytes = lmdb_environment_page_bytes(store->environment);
+    const enum storage_status status = map_store_begin_reading(store, &store->reading, error);
+    const int result = status == STORAGE_OK ? map_store_measure(store) : MDB_SUCCESS;
+    return result == 0 ? status : storage_fail_lmdb(error, result, store->directory, "reading the map");
+}
+
+/* Pages are not checked in a file that was made where they are larger than here. */
+static void begin_checks(struct map_store *store, enum page_checks_mode mode)
+{
+    struct lmdb_tree meta;
+    struct page_cache *cache = &store->checks.cache;
+    if (lmdb_tree_open(&meta, store->reading.transaction, store->tables, "meta", store->page_bytes) &&
+        mdb_env_get_fd(store->environment, &cache->file) == 0) {
+        store->checks.mode = mode;
+        cache->begin = meta.file;
+        cache->page_bytes = (size_t)sysconf(_SC_PAGESIZE);
+        cache->is_simulated = mode == PAGE_CHECKS_SIMULATED;
+    }
 }
 
 /* Has each part as many keys as it should? */
@@ -308,10 +373,10 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
         status = map_store_prepare(opened, options->hash_seed, meta, error);
     }
     if (status == STORAGE_OK) {
-        status = map_store_begin_reading(opened, error);
+        status = begin_first_reading(opened, error);
     }
     if (status == STORAGE_OK) {
-        status = map_store_read_databases(opened, opened->reader, meta, databases, error);
+        status = map_store_read_databases(opened, opened->reading.transaction, meta, databases, error);
     }
     if (status == STORAGE_OK) {
         status = check_counts(opened, databases, error);
@@ -320,28 +385,24 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
         map_store_close(opened);
         return status;
     }
+    stored_bytes_open(&opened->stored, opened->reading.transaction, opened->meta, meta);
+    opened->dirty.bytes_max = options->dirty_bytes_max;
+    begin_checks(opened, options->checks);
     *store = opened;
     return STORAGE_OK;
 }
 
-static void close_cursors(struct map_store_part *part)
-{
-    struct map_store_cursor *const cursors[] = {&part->scan_cursor,
-                                                &part->expiry_cursors[MAP_EXPIRY_LOG_TIME],
-                                                &part->expiry_cursors[MAP_EXPIRY_WALL_CLOCK]};
-    for (size_t i = 0; i < sizeof cursors / sizeof cursors[0]; i++) {
-        if (cursors[i]->lmdb != NULL) {
-            mdb_cursor_close(cursors[i]->lmdb);
-        }
-        *cursors[i] = (struct map_store_cursor){0};
-    }
-}
-
-static void map_store_close_cursors(struct map_store *store)
+/* Ends the read transaction, and what belongs to it. */
+static void end_reading(struct map_store *store)
 {
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
-        close_cursors(&store->parts[i]);
+        struct map_store_part *part = &store->parts[i];
+        for (int kind = 0; kind < MAP_EXPIRY_KINDS; kind++) {
+            map_store_close_cursor(&part->expiry_cursors[kind]);
+        }
     }
+    end_transaction(&store->reading);
+    page_cache_forget(&store->checks.cache);
 }
 
 void map_store_close(struct map_store *store)
@@ -350,238 +411,31 @@ void map_store_close(struct map_store *store)
         return;
     }
     assert(atomic_load(&store->snapshots_count) == 0);
-    map_store_close_cursors(store);
-    if (store->reader != NULL) {
-        mdb_txn_abort(store->reader);
-    }
+    end_reading(store);
+    end_transaction(&store->next);
     mdb_env_close(store->environment);
     free(store->directory);
     free(store);
 }
 
-/* ---- reading ---- */
-
-/* A long key must be before its value, even if nobody checks the hash. */
-static bool has_form(const uint8_t *name, size_t name_size, const MDB_val *stored, struct map_record *record)
-{
-    struct map_key key;
-    if (!map_record_decode(stored->mv_data, stored->mv_size, record)) {
-        return false;
-    }
-    struct map_value value = record->value;
-    return map_record_get_key(name, name_size, &value, &key);
-}
-
-bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_size, const MDB_val *stored,
-                      enum map_store_check check, struct map_record *record)
-{
-    if (!has_form(name, name_size, stored, record)) {
-        map_store_break_key(store, name, name_size, "has a damaged header");
-        return false;
-    }
-    if ((check == MAP_STORE_CHECK_ALL || record->value.size <= MAP_STORE_SMALL_VALUE_BYTES ||
-         record->value.has_nodes) &&
-        !map_record_is_sound(name, name_size, record)) {
-        map_store_break_key(store, name, name_size, "has a damaged value (wrong checksum)");
-        return false;
-    }
-    return true;
-}
-
-bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
-                    enum map_store_check check, struct map_record *record)
-{
-    if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
-        return false;
-    }
-    store->lookups_total++;
-    MDB_val key = map_store_borrow(name, name_size);
-    MDB_val value;
-    int result = mdb_get(store->reader, store->parts[part].data, &key, &value);
-    if (result == 0) {
-        return map_store_decode(store, name, name_size, &value, check, record);
-    }
-    if (result != MDB_NOTFOUND) {
-        map_store_break_lmdb(store, result, "reading a key");
-    }
-    return false;
-}
-
-bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
-                         struct map_node *node, bool *was_checked)
-{
-    if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
-        return false;
-    }
-    struct map_store_checked_node *known = &store->checked.nodes[(place >> 32) % MAP_STORE_CHECKED_NODES];
-    *was_checked = known->round == store->checked.round && known->round != 0 &&
-                   memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0;
-    if (*was_checked) {
-        *node = known->node;
-        return true;
-    }
-    store->lookups_total++;
-    MDB_val wanted = node_store_borrow(key->bytes), value;
-    const int result = mdb_get(store->reader, store->nodes.nodes, &wanted, &value);
-    if (result == 0 && !map_node_decode(key->bytes, MAP_NODE_KEY_BYTES, value.mv_data, value.mv_size, node)) {
-        map_store_break(store,
-                        "%s: a node of a collection is damaged (wrong checksum). " STORAGE_DAMAGED_ADVICE,
-                        store->directory);
-        return false;
-    }
-    if (result == 0) {
-        *known = (struct map_store_checked_node){store->checked.round, *key, *node};
-    } else if (result != MDB_NOTFOUND) {
-        map_store_break_lmdb(store, result, "reading a node of a collection");
-    }
-    return result == 0;
-}
-
-size_t map_store_get_neighbours(const struct map_store *store, const uint8_t *place,
-                                struct map_store_neighbour neighbours[MAP_STORE_NEIGHBOURS_MAX])
-{
-    struct lmdb_leaf leaf;
-    size_t count = 0;
-    if (!lmdb_leaf_open(&leaf, place, store->page_bytes)) {
-        return 0;
-    }
-    for (size_t i = 0; i < leaf.records_count && count < MAP_STORE_NEIGHBOURS_MAX; i++) {
-        MDB_val key;
-        MDB_val value;
-        struct map_store_neighbour *neighbour = &neighbours[count];
-        if (lmdb_leaf_get(&leaf, i, &key, &value) && map_name_is_one(key.mv_data, key.mv_size) &&
-            map_record_decode(value.mv_data, value.mv_size, &neighbour->record)) {
-            neighbour->name = key.mv_data;
-            neighbour->name_size = key.mv_size;
-            count += map_record_is_sound(key.mv_data, key.mv_size, &neighbour->record) ? 1 : 0;
-        }
-    }
-    return count;
-}
-
-/* Opens the cursor if need be, moves it, and returns where it stands. */
-static struct map_store_place *map_store_move(struct map_store *store, struct map_store_cursor *cursor,
-                                              MDB_dbi table, bool is_scan, MDB_val key, MDB_cursor_op step)
-{
-    struct map_store_place *place = &cursor->place;
-    MDB_val value = {0};
-    int result = cursor->lmdb != NULL ? 0 : mdb_cursor_open(store->reader, table, &cursor->lmdb);
-    result = result != 0 ? result : mdb_cursor_get(cursor->lmdb, &key, &value, step);
-    *place = (struct map_store_place){0};
-    if (result != 0 && result != MDB_NOTFOUND) {
-        map_store_break_lmdb(store, result, "walking an index of the map");
-    } else if (result == 0 && (key.mv_size != 8 || !map_name_is_one(value.mv_data, value.mv_size))) {
-        map_store_break(store, "%s: an index of the map holds a damaged key. " STORAGE_DAMAGED_ADVICE,
-                        store->directory);
-    } else if (result == 0) {
-        *place = (struct map_store_place){
-            .found = true,
-            .number = is_scan ? storage_get_u64(key.mv_data) : storage_get_u64_big(key.mv_data),
-            .name = value.mv_data,
-            .name_size = value.mv_size,
-        };
-    }
-    return place;
-}
-
-const struct map_store_place *map_store_seek_scan(struct map_store *store, unsigned part, uint64_t hash)
-{
-    struct map_store_part *const tables = &store->parts[part];
-    const MDB_val key = {sizeof hash, &hash};
-    return map_store_move(store, &tables->scan_cursor, tables->scan, true, key, MDB_SET_RANGE);
-}
-
-const struct map_store_place *map_store_next_scan(struct map_store *store, unsigned part)
-{
-    struct map_store_part *const tables = &store->parts[part];
-    assert(tables->scan_cursor.place.found);
-    return map_store_move(store, &tables->scan_cursor, tables->scan, true, (MDB_val){0}, MDB_NEXT);
-}
-
-static const struct map_store_place *map_store_move_expiry(struct map_store *store, unsigned part,
-                                                           enum map_expiry_kind kind, MDB_val key,
-                                                           MDB_cursor_op step)
-{
-    struct map_store_part *const tables = &store->parts[part];
-    struct map_store_place *place =
-        map_store_move(store, &tables->expiry_cursors[kind], tables->expiry, false, key, step);
-    place->found = place->found && map_expiry_kind(place->number) == kind;
-    return place;
-}
-
-const struct map_store_place *map_store_get_expiry(struct map_store *store, unsigned part,
-                                                   enum map_expiry_kind kind)
-{
-    uint8_t first[8];
-    const struct map_store_cursor *const cursor = &store->parts[part].expiry_cursors[kind];
-    if (cursor->lmdb != NULL) {
-        return &cursor->place;
-    }
-    storage_put_u64_big(first, kind == MAP_EXPIRY_WALL_CLOCK ? MAP_EXPIRY_IS_WALL_CLOCK : 0);
-    return map_store_move_expiry(store, part, kind, (MDB_val){sizeof first, first}, MDB_SET_RANGE);
-}
-
-const struct map_store_place *map_store_next_expiry(struct map_store *store, unsigned part,
-                                                    enum map_expiry_kind kind)
-{
-    assert(store->parts[part].expiry_cursors[kind].place.found);
-    return map_store_move_expiry(store, part, kind, (MDB_val){0}, MDB_NEXT);
-}
-
-bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
-                          bool (*visit)(void *context, const uint8_t *name, size_t name_size,
-                                        const MDB_val *stored),
-                          void *context)
-{
-    if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
-        return true;
-    }
-    MDB_val key = begin, value;
-    MDB_cursor *cursor = NULL;
-    bool goes_on = true;
-    int result = mdb_cursor_open(store->reader, store->parts[part].data, &cursor);
-    if (result == 0) {
-        result = mdb_cursor_get(cursor, &key, &value, MDB_SET_RANGE);
-    }
-    while (result == 0 && key.mv_size >= begin.mv_size &&
-           memcmp(key.mv_data, begin.mv_data, begin.mv_size) == 0) {
-        goes_on = visit(context, key.mv_data, key.mv_size, &value);
-        if (!goes_on) {
-            break;
-        }
-        result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT);
-    }
-    if (result != 0 && result != MDB_NOTFOUND) {
-        map_store_break_lmdb(store, result, "walking the map");
-    }
-    if (cursor != NULL) {
-        mdb_cursor_close(cursor);
-    }
-    return goes_on;
-}
-
 void map_store_renew(struct map_store *store, uint64_t applied_index)
 {
-    map_store_close_cursors(store);
-    store->checked.round += store->checked.round != 0 ? 1 : 0; /* their places may hold others now */
-    mdb_txn_reset(store->reader);
-    int result = mdb_txn_renew(store->reader);
-    if (result == 0) {
-        result = map_store_measure(store);
-    }
-    if (result != 0) {
-        map_store_break_lmdb(store, result, "renewing the read transaction");
+    struct storage_error error;
+    if (store->next.transaction == NULL &&
+        map_store_begin_reading(store, &store->next, &error) != STORAGE_OK) {
+        map_store_break(store, "%s", error.text);
         return;
     }
-    struct map_meta *meta = storage_allocate(sizeof *meta);
-    struct storage_error error;
-    bool found = false;
-    if (map_store_read_meta(store, store->reader, meta, &found, &error) != STORAGE_OK) {
-        map_store_break(store, "%s", error.text);
-    } else if (!found || meta->applied_index != applied_index) {
+    end_reading(store);
+    store->checked.round += store->checked.round != 0 ? 1 : 0; /* their places may hold others now */
+    store->reading = store->next;
+    store->next.transaction = NULL;
+    const int result = map_store_measure(store);
+    if (result != 0) {
+        map_store_break_lmdb(store, result, "renewing the read transaction");
+    } else if (store->reading.applied_index != applied_index) {
         map_store_break(store,
                         "%s: the map on disk is not the one that was just written. " STORAGE_DAMAGED_ADVICE,
                         store->directory);
     }
-    free(meta);
 }

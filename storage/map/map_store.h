@@ -1,6 +1,6 @@
 /* map_store.h: the part of the map that is in LMDB. It knows nothing of the write buffers before it.
  *
- * Tables (all keys and values in docs/on-disk-format.md):
+ * Tables (all keys and values in docs/internals/formats.md):
  *
  *   data     name (map_name.h)         -> map_record.h
  *   expiry   expiry_ms, 8 bytes        -> names (MDB_DUPSORT); big-endian, so that they are sorted
@@ -23,12 +23,15 @@
 #ifndef MAP_STORE_H
 #define MAP_STORE_H
 
+#include "dirty_pages.h"
 #include "map_databases.h"
 #include "map_record.h"
 #include "map_row.h"
 #include "node_store.h"
+#include "page_checks.h"
 #include "scrub_progress.h"
 #include "space_reserve.h"
+#include "stored_bytes.h"
 #include "write_buffer.h"
 
 #include <lmdb.h>
@@ -38,7 +41,7 @@
 enum { MAP_STORE_SMALL_VALUE_BYTES = 1024 };
 enum {
     MAP_STORE_KEY_TABLES_MAX = 3 * MAP_DATABASES + 2, /* the first release made one more, which nobody uses */
-    MAP_STORE_TABLES_MAX = MAP_STORE_KEY_TABLES_MAX + NODE_STORE_TABLES,
+    MAP_STORE_TABLES_MAX = MAP_STORE_KEY_TABLES_MAX + NODE_STORE_TABLES + DIRTY_PAGES_TABLES,
     MAP_STORE_OLD_TABLES_MAX = 5, /* before rules version 7 */
 };
 
@@ -55,7 +58,18 @@ struct map_store_place {
     size_t name_size;
 };
 
-/* In `scan` or `expiry`. map_store_renew() closes it. */
+/* A read transaction, and all that is learnt from LMDB's own pages. These may not be in memory, so after a
+ * checkpoint the writing thread reads them, and not the loop. */
+struct map_store_reading {
+    MDB_txn *transaction;
+    uint64_t applied_index;
+    uint64_t used_bytes; /* of all pages in use */
+    uint64_t file_bytes, map_bytes;
+    /* The tables as page_checks.h needs them. One without a root is empty, or not as expected. */
+    struct lmdb_tree data[MAP_DATABASES], expiry[MAP_DATABASES], scan[MAP_DATABASES], nodes;
+};
+
+/* In `scan` or `expiry`. map_store_renew() closes those in `expiry`. */
 struct map_store_cursor {
     MDB_cursor *lmdb; /* NULL: it is closed, and has no place */
     struct map_store_place place;
@@ -64,7 +78,6 @@ struct map_store_cursor {
 struct map_store_part {
     char data_name[12];
     MDB_dbi data, expiry, scan;
-    struct map_store_cursor scan_cursor;
     struct map_store_cursor expiry_cursors[MAP_EXPIRY_KINDS];
     /* As the read transaction sees them. */
     uint64_t keys;
@@ -91,14 +104,17 @@ struct map_store {
     MDB_dbi meta;
     struct map_store_part parts[MAP_DATABASES];
     struct node_store nodes;
-    MDB_txn *reader;
+    struct map_store_reading reading;
     uint64_t lookups_total; /* of keys and nodes */
+    struct page_checks checks;
     struct map_store_checked checked;
     size_t page_bytes;
-    uint64_t used_bytes; /* of all pages in use, as the read transaction sees them */
     /* For the thread that writes. */
+    struct map_store_reading next; /* after a checkpoint, until map_store_renew() takes it */
     struct space_reserve space;
     struct scrub_progress scrub;
+    struct dirty_pages dirty;
+    struct stored_bytes stored;
     size_t freed_by; /* the transaction whose freed pages may still be in the page cache; 0: none */
     /* For all threads. */
     atomic_int snapshots_count; /* open ones (map_snapshot.h) */
@@ -112,6 +128,8 @@ struct map_store_options {
     size_t map_bytes;      /* LMDB's map size */
     uint64_t hash_seed;    /* for a new map */
     uint64_t reserve_bytes;
+    uint64_t dirty_bytes_max;
+    enum page_checks_mode checks;
 };
 
 /* Opens the map, or creates it. */
@@ -124,13 +142,21 @@ void map_store_close(struct map_store *store); /* NULL is allowed */
 const char *map_store_error(const struct map_store *store);
 /* Breaks the store for good. Later calls change nothing. The thread that reads. */
 void map_store_break(struct map_store *store, const char *format, ...) __attribute__((format(printf, 2, 3)));
+/* The same for a result of LMDB. */
+void map_store_break_lmdb(struct map_store *store, int result, const char *doing);
 
+/* All that look something up also find nothing if the waiter has missed a page (map_pages.h). */
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
                     enum map_store_check check, struct map_record *record);
 /* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of
  * the key. */
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
                          struct map_node *node, bool *was_checked);
+
+/* These two only add what is missing to the waiter, if page_checks_may_ask(). False: something is. */
+bool map_store_ask(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
+                   enum map_store_check check);
+bool map_store_ask_for_node(struct map_store *store, const struct map_node_key *key);
 
 /* All records on a page in LMDB, without those that are damaged or have large values. `place` is any on it.
  * None, if it is no page of `data`. Returns how many; they are borrowed. */
@@ -144,8 +170,10 @@ size_t map_store_get_neighbours(const struct map_store *store, const uint8_t *pl
                                 struct map_store_neighbour neighbours[MAP_STORE_NEIGHBOURS_MAX]);
 
 /* In `scan`: the first place whose hash is >= `hash`; the place after the present one. */
-const struct map_store_place *map_store_seek_scan(struct map_store *store, unsigned part, uint64_t hash);
-const struct map_store_place *map_store_next_scan(struct map_store *store, unsigned part);
+void map_store_seek_scan(struct map_store *store, unsigned part, struct map_store_cursor *cursor,
+                         uint64_t hash);
+void map_store_next_scan(struct map_store *store, unsigned part, struct map_store_cursor *cursor);
+void map_store_close_cursor(struct map_store_cursor *cursor);
 
 /* In `expiry`, among those of one kind: the present place, which is the first after map_store_renew(); the
  * place after it. */
@@ -155,7 +183,7 @@ const struct map_store_place *map_store_next_expiry(struct map_store *store, uns
                                                     enum map_expiry_kind kind);
 
 /* Visits the names that begin so, in their order, until visit() says false. `stored` is for
- * map_store_decode(). False: visit() said so. */
+ * map_store_decode(), and for nothing else: it may not be in memory. False: visit() said so. */
 bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
                           bool (*visit)(void *context, const uint8_t *name, size_t name_size,
                                         const MDB_val *stored),
@@ -164,6 +192,9 @@ bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
 bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_size, const MDB_val *stored,
                       enum map_store_check check, struct map_record *record);
 
+/* Begins a read transaction that sees the last commit. After a failure there is none. Any thread. */
+enum storage_status map_store_begin_reading(const struct map_store *store, struct map_store_reading *reading,
+                                            struct storage_error *error) STORAGE_MUST_CHECK;
 /* From now on reads see the last commit. It must be that of entry `applied_index`. */
 void map_store_renew(struct map_store *store, uint64_t applied_index);
 

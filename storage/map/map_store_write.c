@@ -47,6 +47,7 @@ struct checkpoint_writer {
     struct page_tail tail;
     uint64_t hash_seed;
     struct scrub_sum *changed;
+    struct stored_count *stored;
 };
 
 /* An index has an entry exactly if there is such a key. Anything else is damage. */
@@ -91,8 +92,8 @@ static int checkpoint_put(struct checkpoint_writer *writer, const struct write_b
     return result;
 }
 
-static void checkpoint_note_scrub(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
-                                  const struct map_record *old)
+static void checkpoint_note_sums(struct checkpoint_writer *writer, const struct write_buffer_entry *entry,
+                                 const struct map_record *old)
 {
     struct map_record record = {0};
     if (!entry->deleted) {
@@ -101,6 +102,8 @@ static void checkpoint_note_scrub(struct checkpoint_writer *writer, const struct
     }
     scrub_progress_note_change(&writer->store->scrub, writer->number, entry->key, entry->key_size, old,
                                entry->deleted ? NULL : &record, writer->changed);
+    stored_bytes_note_change(writer->stored, writer->number, entry->key, entry->key_size,
+                             old == NULL ? NULL : &old->value, entry->deleted ? NULL : &record.value);
 }
 
 static bool lies_before(const struct write_buffer_entry *entry, const MDB_val *name)
@@ -182,11 +185,17 @@ static int checkpoint_write_entry(struct checkpoint_writer *writer, size_t place
             .digits = map_name_hash(writer->hash_seed, entry->key, entry->key_size),
         };
     }
-    checkpoint_note_scrub(writer, entry, present ? &old : NULL);
+    checkpoint_note_sums(writer, entry, present ? &old : NULL);
     result = entry->deleted ? mdb_cursor_del(writer->data, 0) : checkpoint_put(writer, entry, name);
     return result != 0 ? result
                        : checkpoint_change_expiry(writer, present ? old.value.expiry_ms : 0,
                                                   entry->deleted ? 0 : entry->expiry_ms, name);
+}
+
+static int add_dirty_page(const struct checkpoint_writer *writer, size_t more_bytes)
+{
+    return dirty_pages_add(&writer->store->dirty, writer->transaction,
+                           writer->store->page_bytes + more_bytes);
 }
 
 static int checkpoint_write_entries(struct checkpoint_writer *writer)
@@ -200,6 +209,7 @@ static int checkpoint_write_entries(struct checkpoint_writer *writer)
         if (i == writer->run_end) {
             result = page_tail_put_back(&writer->tail, writer->data);
         }
+        result = result != 0 ? result : add_dirty_page(writer, writer->sorted[i].entry->value_size);
         result = result != 0 ? result : checkpoint_write_entry(writer, i);
     }
     if (result == 0) {
@@ -228,6 +238,7 @@ static int checkpoint_write_scan(struct checkpoint_writer *writer)
         MDB_val key = {sizeof hash, &hash};
         result = entry->deleted ? checkpoint_remove_index(writer->transaction, writer->part->scan, key, name)
                                 : checkpoint_add_index(writer->transaction, writer->part->scan, key, name);
+        result = result != 0 ? result : add_dirty_page(writer, 0);
     }
     return result;
 }
@@ -278,6 +289,7 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
     writer->sorted_count = table->entries_count;
     if (table->cleared) {
         const MDB_dbi tables[] = {writer->part->data, writer->part->expiry, writer->part->scan};
+        writer->stored->parts[writer->number] = 0;
         for (size_t i = 0; i < 3 && result == 0; i++) {
             result = mdb_drop(writer->transaction, tables[i], 0);
         }
@@ -298,6 +310,7 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .tables = tables,
         .page_bytes = writer->store->page_bytes,
         .ahead = writer->ahead,
+        .dirty = &writer->store->dirty,
         .scrub = &writer->store->scrub,
         .changed = writer->changed,
     };
@@ -306,15 +319,18 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
 
 /* Writes everything, but does not commit. */
 static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
-                                const struct map_store_changes *changes, struct scrub_sum *changed)
+                                const struct map_store_changes *changes, struct scrub_sum *changed,
+                                struct stored_count *stored)
 {
     struct checkpoint_writer first = {
         .store = store,
         .transaction = transaction,
         .hash_seed = changes->meta->hash_seed,
         .changed = changed,
+        .stored = stored,
     };
     int result = MDB_SUCCESS;
+    store->dirty.bytes = 0;
     checkpoint_prepare_ahead(&first);
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         struct checkpoint_writer writer = first;
@@ -325,6 +341,9 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
         }
     }
     result = result != 0 ? result : checkpoint_write_nodes(&first, changes->tables);
+    if (result == 0) {
+        result = stored_bytes_put(transaction, store->meta, stored, changes->meta->applied_index);
+    }
     if (result == 0) {
         result = checkpoint_write_rows(store, transaction, changes->rows);
     }
@@ -362,7 +381,7 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
         }
     }
     struct space_need need = {
-        .pages = smaller(copied, store->used_bytes / page) + new_bytes / page +
+        .pages = smaller(copied, store->reading.used_bytes / page) + new_bytes / page +
                  MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
         .run_pages = (MAP_RECORD_HEAD_BYTES + value_bytes_max) / page + 2,
     };
@@ -532,6 +551,7 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
     }
     MDB_txn *transaction = NULL;
     struct scrub_sum changed = {0};
+    struct stored_count stored = store->stored.count;
     size_t id = 0;
     int result = lmdb_environment_clear_readers(store->environment);
     if (result == 0) {
@@ -543,7 +563,8 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
     }
     if (result == 0) {
         id = mdb_txn_id(transaction);
-        result = checkpoint_write_all(store, transaction, changes, &changed);
+        result = checkpoint_write_all(store, transaction, changes, &changed, &stored);
+        dirty_pages_end(transaction);
         if (result == 0) {
             result = mdb_txn_commit(transaction);
         } else {
@@ -555,7 +576,14 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
         scrub_progress_note_commit(&store->scrub, scrubbed != NULL && scrubbed->cleared, &changed);
         map_store_note_freed(store, id);
         status = store->freed_by == 0 ? STORAGE_OK : map_store_recycle_pages(store, error);
-        return status == STORAGE_FULL ? STORAGE_OK : status;
+        stored_bytes_take(&store->stored, &stored);
+        if (status != STORAGE_OK && status != STORAGE_FULL) {
+            return status;
+        }
+        /* If this fails, map_store_renew() tries again, and reports it. */
+        const enum storage_status ignored = map_store_begin_reading(store, &store->next, error);
+        (void)ignored;
+        return STORAGE_OK;
     }
     return map_store_fail_write(store, result, "writing a checkpoint of the map", error);
 }

@@ -4,13 +4,11 @@
 #include "map_internal.h"
 
 #include <string.h>
-#include <sys/resource.h>
 
 enum {
     BUFFER_STEP_WORK_BYTES = 24,      /* a key that is passed: 0.04 to 0.07 microseconds (measured) */
     STORE_STEP_WORK_BYTES = 64,       /* 0.06 to 0.17 */
-    DISK_WAIT_WORK_BYTES = 64 * 1024, /* a page that was not in memory: 0.1 ms at least */
-    KEYS_PER_LOOK = 1024,             /* at whether there were such pages */
+    DISK_WAIT_WORK_BYTES = 64 * 1024, /* a wait for pages: 0.1 ms at least */
     PREFETCH_SLOTS = 8,
 };
 
@@ -20,29 +18,26 @@ struct map_walk_state {
     const struct map_part *part;
     const struct write_buffer *tables[MAP_TABLES_MAX];
     size_t tables_count;
-    uint64_t work_end;
-    uint32_t keys_unlooked;
-    uint64_t disk_waits;
+    uint64_t work, work_seen; /* of this walk; of the map, at the last step */
+    uint32_t waits;           /* of the waiter, at the last step */
 };
 
-/* Of this thread so far, for pages of mapped files. */
-static uint64_t count_disk_waits(void)
+static uint32_t count_waits(const struct map *map)
 {
-    struct rusage usage;
-    return getrusage(RUSAGE_THREAD, &usage) == 0 ? (uint64_t)usage.ru_majflt : 0;
+    const struct page_waiter *waiter = map->store->checks.waiter;
+    return waiter == NULL ? 0 : waiter->waits_count;
 }
 
-/* One more key. False: that is too much. */
+/* One more key. False: that is too much. What others have done during a wait does not count. */
 static bool map_walk_step(struct map_walk_state *state, uint64_t work_bytes)
 {
-    state->map->work_bytes += work_bytes;
-    if (++state->keys_unlooked == KEYS_PER_LOOK) {
-        const uint64_t disk_waits = count_disk_waits();
-        state->map->work_bytes += (disk_waits - state->disk_waits) * DISK_WAIT_WORK_BYTES;
-        state->disk_waits = disk_waits;
-        state->keys_unlooked = 0;
-    }
-    return state->map->work_bytes <= state->work_end;
+    struct map *map = state->map;
+    const uint32_t waits = count_waits(map);
+    map->work_bytes += work_bytes;
+    state->work += waits == state->waits ? map->work_bytes - state->work_seen : DISK_WAIT_WORK_BYTES;
+    state->work_seen = map->work_bytes;
+    state->waits = waits;
+    return state->work <= state->walk->work_max;
 }
 
 /* `stored` becomes the value that users know. */
@@ -94,18 +89,16 @@ static bool map_walk_stored(void *context, const uint8_t *name, size_t name_size
     if (!map_walk_step(state, STORE_STEP_WORK_BYTES)) {
         return false;
     }
-    /* Damage shows below, if anybody wants the key. */
-    if (!map_record_decode(stored->mv_data, stored->mv_size, &record)) {
-        return map_store_decode(map->store, name, name_size, stored, MAP_STORE_CHECK_SMALL, &record);
-    }
+    /* A short key is in its name, so its value is read only if it is wanted. */
+    const bool is_long = map_name_is_long(name);
     const struct map_name known = {name, name_size, 0};
-    if (!map_walk_wants(state->walk, &known, &record.value, &key)) {
+    if (!is_long && !map_walk_wants(state->walk, &known, &(struct map_value){0}, &key)) {
         return true;
     }
     const struct map_name hashed = map_name_again(map, name, name_size);
     if (!map_tables_know(state->tables, state->tables_count, &hashed) &&
         map_store_decode(map->store, name, name_size, stored, MAP_STORE_CHECK_SMALL, &record) &&
-        map_name_get_key(name, name_size, &record.value, &key)) {
+        (!is_long || map_walk_wants(state->walk, &known, &record.value, &key))) {
         state->walk->visit(state->walk->context, key.bytes, key.size, &record.value);
     }
     return true;
@@ -130,8 +123,8 @@ bool map_walk_keys(struct map *map, const struct map_walk *walk)
         .map = map,
         .walk = walk,
         .part = map_part_of(map, walk->database),
-        .work_end = map->work_bytes + walk->work_max,
-        .disk_waits = count_disk_waits(),
+        .work_seen = map->work_bytes,
+        .waits = count_waits(map),
     };
     state.tables_count = map_get_tables(map, state.part, state.tables);
     for (size_t i = 0; i < state.tables_count; i++) {

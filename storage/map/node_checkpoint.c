@@ -270,7 +270,10 @@ static int write_entries(struct node_writer *writer)
             break;
         }
         if (!is_mark(entry)) {
-            result = write_node(writer, i);
+            const struct node_checkpoint *checkpoint = writer->checkpoint;
+            result = dirty_pages_add(checkpoint->dirty, checkpoint->transaction,
+                                     checkpoint->page_bytes + entry->value_size);
+            result = result != 0 ? result : write_node(writer, i);
         } else if (!entry->deleted) {
             result = kill_tree(writer, entry->key);
             i = skip_tree(writer->sorted, writer->count, i) - 1;

@@ -5,6 +5,7 @@
 #ifndef NODE_CHECKPOINT_H
 #define NODE_CHECKPOINT_H
 
+#include "dirty_pages.h"
 #include "node_store.h"
 #include "read_ahead.h"
 #include "scrub_progress.h"
@@ -16,6 +17,7 @@ struct node_checkpoint {
     const struct write_buffer *const *tables;
     size_t page_bytes;
     struct read_ahead ahead;
+    struct dirty_pages *dirty;
     const struct scrub_progress *scrub;
     struct scrub_sum *changed; /* of what the scrub has gone by */
 };

@@ -19,6 +19,7 @@ int node_store_measure(struct node_store *store, MDB_txn *reader)
     result = result != 0 ? result : mdb_stat(reader, store->dead, &dead);
     store->leaves = nodes.ms_leaf_pages;
     store->branch_pages = nodes.ms_branch_pages;
+    store->large_value_pages = nodes.ms_overflow_pages;
     store->levels = nodes.ms_depth;
     store->dead_count = dead.ms_entries;
     store->dead_pages = (uint64_t)dead.ms_leaf_pages + dead.ms_branch_pages;

@@ -26,7 +26,7 @@ enum { NODE_STORE_TABLES = 2 };
 struct node_store {
     MDB_dbi nodes, dead;
     /* As the map's read transaction sees them. */
-    uint64_t leaves, branch_pages, levels; /* of `nodes` */
+    uint64_t leaves, branch_pages, large_value_pages, levels; /* of `nodes` */
     uint64_t dead_count, dead_pages;
     /* Of a sweep: so many times fewer trees, as a power of two, for checkpoints have found no room. Changes
      * only while none is written. */

@@ -80,6 +80,12 @@ static struct outside_value *outside_of(const struct write_buffer_entry *entry)
     return outside;
 }
 
+static size_t large_bytes(const struct outside_value *outside)
+{
+    enum { SMALL_BYTES_MAX = 4096 };
+    return outside->capacity > SMALL_BYTES_MAX ? outside->capacity : 0;
+}
+
 static size_t outside_bytes(const struct outside_value *outside)
 {
     return ALLOCATION_BYTES + sizeof *outside + outside->capacity;
@@ -89,6 +95,7 @@ static void give_back(struct write_buffer *buffer, struct outside_value *outside
 {
     assert(buffer->outside_bytes >= outside_bytes(outside));
     buffer->outside_bytes -= outside_bytes(outside);
+    buffer->large_bytes -= large_bytes(outside);
     free(outside);
 }
 
@@ -254,6 +261,7 @@ static void store_outside(struct write_buffer *buffer, struct write_buffer_entry
     memcpy(room_of(entry), &outside, sizeof outside);
     entry->value_is_outside = true;
     buffer->outside_bytes += outside_bytes(outside);
+    buffer->large_bytes += large_bytes(outside);
 }
 
 /* Copies a value, over the old one if it fits there. `bytes` may be a part of the old one. */

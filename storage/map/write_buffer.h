@@ -50,6 +50,7 @@ struct write_buffer {
     size_t entries_count;
     struct buffer_arena arena;
     size_t outside_bytes;                             /* of values that have no room behind their key */
+    size_t large_bytes;                               /* of those among them that have more than a few KiB */
     struct write_buffer_heap heaps[MAP_EXPIRY_KINDS]; /* of the entries that have an expiry */
     size_t expiring_count;                            /* of these entries, skipped ones included */
     size_t one_page_bytes;                            /* of LMDB's file */

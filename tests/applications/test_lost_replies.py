@@ -16,7 +16,7 @@ from redis_reference import RedisReference
 from resp import Connection, ConnectionLost, ErrorReply
 
 ENDS = 10
-DOUBT_S = 3  # twice command-timeout
+DOUBT_S = 3.5  # twice command-timeout
 WORKERS = 2  # of each way, at each node
 WAYS = {"BLPOP": lambda token: ("BLPOP", "BLPOP", 0.5), "BLMOVE": lambda token: ("BLMOVE", "BLMOVE", "taken", "LEFT", "RIGHT", 0.5),
         "ONCE": lambda token: ("ONCE", token, 600, "BLPOP", "ONCE", 0.5)}  # each has the list of its name

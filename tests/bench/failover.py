@@ -1,9 +1,9 @@
-"""failover.py: how long clients cannot write: after kill -9 of the leader, and when it is told to end.
+"""failover.py: how long clients cannot write: after kill -9 of the leader, when it freezes, and when it is told to end.
 
 Four clients write all the time, each the next key as soon as the last is acknowledged and a millisecond has passed; they
 follow redirects and go to another node when a connection breaks. kill -9: from the signal to the first write that is
-acknowledged after the process is gone. SIGTERM: the longest time around it in which no client was told OK. At the end every
-acknowledged write must be on every node.
+acknowledged after the process is gone. SIGTERM: the longest time around it in which no client was told OK. SIGSTOP: how long a write
+at the standalone port of another node waits. At the end every acknowledged write must be on every node.
 """
 import os
 import statistics
@@ -12,6 +12,7 @@ import time
 import charts
 from kvd_cluster import wait_until
 from measurements import quantile
+from resp import Connection
 from systems import running
 from workload import WriterLoad
 
@@ -43,6 +44,23 @@ def kill_leaders(bench, cluster, load):
     return times
 
 
+def freeze_leaders(bench, cluster, plain_ports):
+    """The other nodes see what they see when a machine loses its power: nothing, and no connection ends."""
+    times = []
+    for number in range(1, bench.level.faults + 1):
+        leader = cluster.wait_for_leader()
+        with Connection("127.0.0.1:%d" % plain_ports[cluster.followers()[0]], 30) as connection:
+            assert connection.command("SET", "frozen", 0) == "OK"
+            begun = time.monotonic()
+            leader.pause()
+            wait_until(lambda: connection.command("SET", "frozen", number) == "OK", 30, "a write", interval=0.001)
+            times.append(time.monotonic() - begun)
+        bench.book.note("failover", "SIGSTOP", "kvd", number, times[-1], "s")
+        leader.resume()
+        cluster.wait_until_all_follow()
+    return times
+
+
 def hand_over(bench, cluster, load):
     moments = []
     for number in range(1, bench.level.faults + 1):
@@ -62,12 +80,12 @@ def hand_over(bench, cluster, load):
 
 
 def run(bench):
-    with running(["kvd"], os.path.join(bench.directory, "failover"), bench.options, bench.say) as systems:
+    with running(["kvd"], os.path.join(bench.directory, "failover"), bench.options, bench.say, plain="follower") as systems:
         for kvd in systems:
-            measure(bench, kvd.cluster)
+            measure(bench, kvd.cluster, kvd.plain_ports)
 
 
-def measure(bench, cluster):
+def measure(bench, cluster, plain_ports):
     with WriterLoad(cluster.addresses(), clients=CLIENTS, pause=0.001).start() as load:
         load.wait_for_success(0, wait_until)
         calm = time.monotonic()
@@ -76,9 +94,11 @@ def measure(bench, cluster):
         kills = kill_leaders(bench, cluster, load)
         gaps = hand_over(bench, cluster, load)
     load.verify_everywhere(cluster)
+    freezes = freeze_leaders(bench, cluster, plain_ports)
     bench.book.note("failover", "longest gap of a calm second", "kvd", 1, calm_gap, "s")
     bench.say(describe("kill -9 of the leader to the next acknowledged write", kills))
+    bench.say(describe("SIGSTOP of the leader to the next acknowledged write", freezes))
     bench.say(describe("SIGTERM of the leader, longest gap", gaps) + "; of a calm second: %.3f s" % calm_gap)
     bench.say("%d acknowledged writes, all there; %d of unknown outcome" % (load.acknowledged_count(), load.unknown_count()))
     bench.chart(charts.distribution, "failover", "time without an acknowledged write", "seconds",
-                {"kill -9 of the leader": kills, "SIGTERM of the leader": gaps})
+                {"kill -9 of the leader": kills, "SIGSTOP of the leader": freezes, "SIGTERM of the leader": gaps})

@@ -11,7 +11,7 @@ from kvd_cluster import Cluster, free_ports, release_ports, rounds
 
 redis = pytest.importorskip("redis", reason="redis-py is not installed (package python3-redis)")
 
-MANUAL = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "commands.md")
+MANUAL = os.path.join(os.path.dirname(__file__), "..", "..", "docs", "retries.md")
 
 
 def retry_loop_of_the_manual():
@@ -29,7 +29,7 @@ def count_up(write_once, client, end, counts, number):
     """Each answer must be one more than the last."""
     command = COMMANDS[number] + ("once:%d" % number,) + (1,) * (number == 1)
     while not end.is_set():
-        assert write_once(client, *command) == counts[number] + 1
+        assert write_once(client, "shop", *command) == counts[number] + 1
         counts[number] += 1
 
 

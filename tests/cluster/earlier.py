@@ -11,7 +11,8 @@ import kvd_cluster
 from kvd_cluster import PATIENCE, REPOSITORY
 
 FIRST_RELEASE = "146d653"
-LAST_RELEASE = "05271df"
+SECOND_RELEASE = "05271df"
+LAST_RELEASE = "c43f43a2"
 
 
 def git(*arguments):

@@ -1,6 +1,6 @@
 """random_commands.py: commands for strings and keys with any options, chosen at random, and what their replies have in common.
 
-What differs on purpose (docs/commands.md, "Where kvd differs from Redis") is not asked. Redis 7.0 lacks some of them. For those there is a model: a script that does the same on redis-server.
+What differs on purpose (docs/compatibility.md) is not asked. Redis 7.0 lacks some of them. For those there is a model: a script that does the same on redis-server.
 """
 
 import re

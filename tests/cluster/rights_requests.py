@@ -15,7 +15,7 @@ REQUESTS = """
     append KEY a | asking | auth shop PASSWORD
     bitcount KEY | bitfield KEY get u8 0 | bitfield_ro KEY get u8 0 | bitop and KEY KEY | bitpos KEY 1
     client getname | client help | client id | client info | client kill id 999999 | client list | client no-evict off
-    client pause 0 | client unpause | client unblock 999999
+    client no-touch off | client pause 0 | client unpause | client unblock 999999
     client reply on | client setinfo lib-name tests | client setname tests
     cluster countkeysinslot 1 | cluster getkeysinslot 1 1 | cluster help | cluster info | cluster keyslot a | cluster myid
     cluster myshardid | cluster nodes | cluster replicas 1 | cluster shards | cluster slaves 1 | cluster slots
@@ -43,6 +43,7 @@ REQUESTS = """
     scan 0 | script debug no | script exists a | script flush | script help | script kill | script load return~1 | select 0
     set KEY 1 | setbit KEY 1 1 | setex KEY 100 1 | setnx KEY 1 | setrange KEY 0 1 | slowlog get | slowlog help | slowlog len
     slowlog reset | strlen KEY | substr KEY 0 1 | swapdb 0 1
+    bgrewriteaof | bgsave | lastsave | save | memory purge | memory stats | waitaof 0 0 0
     time | touch KEY | ttl KEY | type KEY | unlink KEY | unwatch | wait 0 0 | watch KEY
     psubscribe a | publish a b | pubsub channels | pubsub help | pubsub numpat | pubsub numsub | pubsub shardchannels
     pubsub shardnumsub | punsubscribe | spublish a b | ssubscribe a | subscribe a | sunsubscribe | unsubscribe

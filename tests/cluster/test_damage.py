@@ -182,7 +182,27 @@ def test_a_file_that_was_cut_short_is_damage(running):
         assert cluster.wait_for_leader().command("GET", "key:77") == value_of(77).encode()
 
 
-def copy_slowly(source, target, random):
+def force_new_cluster(directory):
+    return subprocess.run([kvd_binary(), "force-new-cluster", "--data", directory], stdin=subprocess.DEVNULL, capture_output=True,
+                          text=True, timeout=60 * PATIENCE)
+
+
+def test_force_new_cluster_takes_an_unused_log_beside_data_for_damage():
+    with Cluster(3, SETTINGS) as cluster, Cluster(3, start=False) as unformed:
+        fill(cluster)
+        victim, new = cluster.node(1), unformed.node(1)
+        new.start()
+        wait_until(new.status, 60, "the node to answer")
+        victim.kill9()
+        new.kill9()
+        assert "belongs to no cluster" in force_new_cluster(new.directory).stderr
+        shutil.rmtree(os.path.join(victim.directory, "log"))
+        shutil.copytree(os.path.join(new.directory, "log"), os.path.join(victim.directory, "log"))
+        result = force_new_cluster(victim.directory)
+        assert result.returncode == EXIT_CORRUPT and "the map has applied entry" in result.stderr, result
+
+
+def copy_slowly(source, target, random, pause):
     """Files of different moments, and parts of them: what `cp -r` gives of a running node, only worse."""
     for place, _, names in os.walk(source):
         into = os.path.join(target, os.path.relpath(place, source))
@@ -199,6 +219,7 @@ def copy_slowly(source, target, random):
                         file.seek(at)
                         copy.seek(at)
                         copy.write(file.read(min(step, size - at)))
+                        pause()
             except FileNotFoundError:
                 pass  # the node has removed it
 
@@ -219,6 +240,10 @@ def test_a_copy_of_a_running_nodes_directory_serves_or_is_damaged(scratch):
                 connection.pipeline([("SET", "k%d" % choose.randrange(3000), b"v" * choose.choice([3, 300, 5000]))
                                      for _ in range(20)])
 
+    def await_checkpoint():
+        before = node.status()["map_durable_index"]
+        wait_until(lambda: node.status()["map_durable_index"] > before, 60, "a checkpoint")
+
     with Cluster(1, settings) as cluster:
         node = cluster.wait_for_leader()
         writers = [threading.Thread(target=write, args=(node, number)) for number in range(2)]
@@ -227,9 +252,9 @@ def test_a_copy_of_a_running_nodes_directory_serves_or_is_damaged(scratch):
         try:
             for number in range(rounds(15)):
                 copy = os.path.join(scratch, "copy-%d" % number)
-                copy_slowly(node.directory, copy, random)
-                result = subprocess.run([kvd_binary(), "force-new-cluster", "--data", copy], stdin=subprocess.DEVNULL,
-                                        capture_output=True, text=True, timeout=60 * PATIENCE)
+                # Only a checkpoint during the copy damages it, and a quick copy may meet none.
+                copy_slowly(node.directory, copy, random, await_checkpoint if number % 5 == 0 else lambda: None)
+                result = force_new_cluster(copy)
                 ends[result.returncode] += 1
                 # A node alone has no majority to lose: it says so when everything could be opened and read.
                 assert result.returncode == EXIT_CORRUPT or "the only voter" in result.stderr, result

@@ -123,6 +123,42 @@ def test_data_grows_to_the_limit_and_a_deletion_makes_room(cluster, command, rem
     cluster.wait_until_equal()
 
 
+def scattered(number):
+    return b"%016x" % (number * 0x9E3779B97F4A7C15 % (1 << 64))
+
+
+@pytest.mark.parametrize("add, remove", [
+    (lambda name: ("SET", name, b"v" * 200), lambda name: ("DEL", name)),
+    (lambda name: ("SET", name * 40, 1, "EX", 1000), lambda name: ("PEXPIRE", name * 40, 1)),
+    (lambda name: ("HSET", "hash", name, b"v" * 200), lambda name: ("HDEL", "hash", name)),
+    (lambda name: ("ZADD", "sorted", int(name[:8], 16), name * 8), lambda name: ("ZREM", "sorted", name * 8)),
+], ids=["strings", "long keys that expire", "fields", "members"])
+def test_what_is_deleted_here_and_there_makes_room_at_once(cluster, add, remove):
+    """No page becomes empty by this."""
+    names = [scattered(number) for number in range(5000)]
+    set_limit(addresses_of(cluster), 0)
+    with connect(cluster.wait_for_leader()) as connection:
+        def size():
+            return int(info(connection)["data_bytes"])
+
+        def is_written():
+            return b"rdb_changes_since_last_save:0" in connection.command("INFO", "persistence")
+
+        connection.pipeline([("FLUSHALL",), *map(add, names)])
+        set_limit(addresses_of(cluster), 1)
+        wait_until(is_written, 30, "a checkpoint")
+        full = size()
+        assert 1_000_000 < full < 6_000_000
+        set_limit(addresses_of(cluster), full * 92 // 100)
+        assert connection.command("SET", "k", "v") == OOM
+        assert connection.pipeline([remove(name) for name in names[:500]]) == [1] * 500
+        wait_until(lambda: connection.command("SET", "k", "v") == "OK", 30, "room")
+        assert size() > full * 0.88
+        connection.command("FLUSHALL")
+        set_limit(addresses_of(cluster), 1)
+        wait_until(lambda: size() < full / 10, 30, "an empty map")
+
+
 def test_what_is_overwritten_does_not_count(cluster):
     set_limit(addresses_of(cluster), LIMIT)
     with connect(cluster.wait_for_leader()) as connection:

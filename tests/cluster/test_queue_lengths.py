@@ -1,5 +1,6 @@
 """The setting `queues`: INFO and the metrics of each node tell the lengths of the keys that it names."""
 
+import re
 import signal
 from pathlib import Path
 
@@ -7,7 +8,7 @@ import pytest
 
 from http_port import ask, open_http_ports
 from kvd_cluster import EXIT_USAGE, STEADY, Cluster, run_kvd, wait_until
-from resp import ErrorReply
+from resp import Connection, ErrorReply
 
 
 def told(node):
@@ -57,6 +58,46 @@ def test_the_names_change_while_a_node_runs(scratch):
         wait_until(lambda: told(node) == ["queue0:db=0,key=%s,length=0" % ("k" * 1024)], 10, "the names of the file")
         assert node.command("CONFIG", "SET", "queues", "") == "OK"
         assert told(node) == []
+
+
+TYPED = [
+    "mail, 3 = celery", "mail,3= celery", '"mail", "3=celery"', "'mail','3=celery'", "[mail, 3=celery]", '["mail", 3="celery"]',
+    "('mail', '3 = celery',)", '"mail, 3=celery"', "“mail”, “3=celery”", '"["mail", "3=celery"]"', "[ mail ,\t3=celery ]",
+]
+
+
+def test_a_list_is_understood_as_people_type_it(scratch):
+    file = Path(scratch) / "kvd.conf"
+    with Cluster(1, plain=True) as cluster, Connection(cluster.nodes[0].settings["plain-listen"]) as connection:
+        node = cluster.nodes[0]
+        connection.pipeline([("RPUSH", key, "job") for key in ("mail", "a b", "{tag}:[1]")])
+        connection.pipeline([("SELECT", 3), ("RPUSH", "celery", "job")])
+        for names in [*TYPED, "mail\r\n3=celery\n"]:
+            assert node.command("CONFIG", "SET", "queues", names) == "OK", names
+            assert told(node) == ["queue0:db=0,key=mail,length=1", "queue1:db=3,key=celery,length=1"], names
+        for names in ('["a b"]', '0="a b"', r"a\x20b", "{tag}:[1]", "[{tag}:[1]]"):
+            assert node.command("CONFIG", "SET", "queues", names) == "OK", names
+            assert [line[-8:] for line in told(node)] == ["length=1"], names
+        for names in ("mail celery", "mail;celery", "{mail, celery}", "[mail", '"mail, celery', "db3=celery", "- mail\n- celery"):
+            assert isinstance(node.command("CONFIG", "SET", "queues", names), ErrorReply), names
+    for names in TYPED:
+        file.write_text("queues %s\n" % names)
+        for way in (("--queues", names), ("--config", file)):
+            shown = re.search('queues = "?([^"\n]*)', run_kvd("--check-config", *way).stdout).group(1)
+            assert shown.replace(", ", ",") == "mail,3=celery", way
+
+
+def test_a_node_starts_with_an_odd_name_and_warns():
+    result = run_kvd("--check-config", "--queues", "mail celery")
+    assert result.returncode == 0 and "queue-is-odd" in result.stderr
+
+
+@pytest.mark.parametrize("members", [
+    '["1=a:1", "2=[::1]:2"]', "1 = a:1, 2 = [::1]:2", "1=a:1 2=[::1]:2", "1=a:1; 2=[::1]:2;", "1='a:1'\n2='[::1]:2'\n",
+])
+def test_so_are_lists_of_addresses(members):
+    result = run_kvd("--check-config", "--cluster", members, "--plain-listen", "[[::1]:3 @ b:3]")
+    assert "cluster = 1=a:1,2=[::1]:2\n" in result.stdout and "plain-listen = [::1]:3@b:3\n" in result.stdout, result.stderr
 
 
 @pytest.mark.parametrize("names", ["a,a", "300=a"])

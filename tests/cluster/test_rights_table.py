@@ -1,4 +1,4 @@
-"""Who may do what: each cell of the tables in docs/rights.md is tried at one cluster."""
+"""Who may do what: each cell of the tables in docs/acl.md and rights_table.md is tried at one cluster."""
 
 import os
 import re
@@ -24,20 +24,20 @@ WRONG_REQUEST = re.compile("ERR (wrong number|syntax error|unknown (sub)?command
 
 
 def read_page(name):
-    with open(os.path.join(REPOSITORY, "docs", name), encoding="utf-8") as page:
+    with open(os.path.join(REPOSITORY, name), encoding="utf-8") as page:
         return page.read()
 
 
-def read_table(name):
+def read_table(page, name):
     """Rows of cells."""
-    table = re.search(r"<!-- %s -->\n.*\n.*\n((?:\|.*\n)+)" % name, read_page("rights.md"))[1]
+    table = re.search(r"<!-- %s -->\n.*\n.*\n((?:\|.*\n)+)" % name, read_page(page))[1]
     return [[cell.strip() for cell in line.strip("|\n").split(" | ")] for line in table.splitlines()]
 
 
 def read_cells():
     """{command: (nobody, user, administrator)}"""
     cells = {}
-    for *row, commands in read_table("rights table"):
+    for *row, commands in read_table("tests/cluster/rights_table.md", "rights table"):
         for command, subcommands in re.findall(r"`(\w+)`(?: \(([^)]*)\))?", commands):
             names = ["|" + subcommand for subcommand in subcommands.split(", ")] if subcommands else [""]
             cells.update({(command + name).lower(): row for name in names})
@@ -130,7 +130,7 @@ def test_every_command_has_a_row(secured):
 
 def test_the_manual_shows_the_rules_of_this_user():
     rules = " ".join(rights_requests.RULES)
-    assert "`%s`" % rules in read_page("rights.md") and " on %s\n" % rules in read_page("security.md").replace("'", "")
+    assert "`%s`" % rules in read_page("docs/acl.md") and " on %s\n" % rules in read_page("docs/security.md").replace("'", "")
 
 
 @pytest.mark.parametrize("port, column, user", [
@@ -146,9 +146,9 @@ def test_each_command_at_each_port(secured, port, column, user):
 
 # ---- ports -------------------------------------------------------------------------------------------
 
-WHO = {"nobody": None, "a user": "shop", "the administrator": "default", "a member": None}
+WHO = {"anonymous": None, "a user": "shop", "the administrator": "default", "a member": None}
 LOGS_IN, FOLLOWS_RULES, DOES_ALL, STAYS_OUT, GETS_DATA, SEES_READINESS, SEES_STATE = (
-    "may log in", "may do what his rules say", "may do everything", "is not let in", "gets all data", "sees if a node is ready",
+    "may log in", "may do what its rules allow", "may do everything", "is not let in", "gets all data", "sees if a node is ready",
     "may see the state of the cluster")
 ASKS = "may ask for the master"
 
@@ -226,7 +226,7 @@ TRIES = {**dict.fromkeys(CLIENT_PORTS, try_client_port), **dict.fromkeys(SENTINE
 
 def read_ports():
     """{port: {who: cell}}"""
-    return {port: dict(zip(WHO, row[1:])) for row in read_table("ports") for port in re.findall("`([^`]+)`", row[0])}
+    return {port: dict(zip(WHO, row[1:])) for row in read_table("docs/acl.md", "ports") for port in re.findall("`([^`]+)`", row[0])}
 
 
 def test_every_port_has_a_row():

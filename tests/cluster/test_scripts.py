@@ -151,3 +151,17 @@ def test_what_is_said_of_functions_is_what_redis_says(scratch):
             assert comparable(request, mine) == comparable(request, reference), \
                 "KVD_TEST_SEED=%d, request %d: %r\nkvd   %r\nredis %r" % (seed, number, request, mine, reference)
     release_ports([port])
+
+
+def test_a_pause_of_writes_judges_a_script_that_this_node_has_not_compiled():
+    with Cluster(plain=True) as cluster:
+        leader, follower = cluster.wait_for_leader(), cluster.followers()[0]
+        reads, writes = (leader.command("SCRIPT", "LOAD", text) for text in ("#!lua flags=no-writes\nreturn 1", "return 2"))
+        cluster.wait_until_equal()
+        with Connection("%s:%d" % (follower.host, follower.plain_port)) as connection:
+            assert follower.command("CLIENT", "PAUSE", 600000, "WRITE") == "OK"
+            assert connection.command("EVALSHA", reads, 0) == 1
+            connection.send("EVALSHA", writes, 0)
+            assert not connection.read_for(0.3)
+            assert follower.command("CLIENT", "UNPAUSE") == "OK"
+            assert connection.read_reply() == 2

@@ -131,3 +131,29 @@ def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
 def test_settings_that_make_no_sense_are_refused(flags, words):
     result = run_kvd("--check-config", *flags.split())
     assert result.returncode == EXIT_USAGE and words in result.stderr, result
+
+
+SIGNS_OF_STACKEXCHANGE = {
+    "all that it sends": [("CLIENT", "SETNAME", "web(SE.Redis-v2.8.16)"), ("CLIENT", "SETINFO", "lib-name", "SE.Redis"), ("CLIENT", "ID"),
+                          ("CONFIG", "GET", "replica-read-only"), ("CONFIG", "GET", "databases")],
+    "CONFIG turned off": [("CLIENT", "SETINFO", "lib-name", "SE.Redis-shop"), ("CLIENT", "ID")],
+    "no name of the library": [("CONFIG", "GET", "slave-read-only"), ("CONFIG", "GET", "databases")],
+}
+
+
+@pytest.mark.parametrize("rights", ["+@all", "+@all -@dangerous", "+@all -client -config"])
+def test_stackexchange_redis_finds_a_server_where_others_find_a_sentinel(sentinels, rights):
+    """Any answer to SENTINEL MASTERS but an error makes a Sentinel for it, and redis-py needs that answer."""
+    node = sentinels.wait_for_leader()
+    assert node.command("ACL", "SETUSER", "dotnet", "reset", "on", ">secret", "~*", *rights.split()) == "OK"
+
+    def ask(address, before):
+        with Connection(address) as connection:
+            return connection.pipeline([("AUTH", "dotnet", "secret"), *before, ("SENTINEL", "MASTERS")])[-1]
+
+    for before in SIGNS_OF_STACKEXCHANGE.values():
+        assert ask(node.plain_address, before).startswith("ERR this connection uses the node as a server")
+        assert isinstance(ask(node.sentinel_address, before), list)
+    for before in ([], [("CLIENT", "SETINFO", "lib-name", "redis-py")], [("GET", "k"), ("CONFIG", "GET", "maxmemory")],
+                   [("HELLO", 3, "SETNAME", "web(SE.Redis-v2.8.16)")]):  # the last: that library, when it looks for Sentinels
+        assert isinstance(ask(node.plain_address, before), list)

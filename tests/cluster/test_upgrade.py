@@ -4,6 +4,7 @@ that is too old.
 kvd-older and kvd-newer are this tree's server, but for what it says and takes it knows (Makefile). Released servers are
 built from the repository's history; without history those tests are skipped."""
 
+import json
 import os
 import re
 import shutil
@@ -13,6 +14,7 @@ import pytest
 
 import earlier
 from growing import Growing
+from kvcli import kvcli
 from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, Node, chosen_binary, kvd_binary, wait_until
 from resp import Connection, ConnectionLost, ReplyTimeout
 from test_failover import report, wait_until_caught_up
@@ -86,6 +88,26 @@ def check_all(cluster, load):
     assert not [error for client in load.clients for error in client.other_errors]
     for node in cluster.nodes:
         assert not re.search(r"cannot be applied|upgrade this node", node.log_text()), cluster.log_tails()
+
+
+def finalize_with_a_member_down(cluster):
+    """It is refused. The member runs again afterwards."""
+    node = cluster.followers()[0]
+    node.terminate()
+    assert node.wait_exit() == EXIT_OK
+    refused = kvcli(cluster.running, "finalize")
+    assert refused.returncode == 1 and "member %d is not connected" % node.id in refused.stderr, refused
+    node.start()
+    wait_until_caught_up(cluster, node)
+    wait_until(lambda: all("connected=no" not in str(other.status()) for other in cluster.nodes), 40, "all connections")
+
+
+def test_finalize_needs_a_leader():
+    with Growing(3, 3) as cluster:
+        cluster.node(1).start()
+        wait_until(cluster.node(1).status, 40, "the node to answer")
+        refused = kvcli([cluster.node(1)], "finalize")
+        assert refused.returncode == 3 and "knows no leader" in refused.stderr, refused
 
 
 def tell_gaps(capsys, what, load, moments):
@@ -239,7 +261,7 @@ def plain(node):
     return Connection("%s:%d" % (node.host, node.plain_port), 20)
 
 
-def expect_no_way_back(cluster, node, released):
+def expect_no_way_back(cluster, node, released, its_rules):
     """The release does not start on the node's data, and leaves it whole."""
     wait_until(lambda: (status := node.status()) and status["map_durable_index"] == status["applied_index"], 40,
                "a checkpoint")
@@ -247,17 +269,17 @@ def expect_no_way_back(cluster, node, released):
     node.binary = released
     node.start()
     assert node.wait_exit() == EXIT_START
-    assert re.search(r"the data goes by rules of version \d+, and this kvd knows them up to version 6: start this node with a "
-                     r"newer kvd", node.last_log())
+    assert re.search(r"the data goes by rules of version \d+, and this kvd knows them up to version %d: start this node with a "
+                     r"newer kvd" % its_rules, node.last_log())
     node.binary = kvd_binary()
     node.start()
     wait_until_caught_up(cluster, node)
 
 
 @pytest.mark.seconds(300)
-def test_members_are_upgraded_from_the_last_release_and_go_back_until_something_new_is_used(capsys):
+def test_members_are_upgraded_from_the_second_release_and_go_back_until_something_new_is_used(capsys):
     """Under load, at all kinds of listeners."""
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.SECOND_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
         with start_rolling(cluster, released) as load, PlainLoad(cluster) as plain_load:
             load.wait_for_success(0, wait_until)
@@ -286,15 +308,96 @@ def test_members_are_upgraded_from_the_last_release_and_go_back_until_something_
             load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
-        expect_no_way_back(cluster, cluster.followers()[0], released)
+        expect_no_way_back(cluster, cluster.followers()[0], released, before)
+
+
+POP_AND_PUT_BACK = """local drawn = {}
+for i = 1, 40 do
+    drawn[i] = redis.call('SPOP', KEYS[1])
+    redis.call('SADD', KEYS[1], drawn[i])
+end
+return drawn"""
+
+
+class DrawingLoad(PlainLoad):
+    """Each client pops members of a set of its own in all ways. What it was told must be what is gone."""
+
+    def _round(self, client, name):
+        key, token = "drawn:%d" % name, "token:%d" % name
+        members = {b"member %d" % number for number in range(100)}
+        client.pipeline([("DEL", token), ("SADD", key, *members)])
+        assert set(client.command("EVAL", POP_AND_PUT_BACK, 1, key)) <= members
+        script = ("EVAL", "return redis.call('SPOP', KEYS[1], 3)", 1, key)
+        one, two, three, *_, inside = client.pipeline([("SPOP", key, 2), script, script, ("MULTI",), ("ONCE", token, 60),
+                                                      ("SRANDMEMBER", key), ("SPOP", key, 1), script, ("EXEC",)])
+        assert sorted(one + two + three + inside[2] + inside[3] + client.command("SMEMBERS", key)) == sorted(members)
+        self.counts[name] += 1
+
+
+def answers_kept(node):
+    """Those that have changed since the last release. ONCE makes them a part of the data."""
+    reads = [("HSCAN", "kept", 0, "NOVALUES"), ("HSCAN", "kept", 0, "MATCH", "x" * 2000), ("LCS", "kept", "kept"), ("MEMORY", "HELP")]
+    with plain(node) as client:
+        client.pipeline([("DEL", "token"), ("HSET", "kept", "field", "value")])
+        return client.pipeline([("MULTI",), ("ONCE", "token", 1000), *reads, ("EXEC",)])[-1][1:]
+
+
+@pytest.mark.seconds(300)
+def test_members_are_upgraded_from_the_last_release_and_draw_as_it_does_until_the_new_rules_are_asked_for(capsys):
+    """SPOP leaves the way back open. Members of both versions take the same members, whichever leads."""
+    released = earlier.released(earlier.LAST_RELEASE)
+    with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
+        with start_rolling(cluster, released) as load:
+            load.wait_for_success(0, wait_until)
+            before = cluster.node(1).status()["rules_known"]
+            wait_for_rules(cluster, before)
+
+            def count_different_draws():
+                members = [b"%600d" % number for number in range(200)]  # each has a leaf, and so a place, of its own
+                assert cluster.leader().command("SADD", "set", *members) in (0, 200)
+                return len(set(cluster.leader().command("EVAL", POP_AND_PUT_BACK, 1, "set")))
+
+            with DrawingLoad(cluster) as draws:
+                def all_go_on():
+                    counts = dict(draws.counts)
+                    wait_until(lambda: draws.check() or all(draws.counts[name] > count + 3 for name, count in counts.items()),
+                               40, "draws at each node")
+
+                def while_mixed(changed):
+                    all_go_on()
+                    let_lead(cluster, changed)
+                    assert changed.command("SWAPDB", 0, 0) == "OK"
+                    refused = kvcli(cluster.nodes, "finalize")
+                    assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
+                    kept.append(answers_kept(changed))
+                    all_go_on()
+                    assert rules(cluster) == [before] * 3
+
+                moments, kept = [], [answers_kept(cluster.leader())]
+                for binary in (kvd_binary(), released, kvd_binary()):
+                    moments += roll(cluster, load, binary, while_mixed)
+                    all_go_on()
+                    assert rules(cluster) == [before] * 3 and count_different_draws() == 1
+                known = cluster.node(1).status()["rules_known"]
+                finalize_with_a_member_down(cluster)
+                assert kvcli(cluster.followers(), "finalize").stdout == "the cluster version is %d now; it was %d\n" % (known, before)
+                wait_for_rules(cluster, known)
+                assert json.loads(kvcli(cluster.nodes, "--json", "finalize").stdout) == {
+                    "phase": "done", "message": "the cluster version is already %d" % known}
+                all_go_on()
+                assert count_different_draws() > 20 and kept == kept[:1] * 7
+                assert all(new != old for new, old in zip(answers_kept(cluster.leader()), kept[0]))
+        check_all(cluster, load)
+        tell_gaps(capsys, "9 restarts", load, moments)
+        expect_no_way_back(cluster, cluster.followers()[0], released, before)
 
 
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("write, read", [(("SETNX", LONG_KEY, 1), ("GET", LONG_KEY)), (("HSET", "h", "f", 1), ("HGET", "h", "f"))],
                          ids=["long key", "collection"])
-def test_nothing_new_reaches_the_last_release_and_its_first_use_ends_the_way_back(write, read):
+def test_nothing_new_reaches_the_second_release_and_its_first_use_ends_the_way_back(write, read):
     """It would stop, or skip a write that the others carry out."""
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.SECOND_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "60m"}, plain=True) as cluster:
         old, new = cluster.node(3), cluster.node(1)
         old.binary = released
@@ -341,8 +444,8 @@ def end_cleanly(node):
 
 
 @pytest.mark.seconds(300)
-@pytest.mark.parametrize("release, end", [(earlier.LAST_RELEASE, Node.kill9), (earlier.FIRST_RELEASE, end_cleanly)],
-                         ids=["last", "first"])
+@pytest.mark.parametrize("release, end", [(earlier.SECOND_RELEASE, Node.kill9), (earlier.FIRST_RELEASE, end_cleanly)],
+                         ids=["second", "first"])
 def test_a_release_goes_on_with_what_this_one_has_written(release, end):
     """The way back, which one member has kept open. The log has kept files by then (storage/log/kept_files.h)."""
     released = earlier.released(release)

@@ -60,12 +60,9 @@ def install_services(machines: list[Machine]) -> list[tuple[str, str]]:
     """Those commands of the page that are for the end of a node are left."""
     for machine in machines:
         machine.shell("cp /kvd.deb /root/kvd_1.deb")
-    installation = commands("deployment.md", "As a service")
-    removal = next(i for i, (_, command) in enumerate(installation) if " remove " in command)
-    for name, command in installation[:removal]:
-        execute({machine.name: machine for machine in machines}, name, command)
+    follow({machine.name: machine for machine in machines}, "install-debian.md", "Form a cluster")
     eventually(lambda: voters(machines[0]) == 3, "no cluster of three")
-    return installation[removal:]
+    return commands("install-debian.md", "Remove a node")
 
 
 def test_deleted_data_of_services(start: Start) -> None:
@@ -76,7 +73,7 @@ def test_deleted_data_of_services(start: Start) -> None:
         machine.shell("rm -rf /var/lib/kvd/*")
     for machine in machines:
         eventually(lambda: "deleted" in kvcli(machine, "RAFT", "STATUS"), f"{machine.name} does not notice that its files were deleted")
-    follow({machine.name: machine for machine in machines}, "deployment.md", "Deleted data of services")
+    follow({machine.name: machine for machine in machines}, "troubleshooting.md", "Deleted data on Debian")
     assert [kvcli(machine, "get", "k") for machine in machines] == ["v"] * 3 and voters(machines[0]) == 3
 
 
@@ -86,18 +83,18 @@ def test_deployment_as_a_service(start: Start) -> None:
     removal = install_services(machines)
     assert machines[1].run("sh", "-c", f"KVCLI_AUTH={PASSWORD} kvcli -h {machines[0].address} set k v").stdout == "OK\n"
 
-    follow(nodes, "backup.md", "Every night")
+    follow(nodes, "backup.md", "Nightly backups")
     assert "can be restored: 1 keys" in machines[0].shell("journalctl -u kvd-backup-drill -o cat")
     assert kvcli(machines[0], "set", "k", "later") == "OK"
-    follow(nodes, "deployment.md", "Restore a service")
+    follow(nodes, "backup.md", "Restore on Debian")
     eventually(lambda: voters(machines[0]) == 3, "the others do not join after a restore")
     assert kvcli(machines[2], "get", "k") == "v"
 
     for machine in machines[1:]:
         machine.shell("systemctl stop kvd && rm -rf /var/lib/kvd/*")
-    follow(nodes, "deployment.md", "A lost majority of services")
+    follow(nodes, "troubleshooting.md", "Quorum loss on Debian")
     eventually(lambda: kvcli(machines[0], "get", "k") == "v", "the survivor does not serve")
-    for name, command in commands("deployment.md", "Restore a service")[-4:]:
+    for name, command in commands("backup.md", "Restore on Debian")[-4:]:
         execute(nodes, name, command)
     eventually(lambda: voters(machines[0]) == 3, "the others do not join the survivor")
 
@@ -113,8 +110,8 @@ def test_members(start: Start) -> None:
     machine.shell("mkdir /var/lib/members")
     environment, waiting = "", []
     with ThreadPoolExecutor() as terminals:
-        for heading in ("Try it", "Add a node", "Remove a node", "Replace a node", "Move the leadership", "Move a node"):
-            for command in re.findall(r"^    \$ (.*?)(?:  +# .*)?$", section("members.md", heading), re.MULTILINE):
+        for heading in ("Try it", "Add a node", "Remove a node", "Replace a node", "Transfer leadership", "Move a node"):
+            for command in re.findall(r"^    \$ (.*?)(?:  +# .*)?$", section("membership.md", heading), re.MULTILINE):
                 number = re.search(r"--data d(\d)", command)
                 if command.startswith("export "):
                     environment = f"{command}; "

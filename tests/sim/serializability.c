@@ -22,7 +22,7 @@ struct access {
 };
 
 struct operation {
-    uint64_t connection, called_us, answered_us;
+    uint64_t connection, called_us, answered_us, forgot_us;
     enum serial_outcome outcome;
     bool has_ended, has_watched;
     uint32_t watcher, accesses;
@@ -170,6 +170,11 @@ void serial_history_has_watched(struct serial_history *history, uint32_t watcher
     history->operations[watcher].has_watched = true;
 }
 
+void serial_history_forgot_absent(struct serial_history *history, uint32_t operation, uint64_t at_us)
+{
+    history->operations[operation].forgot_us = at_us;
+}
+
 void serial_history_end(struct serial_history *history, uint32_t operation, enum serial_outcome outcome,
                         uint64_t now_us)
 {
@@ -251,6 +256,9 @@ static bool may_have_changed(const struct serial_history *history, const struct 
     for (uint32_t at = watcher->accesses; at != NONE; at = history->accesses[at].next) {
         const struct access *access = &history->accesses[at];
         const struct list *list = &history->keys[access->key];
+        if (access->seen == 0 && called_off->forgot_us > watcher->called_us) {
+            return true;
+        }
         for (size_t i = 0; i < list->count; i++) {
             const struct operation *writer = &history->operations[list->numbers[i]];
             const bool is_late =

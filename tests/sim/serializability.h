@@ -50,6 +50,8 @@ void serial_history_was_told(struct serial_history *history, uint32_t operation,
 void serial_history_depends(struct serial_history *history, uint32_t operation, uint32_t watcher);
 /* `watcher` has seen its keys after it began to watch them. */
 void serial_history_has_watched(struct serial_history *history, uint32_t watcher);
+/* Its node was sent a snapshot at that time (0: never). A key that was absent then may count as changed. */
+void serial_history_forgot_absent(struct serial_history *history, uint32_t operation, uint64_t at_us);
 void serial_history_end(struct serial_history *history, uint32_t operation, enum serial_outcome outcome,
                         uint64_t now_us);
 

@@ -60,8 +60,9 @@ static void check_version(struct sim_node *node, const uint8_t *key, size_t key_
         found = size > 0;
         position += size;
     }
+    const bool purges = opcode == COMMAND_OPCODE_PURGE || opcode == COMMAND_OPCODE_CLOCK;
     const bool names_it =
-        found && ((opcode == COMMAND_OPCODE_PURGE && value->type == MAP_VALUE_HASH) ||
+        found && ((purges && value->type == MAP_VALUE_HASH) ||
                   is_about(command_by_opcode(opcode), arguments.items, arguments.count, key, key_size));
     argument_list_deinit(&arguments);
     if (!names_it) {

@@ -187,6 +187,7 @@ static void take_answer(struct sim_client *client, const struct answer *answer)
         return;
     }
     client->answered_count++;
+    command->snapshot_us = client->connection->node->snapshot_us;
     sim_note(sim, 10, client->id << 8 | (uint64_t)answer->type);
     enum sim_told told = sim_workload_answer(sim, command, answer, place);
     if (command->selects && answer->type == ANSWER_ERROR) {

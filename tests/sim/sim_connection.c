@@ -1,6 +1,7 @@
 /* sim_connection.c: see sim_connection.h. */
 #include "sim_connection.h"
 
+#include "plain_clients.h"
 #include "sim_client.h"
 #include "sim_operator.h"
 
@@ -237,6 +238,10 @@ void sim_connection_on_ready(struct sim_connection *connection)
     struct sim *sim = connection->sim;
     if (connection->handle == NULL) {
         return;
+    }
+    if (connection->is_plain && replica_client_is_closing(connection->handle) &&
+        !plain_clients_are_taken(connection->node->replica)) {
+        connection->is_sent_away = true;
     }
     if (connection->client_is_slow && !connection->slow && sim_random_chance(&sim->random, 200)) {
         connection->slow = true;

@@ -29,7 +29,8 @@ struct sim_connection {
     /* the node's side */
     struct replica_client *handle; /* NULL: not accepted yet, or gone */
     bool accepted;
-    bool is_plain; /* came to the listener of clients that know no clusters */
+    bool is_plain;     /* came to the listener of clients that know no clusters */
+    bool is_sent_away; /* as a plain one, by a node that has known no leader for seconds */
     bool node_closed;
     bool is_read;     /* the replica wants input */
     bool starved;     /* what has arrived is less than a request */

@@ -28,6 +28,9 @@ static const char *const kind_names[] = {
     [DISK_JOB_LOG_SETTLE] = "settling of the log",
     [DISK_JOB_MAP_SCRUB] = "scrub of the map",
     [DISK_JOB_PLACES] = "look for the files",
+    [DISK_JOB_MAP_COUNT] = "count of the keys",
+    [DISK_JOB_SPARE_MEMORY] = "return of memory",
+    [DISK_JOB_PAGES] = "read of pages",
 };
 
 static void on_run(void *target, uint64_t number);

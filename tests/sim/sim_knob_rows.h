@@ -97,7 +97,7 @@ SIM_KNOB(disk_us, 300, 10, 80000, 700, "mean time of a write")
 SIM_KNOB(slow_disk_times, 1, 2, 40, 200, "a third of the disks are so many times as slow")
 SIM_KNOB(report_us, 50, 1, 100000, 500, "mean time until a write that is done is reported")
 SIM_KNOB(journal_kib, 0, 4, 512, 850, "journal for small writes of the log; 0: none")
-SIM_KNOB(cold_data, 0, 1, 1, 300, "1: as if no page of the map were in memory: keys are preloaded")
+SIM_KNOB(cold_data, 0, 1, 1, 300, "1: after each checkpoint no page of the map is in memory")
 
 /* Faults, each so often in a simulated minute. */
 SIM_KNOB(crashes_per_minute, 0, 3, 120, 600, "kill -9 of a node")

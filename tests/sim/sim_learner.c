@@ -29,6 +29,7 @@ void sim_learner_bind_alone(struct sim_node *learner)
     if (leader == NULL) {
         return;
     }
+    leader->was_cut_off = true;
     for (uint32_t i = 0; i < sim->knobs.nodes; i++) {
         if (i != leader->number) {
             cut_pair(leader, sim->nodes[i]);
@@ -66,6 +67,15 @@ bool sim_learner_follow_other(struct sim_node *learner)
            sim_members_of(leader)->disks[learner->number] == 0;
 }
 
+/* Members that joined later may have kept the leader in its role. Then it is the others who were cut off. */
+static void note_cut_followers(struct sim *sim)
+{
+    const struct sim_node *leader = sim_find_leader(sim);
+    for (uint32_t i = 0; leader != NULL && i < sim->nodes_count; i++) {
+        sim->nodes[i]->was_cut_off |= sim_network_is_cut(sim, leader->number, i);
+    }
+}
+
 void sim_learner_come_with_two_disks(struct sim *sim)
 {
     struct sim_node *learner = sim_operator_find_spare(sim);
@@ -81,5 +91,6 @@ void sim_learner_come_with_two_disks(struct sim *sim)
         sim_node_kill(learner, "its disk is lost");
         sim_operator_start_joining(learner, ANNOUNCED_US / 10);
     }
+    note_cut_followers(sim);
     sim_network_heal(sim);
 }

@@ -460,6 +460,7 @@ static enum serial_outcome take(struct sim *sim, const struct sim_command *comma
     case SIM_LEDGER_EACH:
     case SIM_LEDGER_ALL:
         if (answer->type == ANSWER_NIL && command->answers_before > 0) {
+            serial_history_forgot_absent(sim->ledger->history, of->operation, command->snapshot_us);
             return SERIAL_CALLED_OFF;
         }
         take_each(sim, command, answer);

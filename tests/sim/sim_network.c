@@ -522,7 +522,9 @@ void sim_network_end_slow_connections(struct sim *sim)
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         for (uint32_t j = 0; j < sim->nodes_count; j++) {
             struct link *link = get_link(sim, i, j);
-            if (link->busy_until_us > sim->now_us + GIVE_UP_US) {
+            const uint64_t late_us = sim->now_us + GIVE_UP_US;
+            if (link->busy_until_us > late_us || link->last_arrival_us[0] > late_us ||
+                link->last_arrival_us[1] > late_us) {
                 end_connection(link);
             }
         }

@@ -31,6 +31,7 @@ struct sim_node {
     uint64_t map_generation;     /* of the map that it serves */
     struct data_directory *data; /* while it runs */
     uint64_t clean_generation;   /* not 0: what is left of other maps than this one is to be removed */
+    uint64_t snapshot_us;        /* when the map of a snapshot last took the place of its own; 0: never */
 
     /* The clocks: monotonic ones may run fast or slow, wall clocks may jump. */
     uint64_t clock_since_us, clock_local_us, clock_first_us;
@@ -47,6 +48,7 @@ struct sim_node {
     bool is_wiped;       /* an empty disk is in the place of a member's: it is refused under its old id */
     bool is_new;         /* nothing is on its disk */
     bool counts;         /* at the end it must have everything */
+    bool was_cut_off;    /* by sim_learner: that is after all other faults */
     uint64_t gone_us;    /* when it ended because it is no member any more */
     uint16_t bus_port;   /* that it is told to listen on; the others lead to it as well */
     bool asks_to_join;   /* a try is under way (sim_join) */

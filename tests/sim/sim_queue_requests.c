@@ -34,6 +34,9 @@ void sim_queue_note_lives(struct sim *sim)
         const struct sim_node *own = request->connection->node;
         request->is_node_gone = !own->counts || own->incarnation != request->connection->incarnation ||
                                 life_of(own) != request->lives[own->number];
+        /* A removal may end after the last fault (seed 299). That node can settle nothing any more. */
+        request->may_be_doubted =
+            request->may_be_doubted || (sim->knobs.doubts != 0 && (own->was_cut_off || !own->counts));
         request->may_be_hidden = sim->knobs.doubts == 0 || sim_find_leader(sim) == own;
         for (uint32_t i = 0; i < sim->nodes_count; i++) {
             const struct sim_node *node = sim->nodes[i];

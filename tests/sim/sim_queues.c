@@ -104,8 +104,8 @@ static bool time_is_over(const struct sim *sim, const struct sim_queue_request *
     return request->timeout_ms > 0 && waited_us >= request->timeout_ms * 1000;
 }
 
-/* A plain client waits whoever leads, as long as its node is a member and is not stopped. Only a snapshot may
- * hold its pop unseen. */
+/* A plain client waits whoever leads, as long as its node is a member, is not stopped, and does not send it
+ * away for want of a leader. Only a snapshot may hold its pop unseen. */
 static void check_was_patient(const struct worker *worker, const struct sim_queue_request *request,
                               const struct answer *answer)
 {
@@ -116,7 +116,7 @@ static void check_was_patient(const struct worker *worker, const struct sim_queu
     const bool node_ends = node->asked_to_stop || node->incarnation != request->connection->incarnation ||
                            sim_node_may_be_refused(node);
     if (request->pop.keys_count > 0 && request->connection->is_plain && is_given_up && !node_ends &&
-        worker->unblocks == 0 && !time_is_over(sim, request)) {
+        !request->connection->is_sent_away && worker->unblocks == 0 && !time_is_over(sim, request)) {
         sim_queue_fail(sim, request, answer, "a plain client does not wait for as long as it asked");
     }
 }

@@ -29,13 +29,17 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
                                     struct storage_error *error)
 {
     struct sim_node *node = context;
+    if (node->replica != NULL && replica_map(node->replica) != NULL) {
+        node->snapshot_us = node->sim->now_us;
+    }
     node->map_generation = log_store_map_generation(node->log);
     struct map_options options = {
         .directory = data_directory_map_path(node->data, node->map_generation),
         .map_bytes = node->sim->knobs.map_kib << 10,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->sim->knobs.write_buffer_bytes,
-        .preloads = node->sim->knobs.cold_data != 0 ? MAP_PRELOADS_ALWAYS : MAP_PRELOADS_NEVER,
+        .dirty_bytes_max = node->sim->knobs.cold_data != 0 ? 32 * 1024 : 0,
+        .checks = node->sim->knobs.cold_data != 0 ? PAGE_CHECKS_SIMULATED : PAGE_CHECKS_NEVER,
         .node_bytes = (uint32_t)node->sim->knobs.node_bytes,
     };
     return map_open(&options, map, error);
@@ -98,6 +102,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->log_tail_bytes = sim_node_log_tail_bytes(sim);
     options->client_pending_bytes_max = knobs->client_pending_bytes;
     options->pending_bytes_max = 64 << 20;
+    options->request_bytes_max = UINT64_C(64) << 30; /* the history knows no command that becomes an EXEC */
     options->append_bytes_max = (uint32_t)knobs->append_bytes;
     options->inflight_messages_max = (uint32_t)knobs->inflight_messages;
     options->cache_bytes_max = knobs->cache_bytes;

@@ -367,6 +367,9 @@ void sim_verdict(struct sim *sim, bool canary)
         restart_all(sim, LAST_OUTAGE_US);
     }
     sim_client_read_all(sim);
+    for (uint64_t i = 1; i < sim->knobs.databases; i++) { /* each takes its time, one key after the other */
+        (void)comes_true(sim, all_read);
+    }
     wait_until(sim, all_read, "not all keys could be read");
     wait_until(sim, expired_are_gone, "keys that have expired are still there");
     wait_until(sim, all_equal, "not all nodes have everything at the end");

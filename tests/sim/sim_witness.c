@@ -12,9 +12,9 @@ static void end_answer(struct replica *replica, struct requester requester)
     struct sim_connection *connection = requester.client->connection;
     const struct application *application = replica->application;
     if (connection != NULL) {
-        sim_connection_note_place(
-            connection, requester.number,
-            (struct sim_place){.index = application->entry.id.index, .command = application->step.number});
+        sim_connection_note_place(connection, requester.number,
+                                  (struct sim_place){.index = application->entry.id.index,
+                                                     .command = application->next_command - 1});
     }
     CLIENT_ANSWERS.end_answer(replica, requester);
 }

@@ -28,6 +28,7 @@ struct sim_command {
     /* Of MULTI and what stands behind it; the next answer is the one that counts. */
     uint32_t answers_before, answers_before_taken;
     bool answer_before_failed;
+    uint64_t snapshot_us;               /* the last one of its node, when the answer came; 0: none */
     struct sim_transaction transaction; /* of one operation on several keys; or: */
     size_t asked;                       /* its number in sim_history; 0: neither, it is READONLY */
     char text[SIM_COMMAND_TEXT_BYTES];  /* for the trace */

@@ -57,8 +57,8 @@ static void count_store(struct count *count, struct map *map, const struct map_p
     MDB_cursor *cursor = NULL;
     MDB_val key, value;
     const char *damage = NULL;
-    int result =
-        mdb_cursor_open(map->store->reader, map->store->parts[map_part_number(map, part)].data, &cursor);
+    int result = mdb_cursor_open(map->store->reading.transaction,
+                                 map->store->parts[map_part_number(map, part)].data, &cursor);
     while (result == 0 && damage == NULL && (result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
         damage = count_record(count, map, part, key, value);
     }
@@ -175,7 +175,7 @@ static void note_stored_roots(struct tree_sums *sums, const struct map *map, uns
 {
     MDB_cursor *cursor = NULL;
     MDB_val key, value;
-    int result = mdb_cursor_open(map->store->reader, map->store->parts[part].data, &cursor);
+    int result = mdb_cursor_open(map->store->reading.transaction, map->store->parts[part].data, &cursor);
     while (result == 0 && (result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
         const struct map_name name = map_name_again(map, key.mv_data, key.mv_size);
         struct map_record record;
@@ -194,7 +194,7 @@ static void note_stored_nodes(struct tree_sums *sums, const struct map *map)
 {
     struct live_nodes walk = {.store = &map->store->nodes};
     MDB_val key, value;
-    int result = mdb_cursor_open(map->store->reader, walk.store->nodes, &walk.cursor);
+    int result = mdb_cursor_open(map->store->reading.transaction, walk.store->nodes, &walk.cursor);
     while (result == 0 && (result = node_store_next_live(&walk, &key, &value)) == 0) {
         const struct map_part *part = &map->parts[*(const uint8_t *)key.mv_data];
         struct map_node node;
@@ -261,7 +261,7 @@ const char *map_check_trees(struct map *map)
 uint64_t map_stored_nodes(const struct map *map)
 {
     MDB_stat statistics = {0};
-    const int result = mdb_stat(map->store->reader, map->store->nodes.nodes, &statistics);
+    const int result = mdb_stat(map->store->reading.transaction, map->store->nodes.nodes, &statistics);
     assert(result == 0);
     return statistics.ms_entries;
 }

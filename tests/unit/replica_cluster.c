@@ -143,7 +143,7 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .map_bytes = node->cluster->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->cluster->map_buffer_bytes_max,
-        .preloads = node->cluster->data_is_cold ? MAP_PRELOADS_ALWAYS : MAP_PRELOADS_NEVER,
+        .checks = node->cluster->data_is_cold ? PAGE_CHECKS_SIMULATED : PAGE_CHECKS_NEVER,
     };
     return map_open(&options, map, error);
 }
@@ -350,6 +350,7 @@ struct cluster *cluster_create(uint32_t nodes_count, uint64_t seed)
         .entries_in_flight_max = 4,
         .acl_log_entries_max = 100,
         .slow_command_us = 10000,
+        .latency_event_us = 10000,
         .slow_commands_max = 128,
         .entry_bytes_max = 1 << 20,
         .checkpoint_log_bytes = 64 << 20,

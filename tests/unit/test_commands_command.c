@@ -54,7 +54,7 @@ static void resp3_has_sets_and_maps(void **state)
     expect(testing, "COMMAND INFO nosuch", "*1\r\n_\r\n");
     (void)commands_run(testing, "COMMAND INFO memory"); /* a list of its subcommands, each of them a list */
     assert_non_null(memmem(byte_buffer_front(&testing->out), byte_buffer_size(&testing->out),
-                           "~0\r\n~0\r\n*2\r\n*10\r\n", 17));
+                           "~0\r\n~0\r\n*4\r\n*10\r\n", 17));
 }
 
 static void subcommands_have_entries_of_their_own(void **state)

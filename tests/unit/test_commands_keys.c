@@ -63,7 +63,7 @@ static void what_would_take_too_long_is_refused(void **state)
     expect(*state, line, "*0\r\n"); /* no key begins so */
     memset(line + 5, '*', 1025);
     line[1030] = '\0';
-    expect(*state, line, "-ERR pattern is too long\r\n");
+    expect(*state, line, "-ERR pattern is too long: at most 1024 bytes are possible\r\n");
 }
 
 static void any_key_may_be_the_random_one(void **state)

@@ -23,7 +23,6 @@ static void config_tells_what_is_true_of_this_node(void **state)
     expect(testing, "CONFIG GET port bind",
            "*4\r\n$4\r\nbind\r\n$9\r\n127.0.0.1\r\n$4\r\nport\r\n$4\r\n7001\r\n");
     expect(testing, "CONFIG GET maxclients", "*2\r\n$10\r\nmaxclients\r\n$3\r\n100\r\n");
-    expect(testing, "CONFIG GET latency*", "*2\r\n$25\r\nlatency-monitor-threshold\r\n$2\r\n10\r\n");
     expect(testing, "CONFIG GET dir", "*2\r\n$3\r\ndir\r\n$5\r\n/data\r\n");
     assert_int_equal(testing->resets, 0);
     expect(testing, "CONFIG RESETSTAT", "+OK\r\n");

@@ -124,6 +124,8 @@ static void sets_and_sorted_sets_are_combined(void **state)
     expect_shape(*state, "ZUNION 2 a s WEIGHTS 0 3 AGGREGATE MIN WITHSCORES", "*8 x 0 y 0 z 0 w 3");
     expect_shape(*state, "ZINTER 3 a b s WEIGHTS 1 1 20 AGGREGATE MAX WITHSCORES", "*2 y 20");
     expect_shape(*state, "ZINTER 2 a none", "*0");
+    expect_shape(*state, "ZINTER 4 a none b nothing", "*0");
+    expect_shape(*state, "ZUNION 4 none a nothing b WEIGHTS 9 1 9 1 WITHSCORES", "*6 z 0 x 1 y 12");
     expect_shape(*state, "ZDIFF 3 s none b WITHSCORES", "*4 w 1 x 1");
     expect_shape(*state, "ZDIFFSTORE s 2 a s", ":1");
     expect_shape(*state, "ZRANGE s 0 -1 WITHSCORES", "*2 z inf");

@@ -29,8 +29,6 @@ static void commands_for_strings_refuse_it_and_change_nothing(void **state)
         "SUBSTR t 0 1",
         "SETRANGE t 0 x",
         "SETRANGE t 0 \"\"",
-        "LCS t s",
-        "LCS s t",
         "DIGEST t",
         "DUMP t",
         "INCR t",
@@ -70,6 +68,8 @@ static void commands_for_strings_refuse_it_and_change_nothing(void **state)
         expect(testing, LINES[i], WRONG_TYPE);
         assert_true(map_get_meta(testing->map)->digest == digest);
     }
+    expect(testing, "LCS t s", "-ERR The specified keys must contain string values\r\n");
+    expect(testing, "LCS s t", "-ERR The specified keys must contain string values\r\n");
     testing->nobody_listens = true; /* as on a follower */
     for (size_t i = 0; i < sizeof LINES / sizeof LINES[0]; i++) {
         commands_run(testing, LINES[i]);

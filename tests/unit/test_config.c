@@ -610,7 +610,7 @@ static void lines_for_programs_have_all_tables(void **state)
 
     (void)state;
     assert_int_equal(lines_with(lines, "setting\t"), config_settings_count);
-    assert_int_equal(lines_with(lines, "setting\tMessages\tlog-format\ttext|json\t\ttext\tno\ttext|json\t"),
+    assert_int_equal(lines_with(lines, "setting\tLogging\tlog-format\ttext|json\t\ttext\tno\ttext|json\t"),
                      1);
     assert_int_equal(lines_with(lines, "flag\tconfig\tFILE\t"), 1);
     assert_int_equal(lines_with(lines, "offline\trestore\tFILE "), 1);
@@ -643,7 +643,7 @@ static void help_and_table_name_every_setting(void **state)
         for (size_t i = 0; i < strcspn(line, "\n"); i++) {
             bars += line[i] == '|' && (i == 0 || line[i - 1] != '\\');
         }
-        assert_int_equal(bars, 5);
+        assert_int_equal(bars, line[0] == '|' ? 5 : 0);
     }
     free(help);
     free(table);

@@ -123,7 +123,7 @@ static void the_default_counts_when_the_file_says_nothing_any_more(void **state)
 {
     struct fixture *fixture = *state;
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), "command-timeout :");
-    assert_int_equal(fixture->config.command_timeout_ms, 1500);
+    assert_int_equal(fixture->config.command_timeout_ms, 1750);
     set_by_hand(fixture, "command-timeout", "5s");
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), ":");
     assert_int_equal(fixture->config.command_timeout_ms, 5000);

@@ -77,6 +77,33 @@ static void test_a_read_that_meets_a_due_key_waits_for_log_time(void **state)
     cluster_destroy(cluster);
 }
 
+/* Old rules give it no place in the leader's log. */
+static void test_a_follower_under_old_rules_waits_for_the_purge(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 2);
+    cluster->defaults.rules_version_max = 4;
+    for (uint64_t id = 1; id <= 3; id++) {
+        assert_true(cluster_start_node(cluster_node(cluster, id)));
+    }
+    (void)cluster_await_leader(cluster);
+    cluster_tell_leader(cluster, "SET k v PX 100", "+OK");
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    cluster_send(client, "GET k");
+    cluster_expect(client, "$1\r\nv\r\n");
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, true);
+    }
+    cluster_run(cluster, 120);
+    cluster_send_lines(client, (const char *const[]){"GET k", "DBSIZE", NULL});
+    cluster_expect_nothing(client, 50);
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, false);
+    }
+    cluster_expect(client, "$-1\r\n:0\r\n");
+    cluster_destroy(cluster);
+}
+
 /* A write between two reads of a pipeline: the second sees the key gone, the first had been due already. */
 static void test_a_pipeline_over_a_due_key_keeps_its_order(void **state)
 {
@@ -715,6 +742,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_pitfall_30_keys_expire_by_log_time_on_every_node),
         cmocka_unit_test(test_a_read_that_meets_a_due_key_waits_for_log_time),
+        cmocka_unit_test(test_a_follower_under_old_rules_waits_for_the_purge),
         cmocka_unit_test(test_a_pipeline_over_a_due_key_keeps_its_order),
         cmocka_unit_test(test_purging_empties_the_map),
         cmocka_unit_test(test_purging_goes_on_under_a_new_leader),

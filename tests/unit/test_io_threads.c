@@ -36,12 +36,12 @@ static void on_written(void *owner, size_t size)
     (void)size;
 }
 
-static void on_end(void *owner, bool is_broken)
+static void on_end(void *owner, enum io_end end)
 {
     struct seen *seen = owner;
 
     assert_true(seen->is_open);
-    assert_true(is_broken);
+    assert_true((end & IO_END_OF_OUTPUT) != 0);
     seen->ends++;
 }
 

@@ -1,6 +1,7 @@
 /* test_protocol_byte_buffer.c */
 #include "byte_buffer.h"
 
+#include <malloc.h>
 #include <setjmp.h>
 #include <stdarg.h>
 #include <stddef.h>
@@ -102,6 +103,25 @@ static void shrinking_moves_the_little_that_is_left(void **state)
     assert_null(buffer.bytes);
 }
 
+/* A node takes large blocks from its heap. Sanitizers have their own, of which nothing is counted here. */
+static void a_large_buffer_takes_the_place_of_one_that_was_freed(void **state)
+{
+    (void)state;
+    enum { MIB = 1024 * 1024, COUNT = 8 };
+    struct byte_buffer buffers[COUNT] = {0};
+    (void)mallopt(M_MMAP_THRESHOLD, 32 * MIB);
+    const size_t before = mallinfo2().arena;
+    for (int i = 0; i < 3 * COUNT; i++) {
+        byte_buffer_deinit(&buffers[i % COUNT]);
+        (void)byte_buffer_reserve(&buffers[i % COUNT], 2 * MIB);
+    }
+    const size_t after = mallinfo2().arena;
+    for (int i = 0; i < COUNT; i++) {
+        byte_buffer_deinit(&buffers[i]);
+    }
+    assert_in_range(after, 0, before + (COUNT + 1) * 2 * MIB);
+}
+
 static void appending_nothing_changes_nothing(void **state)
 {
     (void)state;
@@ -119,6 +139,7 @@ int main(void)
         cmocka_unit_test(memory_stays_in_proportion_to_the_content),
         cmocka_unit_test(trimming_gives_back_only_what_is_empty_and_large),
         cmocka_unit_test(shrinking_moves_the_little_that_is_left),
+        cmocka_unit_test(a_large_buffer_takes_the_place_of_one_that_was_freed),
         cmocka_unit_test(appending_nothing_changes_nothing),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

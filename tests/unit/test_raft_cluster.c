@@ -361,6 +361,31 @@ static void pitfall_04_a_partitioned_leader_steps_down_and_fails_its_reads(void 
     network_destroy(network);
 }
 
+/* command-timeout is 1750 ms by default. Messages and disk writes take up to 30 ms each. */
+static void a_silent_leader_is_replaced_before_commands_are_given_up(void **state)
+{
+    (void)state;
+    const struct raft_config config = realistic_config();
+    for (uint64_t seed = 1; seed <= 300; seed++) {
+        struct network *network = network_create(seed % 2 == 0 ? 3 : 5, seed, &config);
+        network->delay_ms_max = network->disk_ms_max = 30;
+        while (network->committed_last == 0)
+            network_step(network);
+        uint32_t old = network_find_leader(network), leader;
+        network_run(network, 200 + seed % 100);
+        (void)network_propose(network, old, 8); /* not all may get it */
+        network_run(network, seed % 20);
+        network_isolate(network, old, true);
+        const uint64_t begun_ms = network->now_ms, term = raft_get_term(network->nodes[old].raft);
+        do {
+            network_step(network);
+            leader = network_find_leader(network);
+            assert_in_range(network->now_ms - begun_ms, 0, 1650);
+        } while (leader == UINT32_MAX || network->committed[network->committed_last].term <= term);
+        network_destroy(network);
+    }
+}
+
 static void leadership_is_handed_over_within_milliseconds(void **state)
 {
     (void)state;
@@ -385,6 +410,7 @@ int main(void)
         cmocka_unit_test(a_killed_leader_is_replaced_long_before_the_election_timeout),
         cmocka_unit_test(pitfall_15_a_partitioned_node_returns_without_an_election),
         cmocka_unit_test(pitfall_04_a_partitioned_leader_steps_down_and_fails_its_reads),
+        cmocka_unit_test(a_silent_leader_is_replaced_before_commands_are_given_up),
         cmocka_unit_test(leadership_is_handed_over_within_milliseconds),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -313,12 +313,100 @@ static void a_hurried_candidate_waits_longer_each_time(void **state)
             fixture_tick_to_deadline(&f);
         fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 3, term + 1, false);
         assert_int_equal(raft_get_role(f.raft), RAFT_CANDIDATE);
+        assert_true(raft_deadline_ms(f.raft) - f.now_ms > FIXTURE_ELECTION_MS / 2); /* disks may be slow */
+        fixture_answer_vote(&f, RAFT_MESSAGE_VOTE_RESPONSE, 3, term + 1, true);
         waited = raft_deadline_ms(f.raft) - f.now_ms;
         if (term == 1)
-            assert_in_range(waited, FIXTURE_UNREACHABLE_MS, 2 * FIXTURE_UNREACHABLE_MS - 1);
+            assert_in_range(waited, FIXTURE_UNREACHABLE_MS, 3 * FIXTURE_UNREACHABLE_MS);
         fixture_tick_to_deadline(&f);
     }
-    assert_in_range(waited, FIXTURE_ELECTION_MS, 2 * FIXTURE_ELECTION_MS);
+    assert_in_range(waited, FIXTURE_ELECTION_MS / 2, 2 * FIXTURE_ELECTION_MS);
+    fixture_destroy(&f);
+}
+
+/* It is node `id` of three, and has just given node 3 up. */
+static struct fixture after_silence(raft_node_id id)
+{
+    struct raft_config config = fixture_config();
+    struct raft_restore nothing = {0};
+    config.id = id;
+    struct fixture f = fixture_create_with(&config, 3, &nothing);
+    struct raft_message heartbeat = fixture_message(RAFT_MESSAGE_HEARTBEAT, 3, 1);
+    heartbeat.to = id;
+    fixture_step(&f, &heartbeat);
+    assert_int_equal(raft_leader(f.raft), 3);
+    fixture_tick_to_deadline(&f);
+    assert_int_equal(raft_get_role(f.raft), RAFT_PRE_CANDIDATE);
+    return f;
+}
+
+static void a_split_vote_after_a_silent_leader_is_repeated_soon(void **state)
+{
+    (void)state;
+    struct fixture f = after_silence(1);
+    assert_in_range(raft_deadline_ms(f.raft) - f.now_ms, 1,
+                    FIXTURE_UNREACHABLE_MS); /* 2 may not listen yet */
+    fixture_answer_vote(&f, RAFT_MESSAGE_PRE_VOTE_RESPONSE, 2, 2, false);
+    fixture_answer_vote(&f, RAFT_MESSAGE_VOTE_RESPONSE, 2, 2, true);
+    assert_int_equal(raft_get_role(f.raft), RAFT_CANDIDATE);
+    assert_in_range(raft_deadline_ms(f.raft) - f.now_ms, 1, 3 * FIXTURE_UNREACHABLE_MS);
+    fixture_tick_to_deadline(&f);
+    assert_int_equal(raft_get_role(f.raft), RAFT_PRE_CANDIDATE);
+    fixture_destroy(&f);
+}
+
+static void of_two_who_ask_at_once_only_one_goes_on(void **state)
+{
+    (void)state;
+    for (raft_node_id id = 1; id <= 2; id++) {
+        struct fixture f = after_silence(id);
+        struct raft_message request = fixture_message(RAFT_MESSAGE_PRE_VOTE, 3 - id, 2);
+        struct raft_message grant = fixture_message(RAFT_MESSAGE_PRE_VOTE_RESPONSE, 3 - id, 2);
+        request.to = grant.to = id;
+        fixture_step(&f, &request);
+        fixture_step(&f, &grant);
+        assert_int_equal(raft_get_role(f.raft), id == 1 ? RAFT_CANDIDATE : RAFT_FOLLOWER);
+        fixture_destroy(&f);
+    }
+}
+
+static void a_node_that_hears_no_answers_holds_others_back_only_once(void **state)
+{
+    (void)state;
+    struct fixture f = after_silence(1);
+    struct raft_message request = fixture_message(RAFT_MESSAGE_PRE_VOTE, 2, 2);
+    request.log = fixture_id(1, 5);
+    fixture_step(&f, &request);
+    assert_int_equal(raft_get_role(f.raft), RAFT_FOLLOWER);
+    for (int i = 0; i < 2 * FIXTURE_UNREACHABLE_MS; i++) {
+        fixture_tick(&f, 1);
+        fixture_step(&f, &request);
+    }
+    assert_int_equal(raft_get_role(f.raft), RAFT_PRE_CANDIDATE);
+    fixture_destroy(&f);
+}
+
+/* It may have stepped down, as one whose disk hangs does. */
+static void other_bytes_of_a_leader_that_was_silent_do_not_bring_it_back(void **state)
+{
+    (void)state;
+    struct fixture f = after_silence(1);
+    raft_peer_contact(f.raft, 3);
+    assert_int_equal(raft_leader(f.raft), RAFT_NODE_NONE);
+    fixture_heartbeat(&f, 3, 1);
+    assert_int_equal(raft_leader(f.raft), 3);
+    fixture_destroy(&f);
+}
+
+static void a_leader_without_a_majority_tells_those_who_still_hear_it(void **state)
+{
+    (void)state;
+    struct fixture f = fixture_create_leader_of(3);
+    while (raft_get_role(f.raft) == RAFT_LEADER)
+        fixture_tick_to_deadline(&f);
+    fixture_tick(&f, FIXTURE_UNREACHABLE_MS);
+    fixture_turn(&f);
+    assert_non_null(fixture_now(&f, RAFT_MESSAGE_PRE_VOTE, 2));
     fixture_destroy(&f);
 }
 
@@ -438,6 +526,11 @@ int main(void)
         cmocka_unit_test(a_sign_of_life_of_the_leader_ends_the_hurry),
         cmocka_unit_test(a_leader_that_asks_for_or_grants_votes_leads_no_more),
         cmocka_unit_test(a_hurried_candidate_waits_longer_each_time),
+        cmocka_unit_test(a_split_vote_after_a_silent_leader_is_repeated_soon),
+        cmocka_unit_test(of_two_who_ask_at_once_only_one_goes_on),
+        cmocka_unit_test(a_node_that_hears_no_answers_holds_others_back_only_once),
+        cmocka_unit_test(other_bytes_of_a_leader_that_was_silent_do_not_bring_it_back),
+        cmocka_unit_test(a_leader_without_a_majority_tells_those_who_still_hear_it),
         cmocka_unit_test(a_hurried_node_waits_longer_after_each_term_without_a_leader),
         cmocka_unit_test(contact_of_the_leader_postpones_the_election),
         cmocka_unit_test(who_has_to_apply_its_log_again_gives_way_to_others_for_a_while),

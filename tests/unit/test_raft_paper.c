@@ -91,6 +91,19 @@ static void thesis_3_4_election_timeouts_are_random(void **state)
         least = timeout < least ? timeout : least;
         greatest = timeout > greatest ? timeout : greatest;
     }
+    assert_in_range(least, FIXTURE_ELECTION_MS, FIXTURE_ELECTION_MS + 20);
+    assert_in_range(greatest, FIXTURE_ELECTION_MS * 6 / 5 - 20, FIXTURE_ELECTION_MS * 6 / 5 - 1);
+    fixture_destroy(&f);
+
+    f = fixture_create(3); /* it has never had a leader */
+    least = UINT64_MAX;
+    greatest = 0;
+    for (int i = 0; i < 200; i++) {
+        fixture_tick_to_deadline(&f);
+        uint64_t timeout = raft_deadline_ms(f.raft) - f.now_ms;
+        least = timeout < least ? timeout : least;
+        greatest = timeout > greatest ? timeout : greatest;
+    }
     assert_in_range(least, FIXTURE_ELECTION_MS, FIXTURE_ELECTION_MS + 100);
     assert_in_range(greatest, 2 * FIXTURE_ELECTION_MS - 100, 2 * FIXTURE_ELECTION_MS - 1);
     fixture_destroy(&f);

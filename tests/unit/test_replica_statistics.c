@@ -205,6 +205,26 @@ static void test_the_slow_log_has_all_that_take_as_long_as_is_set(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_latency_has_all_that_take_as_long_as_is_set(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 12);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(node, 0);
+    replica_options(node->replica)->latency_event_us = 2000;
+    for (uint64_t step_ms = 1; step_ms <= 2; step_ms++) {
+        assert_string_equal(cluster_ask(node, "LATENCY HISTORY command"), "*0\r\n");
+        node->clock_step_ns = step_ms * 1000000;
+        for (int i = 0; i < 40; i++) {
+            cluster_send(client, "GET k");
+        }
+        cluster_run(cluster, 100);
+        node->clock_step_ns = 0;
+    }
+    assert_memory_equal(cluster_ask(node, "LATENCY HISTORY command"), "*40\r\n", 5);
+    cluster_destroy(cluster);
+}
+
 static void test_a_slow_transaction_tells_how_long_it_is(void **state)
 {
     (void)state;
@@ -293,6 +313,7 @@ int main(void)
         cmocka_unit_test(test_keys_that_expire_are_counted_by_the_leader),
         cmocka_unit_test(test_a_slow_command_is_remembered_with_its_client),
         cmocka_unit_test(test_the_slow_log_has_all_that_take_as_long_as_is_set),
+        cmocka_unit_test(test_latency_has_all_that_take_as_long_as_is_set),
         cmocka_unit_test(test_a_slow_transaction_tells_how_long_it_is),
         cmocka_unit_test(test_resetstat_counts_anew),
         cmocka_unit_test(test_the_rate_is_that_of_the_last_second_and_a_half),

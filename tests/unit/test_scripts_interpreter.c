@@ -88,8 +88,9 @@ static void any_limit_may_be_reached(void **state)
     size_t more = 0;
     bool is_done = false;
     while (!is_done) {
-        machine.heap.bytes_max = base + more;
-        bool is_well = script_interpreter_run(&machine, &HOST, run, &is_done);
+        struct script_host host = HOST;
+        host.memory_bytes_max = base + more;
+        bool is_well = script_interpreter_run(&machine, &host, run, &is_done);
         assert_int_equal(is_well, is_done);
         assert_int_equal(machine.heap.state.bytes, base);
         more += STEP_BYTES;

@@ -140,7 +140,7 @@ static void test_nobody_is_redirected_to_oneself_or_by_an_old_hint(void **state)
     assert_int_equal(cluster_status(follower).leader, old->id);
     /* A leader that is none any more parks. */
     cluster_run(cluster, 400);
-    assert_int_equal(cluster_status(old).role, RAFT_FOLLOWER);
+    assert_int_equal(cluster_status(old).role, RAFT_PRE_CANDIDATE);
     cluster_send(of_old, "SET foo 1");
     cluster_expect_nothing(of_old, 900);
     cluster_expect(of_old, CLUSTERDOWN);

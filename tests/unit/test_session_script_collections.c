@@ -63,13 +63,13 @@ static void test_a_loop_of_copies_ends_before_it_takes_the_memory(void **state)
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'l', string.rep('x', 8000000))\" 0",
                         ":1");
-    cluster_tell_leader(cluster, COPIES(100), "-ERR The script's changes take more than 256 MiB");
+    cluster_tell_leader(cluster, COPIES(100), "-ERR the request needs more than 256 MiB");
     cluster_send_lines(
         client, (const char *const[]){"MULTI", COPIES(20),
                                       "EVAL \"for i = 21, 40 do redis.pcall('COPY', 'l', i) end\" 0", NULL});
     cluster_expect(client, "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
     cluster_send(client, "EXEC");
-    cluster_expect_prefix(client, "-ERR The script's changes take more than 256 MiB");
+    cluster_expect_prefix(client, "-ERR the request needs more than 256 MiB");
     cluster_tell_leader(cluster, "DBSIZE", ":1");
     cluster_tell_leader(cluster, COPIES(2), ":1");
     cluster_tell_leader(cluster, "DBSIZE", ":3");

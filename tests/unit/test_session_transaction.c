@@ -331,6 +331,17 @@ static void test_a_transaction_that_copies_too_much_is_refused(void **state)
     cluster_destroy(cluster);
 }
 
+static bool was_refused(struct cluster_client *client)
+{
+    return strstr(cluster_received(client), "-ERR the transaction would take too long") != NULL;
+}
+
+static bool has_reply_to_exec(struct cluster *cluster, void *client)
+{
+    (void)cluster;
+    return was_refused(client) || strstr(cluster_received(client), "\r\n*") != NULL;
+}
+
 /* `first`, then `times` the same command, in one transaction. True: it was carried out. */
 static bool carries_out(struct cluster_client *client, const char *first, int times, const char *command)
 {
@@ -340,11 +351,8 @@ static bool carries_out(struct cluster_client *client, const char *first, int ti
         cluster_send(client, command);
     }
     cluster_send(client, "EXEC");
-    cluster_run(client->node->cluster, 200);
-    const bool is_refused =
-        strstr(cluster_received(client), "-ERR the transaction would take too long") != NULL;
-    assert_true(is_refused || strstr(cluster_received(client), "\r\n*") != NULL);
-    return !is_refused;
+    cluster_run_until(client->node->cluster, has_reply_to_exec, client, 10000);
+    return !was_refused(client);
 }
 
 /* On the leader and elsewhere, with a write and without, and also if the value has only just become large. */

@@ -5,6 +5,7 @@
 
 #include <setjmp.h>
 #include <stdarg.h>
+#include <stdbool.h>
 #include <stdint.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -264,6 +265,31 @@ static void test_a_watch_that_sees_what_is_not_there_is_refused(void **state)
     expect(watch(SERIAL_CALLED_OFF, 60), "nothing that it watched has changed");
 }
 
+/* A is watched from 10 on, and nobody changes it. */
+static struct serial_history *called_off_by_snapshot(bool is_absent, uint64_t snapshot_us)
+{
+    struct serial_history *history = create();
+    const uint32_t writer = begin(history, 1);
+    serial_history_writes(history, writer, A);
+    serial_history_end(history, writer, is_absent ? SERIAL_NOTHING : SERIAL_DONE, 2);
+    const uint32_t watcher = read_at(history, 10, 20);
+    serial_history_saw(history, watcher, A, &writer, is_absent ? 0 : 1);
+    serial_history_has_watched(history, watcher);
+    const uint32_t operation = begin(history, 40);
+    serial_history_depends(history, operation, watcher);
+    serial_history_forgot_absent(history, operation, snapshot_us);
+    serial_history_end(history, operation, SERIAL_CALLED_OFF, 50);
+    return history;
+}
+
+static void test_a_snapshot_changes_only_watched_keys_that_were_absent(void **state)
+{
+    (void)state;
+    expect(called_off_by_snapshot(true, 30), NULL);
+    expect(called_off_by_snapshot(true, 5), "nothing that it watched has changed");
+    expect(called_off_by_snapshot(false, 30), "nothing that it watched has changed");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -282,6 +308,7 @@ int main(void)
         cmocka_unit_test(test_a_connection_keeps_its_order),
         cmocka_unit_test(test_a_watch_that_overlooks_a_change_is_refused),
         cmocka_unit_test(test_a_watch_that_sees_what_is_not_there_is_refused),
+        cmocka_unit_test(test_a_snapshot_changes_only_watched_keys_that_were_absent),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

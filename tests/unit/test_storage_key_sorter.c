@@ -180,7 +180,9 @@ static void a_file_that_cannot_be_read_is_noticed(void **state)
         add_all(sorter, pairs, COUNT);
         assert_ok(key_sorter_sort(sorter, &error), error);
         int file = find_file(*state);
-        assert_int_equal(i == 0 ? ftruncate(file, 100) : dup2(STDOUT_FILENO, file) - file, 0);
+        int unreadable = open("/dev/null", O_WRONLY);
+        assert_int_equal(i == 0 ? ftruncate(file, 100) : dup2(unreadable, file) - file, 0);
+        close(unreadable);
         struct key_sorter_pair pair;
         bool found = true;
         enum storage_status status = STORAGE_OK;

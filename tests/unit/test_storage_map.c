@@ -582,7 +582,7 @@ static void pitfall_20_the_size_of_the_map_is_set_at_opening_and_stays(void **st
 /* All at once would keep the loop for tens of milliseconds. */
 static void tables_that_were_dropped_are_given_back_bit_by_bit(void **state)
 {
-    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, 8 << 20);
     static uint8_t bytes[1000000];
     char key[32];
     struct map_usage usage;
@@ -751,10 +751,10 @@ static void a_checkpoint_comes_by_the_time_that_a_restart_would_take(void **stat
     assert_in_range(of_known_keys, of_new_keys / 3, of_new_keys * 2 / 3);
 
     const uint64_t all = map_replay_part(map);
-    const uint64_t used_bytes = map->store->used_bytes;
-    map->store->used_bytes = 400000 * map->store->page_bytes; /* to copy so many takes longer */
+    const uint64_t used_bytes = map->store->reading.used_bytes;
+    map->store->reading.used_bytes = 400000 * map->store->page_bytes; /* to copy so many takes longer */
     assert_in_range(map_replay_part(map), all / 3, all * 2 / 3);
-    map->store->used_bytes = used_bytes;
+    map->store->reading.used_bytes = used_bytes;
 
     assert_int_equal(map_frozen_replay_part(map), 0);
     struct map_checkpoint *checkpoint = map_freeze(map);
@@ -767,9 +767,28 @@ static void a_checkpoint_comes_by_the_time_that_a_restart_would_take(void **stat
     map_close(map);
 }
 
+static void tables_that_one_entry_fills_and_clears_do_not_pile_up(void **state)
+{
+    enum { BUFFER_BYTES = 1024 * 1024 };
+    static const uint8_t BYTES[2 * BUFFER_BYTES];
+    struct map *map = testing_open_map_with(*state, TESTING_MAP_BYTES, BUFFER_BYTES);
+    const struct map_value value = {.type = MAP_VALUE_STRING, .bytes = BYTES, .size = sizeof BYTES};
+    struct map_usage usage;
+    testing_begin(map);
+    for (int i = 0; i < 50; i++) {
+        map_put(map, 0, (const uint8_t *)"k", 1, &value);
+        map_clear(map, 0);
+    }
+    map_end_entry(map, 1);
+    map_get_usage(map, &usage);
+    assert_in_range(usage.retired_bytes, 1, 15 * sizeof BYTES);
+    map_close(map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        testing_in_directory(tables_that_one_entry_fills_and_clears_do_not_pile_up),
         testing_in_directory(a_new_map_is_empty),
         testing_in_directory(values_are_found_in_every_layer),
         testing_in_directory(pitfall_11_meta_and_data_are_of_the_same_entry_after_a_crash),

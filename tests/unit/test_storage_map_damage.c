@@ -287,6 +287,8 @@ static void a_map_that_is_not_the_one_that_was_written_is_not_served(void **stat
         testing_put_text(map, "c", "3", 0);
         struct map_checkpoint *checkpoint = map_freeze(map);
         assert_ok(map_checkpoint_write(checkpoint, &error), error);
+        mdb_txn_abort(map->store->next.transaction); /* as if the change came before it was begun */
+        map->store->next.transaction = NULL;
         if (i == 0) { /* somebody wrote another state after ours */
             MDB_txn *transaction = NULL;
             struct map_meta meta = *map_get_meta(map);

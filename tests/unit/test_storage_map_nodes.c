@@ -269,9 +269,9 @@ static void renaming_touches_no_node_and_sizes_are_those_of_the_items(void **sta
     assert_in_range(buffer_bytes(map), 1, 40000);
     testing_sweep(map);
     testing_assert_tree(map, &tree, 1000, 500);
-    assert_true(map_value_size(map, 0, to, sizeof to, true, &bytes));
+    assert_true(map_value_size(map, 0, to, sizeof to, &bytes));
     assert_int_equal(bytes, 1000 * 500);
-    assert_true(map_copy_cost(map, 0, to, sizeof to, true, &bytes));
+    assert_true(map_copy_cost(map, 0, to, sizeof to, &bytes));
     assert_int_equal(bytes, MAP_LONG_KEY_HEAD_BYTES + sizeof to + MAP_ROOT_BYTES);
     map_close(map);
 }
@@ -351,7 +351,7 @@ static void a_dead_tree_has_its_form(void **state)
     MDB_val key = {sizeof first, first}, value;
     storage_put_u64(expected + 12,
                     storage_hash_chain(storage_hash_chain(0, first, sizeof first), expected, 12));
-    assert_int_equal(mdb_get(map->store->reader, map->store->nodes.dead, &key, &value), 0);
+    assert_int_equal(mdb_get(map->store->reading.transaction, map->store->nodes.dead, &key, &value), 0);
     assert_int_equal(value.mv_size, sizeof expected);
     assert_memory_equal(value.mv_data, expected, sizeof expected);
     map_close(map);

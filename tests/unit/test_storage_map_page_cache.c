@@ -2,7 +2,7 @@
  * is dropped, but not before everybody reads what took its place. Cold keys bring little but their own pages.
  * madvise() is defined here in place of the C library's. */
 #include "map_internal.h"
-#include "map_preload.h"
+#include "map_pages.h"
 #include "map_snapshot.h"
 #include "storage_testing.h"
 
@@ -130,7 +130,7 @@ static void cold_keys_bring_little_but_their_own_pages(void **state)
 {
     enum { READ_KEYS = 20, APART = 50 /* about the keys of a page */, PAGES_PER_KEY = 2 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
-    struct map_preload preload;
+    struct page_waiter waiter = {.bytes_max = 1 << 20, .checks_all = true};
     struct map_value value;
     char key[32];
     put_keys(map, KEYS);
@@ -140,16 +140,18 @@ static void cold_keys_bring_little_but_their_own_pages(void **state)
         skip(); /* the file system is in memory */
     }
     map = testing_open_map(*state, TESTING_MAP_BYTES);
-    map->preloads = MAP_PRELOADS_COLD_DATA;
-    map->cold.keys_left = KEYS;
+    map->store->checks.mode = PAGE_CHECKS_COLD_DATA;
+    (void)map_set_waiter(map, &waiter);
     usleep(20 * 1000); /* the disk may still read what nobody waits for: here, after the file was opened */
     const size_t before = count_pages_in_memory(*state, false);
     for (int i = 0; i < READ_KEYS; i++) {
         const size_t size = (size_t)snprintf(key, sizeof key, "key:%d", 5000 + i * APART);
-        assert_true(map_preload_begin(&preload, map));
-        map_preload_add(&preload, 0, (const uint8_t *)key, size, false);
-        map_preload_end(&preload);
-        assert_true(map_get(map, 0, (const uint8_t *)key, size, &value));
+        for (int tries = 0; !map_get(map, 0, (const uint8_t *)key, size, &value); tries++) {
+            assert_true(waiter.has_missed && tries < 5);
+            page_list_read(&waiter.missing, map_file(map));
+            page_list_deinit(&waiter.missing);
+            waiter.has_missed = false;
+        }
     }
     usleep(20 * 1000);
     assert_in_range(count_pages_in_memory(*state, false) - before, READ_KEYS / 2, READ_KEYS * PAGES_PER_KEY);

@@ -11,10 +11,16 @@ static struct {
     size_t bytes;
     uintptr_t end;
     bool any_order;
+    size_t awaited_bytes;
 } asked;
 
 int madvise(void *address, size_t size, int advice)
 {
+    if (advice == MADV_POPULATE_READ) {
+        assert_int_equal((uintptr_t)address + size, asked.end);
+        asked.awaited_bytes += size;
+        return 0;
+    }
     assert_int_equal(advice, MADV_WILLNEED);
     assert_int_equal((uintptr_t)address % PAGE, 0);
     assert_in_range((uintptr_t)address, (uintptr_t)BEGIN_PAGE * PAGE,
@@ -29,7 +35,7 @@ int madvise(void *address, size_t size, int advice)
 
 static struct read_ahead begin(void)
 {
-    asked.bytes = 0;
+    asked.bytes = asked.awaited_bytes = 0;
     asked.end = 0;
     asked.any_order = false;
     return (struct read_ahead){.begin = (uintptr_t)BEGIN_PAGE * PAGE, .size = (size_t)FILE_PAGES * PAGE};
@@ -100,6 +106,18 @@ static void a_walk_through_several_parts_in_turn_asks_for_nothing_twice(void **s
     assert_in_range(asked.bytes / PAGE, FILE_PAGES - PARTS * 16, FILE_PAGES + PARTS * 256);
 }
 
+/* Two pages that lie close together are enough for a request, wherever they are. */
+static void only_one_request_is_in_flight(void **state)
+{
+    (void)state;
+    struct read_ahead ahead = begin();
+    for (size_t page = 0; page < FILE_PAGES; page += 1000) {
+        note(&ahead, page);
+        note(&ahead, page + 1);
+        assert_in_range(asked.bytes - asked.awaited_bytes, 1, 256 * PAGE);
+    }
+}
+
 /* Pages that a transaction has changed are copies elsewhere. */
 static void what_lies_outside_of_the_file_is_no_step_of_the_walk(void **state)
 {
@@ -129,6 +147,7 @@ int main(void)
         cmocka_unit_test(pages_are_asked_for_before_they_are_needed),
         cmocka_unit_test(a_walk_through_several_parts_in_turn_asks_for_nothing_twice),
         cmocka_unit_test(nothing_is_asked_for_where_pages_lie_anywhere),
+        cmocka_unit_test(only_one_request_is_in_flight),
         cmocka_unit_test(what_lies_outside_of_the_file_is_no_step_of_the_walk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

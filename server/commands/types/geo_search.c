@@ -39,7 +39,8 @@ static void look_at(struct search *search, const struct item *item)
     if (!geo_area_may_hold(&search->query.area, place)) {
         (void)items_may_look_at(search->context, 1);
     } else if (items_may_look_up(search->context, 1) &&
-               geo_area_holds(&search->query.area, place, &hit.distance_m)) {
+               geo_area_holds(&search->query.area, place, &hit.distance_m) &&
+               items_may_keep(search->context, 1, item->a.size + item->b.size)) {
         item_list_add(&search->items, item);
         byte_buffer_append(&search->hits, &hit, sizeof hit);
     }

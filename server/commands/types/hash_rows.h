@@ -64,7 +64,7 @@ TYPE_ROW(hrandfield, 611, -2, COMMAND_READ, 1, 1, 1, command_hrandfield, "hash",
          "RO access", "nondeterministic_output")
 TYPE_ROW(hscan, 612, -3, COMMAND_READ, 1, 1, 1, command_hscan, "hash", "2.8.0",
          "O(log N) for each call, and O(1) for each field", "Walks through the fields of a hash.",
-         "key cursor [MATCH pattern] [COUNT count]", "RO access", "nondeterministic_output")
+         "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", "RO access", "nondeterministic_output")
 TYPE_ROW(hset, 613, -4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, 1, 1, 1, command_hset, "hash", "2.0.0",
          "O(log N) for each field", "Sets fields of a hash.", "key field value [field value ...]",
          "RW update", NULL)

@@ -4,23 +4,41 @@
 #include "command_text.h"
 #include "item_limits.h"
 #include "item_replies.h"
+#include "key_access.h"
 #include "number_parse.h"
 #include "storage_hash.h"
 #include "storage_memory.h"
 
+#include <endian.h>
 #include <stdlib.h>
+#include <string.h>
 
 struct draw {
     uint64_t seed, number;
 };
 
+/* Reads that ONCE keeps are counted apart, because the draft of a transaction does not run them. */
+static uint64_t count_draw(const struct command_context *context)
+{
+    struct command_draws *draws = context->draws;
+    if (draws == NULL) {
+        return 0;
+    }
+    const bool is_write = (context->command->flags & COMMAND_WRITE) != 0;
+    const uint64_t number = is_write ? 2 * draws->of_writes++ : 2 * draws->of_kept_reads++ + 1;
+    return draws->are_counted ? storage_hash_key(draws->seed, (const uint8_t *)&number, sizeof number) : 0;
+}
+
 static struct draw begin_draw(const struct open_key *open)
 {
     const struct command_context *context = open->context;
     const bool is_own = (context->command->flags & COMMAND_WRITE) == 0 && !context->keeps_reply;
+    if (is_own) {
+        return (struct draw){.seed = key_draw_for_read(context)};
+    }
     const uint64_t facts[] = {storage_hash_key(open->home.hash_seed, open->key->bytes, open->key->size),
                               context->log_time_ms, open_key_count(open), open->it.items.bytes,
-                              is_own ? map_work_bytes(context->map) : 0};
+                              count_draw(context)};
     return (struct draw){.seed = storage_hash_key(0, (const uint8_t *)facts, sizeof facts)};
 }
 
@@ -69,7 +87,8 @@ bool item_draw_different(struct open_key *open, uint64_t count, struct item_list
             position = last;
             (void)take_position(taken, 2 * count, position);
         }
-        if (!read_item(open, position, &item)) {
+        if (!read_item(open, position, &item) ||
+            !items_may_keep(open->context, 1, item.a.size + item.b.size)) {
             break;
         }
         item_list_add(list, &item);
@@ -175,4 +194,13 @@ void item_draw_command(struct command_context *context, enum collection_type typ
         reply_any(&open, form, (uint64_t)-count);
     }
     open_key_end(&open);
+}
+
+void item_draw_take_seed(struct command_context *context)
+{
+    uint64_t seed;
+    if (context->arguments[1].size == sizeof seed) {
+        memcpy(&seed, context->arguments[1].bytes, sizeof seed);
+        *context->draws = (struct command_draws){.are_counted = true, .seed = le64toh(seed)};
+    }
 }

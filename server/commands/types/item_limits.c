@@ -1,6 +1,7 @@
 /* item_limits.c: see item_limits.h. */
 #include "item_limits.h"
 
+#include "request_memory.h"
 #include "tree_nodes.h"
 
 enum { ITEM_WORK_BYTES = 24 }; /* in map_work_bytes() */
@@ -47,7 +48,13 @@ bool items_may_read(struct command_context *context, uint64_t bytes)
     map_add_work(context->map, bytes <= TREE_LARGE_NODE_BYTES ? bytes : 0); /* the map counts larger ones */
     return may_add(context, &context->items.bytes, bytes, ITEMS_BYTES_MAX,
                    "ERR the command would read more than 64 MiB of elements: "
-                   "use a smaller range, or HSCAN, SSCAN or ZSCAN");
+                   "use a smaller range, or HSCAN, SSCAN or ZSCAN") &&
+           (context->memory == NULL || request_memory_take(context, 0));
+}
+
+bool items_may_keep(struct command_context *context, uint64_t count, uint64_t bytes)
+{
+    return request_memory_take(context, count * REQUEST_MEMORY_PER_ITEM + bytes);
 }
 
 bool items_may_write(struct command_context *context, uint64_t count)

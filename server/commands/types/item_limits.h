@@ -33,6 +33,8 @@ bool items_may_look_up(struct command_context *context, uint64_t count);
 bool items_may_go_on(struct command_context *context);
 /* Bytes of elements that it walks over, answers or copies. */
 bool items_may_read(struct command_context *context, uint64_t bytes);
+/* Elements that it copies and keeps until it ends. This limit is a node's own (request_memory.h). */
+bool items_may_keep(struct command_context *context, uint64_t count, uint64_t bytes);
 /* Elements of a collection that it makes. */
 bool items_may_write(struct command_context *context, uint64_t count);
 /* Elements that it removes one by one, other than those in its arguments. */

@@ -15,6 +15,7 @@ struct scan {
     struct command_context *context;
     enum collection_type type;
     const struct argument *pattern;
+    bool no_values;
     struct reply found; /* their number comes first, and is not known yet */
     size_t visited, replies;
 };
@@ -28,12 +29,12 @@ static void visit(void *pointer, const struct item *item)
         return;
     }
     reply_bulk(&scan->found, item->a.bytes, item->a.size);
-    if (scan->type == COLLECTION_HASH) {
+    if (scan->type == COLLECTION_HASH && !scan->no_values) {
         reply_bulk(&scan->found, item->b.bytes, item->b.size);
     } else if (scan->type == COLLECTION_SORTED_SET) {
         reply_double(&scan->found, score_read(item->b.bytes));
     }
-    scan->replies += scan->type == COLLECTION_SET ? 1 : 2;
+    scan->replies += scan->type == COLLECTION_SET || scan->no_values ? 1 : 2;
 }
 
 /* Leaf by leaf. Returns the next cursor. An answer that ONCE keeps must not depend on the map's work. */
@@ -45,6 +46,8 @@ static uint64_t scan_leaves(struct open_key *open, const struct scan_options *op
     uint64_t hash = begin;
     bool is_enough;
     do {
+        collection_scan_ahead(&open->it, hash,
+                              scan->visited < options->count ? options->count - scan->visited : 0);
         hash = collection_scan(&open->it, hash, 0, visit, scan);
         is_enough = scan->visited >= options->count || context->keeps_reply ||
                     map_work_bytes(context->map) >= work_end;
@@ -64,8 +67,13 @@ void item_scan_command(struct command_context *context, enum collection_type typ
     struct scan scan = {.context = context, .type = type, .found = {.out = &found, .protocol = 2}};
     uint64_t cursor = 0;
     if (open_key_count(&open) > 0) { /* otherwise Redis does not look at the options */
+        const bool is_old = command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS);
+        const unsigned takes = is_old                    ? SCAN_ANSWERS_AS_BEFORE
+                               : type == COLLECTION_HASH ? SCAN_TAKES_NOVALUES
+                                                         : 0;
         context->refusal =
-            scan_options_read(&options, context->arguments + 3, context->arguments_count - 3, false);
+            scan_options_read(&options, context->arguments + 3, context->arguments_count - 3, takes);
+        scan.no_values = options.no_values;
         scan.pattern = options.pattern;
         cursor = context->refusal == NULL ? scan_leaves(&open, &options, &scan) : 0;
     }

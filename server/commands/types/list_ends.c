@@ -104,7 +104,7 @@ static bool reply_popped(struct open_key *open, const struct list_pop *pop, uint
 static void pop_from(struct open_key *open, const struct list_pop *pop)
 {
     const uint64_t count = pop->count < open_key_count(open) ? pop->count : open_key_count(open);
-    if (open->context->is_trial && count > 0) {
+    if (open->context->is_trial && !open->context->counts_change && count > 0) {
         open->context->would_change = true;
     } else if (reply_popped(open, pop, count) && count > 0 &&
                open_key_remove_range(open, first_at(open, pop->end, count), count)) {

@@ -1,5 +1,6 @@
 /* named_items.c: see named_items.h. */
 #include "named_items.h"
+#include "request_memory.h"
 
 struct item *named_items_read(const struct command_context *context, enum collection_type type,
                               struct byte_buffer *room, size_t *count)
@@ -22,6 +23,8 @@ void named_items_remove(struct command_context *context, enum collection_type ty
         return;
     }
     for (uint32_t i = 2; i < context->arguments_count && open_key_count(&open) > 0; i++) {
+        collection_expect_members(&open.it, &context->arguments[i], sizeof context->arguments[i],
+                                  context->arguments_count - i);
         removed += collection_remove(&open.it, context->arguments[i]) ? 1 : 0;
         open_key_maybe_pause(&open);
     }
@@ -54,7 +57,7 @@ void named_items_tell(struct command_context *context, enum collection_type type
     if (open_key_look_up_all(&open, items, count)) {
         reply_array(context->reply, count);
     }
-    for (size_t i = 0; i < count && context->refusal == NULL; i++) {
+    for (size_t i = 0; i < count && request_memory_take(context, 0); i++) {
         tell(context, items[i].b);
     }
     byte_buffer_deinit(&room);

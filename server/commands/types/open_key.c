@@ -6,6 +6,8 @@
 #include "item_limits.h"
 #include "key_access.h"
 #include "map_node_record.h"
+#include "map_pages.h"
+#include "request_memory.h"
 #include "storage_hash.h"
 #include "storage_memory.h"
 
@@ -148,13 +150,15 @@ void open_key_end(struct open_key *open)
 
 /* ---- long work ---- */
 
-/* The command ends as a trial does that has met a change. */
+/* Or if the draft has grown too large. The command ends as a trial does that has met a change. */
 static void stop_if_abandoned(struct open_key *open)
 {
     struct command_context *context = open->context;
-    if (context->is_abandoned != NULL && *context->is_abandoned) {
+    const bool is_abandoned = context->is_abandoned != NULL && *context->is_abandoned;
+    if (is_abandoned || (context->memory != NULL && map_draft_is_on(context->map) &&
+                         context->refusal == NULL && !request_memory_take(context, 0))) {
         context->is_trial = true;
-        context->refusal = ERROR_ABANDONED;
+        context->refusal = is_abandoned ? ERROR_ABANDONED : context->refusal;
         (void)tree_nodes_damaged(&open->it.nodes);
     }
 }
@@ -259,6 +263,7 @@ static uint64_t measure(struct open_key *open, uint64_t first, uint64_t *count, 
     struct item item;
     uint64_t passed = 0, bytes = 0;
     collection_walk_begin(&walk, &open->it, first, false);
+    collection_walk_expect(&walk, *count);
     for (; passed < *count && bytes <= bytes_max && collection_walk_next(&walk, &item); passed++) {
         bytes += item.a.size + item.b.size;
     }
@@ -313,7 +318,9 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
     struct command_context *context = open->context;
     uint64_t bytes = 0;
     if (is_made_anew(open, first, count, &bytes)) {
-        if (!items_may_write(context, open_key_count(open) - count) || !items_may_read(context, bytes)) {
+        if (!items_may_write(context, open_key_count(open) - count) || !items_may_read(context, bytes) ||
+            !items_may_keep(context, open_key_count(open) - count,
+                            2 * bytes)) { /* the copies, and the new tree */
             return false;
         }
         collection_remove_range(&open->it, first, count);
@@ -329,9 +336,18 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
     return true;
 }
 
+/* A read that has missed a page runs again. Until then its lookups go on, to find what else is missing. */
+static bool find(struct open_key *open, struct argument member, struct item *found)
+{
+    if (collection_is_damaged(&open->it) && map_gathers_pages(open->home.map)) {
+        open->it.nodes.is_damaged = false;
+    }
+    return collection_find(&open->it, member, found);
+}
+
 bool open_key_look_up(struct open_key *open, struct argument member, struct item *found)
 {
-    return items_may_look_up(open->context, 1) && collection_find(&open->it, member, found);
+    return items_may_look_up(open->context, 1) && find(open, member, found);
 }
 
 bool open_key_look_up_all(struct open_key *open, struct item *items, size_t count)
@@ -347,7 +363,7 @@ bool open_key_look_up_all(struct open_key *open, struct item *items, size_t coun
             __builtin_prefetch(&items[order[i + ITEMS_AHEAD]]);
             __builtin_prefetch(items[order[i + ITEMS_AHEAD / 2]].a.bytes);
         }
-        item->b = collection_find(&open->it, item->a, &found) ? found.b : (struct argument){0};
+        item->b = find(open, item->a, &found) ? found.b : (struct argument){0};
     }
     free(order);
     return open->context->refusal == NULL;
@@ -367,8 +383,10 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
         return count == 0;
     }
     collection_walk_begin(&walk, &open->it, first, backwards);
+    collection_walk_expect(&walk, count);
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
-        if (!items_may_read(open->context, item.a.size + item.b.size)) {
+        const size_t bytes = item.a.size + item.b.size;
+        if (!items_may_read(open->context, bytes) || !items_may_keep(open->context, 1, bytes)) {
             return false;
         }
         item_list_add(list, &item);

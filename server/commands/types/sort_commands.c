@@ -150,6 +150,7 @@ static void weigh(struct sort *sort, struct entry *entries, struct item_list *we
             context->refusal = "ERR One or more scores can't be converted into double";
         } else if (options->is_alpha && options->by != 0) {
             item_list_add(weights, &(struct item){.a = has_weight ? weight : (struct argument){0}});
+            (void)items_may_keep(context, 1, has_weight ? weight.size : 0);
             entries[i].score = has_weight ? 1 : 0;
         }
     }
@@ -258,6 +259,7 @@ static void add_result(struct sort *sort, struct item_list *stored, const struct
 {
     if (sort->options.store != 0) {
         item_list_add(stored, &(struct item){.a = value != NULL ? *value : (struct argument){0}});
+        (void)items_may_keep(sort->context, 1, value != NULL ? value->size : 0);
     } else if (value != NULL) {
         reply_bulk(sort->context->reply, value->bytes, value->size);
     } else {

@@ -77,6 +77,7 @@ static void add_all(struct adding *adding, const struct scored *members, size_t 
         scored_list_init_with_table(&adding->collected, count, adding->open.context->map);
     }
     for (size_t i = 0; i < count; i++) {
+        collection_expect_members(&adding->open.it, &members[i].member, sizeof members[i], count - i);
         add_one(adding, members[i]);
         open_key_maybe_pause(&adding->open);
     }

@@ -12,6 +12,7 @@
 #include "item_replies.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "request_memory.h"
 #include "sorted_set_members.h"
 #include "storage_memory.h"
 
@@ -125,6 +126,9 @@ static bool read_arguments(struct algebra *algebra)
                            context->command->name);
         return false;
     }
+    if (!request_memory_take(context, (uint64_t)count * sizeof *algebra->inputs)) {
+        return false;
+    }
     algebra->inputs_count = (uint32_t)count;
     algebra->inputs = storage_allocate(algebra->inputs_count * sizeof *algebra->inputs);
     for (uint32_t i = 0; i < algebra->inputs_count && context->refusal == NULL; i++) {
@@ -166,6 +170,22 @@ static int compare_inputs(const void *left_pointer, const void *right_pointer)
         return left->count < right->count ? -1 : 1;
     }
     return (left->key > right->key) - (left->key < right->key);
+}
+
+/* Sorting a million keys would hold the loop. Empty ones come first, and one of them stands for all. */
+static void sort_inputs(struct algebra *algebra)
+{
+    uint32_t kept = 0;
+    bool has_empty = false;
+    for (uint32_t i = 0; i < algebra->inputs_count; i++) {
+        const struct input input = algebra->inputs[i];
+        if (input.count > 0 || !has_empty) {
+            algebra->inputs[kept++] = input;
+        }
+        has_empty = has_empty || input.count == 0;
+    }
+    algebra->inputs_count = kept;
+    qsort(algebra->inputs, kept, sizeof *algebra->inputs, compare_inputs);
 }
 
 /* ---- members ---- */
@@ -322,7 +342,7 @@ static void count_common(struct algebra *algebra)
 static void compute(struct algebra *algebra)
 {
     if (algebra->operation != DIFFERENCE) {
-        qsort(algebra->inputs, algebra->inputs_count, sizeof *algebra->inputs, compare_inputs);
+        sort_inputs(algebra);
     }
     if (algebra->outcome == COUNTED) {
         count_common(algebra);

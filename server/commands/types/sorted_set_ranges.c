@@ -164,7 +164,8 @@ static void count_range(struct command_context *context, enum sorted_set_by by, 
         return;
     }
     const uint64_t count = sorted_set_bounds_find(&bounds, &open.it, &first);
-    if (removes && count > 0 && (context->is_trial || open_key_remove_range(&open, first, count))) {
+    const bool knows_enough = context->is_trial && !context->counts_change;
+    if (removes && count > 0 && (knows_enough || open_key_remove_range(&open, first, count))) {
         open_key_save_as(&open, context->command->name);
     }
     reply_integer(context->reply, (int64_t)count);

@@ -1,0 +1,88 @@
+/* command_hints.c: see command_hints.h. A test against redis-server looks whether one is missing. */
+#include "command_hints.h"
+
+#include <stdbool.h>
+#include <string.h>
+#include <strings.h>
+
+struct hint {
+    const char *command; /* whose subcommands these are; "": they are commands */
+    const char *names;   /* separated by blanks; one that ends with a dot stands for all that begin so */
+    const char *text;
+};
+
+#define OTHER_LEADER "Use RAFT TRANSFER to change the leader."
+#define ADD_MEMBERS  "Use RAFT ADD and RAFT REMOVE to change the members."
+#define NO_MODULES   "kvd has no modules. "
+
+static const struct hint HINTS[] = {
+    {"", "debug",
+     "kvd has no DEBUG. Use OBJECT ENCODING and MEMORY USAGE for a key, RAFT STATUS for the digest, and "
+     "CLIENT PAUSE to hold clients."},
+    {"", "failover", OTHER_LEADER},
+    {"", "lolwut", "Use INFO server to see the version."},
+    {"", "migrate", "Use DUMP here and RESTORE at the other server, then DEL."},
+    {"", "module", NO_MODULES "Use FUNCTION LOAD to add functions in Lua."},
+    {"", "psync sync replconf",
+     "kvd has no replicas of Redis. Use RAFT ADD for one more node, or kvcli backup for a copy of the data."},
+    {"", "replicaof slaveof", "The nodes of kvd elect their leader. " ADD_MEMBERS},
+    {"", "restore-asking", "Slots never move in kvd. Use RESTORE."},
+    {"", "shutdown",
+     "Stop the node with SIGTERM, or with systemctl stop kvd. Every answered write is on disk."},
+
+    {"", "json.", NO_MODULES "Use a string or a hash. Scripts can change JSON with cjson."},
+    {"", "ft.", NO_MODULES "Keep indexes in sets or sorted sets, or use SCAN."},
+    {"", "ts.", NO_MODULES "Use a sorted set, with the time as the score."},
+    {"", "bf. cf.", NO_MODULES "Use a set, or a bitmap with SETBIT and GETBIT."},
+    {"", "cms. topk. tdigest.", NO_MODULES "Count in a sorted set with ZINCRBY."},
+    {"", "graph.", NO_MODULES "Keep the edges in sets."},
+    {"", "cl.throttle rg. tfcall tfcallasync tfunction",
+     NO_MODULES "Use a script: EVAL, or FUNCTION LOAD and FCALL."},
+
+    {"cluster", "addslots addslotsrange delslots delslotsrange flushslots setslot",
+     "Every node of kvd has all slots. Use CLUSTER SHARDS to see the nodes."},
+    {"cluster", "meet replicate forget", ADD_MEMBERS},
+    {"cluster", "reset",
+     "Use RAFT REMOVE to take a node out of the cluster, or FLUSHALL to remove all keys."},
+    {"cluster", "failover", OTHER_LEADER},
+    {"cluster", "bumpepoch set-config-epoch",
+     "The epoch is the term of Raft, which each election raises. " OTHER_LEADER},
+    {"cluster", "saveconfig", "The members are always on disk. Use RAFT STATUS to see them."},
+    {"cluster", "count-failure-reports links", "Use RAFT STATUS to see which members are connected."},
+    {"latency", "doctor graph", "Use LATENCY LATEST, LATENCY HISTORY and LATENCY HISTOGRAM."},
+    {"memory", "doctor malloc-stats", "Use MEMORY STATS or INFO memory."},
+    {"sentinel", "failover simulate-failure", OTHER_LEADER},
+    {"sentinel", "monitor remove reset", "A node watches its own cluster only. " ADD_MEMBERS},
+    {"sentinel", "config set flushconfig", "Use CONFIG SET, or the file of settings."},
+    {"sentinel", "debug info-cache is-master-down-by-addr pending-scripts",
+     "Use RAFT STATUS to see how the members are."},
+};
+
+static bool has_name(const char *names, const struct argument *name)
+{
+    while (*names != '\0') {
+        const size_t size = strcspn(names, " ");
+        const bool fits = names[size - 1] == '.' ? name->size > size : name->size == size;
+        if (fits && strncasecmp(names, (const char *)name->bytes, size) == 0) {
+            return true;
+        }
+        names += size + (names[size] == ' ');
+    }
+    return false;
+}
+
+const char *command_hint_for_subcommand(const char *command, const struct argument *name)
+{
+    for (size_t i = 0; i < sizeof HINTS / sizeof HINTS[0]; i++) {
+        const struct hint *hint = &HINTS[i];
+        if (strcmp(hint->command, command) == 0 && has_name(hint->names, name)) {
+            return hint->text;
+        }
+    }
+    return NULL;
+}
+
+const char *command_hint(const struct argument *name)
+{
+    return command_hint_for_subcommand("", name);
+}

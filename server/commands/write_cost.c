@@ -1,0 +1,308 @@
+/* write_cost.c: see write_cost.h.
+ *
+ * A write takes its arguments, and a copy of what it changes: of a string all of it, of a collection some
+ * leaves for each element. Most commands name their elements. Others may come to any number of them, as LTRIM
+ * and SUNIONSTORE do (COMMAND_TAKES_TURNS). If their keys are large, they are run as a trial, which ends at
+ * the first change. A command counts what it will do before that (types/item_limits.h).
+ *
+ * A pop may come to an element of megabytes. It counts with the mean size of the key's elements; if that is
+ * too low, the transaction's replies still have their limit. Those that ONCE keeps have none. So there it
+ * counts as the largest value, as long as the map has so many bytes of large elements.
+ */
+#include "write_cost.h"
+
+#include "blocking_pop.h"
+#include "command_functions.h"
+#include "commands_databases.h"
+#include "hash_commands.h"
+#include "item_limits.h"
+#include "map_copy_cost.h"
+#include "map_pages.h"
+#include "once.h"
+#include "open_key.h"
+#include "sort_commands.h"
+#include "transaction_walk.h"
+#include "transaction_work.h"
+
+#include <string.h>
+
+enum {
+    ARGUMENT_BYTES = 128,      /* beside its own: its place in a table, or in a leaf */
+    CHANGED_ITEM_BYTES = 2048, /* a member of a sorted set that moves changes three leaves */
+    COPIES_OF_BYTES = 4, /* a sorted set has its members twice, and a command may hold them twice more */
+    COST_PER_STORED_BYTE = 64, /* with elements of one or two bytes */
+    UNPACKED_PER_BYTE = 256,
+    MADE_VALUE_BYTES = 16 * 1024, /* a dense HyperLogLog */
+    TRIAL_ITEMS_MAX = 4096,       /* a trial that comes to more ends at once */
+    TRIAL_BYTES_MAX = 1024 * 1024,
+    COPIES_OF_LARGE_ITEM = 2, /* in the reply, whose buffer grows by doubling */
+    MOVED_PARTS = 16,         /* of the limit: less than that may move without notice */
+};
+
+#define ANY_COST (UINT64_C(1) << 40) /* beyond every limit; sums of it do not overflow */
+
+struct guess {
+    struct map *map;
+    uint64_t bytes_max;
+    uint64_t cost;
+    uint64_t added;            /* what earlier commands may have added to any collection */
+    uint64_t moved;            /* ... or given to any key */
+    uint64_t large, large_max; /* bytes of large elements: that commands may come to, and that there are */
+    bool may_try;
+    bool is_once; /* all nodes make the replies */
+};
+
+static uint64_t smaller(uint64_t left, uint64_t right)
+{
+    return left < right ? left : right;
+}
+
+struct key_size {
+    uint64_t bytes, items_count;
+    bool is_string, is_unknown;
+};
+
+static struct key_size size_of_key(struct map *map, uint8_t database, const struct argument *key)
+{
+    const struct key_size unknown = {.bytes = map_used_bytes(map), .is_unknown = true};
+    if (!map_take_guess(map)) {
+        return unknown;
+    }
+    struct page_waiter nobody_waits = {0};
+    struct page_waiter *before = map_set_waiter(map, &nobody_waits);
+    struct key_size size = {.is_string = true};
+    struct map_value value;
+    if (key->size <= MAP_KEY_BYTES_MAX && map_look(map, database, key->bytes, key->size, &value)) {
+        size = (struct key_size){.bytes = value.size,
+                                 .items_count = value.has_nodes ? 0 : value.size / 2,
+                                 .is_string = !map_type_is_collection(value.type)};
+        if (value.has_nodes) {
+            const struct tree_home home = {
+                .calls = &MAP_NODE_CALLS, .map = map, .database = database, .is_read_only = true};
+            struct collection it;
+            collection_open(&it, &home, (enum collection_type)value.type,
+                            &(struct collection_value){true, value.bytes, value.size});
+            size.bytes = it.items.bytes;
+            size.items_count = it.items.count;
+            collection_close(&it);
+        }
+    }
+    (void)map_set_waiter(map, before);
+    return nobody_waits.has_missed ? unknown : size;
+}
+
+/* If all that its keys hold is copied or changed. */
+static uint64_t cost_of_keys(const struct guess *guess, const struct command_call *call)
+{
+    uint64_t cost = 0;
+    for (uint32_t i = 0;
+         cost < ANY_COST && (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
+        const struct key_size size = size_of_key(guess->map, call->database, &call->arguments[i]);
+        cost += size.is_unknown  ? size.bytes * COST_PER_STORED_BYTE
+                : size.is_string ? size.bytes
+                                 : size.bytes * COPIES_OF_BYTES + size.items_count * 2 * ARGUMENT_BYTES;
+    }
+    return smaller(cost, ANY_COST);
+}
+
+/* It begins with counts that are close to their limits, so that it is refused if it would do much. */
+static uint64_t cost_by_trial(const struct guess *guess, const struct command_call *call)
+{
+    const struct command_items begin = {.looked_at =
+                                            ITEMS_LOOKED_AT_MAX - ITEM_LOOKUP_WEIGHT * TRIAL_ITEMS_MAX,
+                                        .bytes = ITEMS_BYTES_MAX - TRIAL_BYTES_MAX,
+                                        .written = ITEMS_WRITTEN_MAX - TRIAL_ITEMS_MAX,
+                                        .removed = ITEMS_REMOVED_MAX - TRIAL_ITEMS_MAX};
+    struct command_context context = {
+        .command = call->command,
+        .arguments = call->arguments,
+        .arguments_count = call->count,
+        .reply = &(struct reply){.protocol = 2},
+        .database = call->database,
+        .map = guess->map,
+        .log_time_ms = map_get_meta(guess->map)->log_time_ms,
+        .items = begin,
+        .is_trial = true,
+        .counts_change = true,
+    };
+    struct page_waiter nobody_waits = {0};
+    struct page_waiter *before = map_set_waiter(guess->map, &nobody_waits);
+    command_run(&context);
+    (void)map_set_waiter(guess->map, before);
+    const struct command_items *end = &context.items;
+    return context.refusal != NULL || nobody_waits.has_missed
+               ? ANY_COST
+               : (end->bytes - begin.bytes) * COPIES_OF_BYTES +
+                     (1 + end->written - begin.written + end->removed - begin.removed) * CHANGED_ITEM_BYTES;
+}
+
+/* It waits for items, so no trial tells what it will find. Elements are taken to be of their mean size. */
+static uint64_t cost_of_pop(const struct guess *guess, const struct command_call *call)
+{
+    struct blocking_pop pop;
+    uint64_t most = 0;
+    if (blocking_pop_read(&pop, call->command, call->arguments, call->count) != NULL || pop.count <= 1) {
+        return 0;
+    }
+    for (uint32_t i = 0; i < pop.keys_count; i++) {
+        const struct key_size size = size_of_key(guess->map, call->database, &pop.keys[i]);
+        const uint64_t count = smaller(pop.count, size.items_count);
+        const uint64_t changed =
+            pop.type == MAP_VALUE_SORTED_SET ? smaller(count * CHANGED_ITEM_BYTES / 3, 3 * size.bytes) : 0;
+        const uint64_t cost = count == 0 ? 0 : count * (size.bytes / size.items_count) + changed;
+        most = cost > most ? cost : most;
+    }
+    return most;
+}
+
+static uint64_t bytes_of_arguments(const struct command_call *call)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 1; i < call->count; i++) {
+        bytes += call->arguments[i].size;
+    }
+    return bytes;
+}
+
+bool write_cost_answers_fields(const struct command *command)
+{
+    return command->run == command_hgetdel || command->run == command_hgetex;
+}
+
+/* LMOVE and its like. */
+static bool moves_element(const struct command *command)
+{
+    return command->last_key == 2 && strcmp(command->group, "list") == 0;
+}
+
+/* Beyond its arguments, for a command that names its elements, or takes one. */
+static uint64_t cost_of_named(const struct guess *guess, const struct command_call *call)
+{
+    const bool moves = moves_element(call->command);
+    const uint64_t per_item =
+        write_cost_answers_fields(call->command) ? MAP_VALUE_BYTES_MAX : CHANGED_ITEM_BYTES;
+    const uint64_t cost = moves ? MAP_VALUE_BYTES_MAX : (call->count - 1) * per_item;
+    return guess->cost + cost <= guess->bytes_max / 4
+               ? cost
+               : smaller(cost, cost_of_keys(guess, call) + guess->moved + (moves ? guess->added : 0));
+}
+
+/* Its payload may be compressed. */
+static uint64_t cost_of_restore(const struct command_call *call)
+{
+    const struct argument *payload = &call->arguments[call->count > 3 ? 3 : 0];
+    const bool is_string = payload->size == 0 || payload->bytes[0] == 0;
+    return smaller(payload->size * UNPACKED_PER_BYTE, is_string ? MAP_VALUE_BYTES_MAX : ANY_COST);
+}
+
+/* The same for one that may come to any number of them. */
+static uint64_t cost_of_any_number(struct guess *guess, const struct command_call *call)
+{
+    const bool copies = (call->command->flags & COMMAND_COPIES) != 0;
+    const uint64_t from_others = guess->moved + (copies ? guess->added : 0);
+    if (call->command->run == command_restore) {
+        guess->moved += cost_of_restore(call);
+        return cost_of_restore(call);
+    }
+    uint64_t cost = cost_of_keys(guess, call);
+    if (call->command->run == command_sort) {
+        cost = call->count > 4 ? ANY_COST : cost; /* BY and GET come to other keys */
+    }
+    const bool can_try =
+        guess->may_try && (call->command->flags & COMMAND_COLLECTION) != 0; /* COPY of a string would write */
+    if (cost > guess->bytes_max / MOVED_PARTS && can_try && guess->moved == 0) {
+        cost = smaller(cost, cost_by_trial(guess, call));
+    }
+    guess->moved += copies ? cost : 0;
+    return cost + from_others;
+}
+
+/* It may answer or move an element that it does not name. */
+static bool takes_item(const struct command *command)
+{
+    return (command->flags & COMMAND_COLLECTION) != 0 &&
+           ((command->flags & (COMMAND_TAKES_TURNS | COMMAND_BLOCKS)) != 0 || moves_element(command) ||
+            write_cost_answers_fields(command));
+}
+
+static void add_large_item(struct guess *guess, const struct command_call *call)
+{
+    if (guess->large < guess->large_max && takes_item(call->command)) {
+        const uint64_t bytes = guess->is_once ? cost_of_keys(guess, call) + guess->moved
+                                              : write_cost_taken_item(guess->map, call);
+        guess->large = smaller(guess->large + smaller(bytes, MAP_VALUE_BYTES_MAX), guess->large_max);
+    }
+}
+
+/* Under ONCE. With a count or a list of fields, it may answer the same element again and again. */
+static uint64_t cost_of_kept_reply(const struct guess *guess, const struct command_call *call)
+{
+    const bool may_repeat = (call->command->flags & COMMAND_COLLECTION) != 0 && call->count > 2;
+    return cost_of_keys(guess, call) + guess->moved + (may_repeat ? COMMAND_REPLY_BYTES_MAX : 0);
+}
+
+static void add_command(struct guess *guess, const struct command_call *call)
+{
+    const uint32_t flags = call->command->flags;
+    const uint64_t own = bytes_of_arguments(call) + call->count * (uint64_t)ARGUMENT_BYTES / 2;
+    uint8_t pair[2];
+    guess->is_once = guess->is_once || once_is(call->command);
+    if ((flags & COMMAND_WRITE) == 0) {
+        guess->cost += guess->is_once ? cost_of_kept_reply(guess, call) : 0;
+        return;
+    }
+    guess->cost += own;
+    add_large_item(guess, call);
+    if (strcmp(call->command->group, "hyperloglog") == 0) { /* a few bytes may become a dense one */
+        guess->cost += MADE_VALUE_BYTES;
+        guess->moved = guess->moved < MADE_VALUE_BYTES ? MADE_VALUE_BYTES : guess->moved;
+    } else if (command_swaps(call, pair)) {
+        guess->moved = ANY_COST;
+    } else if ((flags & COMMAND_BLOCKS) != 0 && !moves_element(call->command)) {
+        guess->cost += cost_of_pop(guess, call);
+    } else if ((flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2) {
+        guess->cost += cost_of_any_number(guess, call);
+    } else if ((flags & COMMAND_COLLECTION) != 0) {
+        guess->cost += own + cost_of_named(guess, call);
+        guess->added += own * COPIES_OF_BYTES;
+    } else if (call->command->run == command_rename || call->command->run == command_renamenx) {
+        guess->moved += cost_of_keys(guess, call);
+    } else if ((flags & COMMAND_COPIES) != 0) {
+        guess->cost += smaller(guess->moved, MAP_VALUE_BYTES_MAX);
+    }
+    guess->moved = smaller(guess->moved, ANY_COST);
+}
+
+struct write_cost write_cost_guess(struct map *map, const struct command_call *call, uint64_t pending_bytes,
+                                   uint64_t bytes_max, bool may_try)
+{
+    struct guess guess = {
+        .map = map, .may_try = may_try, .bytes_max = bytes_max, .added = pending_bytes * COPIES_OF_BYTES};
+    if (!transaction_is(call->command)) {
+        add_command(&guess, call);
+    } else {
+        struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
+        const bool may_copy_much = (uint64_t)walk.left * MAP_VALUE_BYTES_MAX > bytes_max;
+        if (call->command->opcode != COMMAND_OPCODE_POP) { /* that has one pop, and cannot be tried first */
+            guess.large_max = map_large_nodes_bytes(map);
+        }
+        while (guess.cost <= bytes_max && transaction_walk_next(&walk)) {
+            add_command(&guess, &walk.call);
+        }
+        transaction_end_walk(&walk);
+        if (may_copy_much && guess.cost <= bytes_max) {
+            guess.cost += transaction_copied_bytes(map, call->arguments, call->count);
+        }
+    }
+    return (struct write_cost){.may_exceed = guess.cost + guess.large * COPIES_OF_LARGE_ITEM > bytes_max,
+                               .moves_much = guess.moved > bytes_max / MOVED_PARTS};
+}
+
+uint64_t write_cost_taken_item(struct map *map, const struct command_call *call)
+{
+    const uint32_t at =
+        takes_item(call->command) ? command_first_key(call->command, call->arguments, call->count) : 0;
+    const struct key_size size =
+        at == 0 ? (struct key_size){0} : size_of_key(map, call->database, &call->arguments[at]);
+    return size.is_string || size.items_count == 0 ? 0 : size.bytes / size.items_count;
+}

@@ -1,0 +1,174 @@
+/* page_reads.c: see page_reads.h. */
+#include "page_reads.h"
+
+#include "fiber.h"
+#include "replica_state.h"
+
+#include <fcntl.h>
+
+/* Of one job. Enough to keep a fast disk busy. A slow one, with 1,000 reads a second, has them in 32 ms. */
+enum { JOB_RUNS_MAX = 32, JOB_BYTES_MAX = 1024 * 1024 };
+enum { MOVED_LATELY_MS = 250 }; /* a checkpoint that has done nothing for longer may hang */
+
+void page_reads_start(struct replica *replica)
+{
+    TAILQ_INIT(&replica->page_reads->queue);
+}
+
+void page_reads_destroy(struct replica *replica)
+{
+    struct page_reads *reads = replica->page_reads;
+    page_wait_deinit(replica, &reads->of_expiry);
+    assert(TAILQ_EMPTY(&reads->queue) && reads->locks_count == 0);
+    replica->jobs_out -= reads->postponed != NULL ? 1 : 0;
+    disk_job_destroy(reads->postponed);
+}
+
+/* ---- waits ---- */
+
+void page_wait_begin(struct replica *replica, struct page_wait *wait)
+{
+    if (!wait->is_queued && wait->waiter.missing.count > 0) {
+        wait->is_queued = true;
+        TAILQ_INSERT_TAIL(&replica->page_reads->queue, wait, link);
+    }
+}
+
+bool page_wait_is_over(const struct replica *replica, const struct page_wait *wait)
+{
+    return !wait->is_queued && wait->job <= replica->page_reads->jobs_done;
+}
+
+void page_wait_deinit(struct replica *replica, struct page_wait *wait)
+{
+    if (wait->is_queued) {
+        TAILQ_REMOVE(&replica->page_reads->queue, wait, link);
+    }
+    page_list_deinit(&wait->waiter.missing);
+    wait->is_queued = false;
+    wait->taken = wait->job = 0;
+}
+
+static bool pause_in_lookup(void *context)
+{
+    struct page_wait *wait = context;
+    struct replica *replica = wait->replica;
+    if (!wait->gives_up) {
+        page_wait_begin(replica, wait);
+        wait->locks_map = true;
+        replica->page_reads->locks_count++;
+        fiber_pause(wait->fiber);
+        replica->page_reads->locks_count--;
+        wait->locks_map = false;
+    }
+    page_wait_deinit(replica, wait);
+    return !wait->gives_up;
+}
+
+void page_wait_init(struct replica *replica, struct page_wait *wait, struct fiber *fiber)
+{
+    page_wait_deinit(replica, wait);
+    *wait = (struct page_wait){
+        .waiter = {.bytes_max = PAGE_WAIT_BYTES, .wait = pause_in_lookup, .context = wait},
+        .replica = replica,
+        .fiber = fiber,
+    };
+}
+
+void page_wait_pause(struct page_wait *wait)
+{
+    struct page_waiter *waiter = map_set_waiter(wait->replica->map, NULL);
+    fiber_pause(wait->fiber);
+    (void)map_set_waiter(wait->replica->map, waiter);
+}
+
+/* ---- jobs ---- */
+
+static void take_run(struct replica *replica, struct disk_job *job)
+{
+    struct page_reads *reads = replica->page_reads;
+    struct page_wait *wait = TAILQ_FIRST(&reads->queue);
+    page_list_add(&job->pages, wait->waiter.missing.runs[wait->taken++]);
+    if (wait->taken == wait->waiter.missing.count) {
+        page_wait_deinit(replica, wait);
+    } else {
+        TAILQ_REMOVE(&reads->queue, wait, link);
+        TAILQ_INSERT_TAIL(&reads->queue, wait, link);
+    }
+    wait->job = reads->jobs_begun;
+}
+
+bool page_reads_hang(const struct replica *replica)
+{
+    const struct page_reads *reads = replica->page_reads;
+    return reads->jobs_done < reads->jobs_begun &&
+           replica->now_ms - reads->begun_ms >= replica->options.command_timeout_ms;
+}
+
+bool page_reads_hold_up_writes(const struct replica *replica)
+{
+    const struct page_reads *reads = replica->page_reads;
+    if (reads->locks_count > 0) {
+        return !page_reads_hang(replica);
+    }
+    return replica->map_write != NULL && replica->now_ms - reads->checkpoint_moved_ms < MOVED_LATELY_MS &&
+           map_is_full(replica->map);
+}
+
+static uint64_t stall_ms(const struct replica *replica)
+{
+    return (uint64_t)replica->options.election_timeout_ms * DISK_STALL_ELECTION_TIMEOUTS;
+}
+
+/* Heartbeats go on while the disk hangs, so nobody would replace this leader. */
+static void maybe_hand_over(struct replica *replica)
+{
+    if (replica->now_ms >= replica->page_reads->hand_over_ms) {
+        replica->page_reads->hand_over_ms = replica->now_ms + stall_ms(replica);
+        replica_hand_over(replica, "disk-stalled");
+    }
+}
+
+void page_reads_note_progress(struct replica *replica)
+{
+    struct page_reads *reads = replica->page_reads;
+    const bool is_awaited = replica->map_write != NULL && map_is_full(replica->map);
+    const uint64_t progress = is_awaited ? map_checkpoint_progress(replica->map) : 0;
+    if (progress != 0 && progress != reads->checkpoint_progress) {
+        reads->checkpoint_progress = progress;
+        reads->checkpoint_moved_ms = replica->now_ms;
+    }
+    if (page_reads_hold_up_writes(replica)) {
+        reads->held_up_ms = replica->now_ms;
+    }
+}
+
+void page_reads_tick(struct replica *replica)
+{
+    struct page_reads *reads = replica->page_reads;
+    page_reads_note_progress(replica);
+    if (reads->jobs_done < reads->jobs_begun) {
+        maybe_hand_over(replica);
+        return;
+    }
+    if (TAILQ_EMPTY(&reads->queue) || replica->stopping) {
+        return;
+    }
+    struct disk_job *job = disk_job_create(DISK_JOB_PAGES, replica->options.log);
+    job->file = fcntl(map_file(replica->map), F_DUPFD_CLOEXEC, 0); /* without one, lookups block in the end */
+    reads->jobs_begun++;
+    reads->begun_ms = replica->now_ms;
+    reads->hand_over_ms = replica->now_ms + stall_ms(replica);
+    while (!TAILQ_EMPTY(&reads->queue) && job->pages.count < JOB_RUNS_MAX &&
+           job->pages.bytes < JOB_BYTES_MAX) {
+        take_run(replica, job);
+    }
+    replica->io.submit(replica->io.context, job); /* not among jobs_out: nothing has to wait for its end */
+}
+
+void page_reads_on_done(struct replica *replica, const struct disk_job *job)
+{
+    replica->page_reads->jobs_done++;
+    map_note_read(replica->map, &job->pages);
+    page_reads_tick(replica); /* the disk goes on while the turn runs */
+}

@@ -1,0 +1,147 @@
+/* cold_reads.c: reads whose pages are not in memory.
+ *
+ * Such a read holds up nobody. It runs without waiting and notes the pages that it misses (map_pages.h). Its
+ * reply is thrown away. When the disk has read the pages, it runs again, on the map as it is then. Each try
+ * may ask for as much as all before it, so a large read needs few tries.
+ *
+ * That cannot work if the first pages have left memory when the last ones come, or if each page only leads to
+ * the next. Then the read locks the map and waits for its pages one by one (locked_read.h). So does a
+ * transaction with a command that must not run twice.
+ */
+#include "cold_reads.h"
+
+#include "client.h"
+#include "command_preload.h"
+#include "locked_read.h"
+#include "page_reads.h"
+#include "replica_state.h"
+#include "statistics.h"
+#include "storage_memory.h"
+#include "transaction_walk.h"
+
+#include <stdlib.h>
+
+enum {
+    TRIES_MAX = 64,
+    READ_PER_REQUEST_MEMORY = 2, /* what is read for all tries should fit into the page cache */
+};
+
+struct cold_read {
+    struct page_wait wait;
+    uint64_t draws;      /* of its first try */
+    uint64_t read_bytes; /* for all tries */
+    uint32_t tries_count;
+    bool needs_lock;
+};
+
+static bool has_local_command(const struct command *command, const struct argument_list *arguments)
+{
+    bool has_one = false;
+    if (transaction_is(command)) {
+        struct transaction_walk walk = transaction_begin_walk(arguments->items, arguments->count);
+        while (transaction_walk_next(&walk)) {
+            has_one = has_one || (walk.call.command->flags & COMMAND_LOCAL) != 0;
+        }
+    }
+    return has_one;
+}
+
+/* The requests behind it would miss their pages one after the other. */
+static void preload_pipeline(struct replica *replica, const struct reader *reader)
+{
+    const struct replica_client *client = reader->client;
+    bool takes_more = true;
+    for (uint64_t n = reader->slot + 1;
+         takes_more && n < client->end_slot && n < reader->slot + COMMAND_PRELOAD_STEP; n++) {
+        const struct slot *slot = client_slot(client, n);
+        if (slot->state == SLOT_READING && (slot->command->flags & COMMAND_READ) != 0) {
+            const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
+            const struct command_call call = {slot->command, arguments->items, arguments->count,
+                                              client->info.selection.database};
+            takes_more = command_preload(replica->map, &call);
+        }
+    }
+}
+
+static struct cold_read *cold_of(struct reader *reader)
+{
+    if (reader->cold == NULL) {
+        reader->cold = storage_allocate_zero(sizeof *reader->cold);
+    }
+    return reader->cold;
+}
+
+static void wait_for_pages(struct replica *replica, struct cold_read *cold, struct page_list missing)
+{
+    cold->read_bytes += missing.bytes;
+    cold->tries_count++;
+    cold->needs_lock = cold->tries_count >= TRIES_MAX ||
+                       cold->read_bytes > READ_PER_REQUEST_MEMORY * replica_request_bytes_max(replica);
+    cold->wait.waiter.missing = missing;
+    page_wait_begin(replica, &cold->wait);
+}
+
+static bool try_without_lock(struct replica *replica, struct reader *reader,
+                             const struct argument_list *arguments)
+{
+    const struct cold_read *cold = reader->cold;
+    struct read_run run;
+    struct page_waiter waiter = {.bytes_max = PAGE_WAIT_BYTES};
+    if (!read_run_begin(replica, &run, *reader, arguments,
+                        client_reply_target(reader->client, reader->slot))) {
+        return true;
+    }
+    if (cold != NULL) {
+        const uint64_t bytes_max = replica_request_bytes_max(replica) / 2;
+        run.draws = cold->draws;
+        waiter.checks_all = true;
+        waiter.bytes_max += cold->read_bytes < bytes_max ? cold->read_bytes : bytes_max;
+    }
+    const uint64_t draws = run.draws;
+    (void)map_set_waiter(replica->map, &waiter);
+    statistics_run(replica, &run.context, &reader->client->info);
+    if (waiter.has_missed) {
+        read_run_undo(&run);
+        preload_pipeline(replica, reader);
+    }
+    (void)map_set_waiter(replica->map, NULL);
+    if (waiter.has_missed) {
+        cold_of(reader)->draws = draws;
+        wait_for_pages(replica, reader->cold, waiter.missing);
+        return false;
+    }
+    page_list_deinit(&waiter.missing); /* it has asked for more than it needed */
+    read_run_end(replica, &run);
+    return true;
+}
+
+bool cold_reads_try(struct replica *replica, struct reader *reader)
+{
+    const struct slot *slot = client_slot(reader->client, reader->slot);
+    const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
+    if ((reader->cold == NULL || !reader->cold->needs_lock) && !has_local_command(slot->command, arguments)) {
+        return try_without_lock(replica, reader, arguments);
+    }
+    if (!locked_read_may_begin(replica)) {
+        cold_of(reader)->needs_lock = true;
+        return false;
+    }
+    locked_read_begin(replica, *reader,
+                      reader->cold != NULL && reader->cold->tries_count > 0 ? &reader->cold->draws : NULL);
+    return true;
+}
+
+bool cold_reads_wait(const struct replica *replica, const struct reader *reader)
+{
+    return !page_wait_is_over(replica, &reader->cold->wait) ||
+           (reader->cold->needs_lock && !locked_read_may_begin(replica));
+}
+
+void cold_reads_forget(struct replica *replica, struct reader *reader)
+{
+    if (reader->cold != NULL) {
+        page_wait_deinit(replica, &reader->cold->wait);
+        free(reader->cold);
+        reader->cold = NULL;
+    }
+}

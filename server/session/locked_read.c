@@ -1,0 +1,134 @@
+/* locked_read.c: see locked_read.h. */
+#include "locked_read.h"
+
+#include "client.h"
+#include "fiber.h"
+#include "page_reads.h"
+#include "replica_state.h"
+#include "snapshot.h"
+#include "statistics.h"
+#include "storage_memory.h"
+
+#include <stdlib.h>
+
+/* It has its own copy of all that may move or be used by others while it has paused. */
+struct locked_read {
+    struct fiber *fiber;
+    struct page_wait wait;
+    struct read_run run;
+    uint8_t *encoded;
+    struct argument_list arguments;
+    struct byte_buffer reply;
+    struct byte_buffer kept_back; /* its messages: see pubsub_end_read() */
+};
+
+struct locked_read *locked_read_create(void)
+{
+    struct locked_read *read = storage_allocate_zero(sizeof *read);
+    read->fiber = fiber_create();
+    return read;
+}
+
+void locked_read_destroy(struct replica *replica)
+{
+    fiber_destroy(replica->sessions->locked_read->fiber);
+    free(replica->sessions->locked_read);
+}
+
+bool locked_read_may_begin(const struct replica *replica)
+{
+    return !replica->sessions->locked_read->wait.locks_map && !snapshot_is_taking_over(replica);
+}
+
+static void run_command(void *context)
+{
+    struct replica *replica = context;
+    struct locked_read *read = replica->sessions->locked_read;
+    (void)map_set_waiter(replica->map, &read->wait.waiter);
+    statistics_run(replica, &read->run.context, &read->run.reader.client->info);
+    (void)map_set_waiter(replica->map, NULL);
+}
+
+static void release(struct replica *replica, struct locked_read *read)
+{
+    page_wait_deinit(replica, &read->wait);
+    free(read->encoded);
+    argument_list_deinit(&read->arguments);
+    byte_buffer_deinit(&read->reply);
+}
+
+static void end(struct replica *replica, struct locked_read *read)
+{
+    struct replica_client *client = read->run.reader.client;
+    if (read->wait.gives_up || !client_takes_replies(client)) {
+        read_run_undo(&read->run);
+        client_answer_error(replica, client, read->run.reader.slot, REPLICA_CLUSTERDOWN_ERROR);
+        client_maybe_free(replica, client);
+    } else {
+        read_run_end(replica, &read->run);
+    }
+    release(replica, read);
+}
+
+static void run_part(struct replica *replica, struct locked_read *read)
+{
+    struct byte_buffer *kept_back = &replica->sessions->subscribers.kept_back;
+    *kept_back = read->kept_back;
+    read->kept_back = (struct byte_buffer){0};
+    if (read->wait.locks_map ? fiber_go_on(read->fiber) : fiber_begin(read->fiber, run_command, replica)) {
+        end(replica, read);
+    } else {
+        read->kept_back = *kept_back;
+        *kept_back = (struct byte_buffer){0};
+    }
+}
+
+void locked_read_begin(struct replica *replica, struct reader reader, const uint64_t *draws)
+{
+    struct locked_read *read = replica->sessions->locked_read;
+    const struct slot *slot = client_slot(reader.client, reader.slot);
+    uint16_t opcode;
+    assert(locked_read_may_begin(replica));
+    read->encoded = client_copy_encoded(slot);
+    const size_t size =
+        command_codec_read(read->encoded, command_codec_whole_size(read->encoded), &opcode, &read->arguments);
+    assert(size > 0); /* this node wrote it */
+    read->arguments.items[0] = command_name_argument(slot->command);
+    page_wait_init(replica, &read->wait, read->fiber);
+    reader.cold = NULL;
+    if (!read_run_begin(replica, &read->run, reader, &read->arguments, &read->reply)) {
+        release(replica, read);
+        return;
+    }
+    if (draws != NULL) {
+        read->run.draws = *draws;
+        read->wait.waiter.checks_all = true;
+    }
+    run_part(replica, read);
+}
+
+bool locked_read_can_go_on(const struct replica *replica)
+{
+    const struct locked_read *read = replica->sessions->locked_read;
+    return read->wait.locks_map && page_wait_is_over(replica, &read->wait);
+}
+
+void locked_read_go_on(struct replica *replica)
+{
+    struct locked_read *read = replica->sessions->locked_read;
+    if (read->wait.locks_map &&
+        (!client_takes_replies(read->run.reader.client) || page_reads_hang(replica))) {
+        locked_read_abandon(replica);
+    } else if (locked_read_can_go_on(replica)) {
+        run_part(replica, read);
+    }
+}
+
+void locked_read_abandon(struct replica *replica)
+{
+    struct locked_read *read = replica->sessions->locked_read;
+    if (read->wait.locks_map) {
+        read->wait.gives_up = true;
+        run_part(replica, read);
+    }
+}

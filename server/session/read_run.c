@@ -1,0 +1,159 @@
+/* read_run.c: see read_run.h. */
+#include "read_run.h"
+
+#include "access.h"
+#include "batch.h"
+#include "client.h"
+#include "clocks.h"
+#include "forwarding.h"
+#include "leader_commands.h"
+#include "local_command.h"
+#include "monitors.h"
+#include "patience.h"
+#include "pubsub.h"
+#include "replica_state.h"
+#include "rules.h"
+#include "watching.h"
+
+/* Old rules let no follower use the leader's log, and a read must not raise them. */
+static bool may_use_log(const struct replica *replica)
+{
+    return replica_leads(replica) ||
+           rules_in_force(replica) >= command_by_opcode(COMMAND_OPCODE_ORIGIN)->rules;
+}
+
+/* When a key is over. Log time moves with entries only, and stands still while nobody leads. So a key's time
+ * may have ended though log time has not come so far, and such a read waits for an entry. A follower that has
+ * just started may not know what time it is: any key's time may have ended. */
+static void set_time(const struct replica *replica, struct reader reader, struct command_context *context)
+{
+    context->log_time_ms = map_get_meta(replica->map)->log_time_ms;
+    context->clock_ms = clocks_stamp_ms(replica);
+    if (reader.is_stale) { /* waits for nobody */
+        context->log_time_ms = context->clock_ms;
+        return;
+    }
+    context->can_wait = true;
+    if (!may_use_log(replica)) {
+        /* It runs again until the leader has purged. Keys that expire meanwhile must not keep it waiting. */
+        const uint64_t waited_ms =
+            replica->now_ms - client_slot(reader.client, reader.slot)->waiting_since_ms;
+        const uint64_t ahead_ms = context->clock_ms - context->log_time_ms;
+        context->clock_ms -= waited_ms < ahead_ms ? waited_ms : ahead_ms;
+    } else if (!replica_leads(replica) && clocks_told_ms(replica) == 0) {
+        context->clock_ms = UINT64_MAX;
+    }
+}
+
+/* By our clock a key has expired, but log time has not come so far. So the read takes a place in the log,
+ * behind what removes such keys. The entry's time stamp decides. */
+static void ride_after_expiry(struct replica *replica, struct replica_client *client, uint64_t number,
+                              const struct command_context *context)
+{
+    const struct requester requester = {client, number};
+    const bool leads = replica_leads(replica);
+    if (client_is_fenced(replica, client) || !may_use_log(replica) ||
+        (!leads && !forwarding_has_room(replica))) {
+        client_requeue_slot(replica, client, number, NULL);
+        return;
+    }
+    patience_begin(replica, client_slot(client, number));
+    const struct command_call call = command_call_of(context);
+    if (leads) {
+        leader_commands_purge(replica);
+        batch_add_read(replica, requester, &call);
+    } else {
+        forwarding_add(replica, requester, &call);
+    }
+    client_note_proposed(replica, client, number);
+}
+
+/* A write comes here as a trial (trials.c). */
+static void run_in_log(struct replica *replica, struct replica_client *client, uint64_t number,
+                       const struct command_context *context)
+{
+    if (context->is_trial) {
+        client_slot(client, number)->needs_entry = true;
+        client_requeue_slot(replica, client, number, NULL);
+    } else {
+        ride_after_expiry(replica, client, number, context);
+    }
+}
+
+bool read_run_begin(struct replica *replica, struct read_run *run, struct reader reader,
+                    const struct argument_list *arguments, struct byte_buffer *out)
+{
+    struct replica_client *client = reader.client;
+    const struct command *command = client_slot(client, reader.slot)->command;
+    const char *refusal =
+        access_refuses(client, command, arguments->items, arguments->count, RIGHTS_AT_COMMAND);
+    if (refusal != NULL) {
+        client_answer_error(replica, client, reader.slot, refusal);
+        return false;
+    }
+    run->reader = reader;
+    run->reply = (struct reply){out, client->info.protocol};
+    run->selection = client->info.selection;
+    run->draws = map_work_bytes(replica->map) ^ replica->process_id << 32;
+    request_memory_init(&run->memory, replica_request_bytes_max(replica), byte_buffer_size(out));
+    run->watched_size = byte_buffer_size(&client->transaction.watched);
+    run->context = (struct command_context){
+        .command = command,
+        .arguments = arguments->items,
+        .arguments_count = arguments->count,
+        .reply = &run->reply,
+        .database = client->info.selection.database,
+        .selection = &run->selection,
+        .map = replica->map,
+        .read_draws = &run->draws,
+        .memory = &run->memory,
+        .encodings = replica->options.encodings,
+        .watched = &client->transaction.watched,
+        .run_inside = local_command_run_inside,
+        .capitals = client_begin_run(client, reader.slot),
+        .session = client,
+        .knows_all_users = true,
+        .is_trial = (command->flags & COMMAND_WRITE) != 0,
+    };
+    set_time(replica, reader, &run->context);
+    if ((command->flags & COMMAND_LOCAL) != 0) { /* about users: it asked for the newest */
+        local_command_fill(client, &run->context);
+    }
+    return true;
+}
+
+void read_run_undo(struct read_run *run)
+{
+    struct replica_client *client = run->reader.client;
+    struct byte_buffer *watched = &client->transaction.watched;
+    run->reply.out->end = run->reply.out->start + run->memory.reply_begin;
+    if (byte_buffer_size(watched) > run->watched_size) {
+        watched->end = watched->start + run->watched_size;
+    }
+    if (client->uses_channels) {
+        pubsub_end_read(client, true);
+    }
+}
+
+void read_run_end(struct replica *replica, struct read_run *run)
+{
+    struct replica_client *client = run->reader.client;
+    const uint64_t number = run->reader.slot;
+    if (run->context.met_due_key || run->context.would_change) {
+        read_run_undo(run);
+        run_in_log(replica, client, number, &run->context);
+        return;
+    }
+    if (client->uses_channels) {
+        pubsub_end_read(client, false);
+    }
+    struct byte_buffer *target = client_reply_target(client, number);
+    if (target != run->reply.out && target != NULL) {
+        byte_buffer_move(target, run->reply.out);
+    }
+    client->info.selection = run->selection;
+    const struct command_call call = command_call_of(&run->context);
+    monitors_tell(replica, client, &call);
+    watching_maybe_begin(replica, client);
+    client_finish_slot(replica, client, number);
+}

@@ -1,0 +1,140 @@
+/* page_cache.c: see page_cache.h. */
+#include "page_cache.h"
+
+#include "storage_memory.h"
+
+#include <assert.h>
+#include <fcntl.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/mman.h>
+#include <sys/uio.h>
+#include <unistd.h>
+
+enum { ASKED_PAGES_MAX = 256, MARKED_BYTES_MAX = 64 * 1024 }; /* in one system call */
+
+void page_list_add(struct page_list *list, struct page_run run)
+{
+    struct page_run *last = list->count == 0 ? NULL : &list->runs[list->count - 1];
+    assert(run.size > 0 && run.size <= PAGE_RUN_BYTES_MAX);
+    if (last != NULL && run.at >= last->at && run.at + run.size <= last->at + last->size) {
+        return;
+    }
+    list->bytes += run.size;
+    if (last != NULL && run.at == last->at + last->size && last->size + run.size <= PAGE_RUN_BYTES_MAX) {
+        last->size += run.size;
+        return;
+    }
+    if (list->count == list->capacity) {
+        list->capacity = list->capacity == 0 ? 8 : 2 * list->capacity;
+        list->runs = storage_reallocate(list->runs, list->capacity * sizeof *list->runs);
+    }
+    assert(list->runs != NULL);
+    list->runs[list->count++] = run;
+}
+
+void page_list_deinit(struct page_list *list)
+{
+    free(list->runs);
+    *list = (struct page_list){0};
+}
+
+void page_list_read(const struct page_list *list, int file)
+{
+    uint8_t *ignored = storage_allocate(PAGE_RUN_BYTES_MAX);
+    for (size_t i = 0; i < list->count; i++) {
+        (void)posix_fadvise(file, (off_t)list->runs[i].at, list->runs[i].size, POSIX_FADV_WILLNEED);
+    }
+    for (size_t i = 0; i < list->count; i++) {
+        const ssize_t result = pread(file, ignored, list->runs[i].size, (off_t)list->runs[i].at);
+        (void)result;
+    }
+    free(ignored);
+}
+
+static uint32_t *place_of(struct page_cache *cache, uint64_t page)
+{
+    return &cache->known[page % PAGE_CACHE_KNOWN];
+}
+
+static bool is_known(struct page_cache *cache, uint64_t page)
+{
+    return *place_of(cache, page) == (uint32_t)(page + 1);
+}
+
+/* The kernel keeps a page longer when it is read from the file. Reads through memory do not count since Linux
+ * 6.3, if the kernel was told not to read ahead. */
+static void mark_as_used(const struct page_cache *cache, uint64_t first, uint64_t end)
+{
+    uint8_t ignored[MARKED_BYTES_MAX];
+    const uint64_t last = (end - 1) * cache->page_bytes; /* of the last page, one byte is enough */
+    for (uint64_t at = first * cache->page_bytes; at <= last; at += sizeof ignored) {
+        const struct iovec piece = {ignored, last - at < sizeof ignored ? last - at + 1 : sizeof ignored};
+        if (preadv2(cache->file, &piece, 1, (off_t)at, RWF_NOWAIT) < 0) {
+            return; /* not every file system can read without blocking */
+        }
+    }
+}
+
+/* What the kernel does not tell counts as being in memory. */
+static void ask_kernel(struct page_cache *cache, uint64_t first, size_t count, unsigned char *answers)
+{
+    void *const begin = (void *)(uintptr_t)(cache->begin + first * cache->page_bytes);
+    if (cache->is_simulated) {
+        for (size_t i = 0; i < count; i++) {
+            answers[i] = is_known(cache, first + i);
+        }
+    } else if (mincore(begin, count * cache->page_bytes, answers) != 0) {
+        memset(answers, 1, count);
+    }
+}
+
+static bool has_pages(struct page_cache *cache, uint64_t first, size_t count, struct page_list *missing)
+{
+    unsigned char answers[ASKED_PAGES_MAX];
+    bool has_all = true;
+    ask_kernel(cache, first, count, answers);
+    for (size_t i = 0; i < count; i++) {
+        has_all = has_all && (answers[i] & 1) != 0;
+        if ((answers[i] & 1) == 0 && missing != NULL) {
+            page_list_add(missing,
+                          (struct page_run){(first + i) * cache->page_bytes, (uint32_t)cache->page_bytes});
+        }
+    }
+    return has_all;
+}
+
+bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, struct page_list *missing)
+{
+    const uint64_t at = (uint64_t)((const uint8_t *)bytes - cache->begin);
+    const uint64_t first = at / cache->page_bytes, end = (at + size - 1) / cache->page_bytes + 1;
+    bool has_all = true;
+    assert(size > 0);
+    if (end == first + 1 && is_known(cache, first)) {
+        return true;
+    }
+    for (uint64_t page = first; page < end; page += ASKED_PAGES_MAX) {
+        const size_t count = end - page < ASKED_PAGES_MAX ? (size_t)(end - page) : ASKED_PAGES_MAX;
+        has_all = has_pages(cache, page, count, missing) && has_all;
+    }
+    if (has_all && cache->is_contended && !is_known(cache, first)) {
+        *place_of(cache, first) = (uint32_t)(first + 1);
+        mark_as_used(cache, first, end);
+    }
+    return has_all;
+}
+
+void page_cache_note_read(struct page_cache *cache, const struct page_list *list)
+{
+    for (size_t i = 0; i < list->count && cache->is_simulated; i++) {
+        const uint64_t end = (list->runs[i].at + list->runs[i].size) / cache->page_bytes;
+        for (uint64_t page = list->runs[i].at / cache->page_bytes; page < end; page++) {
+            *place_of(cache, page) = (uint32_t)(page + 1);
+        }
+    }
+}
+
+void page_cache_forget(struct page_cache *cache)
+{
+    memset(cache->known, 0, sizeof cache->known);
+}

@@ -1,0 +1,57 @@
+/* page_cache.h: which pages of a mapped file are in memory, and reading those that are not.
+ *
+ * The kernel is asked, which takes a microsecond or two. Pages that were found may be remembered until
+ * page_cache_forget(). For tests the kernel can be left out: then only pages that were noted as read count as
+ * being in memory, so that a run is the same each time.
+ */
+#ifndef PAGE_CACHE_H
+#define PAGE_CACHE_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+enum {
+    PAGE_CACHE_KNOWN = 2048,
+    PAGE_RUN_BYTES_MAX = 128 * 1024, /* the kernel reads no more at once by default */
+};
+
+/* Whether lookups check that their pages are in memory. */
+enum page_checks_mode {
+    PAGE_CHECKS_NEVER,
+    PAGE_CHECKS_COLD_DATA,
+    /* For tests, which are to run the same each time: after each checkpoint no page is in memory. */
+    PAGE_CHECKS_SIMULATED,
+};
+
+/* Whole pages of a file. {0} is an empty list. */
+struct page_list {
+    struct page_run {
+        uint64_t at;
+        uint32_t size; /* at most PAGE_RUN_BYTES_MAX */
+    } * runs;
+    size_t count, capacity;
+    uint64_t bytes;
+};
+
+void page_list_add(struct page_list *list, struct page_run run);
+void page_list_deinit(struct page_list *list); /* leaves an empty one */
+/* Reads the pages side by side, and blocks until all are in memory. Errors are left to whoever needs a page.
+ * Any thread. */
+void page_list_read(const struct page_list *list, int file);
+
+struct page_cache {
+    int file;
+    const uint8_t *begin; /* of the file in memory */
+    size_t page_bytes;    /* of the system */
+    bool is_simulated;
+    bool is_contended; /* pages leave memory: those that are found are remembered, and marked as used */
+    uint32_t known[PAGE_CACHE_KNOWN]; /* 1 + the number of a page that was in memory */
+};
+
+/* Are these bytes of the file in memory? `missing` gets the pages that are not; it may be NULL. */
+bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, struct page_list *missing);
+void page_cache_note_read(struct page_cache *cache, const struct page_list *list);
+void page_cache_forget(struct page_cache *cache);
+
+#endif

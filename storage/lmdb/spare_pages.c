@@ -1,0 +1,66 @@
+/* spare_pages.c: see spare_pages.h.
+ *
+ * When a transaction ends, LMDB 0.9 keeps the single pages, and frees those of values that take several
+ * (mdb.c: mdb_dpage_free). So a transaction reserves values of one page each, which come from the list. Their
+ * heads are then made to say "two pages", and the transaction is aborted. Nothing is written: the heads
+ * change after the last call that could write a page. A head that is not as expected is left alone.
+ *
+ * A page from the list still has its old bytes, and a new one has zeros. So the end of the list shows.
+ */
+#include "spare_pages.h"
+
+#include "lmdb_environment.h"
+#include "storage_bytes.h"
+
+#include <string.h>
+
+/* MDB_page, of a value that has pages of its own. */
+struct large_head {
+    uint64_t number;
+    uint16_t unused, flags;
+    uint32_t pages;
+};
+
+enum { PAGE_IS_LARGE = 4, PAGE_IS_DIRTY = 16 };
+
+static bool is_zero(const uint8_t *bytes, size_t size)
+{
+    return bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0;
+}
+
+/* The head of a page that comes from the list. NULL: there is none. */
+static struct large_head *take_page(MDB_txn *transaction, MDB_dbi table, uint64_t number, size_t page_bytes)
+{
+    uint8_t name[8]; /* begins with zeros, as no record's does */
+    MDB_val key = {sizeof name, name}, value = {page_bytes - sizeof(struct large_head), NULL};
+    storage_put_u64_big(name, number);
+    if (mdb_put(transaction, table, &key, &value, MDB_RESERVE | MDB_NOOVERWRITE) != 0 ||
+        is_zero(value.mv_data, value.mv_size)) {
+        return NULL;
+    }
+    struct large_head *head = (struct large_head *)value.mv_data - 1;
+    return head->flags == (PAGE_IS_LARGE | PAGE_IS_DIRTY) && head->pages == 1 ? head : NULL;
+}
+
+bool spare_pages_free_some(MDB_env *environment, MDB_dbi table)
+{
+    const size_t page_bytes = lmdb_environment_page_bytes(environment);
+    struct large_head *heads[SPARE_PAGES_AT_ONCE];
+    size_t count = 0;
+    int major = 0, minor = 0, patch = 0;
+    MDB_txn *transaction = NULL;
+    (void)mdb_version(&major, &minor, &patch);
+    if (major != 0 || minor != 9 || patch >= 70 || /* from 0.9.70 on it is the branch of development */
+        mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
+        return false;
+    }
+    while (count < SPARE_PAGES_AT_ONCE &&
+           (heads[count] = take_page(transaction, table, count, page_bytes)) != NULL) {
+        count++;
+    }
+    for (size_t i = 0; i < count; i++) {
+        heads[i]->pages = 2;
+    }
+    mdb_txn_abort(transaction);
+    return count == SPARE_PAGES_AT_ONCE;
+}

@@ -1,0 +1,72 @@
+/* map_pages.c: see map_pages.h. The checks themselves are in page_checks.c. */
+#include "map_pages.h"
+
+#include "map_internal.h"
+
+struct page_waiter *map_set_waiter(struct map *map, struct page_waiter *waiter)
+{
+    struct page_waiter *before = map->store->checks.waiter;
+    map->store->checks.waiter = waiter;
+    return before;
+}
+
+bool map_is_cold(const struct map *map)
+{
+    return page_checks_are_cold(&map->store->checks);
+}
+
+bool map_has_missed(const struct map *map)
+{
+    return page_checks_have_missed(&map->store->checks);
+}
+
+bool map_gathers_pages(const struct map *map)
+{
+    const struct page_checks *checks = &map->store->checks;
+    return page_checks_have_missed(checks) && page_checks_may_ask(checks);
+}
+
+/* Replacing it looks at no page. */
+static bool remembers(const struct map *map, const struct map_part *part, const struct map_name *name)
+{
+    struct hash_cache_value known;
+    return hash_cache_find(&map->hash_cache, map_cache_key(map, part, name), &known);
+}
+
+bool map_preload(struct map *map, unsigned database, const uint8_t *key, size_t key_size, bool replaces)
+{
+    struct page_checks *checks = &map->store->checks;
+    if (page_checks_want_pause(checks)) {
+        (void)page_checks_wait(checks);
+    }
+    if (!page_checks_may_ask(checks)) {
+        return false;
+    }
+    if (key_size <= MAP_KEY_BYTES_MAX) {
+        uint8_t bytes[MAP_NAME_BYTES_MAX];
+        const struct map_part *part = map_part_of(map, database);
+        const struct map_name name = map_name_key(map, bytes, key, key_size);
+        if (!map_hides_store(map, part) && !map_buffers_know(part, &name) &&
+            !(replaces && remembers(map, part, &name))) {
+            map_store_ask(map->store, map_part_number(map, part), name.bytes, name.size,
+                          replaces ? MAP_STORE_CHECK_SMALL : MAP_STORE_CHECK_ALL);
+        }
+    }
+    return true;
+}
+
+bool map_await_pages(struct map *map)
+{
+    struct page_checks *checks = &map->store->checks;
+    return checks->waiter != NULL && checks->waiter->missing.count > 0 && page_checks_wait(checks);
+}
+
+int map_file(const struct map *map)
+{
+    return map->store->checks.cache.file;
+}
+
+void map_note_read(struct map *map, const struct page_list *pages)
+{
+    page_cache_note_read(&map->store->checks.cache, pages);
+}

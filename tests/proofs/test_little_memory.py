@@ -1,0 +1,93 @@
+"""Three nodes of 256 MiB with default settings: no single request ends a node or unseats the leader.
+
+KVD_TEST_PATTERNS: only those requests whose names match this regular expression.
+"""
+
+import contextlib
+import os
+import re
+import threading
+
+import large_requests
+import pytest
+from control_groups import Limits
+from kvd_cluster import Cluster, Failure
+from pings import Pings
+from resp import Connection, ErrorReply, encode_command
+
+MEMORY_MIB = 256
+WANTED = re.compile(os.environ.get("KVD_TEST_PATTERNS", ""))
+
+
+class MemoryWatch(threading.Thread):
+    """The most that a node has taken, without the page cache."""
+
+    def __init__(self, nodes):
+        super().__init__(daemon=True)
+        self.nodes, self.most, self.is_over = nodes, 0, threading.Event()
+
+    def run(self):
+        while not self.is_over.wait(0.01) and all(node.running for node in self.nodes):
+            with contextlib.suppress(Failure, OSError):  # it has just ended
+                self.most = max(self.most, *(node.anonymous_bytes() for node in self.nodes))
+
+    def take_mib(self):
+        most, self.most = self.most, 0
+        return most >> 20
+
+
+def all_requests(special):
+    for rounds, pattern in large_requests.patterns():
+        if WANTED.search(pattern):
+            for form, data, replies_count in large_requests.forms(rounds, pattern, special):
+                yield "%s, %s" % (pattern, form), data, replies_count, pattern.replace(";", " ").split()
+    for name, words in large_requests.single_requests():
+        if WANTED.search(name):
+            yield name, encode_command(*words), 1, words[:2]
+
+
+def ask(connection, data, replies_count):
+    """The last reply."""
+    sender = threading.Thread(target=connection.send_raw, args=(data,))
+    sender.start()
+    replies = [connection.read_reply() for _ in range(replies_count)]
+    sender.join()
+    return replies[-1]
+
+
+def test_the_patterns_have_every_write():
+    with Cluster(1) as cluster:
+        writes = cluster.node(1).command("COMMAND", "LIST", "FILTERBY", "ACLCAT", "write")
+    names = {name.decode().split("|")[0] for name in writes}
+    assert names - large_requests.commands_in_patterns() - large_requests.NOT_IN_PATTERNS == set()
+
+
+@pytest.mark.seconds(3600)
+def test_no_request_ends_a_node():
+    with Limits() as limits, Cluster(3, plain=True) as cluster:
+        large_requests.fill(cluster.wait_for_leader().connect(120))  # with all memory, which is quicker
+        limits.reboot(cluster, MEMORY_MIB)
+        term = cluster.wait_for_leader().status()["term"]
+        connections = [Connection("%s:%d" % (node.host, node.plain_port), 120) for node in cluster.nodes]
+        pings = Pings(cluster.nodes)
+        watch, most, refused, count = MemoryWatch(cluster.nodes), 0, 0, 0
+        watch.start()
+        special = large_requests.special_words(connections[0], cluster.directory)
+        for count, (name, data, replies_count, keys) in enumerate(all_requests(special), 1):
+            connection = connections[count % 3]
+            reply = ask(connection, data, replies_count)
+            assert all(other.command("INCR", "applied") for other in connections) and all(node.running for node in cluster.nodes)
+            is_error = isinstance(reply, ErrorReply)
+            mib = watch.take_mib()
+            print("%4d MiB  PING %4d ms  term %d  %-70.70s %.100s"
+                  % (mib, max(pings.take_ms()), cluster.nodes[0].status()["term"], name, reply if is_error else ""), flush=True)
+            assert not (is_error and reply.code in ("CLUSTERDOWN", "UNKNOWN"))
+            most, refused = max(most, mib), refused + (is_error and "request-memory" in reply)
+            large_requests.remove_made_keys(connection)
+            large_requests.fill(connection, keys)
+        watch.is_over.set()
+        pings.end()
+        status = cluster.wait_until_equal()
+        print("%d requests, %d of them refused for memory; a node took %d MiB at most; a PING waited %d ms at most; %d elections"
+              % (count, refused, most, pings.longest_ms, status["term"] - term))
+        assert status["term"] == term

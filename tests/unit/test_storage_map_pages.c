@@ -1,0 +1,352 @@
+/* test_storage_map_pages.c: lookups with a waiter touch no page that is not in memory. Here such pages are
+ * protected, so a lookup that touches one crashes. */
+#include "lmdb_tree.h"
+#include "map_internal.h"
+#include "map_pages.h"
+#include "map_walk.h"
+#include "storage_testing.h"
+#include "storage_trees.h"
+
+#include <sys/mman.h>
+#include <unistd.h>
+
+enum { KEYS = 6000, PAGE = 4096, LARGE_BYTES = 100 * PAGE, LONG_KEY_BYTES = 9000, KEYS_OF_ONE_TIME = 1500 };
+
+static uint8_t filling[LARGE_BYTES];
+
+static size_t name_key(char name[32], int number)
+{
+    return (size_t)snprintf(name, 32, "key:%d", number);
+}
+
+/* Half of the keys share their expiry with many others. Each tenth value has pages of its own. */
+static struct map *open_map(const char *directory, enum page_checks_mode checks)
+{
+    struct map *map = testing_open_map(directory, TESTING_MAP_BYTES);
+    struct storage_error error = {{0}};
+    char name[32];
+    for (int i = 0; i < KEYS; i++) {
+        testing_put(map, name, name_key(name, i), filling, i % 10 == 0 ? 2500 : 100,
+                    (uint64_t)(i < KEYS / 2 ? 1 + i / KEYS_OF_ONE_TIME : i));
+    }
+    testing_put(map, "large", 5, filling, LARGE_BYTES, 0);
+    testing_put(map, filling, LONG_KEY_BYTES, filling, 5000, 0);
+    testing_checkpoint(map);
+    map_close(map);
+    const struct map_options options = {.directory = directory,
+                                        .map_bytes = TESTING_MAP_BYTES,
+                                        .buffer_bytes_max = 1 << 20,
+                                        .checks = checks};
+    assert_ok(map_open(&options, &map, &error), error);
+    return map;
+}
+
+static void protect(const struct map *map, uint64_t at, uint64_t size, int access)
+{
+    assert_int_equal(mprotect((void *)(uintptr_t)(map->store->checks.cache.begin + at), size, access), 0);
+}
+
+static void remove_all_pages(struct map *map)
+{
+    page_cache_forget(&map->store->checks.cache);
+    protect(map, 0, TESTING_MAP_BYTES, PROT_NONE);
+}
+
+struct disk {
+    struct map *map;
+    struct page_waiter waiter;
+    unsigned reads_count;
+    uint64_t bytes;
+};
+
+static bool read_pages(void *context)
+{
+    struct disk *disk = context;
+    struct page_list *missing = &disk->waiter.missing;
+    for (size_t i = 0; i < missing->count; i++) {
+        protect(disk->map, missing->runs[i].at, missing->runs[i].size, PROT_READ);
+    }
+    map_note_read(disk->map, missing);
+    disk->reads_count += missing->count > 0;
+    disk->bytes += missing->bytes;
+    page_list_deinit(missing);
+    return true;
+}
+
+static void begin(struct disk *disk, const char *directory, bool waits)
+{
+    *disk =
+        (struct disk){.map = open_map(directory, PAGE_CHECKS_SIMULATED),
+                      .waiter = {.bytes_max = 1 << 20, .wait = waits ? read_pages : NULL, .context = disk}};
+    remove_all_pages(disk->map);
+    assert_null(map_set_waiter(disk->map, &disk->waiter));
+}
+
+static void end(struct disk *disk)
+{
+    assert_null(map_error(disk->map));
+    protect(disk->map, 0, TESTING_MAP_BYTES, PROT_READ);
+    page_list_deinit(&disk->waiter.missing);
+    map_close(disk->map);
+}
+
+/* As often as it takes. */
+static size_t run(struct disk *disk, size_t (*work)(struct map *map))
+{
+    for (int tries = 0; tries < KEYS; tries++) {
+        const size_t result = work(disk->map);
+        if (!disk->waiter.has_missed) {
+            return result;
+        }
+        assert_true(disk->waiter.missing.count > 0);
+        (void)read_pages(disk);
+        disk->waiter.has_missed = false;
+    }
+    fail();
+    return 0;
+}
+
+static size_t get_some(struct map *map)
+{
+    char name[32];
+    struct map_value value;
+    size_t bytes = 0;
+    for (int i = 0; i < KEYS; i += 100) {
+        bytes += map_get(map, 0, (const uint8_t *)name, name_key(name, i), &value) ? value.size : 0;
+    }
+    bytes += map_get(map, 0, (const uint8_t *)"absent", 6, &value) ? 1 : 0;
+    bytes += map_look(map, 0, filling, LONG_KEY_BYTES, &value) ? value.size : 0;
+    return bytes + (map_get(map, 0, (const uint8_t *)"large", 5, &value) ? value.size : 0);
+}
+
+static void count_key(void *count, const uint8_t *key, size_t key_size, const struct map_value *value)
+{
+    (void)key, (void)key_size, (void)value;
+    ++*(size_t *)count;
+}
+
+static size_t scan_all(struct map *map)
+{
+    size_t count = 0;
+    (void)map_scan(map, 0, 0, SIZE_MAX, UINT64_MAX, count_key, &count);
+    return count;
+}
+
+static bool wants_all(void *context, const uint8_t *key, size_t key_size)
+{
+    (void)context, (void)key, (void)key_size;
+    return true;
+}
+
+static size_t walk_all(struct map *map)
+{
+    size_t count = 0;
+    const struct map_walk walk = {
+        .work_max = UINT64_MAX / 2, .wants = wants_all, .visit = count_key, .context = &count};
+    (void)map_walk_keys(map, &walk);
+    return count;
+}
+
+static void lookups_find_the_same_by_waiting_and_by_trying_again(void **state)
+{
+    for (int waits = 0; waits < 2; waits++) {
+        struct disk disk;
+        begin(&disk, *state, waits);
+        assert_int_equal(run(&disk, get_some), KEYS / 100 * 2500 + 5000 + LARGE_BYTES);
+        assert_true(waits ? disk.reads_count > KEYS / 100 : disk.reads_count <= 5); /* one for each level */
+        remove_all_pages(disk.map);
+        assert_int_equal(run(&disk, scan_all), KEYS + 2);
+        remove_all_pages(disk.map);
+        assert_int_equal(run(&disk, walk_all), KEYS + 2);
+        end(&disk);
+    }
+}
+
+static void a_purge_waits_for_its_pages(void **state)
+{
+    struct disk disk;
+    uint64_t due_ms = 0;
+    begin(&disk, *state, true);
+    assert_int_equal(testing_purge(disk.map, KEYS - 11, KEYS), KEYS - 10);
+    assert_true(map_next_expiry(disk.map, &due_ms));
+    assert_int_equal(due_ms, KEYS - 10);
+    end(&disk);
+}
+
+static size_t next_expiry(struct map *map)
+{
+    uint64_t due_ms = 0;
+    return map_next_expiry(map, &due_ms) ? due_ms : 0;
+}
+
+static void the_next_expiry_is_found_behind_many_keys_that_have_changed(void **state)
+{
+    struct disk disk;
+    char name[32];
+    begin(&disk, *state, true);
+    for (int i = 0; i < KEYS - 10; i++) {
+        testing_put(disk.map, name, name_key(name, i), "stays", 5, 0);
+    }
+    disk.waiter.wait = NULL;
+    remove_all_pages(disk.map);
+    assert_int_equal(run(&disk, next_expiry), KEYS - 10);
+    end(&disk);
+}
+
+static void no_key_is_found_after_one_was_missed(void **state)
+{
+    struct disk disk;
+    struct map_value value;
+    begin(&disk, *state, true);
+    assert_true(map_get(disk.map, 0, (const uint8_t *)"key:1", 5, &value));
+    disk.waiter.wait = NULL;
+    assert_false(map_get(disk.map, 0, (const uint8_t *)"key:5001", 8, &value));
+    assert_true(map_has_missed(disk.map));
+    assert_false(map_get(disk.map, 0, (const uint8_t *)"key:1", 5, &value));
+    end(&disk);
+}
+
+static void of_a_large_value_only_the_first_page_is_preloaded_to_replace_it(void **state)
+{
+    struct disk disk;
+    begin(&disk, *state, true);
+    disk.waiter.checks_all = true;
+    for (int replaces = 1; replaces >= 0; replaces--) {
+        do {
+            assert_true(map_preload(disk.map, 0, (const uint8_t *)"large", 5, replaces));
+        } while (map_await_pages(disk.map));
+        assert_in_range(disk.bytes - (replaces ? 0 : LARGE_BYTES), PAGE, 5 * PAGE);
+    }
+    testing_put_text(disk.map, "key:1", "in the write buffer", 0);
+    remove_all_pages(disk.map);
+    assert_true(map_preload(disk.map, 0, (const uint8_t *)"key:1", 5, false));
+    assert_false(map_await_pages(disk.map));
+    end(&disk);
+}
+
+/* LMDB trusts its pages; here they are read at moments at which it would not. */
+static bool is_in_file(void *tree_pointer, const uint8_t *page, size_t size)
+{
+    const struct lmdb_tree *tree = tree_pointer;
+    assert_true(page == tree->root ||
+                (page >= tree->file && page + size <= tree->file + tree->pages_count * PAGE));
+    return true;
+}
+
+static void damaged_pages_lead_nowhere_else(void **state)
+{
+    struct map *map = open_map(*state, PAGE_CHECKS_NEVER);
+    struct lmdb_tree tree;
+    const uint8_t time[8] = {0, 0, 0, 0, 0, 0, 0, 1};
+    const struct lmdb_target target = {.key = map_store_borrow(time, sizeof time), .goes_on = true};
+    uint64_t seed = 1;
+    uint8_t pages[3][PAGE];
+    assert_true(lmdb_tree_open(&tree, map->store->reading.transaction, map->store->tables, "expiry", PAGE));
+    assert_int_equal(tree.levels, 2);
+    memcpy(pages[0], lmdb_tree_step(&tree, tree.root, &target.key), PAGE);
+    memcpy(pages[1], tree.root, PAGE);
+    tree.root = pages[2];
+    for (unsigned i = 0; i < 200 * 1000; i++) {
+        memcpy(pages[2], pages[i % 2], PAGE);
+        pages[2][testing_random_below(&seed, i % 4 < 2 ? 64 : PAGE)] = (uint8_t)testing_random(&seed);
+        tree.levels = 1 + i % 2;
+        assert_true(lmdb_tree_has_way(&tree, &target, is_in_file, &tree));
+    }
+    map_close(map);
+}
+
+/* As a large read does that has waited long for the disk. */
+static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void **state)
+{
+    struct map *map = open_map(*state, PAGE_CHECKS_COLD_DATA);
+    struct page_waiter waiter = {.bytes_max = 1 << 20, .checks_all = true};
+    struct page_cache *cache = &map->store->checks.cache;
+    struct map_value value;
+    uint32_t known = 0;
+    (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value); /* its pages are in memory now */
+    (void)map_set_waiter(map, &waiter);
+    (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value);
+    map->store->checks.cold_until_ms = 0;
+    cache->is_contended = false;
+    page_cache_forget(cache);
+    (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value);
+    for (size_t i = 0; i < PAGE_CACHE_KNOWN; i++) {
+        known += cache->known[i] != 0;
+    }
+    assert_true(known > 0);
+    (void)map_set_waiter(map, NULL);
+    page_list_deinit(&waiter.missing);
+    map_close(map);
+}
+
+static void a_checkpoint_ends_without_a_look_at_any_page(void **state)
+{
+    struct map *map = open_map(*state, PAGE_CHECKS_SIMULATED);
+    struct storage_error error = {{0}};
+    struct map_usage usage;
+    testing_put(map, "new", 3, filling, 100, 0);
+    struct map_checkpoint *checkpoint = map_freeze(map);
+    assert_ok(map_checkpoint_write(checkpoint, &error), error);
+    remove_all_pages(map);
+    map_checkpoint_finish(map, checkpoint);
+    map_get_usage(map, &usage);
+    protect(map, 0, TESTING_MAP_BYTES, PROT_READ);
+    assert_null(map_error(map));
+    assert_true(usage.used_bytes > LARGE_BYTES && usage.file_bytes >= usage.used_bytes);
+    map_close(map);
+}
+
+static void a_node_that_was_found_before_is_checked_again(void **state)
+{
+    struct map *map = open_map(*state, PAGE_CHECKS_SIMULATED);
+    const struct testing_tree tree = testing_put_tree(map, 0, "tree", 10, 500);
+    testing_checkpoint(map);
+    struct disk disk = {.map = map, .waiter = {.bytes_max = 1 << 20, .wait = read_pages, .context = &disk}};
+    struct map_node node;
+    (void)map_set_waiter(map, &disk.waiter);
+    map_begin_lookups(map);
+    for (int i = 0; i < 2; i++) {
+        const unsigned before = disk.reads_count;
+        remove_all_pages(map);
+        assert_true(MAP_NODE_CALLS.get(map, 0, tree.root.tree, 1, &node));
+        assert_true(disk.reads_count > before);
+    }
+    end(&disk);
+}
+
+static void the_more_pages_were_missing_the_longer_all_lookups_are_checked(void **state)
+{
+    struct map *map = open_map(*state, PAGE_CHECKS_COLD_DATA);
+    struct page_checks *checks = &map->store->checks;
+    struct page_waiter waiter = {.bytes_max = 1 << 20};
+    (void)map_set_waiter(map, &waiter);
+    checks->cache.is_simulated = true; /* no page is in memory */
+    for (int i = 0; i < 1000; i++) {
+        assert_false(page_checks_ask_bytes(checks, checks->cache.begin, 1));
+    }
+    (void)usleep(300 * 1000);
+    assert_false(map_is_cold(map));
+    for (int i = 0; i < 1000; i++) {
+        assert_true(page_checks_begin(checks));
+    }
+    (void)map_set_waiter(map, NULL);
+    page_list_deinit(&waiter.missing);
+    map_close(map);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        testing_in_directory(lookups_find_the_same_by_waiting_and_by_trying_again),
+        testing_in_directory(a_checkpoint_ends_without_a_look_at_any_page),
+        testing_in_directory(a_node_that_was_found_before_is_checked_again),
+        testing_in_directory(the_more_pages_were_missing_the_longer_all_lookups_are_checked),
+        testing_in_directory(a_purge_waits_for_its_pages),
+        testing_in_directory(the_next_expiry_is_found_behind_many_keys_that_have_changed),
+        testing_in_directory(no_key_is_found_after_one_was_missed),
+        testing_in_directory(of_a_large_value_only_the_first_page_is_preloaded_to_replace_it),
+        testing_in_directory(damaged_pages_lead_nowhere_else),
+        testing_in_directory(who_checks_all_pages_remembers_them_also_while_data_is_not_cold),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}

@@ -1,0 +1,138 @@
+/* test_storage_stored_bytes.c: the map knows how many bytes its keys have, whatever became of its pages. */
+#include "storage_snapshots.h"
+#include "storage_trees.h"
+
+enum { KEYS = 400, LONG_KEY_BYTES = 700, VALUE_BYTES_MAX = 6000 };
+
+static uint64_t stored_bytes(const struct map *map)
+{
+    struct map_usage usage;
+    map_get_usage(map, &usage);
+    return usage.stored_bytes;
+}
+
+/* Strings with short and long keys, with and without expiry; trees in two databases; now and then a flush. */
+static void change(struct map *map, uint64_t *chance, int steps)
+{
+    static const uint8_t value[VALUE_BYTES_MAX];
+    char key[LONG_KEY_BYTES + 1];
+    for (int i = 0; i < steps; i++) {
+        const int number = (int)testing_random_below(chance, KEYS);
+        const uint64_t what = testing_random_below(chance, 1000);
+        snprintf(key, sizeof key, "%0*d", number % 7 == 0 ? LONG_KEY_BYTES : 5, number);
+        if (what < 600) {
+            testing_put(map, key, strlen(key), value, testing_random_below(chance, sizeof value),
+                        what % 3 == 0 ? 1000 + what : 0);
+        } else if (what < 800) {
+            (void)testing_delete(map, key);
+        } else if (what < 810) {
+            (void)testing_purge(map, 1100, 5);
+        } else if (what < 999) {
+            testing_step_trees(map, testing_begin(map));
+            map_end_entry(map, 1);
+        } else {
+            testing_clear(map);
+        }
+    }
+    testing_checkpoint(map);
+}
+
+/* A map that is loaded counts each key as it comes. */
+static void assert_same_as_a_copy(struct map *map, const char *directory)
+{
+    char path[512];
+    snprintf(path, sizeof path, "%s/copy", directory);
+    struct testing_chunks *chunks = testing_take_snapshot(map, MAP_CHUNK_BYTES_MAX);
+    testing_load(chunks, path, 0);
+    testing_chunks_free(chunks);
+    struct map *copy = testing_open_map(path, TESTING_MAP_BYTES);
+    assert_true(map_is_counted(map) && map_is_counted(copy));
+    assert_int_equal(stored_bytes(map), stored_bytes(copy));
+    map_close(copy);
+}
+
+static void each_key_counts_with_its_bytes_and_no_longer_than_it_is_there(void **state)
+{
+    static const uint8_t value[1000];
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    const uint64_t empty = stored_bytes(map);
+    testing_put(map, "string", 6, value, sizeof value, 0);
+    testing_checkpoint(map);
+    const uint64_t one = stored_bytes(map);
+    assert_in_range(one - empty, 1006, 1100);
+    const struct testing_tree tree = testing_put_tree(map, 0, "tree", 100, 500);
+    testing_checkpoint(map);
+    assert_in_range(stored_bytes(map) - one, 50000, 50200);
+    testing_delete_tree(map, &tree);
+    testing_checkpoint(map);
+    assert_int_equal(stored_bytes(map), one);
+    testing_clear(map);
+    testing_checkpoint(map);
+    assert_int_equal(stored_bytes(map), empty);
+    map_close(map);
+}
+
+static void the_sum_stays_right_through_changes_and_starts(void **state)
+{
+    uint64_t chance = 1;
+    for (int round = 0; round < 8; round++) {
+        struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+        assert_true(map_is_counted(map));
+        change(map, &chance, 300);
+        change(map, &chance, 300);
+        assert_same_as_a_copy(map, *state);
+        map_close(map);
+    }
+}
+
+static void count_beside_checkpoints(const char *directory, uint64_t *chance)
+{
+    struct storage_error error = {{0}};
+    struct map_usage usage;
+    int slices = 0;
+    struct map *map = testing_open_map(directory, TESTING_MAP_BYTES);
+    map_get_usage(map, &usage);
+    assert_int_equal(usage.stored_bytes, usage.used_bytes);
+    for (; !map_is_counted(map); slices++) {
+        assert_ok(map_count_some(map, 8, &error), error);
+        change(map, chance, 20);
+    }
+    assert_true(slices > 2);
+    assert_same_as_a_copy(map, directory);
+    map_close(map);
+}
+
+static void keys_are_counted_again_if_the_record_is_missing_old_or_damaged(void **state)
+{
+    char name[] = "sizes", nonsense[] = "more than the head of a record";
+    const uint8_t of_the_first_entry[16] = {1, [8] = 99};
+    const MDB_val key = {sizeof name - 1, name};
+    uint64_t chance = 2;
+    for (int way = 0; way < 3; way++) {
+        static const uint8_t value[3000];
+        struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+        for (int number = 0; number < 100; number++) {
+            char text[16];
+            snprintf(text, sizeof text, "%05d", number * 4);
+            testing_put(map, text, strlen(text), value, sizeof value, 0);
+        }
+        change(map, &chance, 20);
+        map_close(map);
+        if (way == 2) {
+            testing_damage_record(*state, "meta", name, of_the_first_entry, sizeof of_the_first_entry);
+        } else {
+            testing_damage(*state, "meta", 0, key, way == 0 ? NULL : &(MDB_val){sizeof nonsense, nonsense});
+        }
+        count_beside_checkpoints(*state, &chance);
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        testing_in_directory(each_key_counts_with_its_bytes_and_no_longer_than_it_is_there),
+        testing_in_directory(the_sum_stays_right_through_changes_and_starts),
+        testing_in_directory(keys_are_counted_again_if_the_record_is_missing_old_or_damaged),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
