@@ -163,9 +163,9 @@ struct map_row map_get_row(const struct map *map, enum map_row_kind kind);
 uint64_t map_moment(const struct map *map);
 /* Otherwise it has forgotten some of them. */
 bool map_knows_puts_since(const struct map *map, uint64_t moment);
-/* Was this key put after that moment, even if it is gone again? Also true if the map does not know. */
-/* Has it changed places with another one since? */
+/* Has the database changed places with another one since? */
 bool map_was_swapped_since(const struct map *map, unsigned database, uint64_t moment);
+/* Was this key put after that moment, even if it is gone again? Also true if the map does not know. */
 bool map_was_put_since(const struct map *map, unsigned database, const uint8_t *key, size_t key_size,
                        uint64_t moment);
 /* Called before the map forgets what was put up to `moment`. Who holds an older moment asks now, and from

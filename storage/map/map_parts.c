@@ -61,7 +61,6 @@ enum { CLEAR_WORK_BYTES = 256 }; /* in map_work_bytes() */
 static void clear_part(struct map *map, struct map_part *part)
 {
     map->work_bytes += CLEAR_WORK_BYTES;
-    part->cleared_index = map->meta.applied_index + 1; /* not before: others look at what was put */
     forget_part(map, part);
     map_retire_buffer(map, part->active);
     map_use_part(map, part);

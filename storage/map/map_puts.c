@@ -4,8 +4,8 @@
  * removed again. So it is known until the tables go, because a checkpoint has ended or all was cleared.
  * Before that, those who hold a moment are told.
  *
- * Entry n is the moments 2n and 2n + 1, for map_clear() may part it: what is put in it before is known until
- * then. So a moment between entries is odd.
+ * The moment after entry n is 2n + 1. map_clear() makes the map forget in the middle of an entry, and that is
+ * the moment 2n. Whoever holds it has seen the entry's earlier puts, so any put of that entry counts.
  */
 #include "map_internal.h"
 
@@ -46,7 +46,7 @@ bool map_was_put_since(const struct map *map, unsigned database, const uint8_t *
         const struct write_buffer_entry *entry =
             write_buffer_find(tables[i - 1], name.hash, name.bytes, name.size);
         const uint64_t index = entry == NULL ? 0 : entry->version_index;
-        if (2 * index + (index == part->cleared_index) > moment) {
+        if (map_moment_after(index) > moment) {
             return true;
         }
     }

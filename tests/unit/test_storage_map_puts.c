@@ -35,7 +35,7 @@ static void change(struct map *map, struct watches *watches, uint64_t index, uin
         .type = MAP_VALUE_STRING, .version = {.index = index}, .bytes = &key, .size = 1};
     const uint64_t kind = testing_random_below(random, 10);
     if (kind == 0) {
-        map_clear(map, 0);
+        map_clear(map, (unsigned)testing_random_below(random, 2)); /* the watched database, or another */
     } else if (kind < 6) {
         (void)map_delete(map, 0, &key, 1);
     } else {
