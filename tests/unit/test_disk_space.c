@@ -261,6 +261,26 @@ static void test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room(void **sta
     cluster_destroy(cluster);
 }
 
+/* Otherwise the checkpoint would wait for space for keys that are gone. */
+static void test_a_checkpoint_that_found_no_room_gives_way_to_what_was_deleted_since(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_waiting_checkpoint(18);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    assert_string_equal(cluster_ask(node, "DEL k"), ":1\r\n");
+    assert_true(cluster_run_job(node, DISK_QUEUE_MAP, STORAGE_FULL));
+    assert_true(cluster_report_job(node, DISK_QUEUE_MAP));
+    const struct disk_job *job = NULL;
+    for (int i = 0; i < 100 && (job == NULL || job->kind != DISK_JOB_CHECKPOINT); i++) {
+        (void)cluster_run_job(node, DISK_QUEUE_MAP, STORAGE_OK);
+        (void)cluster_report_job(node, DISK_QUEUE_MAP);
+        cluster_run(cluster, 100);
+        job = cluster_first_job(node, DISK_QUEUE_MAP);
+    }
+    assert_true(job != NULL && map_checkpoint_index(job->checkpoint) == cluster_meta(node)->applied_index);
+    cluster_destroy(cluster);
+}
+
 static void test_a_crash_while_writes_wait_for_room_loses_nothing_acknowledged(void **state)
 {
     (void)state;
@@ -565,6 +585,7 @@ int main(void)
         cmocka_unit_test(test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_they_are_durable),
         cmocka_unit_test(test_a_node_is_low_as_long_as_a_write_waits_for_room),
         cmocka_unit_test(test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room),
+        cmocka_unit_test(test_a_checkpoint_that_found_no_room_gives_way_to_what_was_deleted_since),
         cmocka_unit_test(test_a_crash_while_writes_wait_for_room_loses_nothing_acknowledged),
         cmocka_unit_test(test_a_checkpoint_without_room_is_tried_again),
         cmocka_unit_test(test_a_node_that_is_low_writes_checkpoints_soon_and_keeps_no_tail),

@@ -1,0 +1,79 @@
+/* test_members_join.c: a node whose joining is undone, or over, before it knows that it is a member. */
+#include "replica_cluster_members.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+
+#include <cmocka.h>
+
+static bool reads_that_it_is_a_learner(struct cluster *cluster, void *context)
+{
+    const struct cluster_node *node = context;
+    (void)cluster;
+    return replica_raft(node->replica) != NULL && cluster_status(node).kind == RAFT_MEMBER_LEARNER;
+}
+
+/* Node 4 joins. Only it and the leader have the entry that says so. */
+static void join_without_a_majority(struct cluster *cluster, const struct cluster_node *leader)
+{
+    for (uint32_t i = 0; i < 2; i++) {
+        cluster_hold_disk(cluster_follower(cluster, i), DISK_QUEUE_LOG, true);
+    }
+    cluster_start_joining(cluster, 4, leader->id);
+    cluster_run_until(cluster, reads_that_it_is_a_learner, cluster_node(cluster, 4), 3000);
+    assert_false(cluster_status(leader).membership_committed);
+}
+
+/* Nobody refuses it, for it knows a newer membership. The new leader sends it the log, as RAFT ADD said. */
+static void an_announced_node_asks_again_when_its_joining_is_undone(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_partly(4, 3, 6);
+    struct cluster_node *old = cluster_await_leader(cluster);
+    struct cluster_node *node = cluster_node(cluster, 4);
+    cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000", "+OK");
+    cluster_run(cluster, 500);
+    cluster_isolate(cluster, old->id % 3 + 1);
+    cluster_isolate(cluster, (old->id + 1) % 3 + 1);
+    cluster_start_joining(cluster, 4, old->id);
+    cluster_run_until(cluster, reads_that_it_is_a_learner, node, 3000);
+    cluster_run(cluster, 1200); /* it asks once more, and hears that it was added */
+    assert_false(cluster_status(old).membership_committed);
+    cluster_crash(old);
+    cluster_heal(cluster);
+    cluster_run(cluster, 1000);
+    assert_true(cluster_start_node(old));
+    cluster_await_members(cluster, "1,2,3,4", NULL);
+    cluster_destroy(cluster);
+}
+
+static void a_node_that_reads_of_its_adding_and_its_removal_at_once_leaves(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_partly(4, 3, 7);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    struct cluster_node *node = cluster_node(cluster, 4);
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    join_without_a_majority(cluster, leader);
+    cluster_run(cluster, 100);
+    cluster_pause(node);
+    for (uint32_t i = 0; i < 2; i++) {
+        cluster_hold_disk(cluster_follower(cluster, i), DISK_QUEUE_LOG, false);
+    }
+    cluster_run(cluster, 100);
+    cluster_remove(cluster, node);
+    cluster_run(cluster, 200);
+    cluster_resume(node);
+    cluster_run(cluster, 200);
+    assert_true(cluster_has_event(node, "removed"));
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(an_announced_node_asks_again_when_its_joining_is_undone),
+        cmocka_unit_test(a_node_that_reads_of_its_adding_and_its_removal_at_once_leaves),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
