@@ -14,6 +14,7 @@
 #   make sim        build/kvsim, the simulator (tests/sim)
 #   make soak       the simulator with new seeds for MINUTES (30); seeds that fail stay in build/failed-seeds;
 #                   SOAK="--set snapshots=1": each with members that come and go
+#   make soak-redis random requests with new seeds, to kvd and to Redis, for MINUTES or until they differ
 #   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
@@ -166,7 +167,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
 # Only a rule names them, and they are kept all the same.
 .PRECIOUS: $(B)/objects/tests/unit/%.o
 
@@ -202,22 +203,17 @@ $(B)/kvcli: $(B)/objects/client/main.o $(CLIENT_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(CLIENT_LINK)
 
-# Servers that pretend to be the version before this one, and the one after it, for tests of upgrades
-# (server/members/versions.c): they differ in the objects that say what a server knows.
-PRETEND_older := -DKVD_TEST_RULES_VERSION=1 -DKVD_TEST_BUS_VERSION=3 -DKVD_TEST_BOOK_VERSION=1
-PRETEND_newer := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
+# A server that pretends to be the next release, for tests of upgrades (server/members/versions.c).
+PRETEND := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
 	'-DKVD_TEST_NEW_COMMAND="swapdb"'
-PRETENDING := members/rules members/versions messages/members
-define pretend_rules
-$$(B)/objects/$(1)/%.o: server/%.c
-	@mkdir -p $$(@D)
-	$$(call say,CC,$$@)
-	$$(Q)$$(CC) $$(CFLAGS) $$(INCLUDE_members) $$(PRETEND_$(1)) -MMD -MP -c $$< -o $$@
-$$(B)/kvd-$(1): $$(B)/objects/server/runtime/main.o $$(PRETENDING:%=$$(B)/objects/$(1)/%.o) $$(SERVER_LIBRARIES)
-	$$(call say,LD,$$@)
-	$$(Q)$$(CC) $$(LDFLAGS) -o $$@ $$^ $$(SERVER_LINK)
-endef
-$(foreach p,older newer,$(eval $(call pretend_rules,$(p))))
+PRETENDING := members/rules members/versions
+$(B)/objects/newer/%.o: server/%.c
+	@mkdir -p $(@D)
+	$(call say,CC,$@)
+	$(Q)$(CC) $(CFLAGS) $(INCLUDE_members) $(PRETEND) -MMD -MP -c $< -o $@
+$(B)/kvd-newer: $(B)/objects/server/runtime/main.o $(PRETENDING:%=$(B)/objects/newer/%.o) $(SERVER_LIBRARIES)
+	$(call say,LD,$@)
+	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(SERVER_LINK)
 
 # ---- what people ask for -------------------------------------------------------------------------
 
@@ -343,8 +339,14 @@ sim:
 	@$(MAKE) --no-print-directory -j2 $(B)/kvsim
 
 MINUTES ?= 30
+NEWER_REDIS ?= $(B)/redis/redis-server
 soak: sim
 	@$(B)/kvsim $(SOAK) --seeds $$(date +%s)000:100000000 --seconds $$(($(MINUTES) * 60)) --run-seconds 600 --keep-failures $(B)/failed-seeds
+
+soak-redis: programs $(NEWER_REDIS)
+	@end=$$(($$(date +%s) + $(MINUTES) * 60)); while [ $$(date +%s) -lt $$end ]; do \
+		KVD_TEST_SEED=new KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -q --tb=short \
+			tests/cluster/test_*against_redis.py tests/cluster/test_blocking.py tests/cluster/test_scripts.py || exit 1; done
 
 mutants: sim
 	@tests/sim/mutants/run --table tests/sim/mutants/results.md
@@ -404,7 +406,7 @@ test-all:
 
 check: test
 
-CHART := $(B)/bench-results/cells.svg
+CHART := $(B)/bench-results/cells-set.svg
 pictures:
 	@tests/install-packages pictures
 	@$(MAKE) --no-print-directory -j2 programs
@@ -449,7 +451,6 @@ monitoring: programs
 redis-suite: programs
 	@tests/redis-suite/check $(or $(REDIS_TREE),$(error REDIS_TREE names a checkout of Redis 7.0.15)) $(UNITS)
 
-NEWER_REDIS ?= $(B)/redis/redis-server
 newer-redis: $(B)/kvd $(NEWER_REDIS)
 	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/cluster/test_field_times_against_redis.py
 

@@ -91,8 +91,13 @@ static bool find_obstacle(struct finalize_run *run, uint64_t version)
 static int finalize(struct finalize_run *run)
 {
     int exit_code = read_status(run);
+    if (exit_code == EXIT_CODE_UNKNOWN) { /* it only reads */
+        byte_buffer_consume(&run->message, byte_buffer_size(&run->message));
+        text_append(&run->message, "no reply to RAFT STATUS: nothing has changed");
+        return EXIT_CODE_NOT_EXECUTED;
+    }
     if (exit_code != EXIT_CODE_OK) {
-        return exit_code == EXIT_CODE_UNKNOWN ? EXIT_CODE_NOT_EXECUTED : exit_code; /* it only reads */
+        return exit_code;
     }
     if (run->status.leader_id == 0) {
         text_append_format(&run->message, "node %" PRIu64 " knows no leader", run->status.node_id);

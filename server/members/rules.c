@@ -5,8 +5,7 @@
 
 #include "command.h"
 
-/* Tests of upgrades build servers that pretend to be older or newer (kvd-older and kvd-newer in the
- * Makefile). */
+/* Tests of upgrades build a server that pretends to be newer (kvd-newer in the Makefile). */
 #ifndef KVD_TEST_RULES_VERSION
 #define KVD_TEST_RULES_VERSION COMMAND_RULES_VERSION
 #endif

@@ -41,8 +41,7 @@
 
 enum { RULES_RISING_UNASKED = COMMAND_RULES_VERSION_OF_USERS };
 
-/* Tests of upgrades build servers that pretend to be older or newer (kvd-older and kvd-newer in the
- * Makefile). */
+/* Tests of upgrades build a server that pretends to be newer (kvd-newer in the Makefile). */
 #ifndef KVD_TEST_BUS_VERSION
 #define KVD_TEST_BUS_VERSION BUS_PROTOCOL_VERSION
 #endif

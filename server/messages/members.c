@@ -14,12 +14,7 @@
 #include <assert.h>
 #include <string.h>
 
-/* kvd-older of the tests is a server that knows version 1 only (Makefile). */
-#ifndef KVD_TEST_BOOK_VERSION
-#define KVD_TEST_BOOK_VERSION MEMBERS_VERSION_OF_MEMORY
-#endif
-
-enum { MEMBERS_VERSION = 1, MEMBERS_VERSION_OF_MEMORY = 2, MEMBERS_VERSION_MAX = KVD_TEST_BOOK_VERSION };
+enum { MEMBERS_VERSION = 1, MEMBERS_VERSION_OF_MEMORY = 2, MEMBERS_VERSION_MAX = MEMBERS_VERSION_OF_MEMORY };
 
 /* ---- looking ------------------------------------------------------------------------------------- */
 

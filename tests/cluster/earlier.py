@@ -1,5 +1,6 @@
 """earlier.py: the servers that were released, built from the repository's history. A clone without it has none."""
 
+import fcntl
 import os
 import shutil
 import subprocess
@@ -51,9 +52,11 @@ def build(commit, path):
 def released(name):
     """The path of its server, which is built once. A clone without that commit skips the test."""
     path = os.path.join(REPOSITORY, "build", "kvd-" + name)
-    if not os.path.exists(path):
-        commit = find_commit(name)
-        if commit is None:
-            pytest.skip("this clone does not have the released commit " + name)
-        build(commit, path)
+    with open(path + ".lock", "w") as lock:
+        fcntl.flock(lock, fcntl.LOCK_EX)  # another test file may be building it
+        if not os.path.exists(path):
+            commit = find_commit(name)
+            if commit is None:
+                pytest.skip("this clone does not have the released commit " + name)
+            build(commit, path)
     return path

@@ -8,6 +8,7 @@ from kvd_cluster import Cluster, kvd_binary
 from random_commands import KEY_BYTES_MAX, LONG_KEYS, any_command, any_key, comparable, model
 from redis_reference import RedisReference
 from resp import Connection
+from seeds import seeded_random
 
 SCRIPTS = [
     "return redis.call('GET', KEYS[1])",
@@ -109,14 +110,13 @@ def all_differences(choose, addresses, reference):
 
 def test_random_requests_get_the_replies_of_redis(scratch):
     """In kvd, one connection is at the leader and one at a follower."""
-    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
-    choose = random.Random(seed)
+    choose = seeded_random()
     with Cluster(plain=True) as cluster, RedisReference(scratch) as redis:
         nodes = [cluster.wait_for_leader(), cluster.followers()[0]]
         addresses = ["127.0.0.1:%d" % node.plain_port for node in nodes]
         for number in range(10):
             for difference in all_differences(choose, addresses, redis.address):
-                raise AssertionError("KVD_TEST_SEED=%d, round %d: %r\nkvd   %r\nredis %r" % (seed, number, *difference))
+                raise AssertionError("round %d: %r\nkvd   %r\nredis %r" % (number, *difference))
 
 
 def test_keys_have_a_limit():

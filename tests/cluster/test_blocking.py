@@ -1,6 +1,5 @@
 """Blocking commands over real connections: the replies of redis-server, clients that go, and a leader that dies."""
 
-import random
 import shutil
 import socket
 import subprocess
@@ -14,6 +13,7 @@ from kvd_cluster import STEADY, Cluster, test_directory_root as directory_root
 from random_pops import any_pop
 from redis_reference import RedisReference
 from resp import Connection
+from seeds import seeded_random
 from two_servers import TwoServers, with_scores_as_numbers
 
 
@@ -40,9 +40,7 @@ def steady():
 
 @pytest.mark.parametrize("protocol", [2, 3])
 def test_replies_are_those_of_redis(steady, protocol):
-    seed = random.SystemRandom().randrange(1 << 32)
-    print("seed", seed)
-    choose = random.Random(seed)
+    choose = seeded_random()
     directory = tempfile.mkdtemp(prefix="kvd-test-", dir=directory_root())
     with RedisReference(directory) as redis, TwoServers(plain(steady.nodes[protocol - 1]), redis.address, protocol) as both:
         both.do(("SET", "string", 1))

@@ -2,7 +2,6 @@
 certificate does not get in, and whoever tries does no harm."""
 
 import os
-import random
 import shutil
 import signal
 import socket
@@ -18,6 +17,7 @@ from changes import (Load, change, change_on_the_spot, change_one_by_one, expect
 from growing import Growing
 from kvcli import kvcli
 from kvd_cluster import EXIT_REFUSED, STEADY, Cluster, kvd_binary, wait_until
+from seeds import seeded_random
 from test_bus import MIB, dial, is_closed, send_all
 from test_failover import report
 from test_snapshot import SHORT_LOG, leave_behind
@@ -109,11 +109,9 @@ def test_a_cluster_goes_over_to_tls_and_changes_its_certificates_and_clients_not
 
 def test_rounds_that_follow_each_other_at_once_harm_nobody(scratch, capsys):
     """Each change comes while members still renew their connections for those before it, in any order of the nodes."""
-    seed = random.randrange(1 << 32)
-    source = random.Random(seed)
+    source = seeded_random()
     authority = Authority(scratch)
     certificates = [settings_of(authority, "member-%d" % number) for number in range(3)]
-    report(capsys, "seed %d" % seed)
     with Cluster(settings=STEADY, plain=True) as cluster, Load(cluster) as load:
         for mode in ("optional", "yes"):
             for node in cluster.nodes:

@@ -11,7 +11,8 @@ import pytest
 from random_collections import ALL_KEYS, Commands
 from random_pops import any_pop
 from random_sort_and_geo import Places, sort_command, things_to_sort
-from two_servers import DRAWS, Typed, ask_in_any_way, leaves, pairs_of_servers, seeded_random
+from seeds import seeded_random
+from two_servers import DRAWS, Typed, ask_in_any_way, leaves, pairs_of_servers
 
 LONG = int(os.environ.get("KVD_TEST_LONG", 0))
 TYPES = ["hash", "list", "set", "zset"]

@@ -12,7 +12,8 @@ import pytest
 
 from kvd_cluster import wait_until
 from random_collections import KEYS, Commands, spoiled
-from two_servers import DRAWS, TwoServers, ask_in_any_way, leaves, outline, pairs_of_servers, seeded_random
+from seeds import seeded_random
+from two_servers import DRAWS, TwoServers, ask_in_any_way, leaves, outline, pairs_of_servers
 
 LONG = int(os.environ.get("KVD_TEST_LONG", 0))
 NEWER = os.environ.get("KVD_TEST_NEWER_REDIS")

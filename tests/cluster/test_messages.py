@@ -1,11 +1,11 @@
 """Publish and subscribe with real sockets: order under load, large messages, subscribers that do not read, nodes that stop."""
 
-import os
 import threading
 
 import pytest
 
-from kvd_cluster import PATIENCE, STEADY, Cluster, chosen_binary, runs_under_sanitizer, wait_until
+import earlier
+from kvd_cluster import PATIENCE, STEADY, Cluster, runs_under_sanitizer, wait_until
 from resp import Connection, encode_command
 
 SECONDS = 60 * PATIENCE
@@ -119,9 +119,7 @@ def test_a_client_that_ends_its_side_gets_the_confirmation(shared_cluster):
 
 
 def test_an_older_member_is_left_out_until_it_is_upgraded():
-    older = os.path.join(os.path.dirname(chosen_binary()), "kvd-older")
-    if not os.path.exists(older):
-        pytest.skip("make build/kvd-older")
+    older = earlier.released(earlier.SECOND_RELEASE)
     with Cluster(settings=STEADY, configure=lambda cluster: setattr(cluster.nodes[2], "binary", older)) as cluster:
         first, second, last = cluster.nodes
         with subscribe(first, "c") as subscriber:

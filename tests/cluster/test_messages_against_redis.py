@@ -1,13 +1,12 @@
 """Publish and subscribe: kvd's clients, spread over three nodes, get the bytes that those of one redis-server get."""
 
-import os
-import random
 
 import pytest
 
 from kvd_cluster import PATIENCE, STEADY, Cluster, wait_until
 from redis_reference import RedisReference
 from resp import Connection
+from seeds import seeded_random
 from two_servers import TypedConnection, in_any_order, leaves
 
 CHANNELS = ["a", "b", "ab", "", b"\x00\r\n\xff", "*"]
@@ -76,9 +75,7 @@ def without_order(replies):
 
 @pytest.mark.parametrize("protocol", [2, 3])
 def test_random_requests(cluster, redis, protocol):
-    seed = int(os.environ.get("KVD_TEST_SEED", random.randrange(1 << 30)))
-    print("KVD_TEST_SEED=%d" % seed)
-    draw = random.Random(seed)
+    draw = seeded_random()
     subscribers, publishers = ([(Pushed(plain(node), 30 * PATIENCE), Pushed(redis.address)) for node in cluster.nodes] for _ in "sp")
     for connection in sum(subscribers + publishers, ()):
         connection.command("HELLO", protocol)

@@ -1,7 +1,6 @@
 """Random commands cause the same keyspace notifications in kvd and in redis-server, in the same order, at every node."""
 
 import os
-import random
 import shutil
 import tempfile
 
@@ -14,6 +13,7 @@ from random_commands import any_command, model
 from random_sort_and_geo import Places, sort_command, things_to_sort
 from redis_reference import RedisReference
 from resp import Connection
+from seeds import seeded_random
 from two_servers import CALL, short
 
 LONG = max(1, int(os.environ.get("KVD_TEST_LONG", 0)))
@@ -104,12 +104,10 @@ def restores(both):
 
 @pytest.fixture(scope="module")
 def both():
-    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
-    print("KVD_TEST_SEED=%d" % seed)
     directory = tempfile.mkdtemp(prefix="kvd-test-", dir=directory_root())
     with Cluster(settings=STEADY, plain=True) as cluster, RedisReference(directory) as redis:
         cluster.wait_until_all_follow()
-        servers = Both(cluster, redis, random.Random(seed))
+        servers = Both(cluster, redis, seeded_random())
         yield servers
         servers.close()
         cluster.wait_until_equal()

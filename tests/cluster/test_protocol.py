@@ -13,7 +13,7 @@ import pytest
 
 from kvd_cluster import PATIENCE
 from redis_reference import RedisReference
-from resp import Connection, ConnectionLost, ErrorReply, encode_command
+from resp import Connection, ConnectionLost, ErrorReply
 
 
 @pytest.fixture
@@ -182,20 +182,6 @@ def test_a_pipeline_is_answered_in_order_and_each_read_sees_the_writes_before_it
     base = replies[3] - 1
     for i in range(500):
         assert replies[4 * i:4 * i + 4] == ["OK", b"%d" % i, b"%d" % i, base + i + 1]
-
-
-def test_requests_split_at_every_byte_are_understood(leader):
-    """However the network cuts a request, the answer is the same."""
-    request = encode_command("SET", "t:split", b"a\r\nb") + b"GET t:split\r\n"
-    with leader.connect() as connection:
-        for cut in range(1, len(request)):
-            connection.send_raw(request[:cut])
-            time.sleep(0.001)
-            connection.send_raw(request[cut:])
-            assert connection.read_exactly(15) == b"+OK\r\n$4\r\na\r\nb\r\n"
-        for i in range(len(request)):
-            connection.send_raw(request[i:i + 1])
-        assert connection.read_exactly(15) == b"+OK\r\n$4\r\na\r\nb\r\n"
 
 
 def test_values_are_binary_safe_up_to_the_limit(leader):

@@ -1,22 +1,20 @@
 """Users with random rules may do the same in kvd and in redis-server, command by command, and are told in the same words."""
 
-import os
-import random
 
 from kvd_cluster import Cluster
 from random_rules import differences, text
 from redis_reference import RedisReference
 from resp import Connection
+from seeds import seeded_random
 
 
 def test_random_users_have_the_rights_of_redis(scratch):
-    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
-    choose = random.Random(seed)
+    choose = seeded_random()
     with Cluster(1) as cluster, RedisReference(scratch) as redis, \
             Connection(cluster.nodes[0].address, 30) as ours, Connection(redis.address, 30) as theirs:
         for number in range(300):
             for what, mine, reference in differences(choose, ours, theirs):
-                raise AssertionError("KVD_TEST_SEED=%d, user %d: %r\nkvd   %r\nredis %r" % (seed, number, what, mine, reference))
+                raise AssertionError("user %d: %r\nkvd   %r\nredis %r" % (number, what, mine, reference))
 
 
 def test_rules_may_name_all_commands_of_redis(scratch):

@@ -3,7 +3,6 @@ backups. What is said of them is what redis-server says."""
 
 import hashlib
 import os
-import random
 import re
 
 import pytest
@@ -12,6 +11,7 @@ from growing import Growing
 from kvd_cluster import STEADY, Cluster, free_ports, release_ports, wait_until
 from redis_reference import RedisReference
 from resp import Connection, ErrorReply
+from seeds import seeded_random
 from test_backup import Restored, backup
 from test_snapshot import SHORT_LOG, fill
 
@@ -136,8 +136,7 @@ def comparable(request, reply):
 
 def test_what_is_said_of_functions_is_what_redis_says(scratch):
     """To the letter, errors too. Libraries move between the two by FUNCTION DUMP."""
-    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
-    choose = random.Random(seed)
+    choose = seeded_random()
     port, = free_ports(1)
     with Cluster(1, {"plain-listen": "127.0.0.1:%d" % port}), RedisReference(scratch) as redis, \
             Connection("127.0.0.1:%d" % port, 30) as ours, Connection(redis.address, 30) as theirs:
@@ -149,7 +148,7 @@ def test_what_is_said_of_functions_is_what_redis_says(scratch):
                 dumps = [*dumps[-4:], mine, reference]
                 continue
             assert comparable(request, mine) == comparable(request, reference), \
-                "KVD_TEST_SEED=%d, request %d: %r\nkvd   %r\nredis %r" % (seed, number, request, mine, reference)
+                "request %d: %r\nkvd   %r\nredis %r" % (number, request, mine, reference)
     release_ports([port])
 
 

@@ -1,13 +1,15 @@
 """Members are upgraded one after the other while clients write: two versions in one cluster, and what is said to a node
 that is too old.
 
-kvd-older and kvd-newer are this tree's server, but for what it says and takes it knows (Makefile). Released servers are
-built from the repository's history; without history those tests are skipped."""
+Released servers are built from the repository's history; without history these tests are skipped. kvd-newer is this tree's
+server, which pretends to be the next release (Makefile)."""
 
 import json
 import os
 import re
 import shutil
+import socket
+import threading
 import time
 
 import pytest
@@ -21,7 +23,7 @@ from test_failover import report, wait_until_caught_up
 from test_snapshot import SHORT_LOG, leave_behind
 from workload import WriterLoad, Workload, describe_times
 
-OLDER_RULES = 1  # of kvd-older
+OLDER_RULES = 3  # of the first release
 UNASKED_RULES = 6  # up to these they rise with any write; later ones when they are needed
 LONG_KEY = "k" * 511
 
@@ -110,6 +112,19 @@ def test_finalize_needs_a_leader():
         assert refused.returncode == 3 and "knows no leader" in refused.stderr, refused
 
 
+@pytest.mark.without_tls
+def test_finalize_without_a_reply_has_changed_nothing():
+    def hang_up_at_the_status(listener):
+        with listener.accept()[0] as connection:
+            while (request := connection.recv(4096)) and b"STATUS" not in request:
+                connection.sendall(b"-ERR unknown command\r\n" * request.count(b"*"))
+
+    with socket.create_server(("127.0.0.1", 0)) as listener:
+        threading.Thread(target=hang_up_at_the_status, args=(listener,), daemon=True).start()
+        refused = kvcli(["127.0.0.1:%d" % listener.getsockname()[1]], "finalize")
+    assert refused.returncode == 3 and "nothing has changed" in refused.stderr, refused
+
+
 def tell_gaps(capsys, what, load, moments):
     report(capsys, describe_times("%s: time without a successful write" % what, load.gaps_around(moments)))
     report(capsys, "%d keys acknowledged, %d of unknown outcome" % (load.acknowledged_count(), load.unknown_count()))
@@ -117,10 +132,10 @@ def tell_gaps(capsys, what, load, moments):
 
 @pytest.mark.seconds(200)
 def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
-    """From the version before to this one, and on to the next. While they are mixed members change, and the older ones
+    """From the first release to this version, and on to the next. While they are mixed members change, and the older ones
     can read what the newer ones write; one goes back, and up again. The next version's rules wait for the command that
     they bring, which kvd-newer takes SWAPDB for. Then there is no way back."""
-    older, newer = pretender("kvd-older"), pretender("kvd-newer")
+    older, newer = earlier.released(earlier.FIRST_RELEASE), pretender("kvd-newer")
     with Growing(4, 3, {"checkpoint-idle": "200ms"}) as cluster:
         with start_rolling(cluster, older) as load:
             load.wait_for_success(0, wait_until)
@@ -128,7 +143,6 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
             guest = cluster.node(4)
 
             def change_members(upgraded):
-                """A book that remembers who was removed would stop those that do not know such books."""
                 if not guest.process:
                     cluster.tell("TRANSFER", upgraded.id)
                     cluster.join(guest, upgraded)
@@ -142,7 +156,8 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
 
             moments = roll(cluster, load, kvd_binary(), change_members)
             this_rules = cluster.node(1).status()["rules_known"]
-            assert this_rules > OLDER_RULES
+            wait_for_rules(cluster, UNASKED_RULES)
+            assert kvcli(cluster.running, "finalize").returncode == 0
             wait_for_rules(cluster, this_rules)
 
             def expect_refused(upgraded):
@@ -178,7 +193,7 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
 def test_scans_expiries_and_snapshots_go_over_an_upgrade():
     """An upgraded member gets the map from an older one, and then an older one from it. A SCAN begun before goes on, page
     by page, on members of both versions. Commands that the older ones do not know are refused until they do."""
-    older = pretender("kvd-older")
+    older = earlier.released(earlier.FIRST_RELEASE)
     with Growing(3, 3, SHORT_LOG) as cluster:
         for node in cluster.nodes:
             node.binary = older
@@ -213,7 +228,7 @@ def test_scans_expiries_and_snapshots_go_over_an_upgrade():
         for node in (second, leader):
             restart_with(cluster, node, kvd_binary())
         assert cluster.leader().command("COPY", "moment", "copy") == 1  # its entry brings new rules
-        wait_for_rules(cluster, first.status()["rules_known"])
+        wait_for_rules(cluster, UNASKED_RULES)
         with cluster.leader().connect() as client:
             assert client.pipeline([("SELECT", 1), ("SET", "moment", "v"), ("MOVE", "moment", 0)]) == ["OK", "OK", 0]
         while cursor != b"0":

@@ -6,7 +6,6 @@ in the key "found" (kvd has a sine of its own, the same on all machines).
 """
 
 import itertools
-import os
 import random
 import re
 import shutil
@@ -222,12 +221,6 @@ def pairs_of_servers(kind: type[TwoServers] = TwoServers, program: str = "redis-
         yield lambda protocol=2, node=0: kind("127.0.0.1:%d" % nodes[node].plain_port, redis.address, protocol)
         cluster.wait_until_equal()
     shutil.rmtree(directory)
-
-
-def seeded_random() -> random.Random:
-    seed = int(os.environ.get("KVD_TEST_SEED", 0)) or random.SystemRandom().randrange(1, 1 << 32)
-    print("KVD_TEST_SEED=%d" % seed)
-    return random.Random(seed)
 
 
 def ask_in_any_way(choose: random.Random, both: TwoServers, requests: list[Request]) -> None:

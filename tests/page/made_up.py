@@ -107,7 +107,7 @@ def trouble(now: int) -> Status:
     status["nodes"][0].update(low_space=True, disk_free_bytes=GIB // 3)
     complain(status, "critical", "low-space", 1,
              "Node 1 is low on space, and leads: commands that make the data grow are refused.",
-             "Remove keys, or make room on the disk of node 1.")
+             "Remove keys, or free space on the disk of node 1.")
     status["nodes"][3].update(differs=True)
     complain(status, "critical", "data-differs", 4, "Node 4 holds other data than the others.",
              "Replace node 4: kvcli replace 4 NEW-ID HOST:PORT.")

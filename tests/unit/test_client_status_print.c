@@ -74,14 +74,14 @@ static void what_to_do_stands_below_and_in_json(void **state)
                "digests not compared\n"
                "node 1 is damaged. Found: log entry 7 is damaged. Replace node 1: kvcli replace 1 "
                "NEW-ID HOST:PORT.\n"
-               "node 1 is low on space. Remove keys, or make room on the disk of node 1.\n"));
+               "node 1 is low on space. Remove keys, or free space on the disk of node 1.\n"));
     byte_buffer_consume(&text, byte_buffer_size(&text));
     status_print_json(&text, status);
     const char *json = text_c_string(&text);
     assert_non_null(strstr(json,
                            "\"advice\":[\"node 1 is damaged. Found: log entry 7 is damaged. Replace node 1: "
                            "kvcli replace 1 NEW-ID HOST:PORT.\",\"node 1 is low on space. Remove keys, or "
-                           "make room on the disk of node 1.\"],\"leader_id\":2"));
+                           "free space on the disk of node 1.\"],\"leader_id\":2"));
     assert_non_null(
         strstr(json, "\"damage\":\"log entry 7 is damaged\",\"low_space\":true,\"differs\":false}"));
     assert_non_null(strstr(json, "\"damage\":null,\"low_space\":false,\"differs\":false}"));

@@ -242,7 +242,7 @@ static void damage_comes_before_what_is_less_urgent(void **state)
     expect_problem(judgement, 1, "data-differs", 2, "Replace node 2: kvcli replace 2 NEW-ID HOST:PORT.");
     expect_problem(judgement, 2, "lost-writes", 3, "Replace node 3: kvcli replace 3 NEW-ID HOST:PORT.");
     expect_problem(judgement, 3, "clock-skew", 1, "Set the clock of node 1.");
-    expect_problem(judgement, 4, "low-space", 2, "Remove keys, or make room on the disk of node 2.");
+    expect_problem(judgement, 4, "low-space", 2, "Remove keys, or free space on the disk of node 2.");
     expect_problem(judgement, 5, "old-secret-accepted", 1, "");
     expect_problem(judgement, 6, "bus-unprotected", 1, "");
     assert_int_equal(judgement->problems_count, 7);
