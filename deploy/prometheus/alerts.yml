@@ -54,8 +54,8 @@ groups:
         for: 30s
         labels: {severity: critical}
         annotations:
-          summary: "{{ $labels.instance }} of {{ $labels.job }} has no room left on its disk"
-          description: Make room, or remove keys. Writes that make the data grow are refused while the leader or a majority has no room.
+          summary: "{{ $labels.instance }} of {{ $labels.job }} has no space left on its disk"
+          description: Free some space, or remove keys. Writes that make the data grow are refused while the leader or a majority has no space.
 
       - alert: KvdDiskNearlyFull
         # Of what is free or kvd's own, less than 15 % is free; or less than 1 GiB.
@@ -64,7 +64,7 @@ groups:
         labels: {severity: warning}
         annotations:
           summary: "{{ $labels.instance }} of {{ $labels.job }} has only {{ $value | humanize1024 }}B left on its disk"
-          description: Make room, or remove keys, before writes are refused.
+          description: Free some space, or remove keys, before writes are refused.
 
       - alert: KvdDataNearLimit
         expr: kvd_data_bytes > 0.8 * kvd_data_limit_bytes

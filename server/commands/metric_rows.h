@@ -38,9 +38,9 @@ METRIC_SERIES(GAUGE, metric_series_clock_skew, "member_clock_skew_seconds",
 METRIC_ROW(COMMIT_INDEX, GAUGE, PLAIN, node->commit_index, "commit_index",
            "The last log entry that a majority has, as far as this node knows")
 METRIC_ROW(APPLIED_INDEX, GAUGE, PLAIN, node->applied_index, "applied_index",
-           "The last log entry whose commands this node has carried out")
+           "The last log entry whose commands this node has executed")
 METRIC_ROW(ENTRIES_APPLIED, COUNTER, PLAIN, node->entries_applied_total, "entries_applied_total",
-           "Log entries whose commands this node has carried out")
+           "Log entries whose commands this node has executed")
 METRIC_SERIES(HISTOGRAM, metric_series_commit_times, "commit_duration_seconds",
               "Time until a majority has an entry on disk; the leader measures one entry at a time")
 METRIC_ROW(CLOCK_SKEW, GAUGE, MILLISECONDS, node->clock_skew_ms, "clock_skew_seconds",
@@ -66,9 +66,8 @@ METRIC_ROW(SENT, COUNTER, PLAIN, COUNTED(output_bytes_total), "sent_bytes_total"
            "Bytes that went to clients")
 METRIC_ROW(REQUESTS, COUNTER, PLAIN, COUNTED(commands_total), "requests_total",
            "Requests that came from clients, of any kind")
-METRIC_ROW(READS, COUNTER, PLAIN, node->reads_total, "reads_total", "Reads of clients that were carried out")
-METRIC_ROW(WRITES, COUNTER, PLAIN, node->writes_total, "writes_total",
-           "Writes of clients that were carried out")
+METRIC_ROW(READS, COUNTER, PLAIN, node->reads_total, "reads_total", "Reads of clients that were executed")
+METRIC_ROW(WRITES, COUNTER, PLAIN, node->writes_total, "writes_total", "Writes of clients that were executed")
 METRIC_SERIES(HISTOGRAM, metric_series_read_times, "read_duration_seconds",
               "Time from the arrival of a read to its reply")
 METRIC_SERIES(HISTOGRAM, metric_series_write_times, "write_duration_seconds",

@@ -231,7 +231,7 @@ static void judge_data(struct judgement *judgement, const struct node_view *view
         advise(complain(judgement, member->is_leader, "low-space", id, "Node %" PRIu64 " is low on space%s.",
                         id,
                         member->is_leader ? ", and leads: commands that make the data grow are refused" : ""),
-               "Remove keys, or make room on the disk of node %" PRIu64 ".", id);
+               "Remove keys, or free space on the disk of node %" PRIu64 ".", id);
     }
 }
 
