@@ -9,6 +9,7 @@
 #include "data_directory.h"
 #include "forced_cluster.h"
 #include "startup.h"
+#include "storage_error.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -25,10 +26,14 @@ struct forcing {
     struct map *map;
 };
 
+/* The usual advice about damage needs a majority, which is gone. */
 static int fail(const char *where, const char *text, enum storage_status status)
 {
-    (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%s. Nothing was changed.\n", where,
-                  where[0] == '\0' ? "" : ": ", text);
+    const char *advice = strstr(text, ". " STORAGE_DAMAGED_ADVICE);
+    const size_t size = advice != NULL ? (size_t)(advice - text) : strlen(text);
+    (void)fprintf(stderr, "kvd: force-new-cluster: %s%s%.*s. %sNothing was changed.\n", where,
+                  where[0] == '\0' ? "" : ": ", (int)size, text,
+                  status == STORAGE_CORRUPT ? "Use another surviving node, or restore a backup. " : "");
     return (int)replica_exit_at_start(status);
 }
 
@@ -106,6 +111,8 @@ static enum storage_status open_all(struct config *config, struct forcing *forci
     }
     if (status == STORAGE_OK && is_known && found->identity.formation == LOG_FORMATION_FORMED) {
         status = open_map(config, forcing, error);
+    } else if (status == STORAGE_OK && !is_known && data_directory_has_map(forcing->directory)) {
+        status = storage_fail(error, STORAGE_CORRUPT, "it has data, but its log is empty");
     } else if (status == STORAGE_OK) {
         status = refuse_unused_log(config, forcing, error);
     }

@@ -162,6 +162,11 @@ static enum storage_status log_store_open_tables(struct log_store *store, struct
             status = storage_fail(error, STORAGE_CORRUPT,
                                   "%s: a log without its format record. " STORAGE_DAMAGED_ADVICE,
                                   store->directory);
+        } else if (result == 0 && log_store_has_journal_files(store)) { /* they are made after the tables */
+            status = storage_fail(
+                error, STORAGE_CORRUPT,
+                "%s: data.mdb is empty or was lost, but the log has journal files. " STORAGE_DAMAGED_ADVICE,
+                store->directory);
         } else if (result == 0) {
             result = log_store_create_state(store, transaction);
         }

@@ -140,6 +140,7 @@ enum storage_status log_store_write_merged(struct log_store *store, const struct
 
 /* ---- log_store_journal.c ---- */
 
+bool log_store_has_journal_files(const struct log_store *store);
 /* The last step of opening. Moves what is left in a journal to the tables, and begins a new one. */
 enum storage_status log_store_open_journal(struct log_store *store, const struct log_store_options *options,
                                            struct storage_error *error) STORAGE_MUST_CHECK;

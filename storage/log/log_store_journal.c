@@ -286,17 +286,43 @@ static bool is_needed(const struct log_store *store, const struct log_journal_ma
            (number == next->files[0] || number == next->files[1] || kept_files_has(&store->kept, number));
 }
 
+/* The path of the next file of a journal, which the caller frees. NULL: there is none. */
+static char *find_next_file(const struct log_store *store, DIR *listing, uint32_t *number)
+{
+    const struct dirent *file = NULL;
+    while (listing != NULL && (file = readdir(listing)) != NULL) {
+        const char *digits = strncmp(file->d_name, "journal-", 8) == 0 ? file->d_name + 8 : "0";
+        *number = (uint32_t)strtoul(digits, NULL, 10);
+        char *path = journal_file_path(store->directory, *number);
+        if (strcmp(strrchr(path, '/') + 1, file->d_name) == 0) {
+            return path;
+        }
+        free(path);
+    }
+    return NULL;
+}
+
+bool log_store_has_journal_files(const struct log_store *store)
+{
+    DIR *listing = opendir(store->directory);
+    uint32_t number = 0;
+    char *path = find_next_file(store, listing, &number);
+    const bool has_one = path != NULL;
+    free(path);
+    if (listing != NULL) {
+        closedir(listing);
+    }
+    return has_one;
+}
+
 /* Those of journals that are in the tables by now, and whatever a killed kvd did not remove. */
 static void remove_unused_files(const struct log_store *store, const struct log_journal_mark *next)
 {
     DIR *listing = opendir(store->directory);
-    const struct dirent *file = NULL;
-    while (listing != NULL && (file = readdir(listing)) != NULL) {
-        const char *digits = strncmp(file->d_name, "journal-", 8) == 0 ? file->d_name + 8 : "0";
-        const uint32_t number = (uint32_t)strtoul(digits, NULL, 10);
-        char *path = journal_file_path(store->directory, number);
-        const bool is_of_journal = strcmp(strrchr(path, '/') + 1, file->d_name) == 0;
-        if (is_of_journal && !is_needed(store, next, number)) {
+    uint32_t number = 0;
+    char *path = NULL;
+    while ((path = find_next_file(store, listing, &number)) != NULL) {
+        if (!is_needed(store, next, number)) {
             (void)unlink(path); /* if it fails, the next start tries again */
         }
         free(path);

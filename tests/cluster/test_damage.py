@@ -4,6 +4,7 @@ on, and what is altered is not served."""
 import collections
 import mmap
 import os
+import pathlib
 import re
 import shutil
 import struct
@@ -200,6 +201,45 @@ def test_force_new_cluster_takes_an_unused_log_beside_data_for_damage():
         shutil.copytree(os.path.join(new.directory, "log"), os.path.join(victim.directory, "log"))
         result = force_new_cluster(victim.directory)
         assert result.returncode == EXIT_CORRUPT and "the map has applied entry" in result.stderr, result
+
+
+def journals_of(node):
+    return {path.name: path.read_bytes() for path in pathlib.Path(node.directory, "log").glob("journal*")}
+
+
+@pytest.mark.parametrize("lose", [lambda path: os.truncate(path, 0), os.remove], ids=["emptied", "removed"])
+def test_a_log_that_has_lost_its_tables_keeps_its_journals(lose):
+    """Before a checkpoint they hold the node's only copy of each write. They count again when the file is put back."""
+    with Cluster(3, STEADY) as cluster:
+        victim = cluster.wait_for_leader()
+        assert victim.command("SET", "k", "v") == "OK"
+        for node in cluster.nodes:
+            node.kill9()
+        tables = pathlib.Path(victim.directory, "log", "data.mdb")
+        journals, content = journals_of(victim), tables.read_bytes()
+        assert journals
+        lose(tables)
+        result = force_new_cluster(victim.directory)
+        assert journals_of(victim) == journals
+        assert result.returncode != 0 and "nothing was ever written" not in result.stderr and "kvcli replace" not in result.stderr
+        victim.start()
+        assert victim.wait_exit() == EXIT_CORRUPT and journals_of(victim) == journals
+        tables.write_bytes(content)
+        victim.start()
+        next(node for node in cluster.nodes if node is not victim).start()
+        assert cluster.wait_for_leader().command("GET", "k") == b"v"
+
+
+def test_force_new_cluster_takes_a_lost_log_for_damage_also_before_a_checkpoint():
+    with Cluster(3, STEADY) as cluster:
+        victim = cluster.wait_for_leader()
+        assert victim.command("SET", "k", "v") == "OK"
+        victim.kill9()
+        shutil.rmtree(os.path.join(victim.directory, "log"))
+        victim.start()  # it is refused, and leaves an empty log
+        assert victim.wait_exit() != 0
+        result = force_new_cluster(victim.directory)
+        assert result.returncode == EXIT_CORRUPT and "another surviving node" in result.stderr, result
 
 
 def copy_slowly(source, target, random, pause):

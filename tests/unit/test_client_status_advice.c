@@ -83,8 +83,7 @@ static void each_problem_has_a_line(void **state)
     expect_advice(
         status,
         "node 1 is low on space, and leads: commands that make the data grow are refused. Remove keys, or "
-        "make "
-        "room on the disk of node 1.\n"
+        "free space on the disk of node 1.\n"
         "node 2 holds other data than the others. Replace node 2: kvcli replace 2 NEW-ID HOST:PORT.\n"
         "node 3 is damaged. Found: log entry 7: wrong checksum. Replace node 3: kvcli replace 3 NEW-ID "
         "HOST:PORT.\n"
