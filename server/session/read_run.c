@@ -46,7 +46,8 @@ static void set_time(const struct replica *replica, struct reader reader, struct
 }
 
 /* By our clock a key has expired, but log time has not come so far. So the read takes a place in the log,
- * behind what removes such keys. The entry's time stamp decides. If it cannot go there now, it is queued again. */
+ * behind what removes such keys. The entry's time stamp decides. If it cannot go there now, it is
+ * queued again. */
 static void ride_after_expiry(struct replica *replica, struct replica_client *client, uint64_t number,
                               const struct command_context *context)
 {

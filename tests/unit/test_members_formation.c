@@ -277,9 +277,7 @@ static void test_a_new_cluster_does_not_begin_with_a_map_that_is_there(void **st
     cluster_run(cluster, 1000);
     assert_true(map_durable_index(replica_map(node->replica)) > 0);
     cluster_crash(node);
-    char *log = temp_directory_join(node->directory, "log/data.mdb");
-    assert_int_equal(unlink(log), 0);
-    free(log);
+    temp_directory_remove(temp_directory_join(node->directory, "log"));
     assert_true(cluster_start_node(node));
     cluster_run(cluster, 1000);
     assert_true(node->stopped);
