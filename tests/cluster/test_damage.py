@@ -8,7 +8,6 @@ import pathlib
 import re
 import shutil
 import struct
-import subprocess
 import threading
 from random import Random
 
@@ -16,7 +15,7 @@ import pytest
 
 from growing import Growing
 from kvcli import SERVER_ERROR, kvcli
-from kvd_cluster import EXIT_CORRUPT, PATIENCE, STEADY, Cluster, kvd_binary, rounds, runs_under_sanitizer, wait_until
+from kvd_cluster import EXIT_CORRUPT, STEADY, Cluster, rounds, run_kvd, runs_under_sanitizer, wait_until
 from resp import ConnectionLost, ErrorReply
 
 SETTINGS = {
@@ -184,8 +183,7 @@ def test_a_file_that_was_cut_short_is_damage(running):
 
 
 def force_new_cluster(directory):
-    return subprocess.run([kvd_binary(), "force-new-cluster", "--data", directory], stdin=subprocess.DEVNULL, capture_output=True,
-                          text=True, timeout=60 * PATIENCE)
+    return run_kvd("force-new-cluster", "--data", directory)
 
 
 def test_force_new_cluster_takes_an_unused_log_beside_data_for_damage():

@@ -472,7 +472,8 @@ def test_a_node_that_may_take_little_memory_says_so(scratch):
         pytest.skip("sanitizers need more address space")
     for mib, is_little in ((240, True), (2000, False)):
         result = subprocess.run(["bash", "-c", 'ulimit -v %d; exec "$@"' % (mib * 1024), "bash", kvd_binary(), "--check-config"],
-                                cwd=scratch, stdin=subprocess.DEVNULL, capture_output=True, text=True, timeout=40)
+                                cwd=scratch, env=server_environment(scratch), stdin=subprocess.DEVNULL, capture_output=True,
+                                text=True, timeout=40)
         assert result.returncode == 0
         assert ("kvd: warning: little-memory: this node may take 240 MiB" in result.stderr + result.stdout) == is_little
 

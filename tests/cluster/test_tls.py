@@ -17,7 +17,8 @@ import pytest
 
 from certificates import Authority
 from kvcli import USAGE, kvcli
-from kvd_cluster import PATIENCE, REPOSITORY, STEADY, Cluster, chosen_binary, free_ports, runs_under_sanitizer, wait_until
+from kvd_cluster import (PATIENCE, REPOSITORY, STEADY, Cluster, chosen_binary, free_ports, runs_under_sanitizer, server_environment,
+                         wait_until)
 from resp import Connection, ConnectionLost, ErrorReply, encode_command, make_tls, open_socket
 from workload import Workload
 
@@ -389,7 +390,7 @@ def test_kvcli_says_what_is_wrong_with_a_file(authority):
 
 def check_config(*arguments):
     return subprocess.run([chosen_binary(), "--check-config", *arguments], stdin=subprocess.DEVNULL, capture_output=True,
-                          text=True, timeout=60, cwd=REPOSITORY)
+                          text=True, timeout=60, cwd=REPOSITORY, env=server_environment(os.path.join(REPOSITORY, "build", "sanitizer")))
 
 
 def test_check_config_says_what_is_wrong_with_a_certificate(authority):
