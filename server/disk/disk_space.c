@@ -55,7 +55,7 @@ static const char LOG_ERROR[] =
     "disk as fast as it comes: a disk that hangs, perhaps. It goes on when there is room";
 static const char DISK_ERROR[] =
     "OOM command not allowed: too few nodes have room left on their disks (RAFT STATUS "
-    "shows low_space). Remove keys, or free space on the disks";
+    "shows low_space). Remove keys, or make room on the disks";
 
 /* ---- what is known ------------------------------------------------------------------------------- */
 
