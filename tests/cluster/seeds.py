@@ -1,6 +1,6 @@
 """seeds.py: where random tests get their seed.
 
-It is always the same, so that a run fails only because of a change. KVD_TEST_SEED names another, or is `new`.
+It is the same in every run. KVD_TEST_SEED names another, or is `new`.
 """
 
 import os

@@ -72,6 +72,13 @@ void cluster_start_joining(struct cluster *cluster, uint64_t id, uint64_t asks)
     assert_true(cluster_start_node(cluster_node(cluster, id)));
 }
 
+bool cluster_knows_it_is_a_learner(struct cluster *cluster, void *context)
+{
+    const struct cluster_node *node = context;
+    (void)cluster;
+    return replica_raft(node->replica) != NULL && cluster_status(node).kind == RAFT_MEMBER_LEARNER;
+}
+
 void cluster_remove(struct cluster *cluster, const struct cluster_node *node)
 {
     char line[60];

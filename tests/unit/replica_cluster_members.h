@@ -15,6 +15,8 @@ void cluster_await_members(struct cluster *cluster, const char *members, const s
 void cluster_await_refused(struct cluster *cluster, struct cluster_node *node, const char *words);
 /* Starts a node that asks node `asks` to be added. */
 void cluster_start_joining(struct cluster *cluster, uint64_t id, uint64_t asks);
+/* For cluster_run_until(): the node's own log says so. */
+bool cluster_knows_it_is_a_learner(struct cluster *cluster, void *context);
 /* RAFT REMOVE, until the leader has begun it. */
 void cluster_remove(struct cluster *cluster, const struct cluster_node *node);
 /* SETs so many keys, each acknowledged: PREFIX:0 and on. */

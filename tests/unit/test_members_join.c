@@ -6,13 +6,6 @@
 
 #include <cmocka.h>
 
-static bool reads_that_it_is_a_learner(struct cluster *cluster, void *context)
-{
-    const struct cluster_node *node = context;
-    (void)cluster;
-    return replica_raft(node->replica) != NULL && cluster_status(node).kind == RAFT_MEMBER_LEARNER;
-}
-
 /* Node 4 joins. Only it and the leader have the entry that says so. */
 static void join_without_a_majority(struct cluster *cluster, const struct cluster_node *leader)
 {
@@ -20,7 +13,7 @@ static void join_without_a_majority(struct cluster *cluster, const struct cluste
         cluster_hold_disk(cluster_follower(cluster, i), DISK_QUEUE_LOG, true);
     }
     cluster_start_joining(cluster, 4, leader->id);
-    cluster_run_until(cluster, reads_that_it_is_a_learner, cluster_node(cluster, 4), 3000);
+    cluster_run_until(cluster, cluster_knows_it_is_a_learner, cluster_node(cluster, 4), 3000);
     assert_false(cluster_status(leader).membership_committed);
 }
 
@@ -36,7 +29,7 @@ static void an_announced_node_asks_again_when_its_joining_is_undone(void **state
     cluster_isolate(cluster, old->id % 3 + 1);
     cluster_isolate(cluster, (old->id + 1) % 3 + 1);
     cluster_start_joining(cluster, 4, old->id);
-    cluster_run_until(cluster, reads_that_it_is_a_learner, node, 3000);
+    cluster_run_until(cluster, cluster_knows_it_is_a_learner, node, 3000);
     cluster_run(cluster, 1200); /* it asks once more, and hears that it was added */
     assert_false(cluster_status(old).membership_committed);
     cluster_crash(old);

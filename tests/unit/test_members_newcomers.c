@@ -71,18 +71,6 @@ static void test_pitfall_8_nobody_is_told_of_a_removal_that_is_not_committed(voi
     cluster_destroy(cluster);
 }
 
-static bool is_named(struct cluster *cluster, void *context)
-{
-    struct cluster_node *node = context;
-    struct raft_status status;
-    (void)cluster;
-    if (replica_raft(node->replica) == NULL) {
-        return false;
-    }
-    raft_get_status(replica_raft(node->replica), &status);
-    return status.kind == RAFT_MEMBER_LEARNER;
-}
-
 /* Seed 2010: it was told that it is a member, and its own log says so, and nobody else's does. */
 static void test_one_whose_joining_was_undone_asks_again(void **state)
 {
@@ -98,7 +86,7 @@ static void test_one_whose_joining_was_undone_asks_again(void **state)
         }
     }
     start_joining(cluster, 4, old->id, old->id % 3 + 1);
-    cluster_run_until(cluster, is_named, node, 3000);
+    cluster_run_until(cluster, cluster_knows_it_is_a_learner, node, 3000);
     cluster_crash(old);
     cluster_heal(cluster);
     cluster_run(cluster, 3000);
@@ -123,7 +111,7 @@ static void test_one_whose_joining_was_lost_asks_again(void **state)
     cluster_run(cluster, 500);
     cluster_hold_disk(first, DISK_QUEUE_LOG, true);
     start_joining(cluster, 2, 1, 0);
-    cluster_run_until(cluster, is_named, node, 3000);
+    cluster_run_until(cluster, cluster_knows_it_is_a_learner, node, 3000);
     cluster_crash(first);
     cluster_hold_disk(first, DISK_QUEUE_LOG, false);
     assert_true(cluster_start_node(first));
@@ -560,7 +548,7 @@ static void test_a_round_of_a_former_time_as_leader_does_not_hold_up_a_learner(v
     char line[40];
     cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000 LEARNER", "+OK");
     start_joining(cluster, 4, old->id, 0);
-    cluster_run_until(cluster, is_named, node, 10000);
+    cluster_run_until(cluster, cluster_knows_it_is_a_learner, node, 10000);
     cluster_run(cluster, 1000);
     cluster_link(cluster, 4, old->id)->held = true; /* so that it is not promoted yet */
     cluster_tell_leader(cluster, "RAFT PROMOTE 4", "+OK");
