@@ -90,77 +90,70 @@ another-version:
 $(patsubst %.c,$(B)/objects/%.o,$(VERSIONED)): another-version
 endif
 
-# One library per folder; each sees only the folders that it may know (docs/internals/architecture.md).
-INCLUDE_raft := -Iraft
-INCLUDE_format := -Istorage/format
-INCLUDE_storage_lmdb := -Istorage/lmdb $(INCLUDE_format)
-INCLUDE_storage_log := -Istorage/log $(INCLUDE_storage_lmdb)
-INCLUDE_storage_map := -Istorage/map $(INCLUDE_storage_lmdb)
-INCLUDE_storage := -Istorage -Istorage/map $(INCLUDE_storage_log)
-INCLUDE_protocol := -Iserver/protocol
-INCLUDE_collections := -Iserver/collections $(INCLUDE_protocol) $(INCLUDE_format)
-INCLUDE_tls := -Iserver/tls $(INCLUDE_protocol)
-INCLUDE_view := -Iserver/view -Iserver/protocol
-INCLUDE_commands := -Iserver/commands -Iserver/commands/types -Iserver/collections $(INCLUDE_view) $(INCLUDE_storage)
-INCLUDE_scripts := -Iserver/scripts $(INCLUDE_commands)
-INCLUDE_rights := -Iserver/rights $(INCLUDE_commands)
-INCLUDE_messages := -Iserver/messages -Iserver/protocol $(INCLUDE_format) -Iraft
-INCLUDE_replica := -Iserver/replica $(INCLUDE_messages) $(INCLUDE_commands)
-INCLUDE_members := -Iserver/members $(INCLUDE_replica)
-INCLUDE_channels := -Iserver/channels $(INCLUDE_members)
-INCLUDE_disk := -Iserver/disk $(INCLUDE_channels)
-INCLUDE_entries := -Iserver/entries $(INCLUDE_disk)
-INCLUDE_session := -Iserver/session -Iserver/scripts -Iserver/rights $(INCLUDE_entries)
-INCLUDE_turn := -Iserver/turn $(INCLUDE_session)
-INCLUDE_http := -Iserver/http $(INCLUDE_members)
-INCLUDE_system := -Iserver/system $(INCLUDE_replica)
-INCLUDE_bus := -Iserver/bus -Iserver/tls $(INCLUDE_system)
-INCLUDE_clients := -Iserver/clients -Iserver/tls $(INCLUDE_system)
-INCLUDE_settings := -Iserver/settings $(INCLUDE_bus)
-INCLUDE_runtime := -Iserver/runtime -Iserver/settings -Iserver/http -Iserver/members -Iserver/clients $(INCLUDE_bus)
-INCLUDE_client := -Iclient $(INCLUDE_tls) $(INCLUDE_view) -Istorage/format
-INCLUDE_world := -Itests/world $(INCLUDE_replica)
-INCLUDE_sim := -Itests/sim -Itests/unit -Itests/world $(INCLUDE_turn) -Iclient
+# The folders, from the bottom up (docs/internals/architecture.md). Each is a library. Its files may include the headers of the
+# folders behind the comma, and what those may include. Any other include does not compile. % matches among the folders above.
+folder = $(eval SEES_$(1) := $(sort $(1) $(foreach other,$(filter $(2),$(FOLDERS)),$(SEES_$(other)))))$(eval FOLDERS += $(1))
+FOLDERS :=
+$(call folder,server/base,)
+$(call folder,raft,server/base)
+$(call folder,storage/format,server/base)
+$(call folder,storage/lmdb,storage/format)
+$(call folder,storage/log,storage/lmdb)
+$(call folder,storage/buffer,storage/format)
+$(call folder,storage/map,storage/lmdb storage/buffer)
+$(call folder,storage,storage/%)
+$(call folder,server/protocol,server/base)
+$(call folder,server/collections,server/protocol storage/format)
+$(call folder,server/rdb,server/collections)
+$(call folder,server/tls,server/protocol)
+$(call folder,server/view,server/protocol)
+$(call folder,server/commands,server/rdb server/view storage)
+$(call folder,server/commands/strings,server/commands)
+$(call folder,server/commands/types,server/commands)
+$(call folder,server/commands/keys,server/commands/types)
+$(call folder,server/commands/metrics,server/commands)
+$(call folder,server/commands/node,server/commands/types server/commands/metrics)
+$(call folder,server/commands/cost,server/commands/keys server/commands/transactions)
+$(call folder,server/commands/transactions,server/commands/cost)
+$(call folder,server/commands/table,server/commands/%)
+$(call folder,server/scripts/store,server/commands/table)
+$(call folder,server/scripts/lua,server/scripts/store)
+$(call folder,server/scripts,server/scripts/lua)
+$(call folder,server/rights,server/commands/table)
+$(call folder,server/messages,server/protocol storage/format raft)
+$(call folder,server/replica,server/messages server/commands/table)
+$(call folder,server/members,server/replica)
+$(call folder,server/channels,server/members)
+$(call folder,server/disk,server/channels)
+$(call folder,server/entries,server/disk)
+$(call folder,server/session/queue,server/entries server/rights)
+$(call folder,server/session/pubsub,server/session/queue)
+$(call folder,server/session/blocking,server/session/pubsub)
+$(call folder,server/session/sentinel,server/session/pubsub)
+$(call folder,server/session/auth,server/session/sentinel)
+$(call folder,server/session/scripts,server/session/auth server/scripts)
+$(call folder,server/session/request,server/session/%)
+$(call folder,server/turn,server/session/request)
+$(call folder,server/http,server/members)
+$(call folder,server/system,server/replica)
+$(call folder,server/bus,server/system server/tls)
+$(call folder,server/clients,server/system server/tls)
+$(call folder,server/settings,server/bus)
+$(call folder,server/runtime,server/settings server/clients server/http)
+$(call folder,client/cluster,server/tls server/view server/rdb)
+$(call folder,client/words,client/cluster)
+$(call folder,client/commands,client/words)
+$(call folder,client,client/%)
+$(call folder,tests/world,server/replica)
+$(call folder,tests/sim,tests/world server/turn client)
+$(call folder,tests/bench,server/protocol)
+$(foreach f,$(filter server/session/%,$(FOLDERS)),$(eval SEES_$(f) := $(SEES_server/session/request)))
+SEES_server/commands/cost += server/commands/transactions
 
-DIRECTORY_raft := raft
-DIRECTORY_format := storage/format
-DIRECTORY_storage_lmdb := storage/lmdb
-DIRECTORY_storage_log := storage/log
-DIRECTORY_storage_map := storage/map
-DIRECTORY_storage := storage
-DIRECTORY_protocol := server/protocol
-DIRECTORY_collections := server/collections
-DIRECTORY_tls := server/tls
-DIRECTORY_view := server/view
-DIRECTORY_commands := server/commands
-SUBFOLDER_commands := server/commands/types
-DIRECTORY_scripts := server/scripts
-DIRECTORY_rights := server/rights
-DIRECTORY_messages := server/messages
-DIRECTORY_replica := server/replica
-DIRECTORY_members := server/members
-DIRECTORY_channels := server/channels
-DIRECTORY_disk := server/disk
-DIRECTORY_entries := server/entries
-DIRECTORY_session := server/session
-DIRECTORY_turn := server/turn
-DIRECTORY_http := server/http
-DIRECTORY_system := server/system
-DIRECTORY_bus := server/bus
-DIRECTORY_clients := server/clients
-DIRECTORY_settings := server/settings
-DIRECTORY_runtime := server/runtime
-DIRECTORY_client := client
-DIRECTORY_world := tests/world
-DIRECTORY_sim := tests/sim
-
-STORAGE_LIBRARIES := storage storage_map storage_log storage_lmdb format
-# A whole node without sockets, threads and clocks.
-NODE_LIBRARIES := turn session entries disk channels members replica messages scripts rights commands collections view protocol $(STORAGE_LIBRARIES) raft
-RUNTIME_LIBRARIES := runtime settings clients bus system tls http
-LIBRARIES := $(NODE_LIBRARIES) $(RUNTIME_LIBRARIES) client world sim
-SERVER_LIBRARIES := $(foreach l,$(RUNTIME_LIBRARIES) $(NODE_LIBRARIES),$(B)/lib$(l).a)
-CLIENT_LIBRARIES := $(foreach l,client tls view protocol format,$(B)/lib$(l).a)
+libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
+# The command table and the commands know each other, so the linker looks at all libraries together.
+link = $(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
+SERVER_LIBRARIES := $(call libraries,$(sort $(SEES_server/runtime) $(SEES_server/turn)))
 STORAGE_LINK := -llmdb -lsodium -lxxhash
 NODE_LINK := -llua5.1 -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)
@@ -168,26 +161,23 @@ CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
 .PHONY: all documents install deb run test test-all pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
-# Only a rule names them, and they are kept all the same.
-.PRECIOUS: $(B)/objects/tests/unit/%.o
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
 
 # main.c of a program is not part of the library beside it.
-define library_rules
-SOURCES_$(1) := $$(filter-out %/main.c,$$(wildcard $$(DIRECTORY_$(1))/*.c $$(SUBFOLDER_$(1):%=%/*.c)))
-OBJECTS_$(1) := $$(patsubst %.c,$$(B)/objects/%.o,$$(SOURCES_$(1)))
-$$(B)/lib$(1).a: $$(OBJECTS_$(1))
-	$$(call say,AR,$$@)
-	@rm -f $$@
-	@ar rcs $$@ $$^
-$$(B)/objects/$$(DIRECTORY_$(1))/%.o: $$(DIRECTORY_$(1))/%.c
-	@mkdir -p $$(@D)
-	$$(call say,CC,$$<)
-	$$(Q)$$(CC) $$(CFLAGS) $$(INCLUDE_$(1)) $$(if $$(filter $$<,$$(VERSIONED)),$$(VERSION_FLAGS)) -MMD -MP -c $$< -o $$@
-endef
-$(foreach l,$(LIBRARIES),$(eval $(call library_rules,$(l))))
+objects = $(patsubst %.c,$(B)/objects/%.o,$(filter-out %/main.c,$(1)))
+$(foreach f,$(FOLDERS),$(eval $(call libraries,$(f)): $(call objects,$(wildcard $(f)/*.c))))
+$(B)/lib%.a:
+	$(call say,AR,$@)
+	@rm -f $@
+	@ar rcs $@ $^
+
+INCLUDES = $(addprefix -I,$(SEES_$(<D)))
+$(B)/objects/%.o: %.c
+	@mkdir -p $(@D)
+	$(call say,CC,$<)
+	$(Q)$(CC) $(CFLAGS) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
 # The page is a part of the program, as one file.
 $(B)/objects/server/http/http_page.o: $(B)/page.html
 $(B)/objects/server/http/http_page.o: CFLAGS += -Wa,-I$(B)
@@ -197,11 +187,11 @@ $(B)/page.html: $(wildcard server/http/page/*)
 
 $(B)/kvd: $(B)/objects/server/runtime/main.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(SERVER_LINK)
+	$(Q)$(link) $(SERVER_LINK)
 
-$(B)/kvcli: $(B)/objects/client/main.o $(CLIENT_LIBRARIES)
+$(B)/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(CLIENT_LINK)
+	$(Q)$(link) $(CLIENT_LINK)
 
 # A server that pretends to be the next release, for tests of upgrades (server/members/versions.c).
 PRETEND := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
@@ -210,10 +200,10 @@ PRETENDING := members/rules members/versions
 $(B)/objects/newer/%.o: server/%.c
 	@mkdir -p $(@D)
 	$(call say,CC,$@)
-	$(Q)$(CC) $(CFLAGS) $(INCLUDE_members) $(PRETEND) -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CFLAGS) $(INCLUDES) $(PRETEND) -MMD -MP -c $< -o $@
 $(B)/kvd-newer: $(B)/objects/server/runtime/main.o $(PRETENDING:%=$(B)/objects/newer/%.o) $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(SERVER_LINK)
+	$(Q)$(link) $(SERVER_LINK)
 
 # ---- what people ask for -------------------------------------------------------------------------
 
@@ -263,45 +253,25 @@ deb:
 
 # ---- unit tests ----------------------------------------------------------------------------------
 
-UNIT_TESTS := $(patsubst tests/unit/%.c,$(B)/tests/%,$(wildcard tests/unit/test_*.c))
-UNIT_HELPERS := $(filter-out tests/unit/test_%,$(wildcard tests/unit/*.c))
-UNIT_HELPER_OBJECTS := $(patsubst %.c,$(B)/objects/%.o,$(UNIT_HELPERS))
-
-$(B)/objects/tests/unit/%.o: tests/unit/%.c
-	@mkdir -p $(@D)
-	$(call say,CC,$<)
-	$(Q)$(CC) $(CFLAGS) -Itests/unit -Itests/world -Itests/sim -Itests/bench $(INCLUDE_runtime) $(INCLUDE_turn) $(INCLUDE_collections) -Iclient -MMD -MP -c $< -o $@
-
-# Which library a test needs: tests of raft link raft alone, and so on; the rest link everything.
-LINK_OF = $(if $(filter test_raft%,$(1)),$(B)/libraft.a,\
-	$(if $(filter test_storage%,$(1)),$(STORAGE_LIBRARIES:%=$(B)/lib%.a),\
-	$(if $(filter test_protocol%,$(1)),$(B)/libprotocol.a,\
-	$(if $(filter test_commands%,$(1)),$(foreach l,commands collections view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
-	$(if $(filter test_collections%,$(1)),$(foreach l,collections protocol format,$(B)/lib$(l).a),\
-	$(if $(filter test_scripts%,$(1)),$(foreach l,scripts commands collections view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
-	$(if $(filter test_rights%,$(1)),$(foreach l,rights commands collections view protocol $(STORAGE_LIBRARIES),$(B)/lib$(l).a),\
-	$(if $(filter test_client%,$(1)),$(CLIENT_LIBRARIES),\
-	$(if $(filter test_load% test_latency%,$(1)),$(B)/libload.a $(B)/libprotocol.a,\
-	$(if $(filter $(NODE_LIBRARIES:%=test_%%),$(1)),$(foreach l,world $(NODE_LIBRARIES),$(B)/lib$(l).a),\
-	$(if $(filter test_sim%,$(1)),$(foreach l,sim world client $(NODE_LIBRARIES),$(B)/lib$(l).a),\
-	$(B)/libworld.a $(SERVER_LIBRARIES))))))))))))
-# Helpers are in an archive: a test gets those that it uses.
-$(B)/libunit.a: $(UNIT_HELPER_OBJECTS)
-	$(call say,AR,$@)
-	@rm -f $@
-	@ar rcs $@ $^
+# tests/unit has the folders of the source. Its files may include anything.
+UNIT_SOURCES := $(shell find tests/unit -name '*.c' 2>/dev/null)
+UNIT_INCLUDES := $(addprefix -I,$(FOLDERS) $(sort $(dir $(shell find tests/unit -name '*.h' 2>/dev/null))))
+UNIT_MAINS := $(foreach source,$(UNIT_SOURCES),$(if $(filter test_%,$(notdir $(source))),$(source)))
+UNIT_TESTS := $(addprefix $(B)/tests/,$(basename $(notdir $(UNIT_MAINS))))
+$(B)/objects/tests/unit/%.o: INCLUDES = $(UNIT_INCLUDES)
+$(foreach main,$(UNIT_MAINS),$(eval $(B)/tests/$(basename $(notdir $(main))): $(call objects,$(main))))
+$(B)/libhelpers.a: $(call objects,$(filter-out $(UNIT_MAINS),$(UNIT_SOURCES)))
 
 # Some hundred programs: gold links them in half the time.
 GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),-fuse-ld=gold)
 
-.SECONDEXPANSION:
-$(B)/tests/%: $(B)/objects/tests/unit/%.o $(B)/libunit.a $$(call LINK_OF,$$*)
+$(UNIT_TESTS): $(B)/libhelpers.a $(call libraries,$(FOLDERS))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) $(GOLD) -o $@ $(filter %.o,$^) $(filter %.a,$^) -lcmocka $(if $(filter test_client%,$*),$(CLIENT_LINK),$(if $(filter test_load% test_latency%,$*),-lm,$(SERVER_LINK)))
+	$(Q)$(link) $(GOLD) -Wl,--as-needed -lcmocka $(CLIENT_LINK) $(SERVER_LINK)
 
 unit-programs: $(UNIT_TESTS)
-unit-objects: $(UNIT_TESTS:$(B)/tests/%=$(B)/objects/tests/unit/%.o) $(UNIT_HELPER_OBJECTS)
+unit-objects: $(call objects,$(UNIT_SOURCES))
 
 -include $(shell find $(B)/objects -name '*.d' 2>/dev/null)
 
@@ -313,10 +283,11 @@ clean:
 FUZZ_SECONDS ?= 60
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
-$(B)/fuzz/%: tests/fuzz/%.c $(foreach l,$(NODE_LIBRARIES),$(B)/lib$(l).a)
+$(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -I,$(SEES_server/turn))
+$(FUZZERS:%=$(B)/fuzz/%): $(B)/fuzz/%: $(B)/objects/tests/fuzz/%.o $(call libraries,$(SEES_server/turn))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(CFLAGS) -fsanitize=fuzzer $(INCLUDE_turn) $(INCLUDE_collections) -o $@ $^ $(NODE_LINK)
+	$(Q)$(link) -fsanitize=fuzzer $(NODE_LINK)
 
 fuzz-programs: $(FUZZERS:%=$(B)/fuzz/%)
 
@@ -328,10 +299,9 @@ fuzz:
 
 # ---- simulator (tests/sim) -----------------------------------------------------------------------
 
-$(B)/kvsim: $(B)/objects/tests/sim/main.o $(patsubst %,$(B)/objects/tests/unit/%.o,temp_directory map_inspection) \
-		$(foreach l,sim world client $(NODE_LIBRARIES),$(B)/lib$(l).a)
+$(B)/kvsim: $(B)/objects/tests/sim/main.o $(call libraries,$(SEES_tests/sim))
 	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ $(NODE_LINK)
+	$(Q)$(link) $(NODE_LINK)
 
 # Installs what is missing first.
 sim:
@@ -353,39 +323,10 @@ mutants: sim
 
 # ---- bench (tests/bench) -------------------------------------------------------------------------
 
-BENCH_OBJECTS := $(B)/objects/tests/bench/bench_clients.o
-FLOOR_OBJECTS := $(patsubst %,$(B)/objects/tests/bench/%.o,floor floor_disk floor_link)
-LOAD_OBJECTS := $(patsubst %,$(B)/objects/tests/bench/%.o,load_client load_keys latency_histogram)
-
-$(B)/objects/tests/bench/%.o: tests/bench/%.c
-	@mkdir -p $(@D)
-	$(call say,CC,$<)
-	$(Q)$(CC) $(CFLAGS) -Itests/bench $(INCLUDE_protocol) -MMD -MP -c $< -o $@
-
-$(B)/bench/ceiling: $(B)/objects/tests/bench/ceiling.o $(BENCH_OBJECTS) $(B)/libprotocol.a
+$(B)/bench/%: $(B)/objects/tests/bench/%.o $(call libraries,$(SEES_tests/bench))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -levent_core
-
-$(B)/bench/floor: $(FLOOR_OBJECTS) $(BENCH_OBJECTS) $(B)/libprotocol.a
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -levent_core -llmdb
-
-$(B)/libload.a: $(LOAD_OBJECTS)
-	$(call say,AR,$@)
-	@rm -f $@
-	@ar rcs $@ $^
-
-$(B)/bench/load: $(B)/objects/tests/bench/load.o $(B)/libload.a $(B)/libprotocol.a
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lm
-
-$(B)/bench/fan_out: $(B)/objects/tests/bench/fan_out.o $(B)/libprotocol.a
-	@mkdir -p $(@D)
-	$(call say,LD,$@)
-	$(Q)$(CC) $(LDFLAGS) -o $@ $^ -lm
+	$(Q)$(link) -Wl,--as-needed -levent_core -llmdb -lm
 
 bench-programs: $(B)/kvd $(B)/bench/fan_out $(B)/bench/ceiling $(B)/bench/floor $(B)/bench/load
 

@@ -78,7 +78,7 @@ enum command_flag {
     COMMAND_ALLOW_BUSY = 1 << 18, /* is not answered -BUSY; nor are those with COMMAND_NO_AUTH */
     /* a read that needs no bytes of what its keys hold: EXISTS, TTL, STRLEN */
     COMMAND_LOOKS = 1 << 19,
-    /* there may be a password among its arguments: see server/session/hidden_request.h */
+    /* there may be a password among its arguments: see server/session/auth/hidden_request.h */
     COMMAND_TAKES_PASSWORDS = 1 << 20,
     /* other commands are inside, which transaction_walk.h finds: EXEC as it is run, what a script did */
     COMMAND_TRANSACTION = 1 << 21,
@@ -124,7 +124,7 @@ enum command_login {
     COMMAND_LOGIN_LATER,    /* the command runs again: nothing is written now */
 };
 
-/* What a command has done with collections: see types/item_limits.h. */
+/* What a command has done with collections: see item_limits.h. */
 struct command_items {
     uint64_t looked_at, bytes, written, removed, large_node_bytes;
 };

@@ -5,7 +5,6 @@
 #include "dump_payload.h"
 #include "item_limits.h"
 #include "number_parse.h"
-#include "once.h"
 #include "request_memory.h"
 
 #include <assert.h>
@@ -106,7 +105,7 @@ uint32_t command_next_key(const struct command *command, const struct argument *
 /* What DUMP made of the largest value is longer than that. ONCE looks at the command inside by itself. */
 static int argument_bytes_max(const struct command *command)
 {
-    const bool takes_dumps = command->run == command_restore || once_is(command);
+    const bool takes_dumps = command->run == command_restore || command->run == command_once;
     return MAP_VALUE_BYTES_MAX + (takes_dumps ? DUMP_PAYLOAD_FRAME_BYTES : 0);
 }
 

@@ -1,5 +1,5 @@
 /* command_secrets.h: which arguments of a command are passwords, or hashes of them, for those who show
- * commands to people. Passwords in clear text were replaced before (server/session/hidden_request.h). */
+ * commands to people. Passwords in clear text were replaced before (server/session/auth/hidden_request.h). */
 #ifndef COMMAND_SECRETS_H
 #define COMMAND_SECRETS_H
 

@@ -1,4 +1,4 @@
-/* plain_clients.h: whether a node serves clients that know no other one. See server/session/plain_clients.c.
+/* plain_clients.h: whether a node serves clients that know no other one. See server/session/sentinel/plain_clients.c.
  */
 #ifndef PLAIN_CLIENTS_H
 #define PLAIN_CLIENTS_H

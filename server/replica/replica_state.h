@@ -58,8 +58,8 @@ struct replica {
     uint64_t plain_clients_look_ms; /* when those that came meanwhile are sent away; 0: nobody is */
     uint64_t idle_clients_look_ms;  /* see idle_clients.c */
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
-    bool has_monitors;              /* somebody wants to see all commands: see server/session/monitors.h */
-    bool has_blocked_clients;       /* one of any node has waited for items: see server/session/blocking.c */
+    bool has_monitors;              /* somebody wants to see all commands: see server/session/pubsub/monitors.h */
+    bool has_blocked_clients;       /* one of any node has waited for items: see server/session/blocking/blocking.c */
     uint32_t wakes;                 /* see replica_wake() */
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
 

@@ -170,7 +170,7 @@ struct replica_options {
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     bool follower_reads_stale;
     bool outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
-    bool puts_doubts_back; /* pops-in-doubt: see server/session/doubts.h */
+    bool puts_doubts_back; /* pops-in-doubt: see server/session/blocking/doubts.h */
     /* The SHA-256 of the password that this node wants of the default user, as hexadecimal digits; "": none.
      */
     char default_password[65];

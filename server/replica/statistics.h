@@ -25,7 +25,7 @@ struct statistics {
     struct node_view_counts counts_before; /* all of them, at the last CONFIG RESETSTAT */
 
     /* Requests of clients that were carried out, and how long their clients waited, in nanoseconds: see
-     * server/session/answer_times.c. The histograms have the first `measured` ones. */
+     * server/session/queue/answer_times.c. The histograms have the first `measured` ones. */
     uint64_t reads_total, writes_total, reads_measured, writes_measured;
     struct time_histogram read_times, write_times;
     struct time_histogram commit_times; /* see server/entries/commit_times.c */

@@ -127,7 +127,7 @@ def test_what_is_refused_or_prevented_says_why():
 @pytest.mark.seconds(200)
 def test_a_leader_that_dies_in_the_middle_takes_nothing_with_it(capsys):
     """Killed while a snapshot is on its way to the new node: kvcli goes on with the next leader. (Answers that are lost:
-    tests/unit/test_client_member_command.c.)"""
+    tests/unit/client/commands/test_client_member_command.c.)"""
     with Growing(5, 4, dict(SHORT_LOG, **{"snapshot-rate": 1 << 20})) as cluster:
         cluster.start()
         fill(cluster.leader(), 3000)

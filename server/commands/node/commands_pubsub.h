@@ -1,5 +1,5 @@
 /* commands_pubsub.h: what the table tells of publish and subscribe. The session carries these commands out
- * (server/session/pubsub.c). */
+ * (server/session/pubsub/pubsub.c). */
 #ifndef COMMANDS_PUBSUB_H
 #define COMMANDS_PUBSUB_H
 

@@ -34,7 +34,7 @@ struct command_count {
     uint64_t failed;             /* ran, and answered an error */
     struct time_histogram times; /* of all calls but the `untimed` last ones */
     /* Reads and writes that were carried out for clients, and how long these waited for their answers. The
-     * histogram has the first `measured` ones: see server/session/answer_times.c. */
+     * histogram has the first `measured` ones: see server/session/queue/answer_times.c. */
     uint64_t answered, measured;
     struct time_histogram answer_times;
 };

@@ -1,5 +1,5 @@
 /* commands_transaction.c: MULTI and its like. What stands between MULTI and EXEC is gathered by the session
- * (server/session/transaction.c), and comes here as one command: all of it happens, or nothing.
+ * (server/session/queue/transaction.c), and comes here as one command: all of it happens, or nothing.
  */
 #include "transaction_walk.h"
 
@@ -326,7 +326,7 @@ void transaction_note_puts(const struct map *map, struct byte_buffer *list, uint
 
 /* ---- all of it ----------------------------------------------------------------------------------- */
 
-/* `items`: the limits that it shares with others (types/item_limits.h); NULL: it has its own. */
+/* `items`: the limits that it shares with others (item_limits.h); NULL: it has its own. */
 static void run_one(struct command_context *context, const struct transaction_walk *walk,
                     struct command_items *items)
 {
@@ -530,7 +530,7 @@ void command_effects(struct command_context *context)
     }
 }
 
-/* Scripts are run by the session (server/session/scripting.c). */
+/* Scripts are run by the session (server/session/scripts/scripting.c). */
 void command_script_elsewhere(struct command_context *context)
 {
     if (context->run_script != NULL) {

@@ -1,5 +1,5 @@
 /* commands_acl.c: ACL, as far as the table tells of it, and what it leaves in the log. The session runs it
- * (server/session/acl.c).
+ * (server/session/auth/acl.c).
  */
 #include "command_functions.h"
 

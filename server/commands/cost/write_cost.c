@@ -3,7 +3,7 @@
  * A write takes its arguments, and a copy of what it changes: of a string all of it, of a collection some
  * leaves for each element. Most commands name their elements. Others may come to any number of them, as LTRIM
  * and SUNIONSTORE do (COMMAND_TAKES_TURNS). If their keys are large, they are run as a trial, which ends at
- * the first change. A command counts what it will do before that (types/item_limits.h).
+ * the first change. A command counts what it will do before that (item_limits.h).
  *
  * A pop may come to an element of megabytes. It counts with the mean size of the key's elements; if that is
  * too low, the transaction's replies still have their limit. Those that ONCE keeps have none. So there it

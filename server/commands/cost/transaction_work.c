@@ -5,7 +5,7 @@
  * a large value would cost the leader its role. So what is copied and read is added up before the transaction
  * goes into the log, or is read.
  *
- * Collections are not copied. Their commands have limits of their own while they run (types/item_limits.h).
+ * Collections are not copied. Their commands have limits of their own while they run (item_limits.h).
  *
  * The sizes of the values are kept in a hash table, as they are in the middle of the transaction. It has
  * twice as many places as the transaction has arguments, so it is never full.

@@ -1,5 +1,5 @@
 /* commands_sentinel.c: SENTINEL, the questions that clients of Redis Sentinel ask. Who is named in the
- * answers is decided in server/session/sentinel.c.
+ * answers is decided in server/session/sentinel/sentinel.c.
  *
  * Tables have the fields of Redis, in its order, and all values are texts: some clients read them by
  * position.
