@@ -11,12 +11,12 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "allocate.h"
 #include "raft_append.h"
 #include "raft_apply.h"
 #include "raft_assert.h"
 #include "raft_election.h"
 #include "raft_internal.h"
-#include "raft_memory.h"
 #include "raft_message.h"
 #include "raft_replication.h"
 #include "raft_role.h"
@@ -36,7 +36,7 @@ static void check_config(const struct raft_config *config)
 struct raft *raft_create(const struct raft_config *config, const struct raft_restore *restore,
                          uint64_t now_ms)
 {
-    struct raft *raft = raft_memory_allocate(1, sizeof *raft);
+    struct raft *raft = allocate_zeroed(1, sizeof *raft);
     check_config(config);
     raft->config = *config;
     raft->now_ms = now_ms;
@@ -120,8 +120,8 @@ uint64_t raft_request_log_read(struct raft *raft, raft_node_id peer, uint64_t fi
 {
     raft_assert(first_index > raft->log.base.index);
     raft_assert(first_index <= last_index && last_index <= raft->log.durable);
-    raft->log_reads = raft_memory_reserve(raft->log_reads, &raft->log_reads_capacity,
-                                          raft->log_reads_count + 1, sizeof *raft->log_reads);
+    raft->log_reads = allocate_reserve(raft->log_reads, &raft->log_reads_capacity, raft->log_reads_count + 1,
+                                       sizeof *raft->log_reads);
     raft->log_reads[raft->log_reads_count++] = (struct raft_log_read){
         .read_id = ++raft->log_read_id_last,
         .peer = peer,

@@ -3,9 +3,9 @@
 
 #include <stdlib.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
 #include "raft_internal.h"
-#include "raft_memory.h"
 
 static void drop_entries(struct raft_apply *apply)
 {
@@ -76,7 +76,7 @@ void raft_apply_on_log_read(struct raft *raft, const struct raft_entry *entries,
     }
     /* Committed entries are never overwritten, and not compacted before they are applied. */
     raft_assert(entries[0].id.index == raft->log.handed + 1);
-    apply->entries = raft_memory_allocate(entries_count, sizeof *apply->entries);
+    apply->entries = allocate_zeroed(entries_count, sizeof *apply->entries);
     for (uint32_t i = 0; i < entries_count; i++) {
         raft_assert(entries[i].id.index == entries[0].id.index + i);
         raft_assert(entries[i].id.index <= raft->log.commit && raft_log_holds(&raft->log, entries[i].id));

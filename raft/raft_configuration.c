@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
 #include "raft_internal.h"
-#include "raft_memory.h"
 
 /* ---- the list -------------------------------------------------------------------------------- */
 
@@ -38,7 +38,7 @@ static struct raft_configuration make_configuration(const struct raft *raft, str
 
 static void push(struct raft_configurations *list, struct raft_configuration configuration)
 {
-    list->items = raft_memory_reserve(list->items, &list->capacity, list->count + 1, sizeof *list->items);
+    list->items = allocate_reserve(list->items, &list->capacity, list->count + 1, sizeof *list->items);
     list->items[list->count++] = configuration;
 }
 

@@ -1,14 +1,10 @@
 /* raft_election.c: see raft_election.h. */
 #include "raft_election.h"
 
+#include "minimum.h"
 #include "raft_assert.h"
 #include "raft_internal.h"
 #include "raft_role.h"
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 enum {
     GIVE_WAY_TIMEOUTS = 3, /* election timeouts, at most */

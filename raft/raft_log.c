@@ -7,8 +7,9 @@
 
 #include <stdlib.h>
 
+#include "allocate.h"
+#include "minimum.h"
 #include "raft_assert.h"
-#include "raft_memory.h"
 #include "raft_message.h"
 
 enum {
@@ -28,11 +29,6 @@ static struct raft_log_slot *slot_at(const struct raft_log *log, uint64_t index)
 static uint64_t cache_count(const struct raft_log *log)
 {
     return log->last_index + 1 - log->cache_first;
-}
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
 }
 
 static void restore_runs(struct raft_log *log, const struct raft_restore *restore)
@@ -145,7 +141,7 @@ const struct raft_entry *raft_log_cached(const struct raft_log *log, uint64_t in
 
 static void cache_move(struct raft_log *log, uint32_t capacity)
 {
-    struct raft_log_slot *cache = raft_memory_allocate(capacity, sizeof *cache);
+    struct raft_log_slot *cache = allocate_zeroed(capacity, sizeof *cache);
     uint32_t count = (uint32_t)cache_count(log);
     for (uint32_t i = 0; i < count; i++) {
         cache[i] = *slot_at(log, log->cache_first + i);
@@ -318,7 +314,7 @@ uint64_t raft_log_issue_persist(struct raft_log *log, uint64_t now_ms, struct ra
     uint64_t first = log->unsaved_first <= log->last_index ? log->unsaved_first : UINT64_MAX;
     first = min_u64(first, log->install_first);
     *entries_count = (uint32_t)(log->last_index + 1 - log->unsaved_first);
-    *entries = raft_memory_allocate(*entries_count, sizeof **entries);
+    *entries = *entries_count == 0 ? NULL : allocate_zeroed(*entries_count, sizeof **entries);
     for (uint32_t i = 0; i < *entries_count; i++) {
         (*entries)[i] = slot_at(log, log->unsaved_first + i)->entry;
         raft_payload_ref((*entries)[i].payload);

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
-#include "raft_memory.h"
 
 void raft_outbox_deinit(struct raft_outbox *outbox)
 {
@@ -20,7 +20,7 @@ void raft_outbox_push(struct raft_outbox *outbox, const struct raft_message *mes
     raft_assert(message->to != RAFT_NODE_NONE && message->to != message->from);
     raft_assert(message->entries_count == 0 || message->type == RAFT_MESSAGE_APPEND);
     outbox->items =
-        raft_memory_reserve(outbox->items, &outbox->capacity, outbox->count + 1, sizeof *outbox->items);
+        allocate_reserve(outbox->items, &outbox->capacity, outbox->count + 1, sizeof *outbox->items);
     outbox->items[outbox->count++] = *message;
 }
 
@@ -56,8 +56,9 @@ void raft_outbox_split(struct raft_outbox *outbox, bool hard_state_durable, uint
         now_count += raft_outbox_may_leave(&outbox->items[i], hard_state_durable, durable_index);
     }
 
-    struct raft_message *now = raft_memory_allocate(now_count, sizeof *now);
-    struct raft_message *later = raft_memory_allocate(outbox->count - now_count, sizeof *later);
+    struct raft_message *now = now_count == 0 ? NULL : allocate_zeroed(now_count, sizeof *now);
+    struct raft_message *later =
+        now_count == outbox->count ? NULL : allocate_zeroed(outbox->count - now_count, sizeof *later);
     ready->messages_now_count = 0;
     ready->messages_after_persist_count = 0;
     for (uint32_t i = 0; i < outbox->count; i++) {

@@ -4,15 +4,13 @@
  */
 #include <stdlib.h>
 
+#include "allocate.h"
 #include "raft.h"
 #include "raft_assert.h"
 
 struct raft_payload *raft_payload_create(uint32_t capacity)
 {
-    struct raft_payload *payload = malloc(sizeof *payload + capacity);
-    if (payload == NULL) {
-        abort();
-    }
+    struct raft_payload *payload = allocate(sizeof *payload + capacity);
     payload->references = 1;
     payload->size = 0;
     payload->capacity = capacity;
@@ -26,10 +24,7 @@ struct raft_payload *raft_payload_grow(struct raft_payload *payload, uint32_t ca
     if (capacity <= payload->capacity) {
         return payload;
     }
-    struct raft_payload *grown = realloc(payload, sizeof *grown + capacity);
-    if (grown == NULL) {
-        abort();
-    }
+    struct raft_payload *grown = allocate_resized(payload, sizeof *grown + capacity, 1);
     grown->capacity = capacity;
     return grown;
 }

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
-#include "raft_memory.h"
 
 static struct raft_persist *item_at(const struct raft_persists *persists, uint32_t i)
 {
@@ -15,7 +15,7 @@ static struct raft_persist *item_at(const struct raft_persists *persists, uint32
 static void grow(struct raft_persists *persists)
 {
     uint32_t capacity = persists->capacity == 0 ? 8 : persists->capacity * 2;
-    struct raft_persist *items = raft_memory_allocate(capacity, sizeof *items);
+    struct raft_persist *items = allocate_zeroed(capacity, sizeof *items);
     for (uint32_t i = 0; i < persists->count; i++) {
         items[i] = *item_at(persists, i);
     }

@@ -3,8 +3,8 @@
 
 #include <stdlib.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
-#include "raft_memory.h"
 
 static void clear_inflights(struct raft_progress *progress)
 {
@@ -19,7 +19,7 @@ void raft_progress_init(struct raft_progress *progress, raft_node_id id, uint32_
     *progress = (struct raft_progress){
         .id = id,
         .next = 1,
-        .inflights = raft_memory_allocate(inflight_messages_max, sizeof *progress->inflights),
+        .inflights = allocate_zeroed(inflight_messages_max, sizeof *progress->inflights),
         .inflights_capacity = inflight_messages_max,
     };
 }

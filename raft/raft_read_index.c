@@ -4,9 +4,9 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
 #include "raft_internal.h"
-#include "raft_memory.h"
 #include "raft_replication.h"
 
 /* Ids start anywhere: the leader may still hold a question that this node asked before it was restarted, and
@@ -38,8 +38,8 @@ static void push_read(struct raft *raft, raft_node_id asker, uint64_t asker_roun
         memmove(reads->items, reads->items + reads->head, reads->count * sizeof *reads->items);
         reads->head = 0;
     }
-    reads->items = raft_memory_reserve(reads->items, &reads->capacity, reads->head + reads->count + 1,
-                                       sizeof *reads->items);
+    reads->items = allocate_reserve(reads->items, &reads->capacity, reads->head + reads->count + 1,
+                                    sizeof *reads->items);
     reads->count++;
     *read_at(reads, reads->count - 1) = (struct raft_read){
         .id = ++reads->last_id,
@@ -78,8 +78,8 @@ static void finish_read(struct raft *raft, struct raft_read *read, uint64_t inde
     struct raft_reads *reads = &raft->reads;
     raft_assert(read->id != 0);
     if (read->asker == raft->config.id) {
-        reads->results = raft_memory_reserve(reads->results, &reads->results_capacity,
-                                             reads->results_count + 1, sizeof *reads->results);
+        reads->results = allocate_reserve(reads->results, &reads->results_capacity, reads->results_count + 1,
+                                          sizeof *reads->results);
         reads->results[reads->results_count++] =
             (struct raft_read_result){.read_id = read->id, .index = ok ? index : 0, .ok = ok};
     } else {

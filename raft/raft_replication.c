@@ -11,11 +11,12 @@
  */
 #include "raft_replication.h"
 
+#include "allocate.h"
+#include "minimum.h"
 #include "raft_assert.h"
 #include "raft_change.h"
 #include "raft_election.h"
 #include "raft_internal.h"
-#include "raft_memory.h"
 #include "raft_role.h"
 #include "raft_snapshot.h"
 #include "raft_transfer.h"
@@ -28,11 +29,6 @@ enum {
     /* With more than this on its way to a follower, a round goes by a heartbeat: it would have to wait. */
     ROUND_RIDES_BYTES_MAX = 64 * 1024,
 };
-
-static uint64_t min_u64(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 void raft_replication_start(struct raft *raft)
 {
@@ -129,7 +125,7 @@ static uint32_t gather_entries(const struct raft *raft, uint64_t first, struct r
         count++;
     }
     raft_assert(count > 0);
-    *entries = raft_memory_allocate(count, sizeof **entries);
+    *entries = allocate_zeroed(count, sizeof **entries);
     for (uint32_t i = 0; i < count; i++) {
         (*entries)[i] = *raft_log_cached(&raft->log, first + i);
         raft_payload_ref((*entries)[i].payload);
@@ -506,7 +502,7 @@ void raft_replication_on_log_read(struct raft *raft, uint32_t slot, const struct
     if (raft_progress_is_full(progress, raft->config.inflight_bytes_max)) {
         return;
     }
-    struct raft_entry *copies = raft_memory_allocate(entries_count, sizeof *copies);
+    struct raft_entry *copies = allocate_zeroed(entries_count, sizeof *copies);
     for (uint32_t i = 0; i < entries_count; i++) {
         copies[i] = entries[i];
         raft_payload_ref(copies[i].payload);

@@ -1,10 +1,10 @@
 /* raft_snapshot.c: see raft_snapshot.h. */
 #include "raft_snapshot.h"
 
+#include "allocate.h"
 #include "raft_apply.h"
 #include "raft_assert.h"
 #include "raft_internal.h"
-#include "raft_memory.h"
 #include "raft_message.h"
 #include "raft_role.h"
 
@@ -38,8 +38,8 @@ void raft_snapshot_maybe_ask(struct raft *raft, uint32_t slot)
         .needed_from = raft->log.base.index,
         .caught_up_index = UINT64_MAX,
     };
-    raft->snapshots = raft_memory_reserve(raft->snapshots, &raft->snapshots_capacity,
-                                          raft->snapshots_count + 1, sizeof *raft->snapshots);
+    raft->snapshots = allocate_reserve(raft->snapshots, &raft->snapshots_capacity, raft->snapshots_count + 1,
+                                       sizeof *raft->snapshots);
     raft->snapshots[raft->snapshots_count++] = progress->id;
 }
 

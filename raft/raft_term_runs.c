@@ -4,8 +4,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+#include "allocate.h"
 #include "raft_assert.h"
-#include "raft_memory.h"
 
 /* How many runs begin at or before `index`. */
 static uint32_t count_begun(const struct raft_term_runs *runs, uint64_t index)
@@ -56,7 +56,7 @@ void raft_term_runs_append(struct raft_term_runs *runs, uint64_t index, uint64_t
             return;
         }
     }
-    runs->items = raft_memory_reserve(runs->items, &runs->capacity, runs->count + 1, sizeof *runs->items);
+    runs->items = allocate_reserve(runs->items, &runs->capacity, runs->count + 1, sizeof *runs->items);
     runs->items[runs->count++] = (struct raft_term_run){.first_index = index, .term = term};
 }
 

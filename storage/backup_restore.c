@@ -1,12 +1,12 @@
 /* backup_restore.c: see backup_restore.h. */
 #include "backup_restore.h"
 
+#include "allocate.h"
 #include "data_directory.h"
 #include "data_directory_internal.h"
 #include "map_loader.h"
 #include "storage_error.h"
 #include "storage_file.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -69,7 +69,7 @@ static enum storage_status backup_restore_check_names(const char *path, struct s
 static enum storage_status backup_restore_check_log(const struct backup_restoring *restoring,
                                                     struct storage_error *error)
 {
-    struct log_identity *identity = storage_allocate(sizeof *identity);
+    struct log_identity *identity = allocate(sizeof *identity);
     bool found = false;
     enum storage_status status = log_store_read_identity(restoring->log, identity, &found, error);
     if (status == STORAGE_OK && found) {

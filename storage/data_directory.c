@@ -6,12 +6,12 @@
  */
 #include "data_directory.h"
 
+#include "allocate.h"
 #include "data_directory_internal.h"
 #include "log_store.h"
 #include "map.h"
 #include "storage_error.h"
 #include "storage_file.h"
-#include "storage_memory.h"
 #include "uncommitted_file.h"
 
 #include <assert.h>
@@ -82,7 +82,7 @@ static enum storage_status data_directory_check_filesystem(const char *path, str
 static enum storage_status data_directory_take_lock(struct data_directory *directory,
                                                     struct storage_error *error)
 {
-    char *path = storage_format("%s/LOCK", directory->path);
+    char *path = allocate_format("%s/LOCK", directory->path);
     enum storage_status status = STORAGE_OK;
     struct flock whole_file = {.l_type = F_WRLCK, .l_whence = SEEK_SET};
     directory->lock = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
@@ -117,7 +117,7 @@ static enum storage_status find_journal(void *context, const char *path, const c
 
 static enum storage_status reset_database(const char *path, struct storage_error *error)
 {
-    char *file = storage_format("%s/data.mdb", path);
+    char *file = allocate_format("%s/data.mdb", path);
     enum storage_status status = uncommitted_file_reset(file, error);
     free(file);
     return status;
@@ -153,10 +153,10 @@ enum storage_status data_directory_open(const char *path, struct data_directory 
     if (path[0] == '\0') {
         return storage_fail(error, STORAGE_FAILED, "the data directory has an empty name");
     }
-    struct data_directory *opened = storage_allocate_zero(sizeof *opened);
+    struct data_directory *opened = allocate_zeroed(1, sizeof *opened);
     opened->lock = -1;
-    opened->path = storage_format("%s", path);
-    opened->log_path = storage_format("%s/log", path);
+    opened->path = allocate_format("%s", path);
+    opened->log_path = allocate_format("%s/log", path);
     enum storage_status status = storage_create_directory(path, error);
     if (status == STORAGE_OK) {
         status = data_directory_check_filesystem(path, error);
@@ -204,7 +204,7 @@ const char *data_directory_map_path(struct data_directory *directory, uint64_t g
 {
     assert(generation > 0);
     free(directory->map_path);
-    directory->map_path = storage_format("%s/map-%llu", directory->path, (unsigned long long)generation);
+    directory->map_path = allocate_format("%s/map-%llu", directory->path, (unsigned long long)generation);
     return directory->map_path;
 }
 
@@ -250,7 +250,7 @@ enum storage_status data_directory_check_places(const struct data_directory *dir
         status = map_check_place(map, error);
     }
     if (status == STORAGE_OK && directory != NULL) {
-        char *path = storage_format("%s/LOCK", directory->path);
+        char *path = allocate_format("%s/LOCK", directory->path);
         status = storage_check_place(directory->lock, path, error);
         free(path);
     }

@@ -1,6 +1,7 @@
 /* suggestion.c: see suggestion.h. */
 #include "suggestion.h"
 
+#include "minimum.h"
 #include "own_words.h"
 
 #include <ctype.h>
@@ -8,11 +9,6 @@
 #include <string.h>
 
 enum { WORD_BYTES_MAX = 32 };
-
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
 
 /* How many letters have to be added, removed, changed or exchanged with the next one. */
 static size_t distance(const char *typed, size_t size, const char *name)
@@ -31,10 +27,10 @@ static size_t distance(const char *typed, size_t size, const char *name)
         row[0] = i;
         for (size_t k = 1; k <= name_size; k++) {
             size_t changed = before[k - 1] + (letter == name[k - 1] ? 0 : 1);
-            row[k] = least(changed, least(before[k], row[k - 1]) + 1);
+            row[k] = min_u64(changed, min_u64(before[k], row[k - 1]) + 1);
             if (i > 1 && k > 1 && letter == name[k - 2] &&
                 tolower((unsigned char)typed[i - 2]) == name[k - 1]) {
-                row[k] = least(row[k], two_before[k - 2] + 1);
+                row[k] = min_u64(row[k], two_before[k - 2] + 1);
             }
         }
     }

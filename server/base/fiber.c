@@ -1,6 +1,8 @@
 /* fiber.c: see fiber.h. The address and thread sanitizers have to be told of each change of stacks. */
 #include "fiber.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -55,10 +57,7 @@ struct fiber {
 
 struct fiber *fiber_create(void)
 {
-    struct fiber *fiber = calloc(1, sizeof *fiber);
-    if (fiber == NULL) {
-        abort();
-    }
+    struct fiber *fiber = allocate_zeroed(1, sizeof *fiber);
     fiber->page_bytes = (size_t)sysconf(_SC_PAGESIZE);
     fiber->stack = mmap(NULL, fiber->page_bytes + STACK_BYTES, PROT_READ | PROT_WRITE,
                         MAP_PRIVATE | MAP_ANONYMOUS | MAP_NORESERVE | MAP_STACK, -1, 0);

@@ -7,6 +7,8 @@
  */
 #include "glob.h"
 
+#include "allocate.h"
+
 #include <stdlib.h>
 
 struct glob {
@@ -176,10 +178,7 @@ static bool match_places(struct glob *glob, const uint8_t *bytes, size_t size)
 {
     struct places places;
     uint64_t now = 1, at_end; /* the pattern's beginning is reached before the first byte */
-    uint64_t *reached = calloc(size / 64 + 1, sizeof *reached);
-    if (reached == NULL) {
-        abort();
-    }
+    uint64_t *reached = allocate_zeroed(size / 64 + 1, sizeof *reached);
     do {
         read_places(glob, &places);
         at_end = walk_places(&places, now, bytes, size, reached);

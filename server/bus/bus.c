@@ -1,4 +1,5 @@
 /* bus.c: the members and their connections, together. */
+#include "allocate.h"
 #include "bus_internal.h"
 
 #include <assert.h>
@@ -107,11 +108,8 @@ static void free_closed(struct bus *bus)
 
 static void open_peer(struct bus *bus, const struct replica_member *member)
 {
-    struct bus_peer *peer = calloc(1, sizeof *peer);
+    struct bus_peer *peer = allocate_zeroed(1, sizeof *peer);
 
-    if (peer == NULL) {
-        abort();
-    }
     peer->bus = bus;
     peer->member = *member;
     peer->wanted = true;
@@ -280,11 +278,8 @@ static void on_accepted(void *context, int file, uint32_t number)
 struct bus *bus_create(struct loop *loop, struct resolver *resolver, const struct bus_options *options,
                        const struct bus_ways *ways, int listening_file)
 {
-    struct bus *bus = calloc(1, sizeof *bus);
+    struct bus *bus = allocate_zeroed(1, sizeof *bus);
 
-    if (bus == NULL) {
-        abort();
-    }
     bus->loop = loop;
     bus->join.bus = bus;
     bus->resolver = resolver;

@@ -8,6 +8,7 @@
 
 #include "socket.h"
 
+#include "allocate.h"
 #include "stream_wire.h"
 
 #include <inttypes.h>
@@ -354,12 +355,9 @@ static struct bus_guest *find_oldest(struct bus *bus, const char *address)
 
 void bus_guest_open(struct bus *bus, int file)
 {
-    struct bus_guest *guest = calloc(1, sizeof *guest);
+    struct bus_guest *guest = allocate_zeroed(1, sizeof *guest);
     struct bus_guest **last = &bus->guests;
 
-    if (guest == NULL) {
-        abort();
-    }
     socket_prepare_member(file, bus->user_timeout_ms);
     socket_format_peer(file, guest->address, sizeof guest->address);
     if (bus->guests_count >= BUS_GUESTS_MAX) {

@@ -2,6 +2,8 @@
  * transport. */
 #include "bus_link.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <stdlib.h>
@@ -265,12 +267,9 @@ static void on_deadline(evutil_socket_t file, short what, void *context)
 struct bus_link *bus_link_create(struct loop *loop, const struct bus_link_handlers *handlers, void *owner,
                                  struct transport transport, bool connecting, size_t body_bytes_max)
 {
-    struct bus_link *link = calloc(1, sizeof *link);
+    struct bus_link *link = allocate_zeroed(1, sizeof *link);
     int file = transport.file;
 
-    if (link == NULL) {
-        abort();
-    }
     link->loop = loop;
     link->handlers = handlers;
     link->owner = owner;

@@ -13,6 +13,7 @@
  */
 #include "stream_pace.h"
 
+#include "allocate.h"
 #include "backup_source.h"
 #include "map_chunk.h"
 
@@ -97,11 +98,8 @@ static bool send_pieces(struct stream *stream, struct backup_source *source, uin
 
 static bool stream_file(struct stream *stream, struct backup_source *source)
 {
-    uint8_t *room = malloc(PIECE_HEAD_BYTES_MAX + MAP_CHUNK_BYTES_MAX + 2);
+    uint8_t *room = allocate(PIECE_HEAD_BYTES_MAX + MAP_CHUNK_BYTES_MAX + 2);
 
-    if (room == NULL) {
-        abort();
-    }
     bool sent = announce(stream, backup_source_get_snapshot(source)) && send_pieces(stream, source, room);
 
     free(room);

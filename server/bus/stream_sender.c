@@ -1,6 +1,7 @@
 /* stream_sender.c: a thread that streams the map to a follower. */
 #include "stream_pace.h"
 
+#include "allocate.h"
 #include "bus_proof.h"
 #include "map_chunk.h"
 
@@ -137,11 +138,8 @@ static bool await_end(struct stream *stream)
 static bool stream_map(struct stream *stream, struct map_snapshot *snapshot)
 {
     const struct map_meta *meta = map_snapshot_get_meta(snapshot);
-    uint8_t *chunk = malloc(MAP_CHUNK_BYTES_MAX);
+    uint8_t *chunk = allocate(MAP_CHUNK_BYTES_MAX);
 
-    if (chunk == NULL) {
-        abort();
-    }
     stream->upto = (struct raft_entry_id){.term = meta->applied_term, .index = meta->applied_index};
     streams_tell(stream, streams_make_news(stream, STREAM_OPENED));
     bool sent = stream_wire_connect(&stream->wire, stream->order.address.bus_host,

@@ -1,4 +1,5 @@
 /* streams.c: the threads of streams, and the way back of what they have to tell. */
+#include "allocate.h"
 #include "streams_internal.h"
 
 #include <errno.h>
@@ -17,19 +18,9 @@ static void check(int result)
     }
 }
 
-static void *allocate(size_t size)
-{
-    void *memory = calloc(1, size);
-
-    if (memory == NULL) {
-        abort();
-    }
-    return memory;
-}
-
 struct streams *streams_create(const struct streams_options *options)
 {
-    struct streams *streams = allocate(sizeof *streams);
+    struct streams *streams = allocate_zeroed(1, sizeof *streams);
 
     streams->options = *options;
     streams->event_file = eventfd(0, EFD_NONBLOCK | EFD_CLOEXEC);
@@ -64,7 +55,7 @@ void streams_destroy(struct streams *streams)
 
 struct stream_news *streams_make_news(struct stream *stream, enum stream_news_kind kind)
 {
-    struct stream_news *news = allocate(sizeof *news);
+    struct stream_news *news = allocate_zeroed(1, sizeof *news);
 
     news->kind = kind;
     news->stream = stream;
@@ -189,7 +180,7 @@ static void start(struct stream *stream, void *(*run)(void *))
 
 void streams_send(struct streams *streams, const struct snapshot_order *order, const struct bus_ways *way)
 {
-    struct stream *stream = allocate(sizeof *stream);
+    struct stream *stream = allocate_zeroed(1, sizeof *stream);
 
     stream->owner = streams;
     stream->wire.transport = transport_plain(-1);
@@ -202,16 +193,13 @@ void streams_send(struct streams *streams, const struct snapshot_order *order, c
 void streams_receive(struct streams *streams, struct transport transport, const void *rest, size_t rest_size,
                      struct raft_entry_id upto, uint64_t generation)
 {
-    struct stream *stream = allocate(sizeof *stream);
+    struct stream *stream = allocate_zeroed(1, sizeof *stream);
 
     wait_for_cleaner(streams); /* it would take the new map for a left-over */
     stream->owner = streams;
     stream->wire.transport = transport;
     stream->upto = upto;
-    stream->map_path = strdup(data_directory_map_path(streams->options.directory, generation));
-    if (stream->map_path == NULL) {
-        abort();
-    }
+    stream->map_path = allocate_format("%s", data_directory_map_path(streams->options.directory, generation));
     byte_buffer_append(&stream->wire.input, rest, rest_size);
     start(stream, stream_receiver_run);
 }
@@ -235,7 +223,7 @@ void streams_clean(struct streams *streams, uint64_t generation)
 
 void streams_back_up(struct streams *streams, struct transport transport, const struct backup_order *order)
 {
-    struct stream *stream = allocate(sizeof *stream);
+    struct stream *stream = allocate_zeroed(1, sizeof *stream);
 
     stream->owner = streams;
     stream->wire.transport = transport;

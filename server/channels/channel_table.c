@@ -1,9 +1,9 @@
 /* channel_table.c: see channel_table.h. */
 #include "channel_table.h"
 
+#include "allocate.h"
 #include "glob.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -45,7 +45,7 @@ static struct channel *find_or_add(struct channel_table *table, enum channel_kin
     if (channel != NULL) {
         return channel;
     }
-    channel = storage_allocate_zero(sizeof *channel + name.size);
+    channel = allocate_zeroed(1, sizeof *channel + name.size);
     channel->kind = kind;
     channel->name_size = (uint32_t)name.size;
     if (name.size > 0) {
@@ -121,7 +121,7 @@ struct subscription *channel_table_find_subscription(const struct channel_table 
 
 static void resize_here(struct channel *channel, uint32_t capacity)
 {
-    channel->here = storage_reallocate(channel->here, capacity * sizeof(struct subscription *));
+    channel->here = allocate_resized(channel->here, capacity, sizeof(struct subscription *));
     channel->here_capacity = capacity;
 }
 
@@ -129,7 +129,7 @@ struct subscription *channel_table_subscribe(struct channel_table *table, struct
                                              enum channel_kind kind, struct argument name)
 {
     struct channel *channel = find_or_add(table, kind, name);
-    struct subscription *subscription = storage_allocate(sizeof *subscription);
+    struct subscription *subscription = allocate(sizeof *subscription);
     *subscription =
         (struct subscription){.channel = channel, .subscriber = subscriber, .place = channel->here_count};
     if (channel->here_count == 0) {
@@ -178,8 +178,7 @@ static void set_interest(struct channel_table *table, struct channel *channel,
     }
     if (interest.count > 0 && i == channel->elsewhere_count) {
         channel->elsewhere_count++;
-        channel->elsewhere =
-            storage_reallocate(channel->elsewhere, channel->elsewhere_count * sizeof interest);
+        channel->elsewhere = allocate_resized(channel->elsewhere, channel->elsewhere_count, sizeof interest);
     }
     if (i < channel->elsewhere_count) {
         channel->elsewhere[i] =

@@ -5,7 +5,7 @@
  */
 #include "delivery.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -59,7 +59,7 @@ static void add_target(struct delivery *delivery, struct channel *channel)
     if (delivery->targets_count == delivery->targets_capacity) {
         delivery->targets_capacity = 2 * delivery->targets_capacity + 1;
         delivery->targets =
-            storage_reallocate(delivery->targets, delivery->targets_capacity * sizeof(struct channel *));
+            allocate_resized(delivery->targets, delivery->targets_capacity, sizeof(struct channel *));
     }
     delivery->targets[delivery->targets_count++] = channel;
     channel_hold(channel);

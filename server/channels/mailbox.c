@@ -1,7 +1,7 @@
 /* mailbox.c: see mailbox.h. */
 #include "mailbox.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -20,7 +20,7 @@ struct parcel *parcel_create(uint64_t *memory, const struct byte_buffer *bytes)
 {
     const size_t size = byte_buffer_size(bytes);
     assert(size > 0);
-    struct parcel *parcel = storage_allocate(sizeof *parcel + size);
+    struct parcel *parcel = allocate(sizeof *parcel + size);
     *parcel = (struct parcel){.references = 1, .memory = memory, .size = size};
     memcpy(parcel->bytes, byte_buffer_front(bytes), size);
     *memory += sizeof *parcel + size;
@@ -53,7 +53,7 @@ static struct parcel *pop(struct mailbox *mailbox)
 static void resize_ring(struct mailbox *mailbox, uint32_t capacity)
 {
     assert(mailbox->count <= capacity);
-    struct parcel **ring = capacity == 0 ? NULL : storage_allocate(capacity * sizeof(struct parcel *));
+    struct parcel **ring = capacity == 0 ? NULL : allocate(capacity * sizeof(struct parcel *));
     for (uint32_t i = 0; i < mailbox->count; i++) {
         ring[i] = peek(mailbox, i);
     }
@@ -79,7 +79,7 @@ void mailbox_add(struct mailbox *mailbox, struct parcel *parcel)
 
 static void gather(struct mailbox *mailbox, uint32_t count, size_t size)
 {
-    mailbox->front = (struct byte_buffer){.bytes = storage_allocate(size), .capacity = size};
+    mailbox->front = (struct byte_buffer){.bytes = allocate(size), .capacity = size};
     *mailbox->memory += size;
     for (uint32_t i = 0; i < count; i++) {
         struct parcel *parcel = pop(mailbox);

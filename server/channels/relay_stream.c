@@ -1,6 +1,8 @@
 /* relay_stream.c: see relay_stream.h. */
 #include "relay_stream.h"
 
+#include "minimum.h"
+
 #include <string.h>
 
 enum { KEEP_BYTES = 2 * RELAY_WINDOW_BYTES };
@@ -33,17 +35,12 @@ bool relay_stream_receive(struct relay_stream *stream, const struct bus_channels
     return true;
 }
 
-static uint64_t least(uint64_t one, uint64_t other)
-{
-    return one < other ? one : other;
-}
-
 bool relay_stream_next_frame(struct relay_stream *stream, bool is_handed, uint64_t now_ms,
                              struct bus_channels *frame)
 {
     const uint64_t window = RELAY_WINDOW_BYTES - (stream->sent - stream->acknowledged);
     const uint32_t size =
-        (uint32_t)least(least(byte_buffer_size(&stream->out), window), RELAY_PIECE_BYTES_MAX);
+        (uint32_t)min_u64(min_u64(byte_buffer_size(&stream->out), window), RELAY_PIECE_BYTES_MAX);
     const bool is_due =
         (stream->answer_ms != 0 && now_ms >= stream->answer_ms) ||
         stream->received - (is_handed ? stream->told_handed : stream->told_received) >= RELAY_PIECE_BYTES_MAX;

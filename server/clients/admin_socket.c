@@ -1,6 +1,7 @@
 /* admin_socket.c: see admin_socket.h. */
 #include "admin_socket.h"
 
+#include "allocate.h"
 #include "data_directory.h"
 #include "unix_address.h"
 
@@ -17,10 +18,7 @@ enum { LISTEN_BACKLOG = ADMIN_SOCKET_CLIENTS, OWNER_ONLY = 0600 };
 static char *join(const char *directory, const char *name)
 {
     const size_t size = strlen(directory) + strlen(name) + 2;
-    char *path = malloc(size);
-    if (path == NULL) {
-        abort();
-    }
+    char *path = allocate(size);
     (void)snprintf(path, size, "%s%s%s", directory, name[0] == '\0' ? "" : "/", name);
     return path;
 }

@@ -18,6 +18,7 @@
  */
 #include "connection_internal.h"
 
+#include "allocate.h"
 #include "command.h"
 #include "dump_payload.h"
 #include "socket.h"
@@ -348,10 +349,7 @@ static void on_end(void *context, enum io_end end)
 
 void connection_become_backup(struct connection *connection, const struct backup_order *order)
 {
-    connection->backup = malloc(sizeof *order);
-    if (connection->backup == NULL) {
-        abort();
-    }
+    connection->backup = allocate(sizeof *order);
     *connection->backup = *order;
     connection_on_ready(connection);
 }
@@ -466,11 +464,8 @@ const struct io_events connection_events = {connection_on_open, on_bytes, on_wri
 
 struct connection *connection_create(struct connections *owner)
 {
-    struct connection *connection = calloc(1, sizeof *connection);
+    struct connection *connection = allocate_zeroed(1, sizeof *connection);
 
-    if (connection == NULL) {
-        abort();
-    }
     connection->owner = owner;
     resp_parser_init(&connection->parser, &limits);
     return connection;

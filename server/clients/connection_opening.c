@@ -3,6 +3,7 @@
  */
 #include "connection_internal.h"
 
+#include "allocate.h"
 #include "socket.h"
 
 #include <stdlib.h>
@@ -105,10 +106,7 @@ void connections_open_encrypted(struct connections *connections, int file, uint3
     }
     connections_make_room(connections);
     struct connection *connection = connection_create(connections);
-    struct connection_opening *opening = malloc(sizeof *opening);
-    if (opening == NULL) {
-        abort();
-    }
+    struct connection_opening *opening = allocate(sizeof *opening);
     *opening = (struct connection_opening){
         .file = file, .listener = listener, .denial = denial, .since_ms = connections->loop->now_ms};
     socket_format_peer(file, opening->address, sizeof opening->address);

@@ -4,6 +4,7 @@
  */
 #include "io_threads.h"
 
+#include "allocate.h"
 #include "io_queue.h"
 #include "private_memory.h"
 
@@ -294,10 +295,7 @@ static void order(struct io_client *client, enum order order)
 
 struct io_client *io_client_open(struct io_threads *io, struct transport transport, void *owner)
 {
-    struct io_client *client = calloc(1, sizeof *client);
-    if (client == NULL) {
-        abort();
-    }
+    struct io_client *client = allocate_zeroed(1, sizeof *client);
     client->thread = io->count == 0 ? NULL : &io->threads[io->next++ % io->count];
     client->owner = owner;
     client->is_reading = true;
@@ -401,11 +399,8 @@ static void end_thread(struct io_threads *io, struct io_thread *thread)
 
 struct io_threads *io_threads_create(struct loop *loop, uint32_t count, const struct io_events *events)
 {
-    struct io_threads *io = calloc(1, sizeof *io);
-    struct io_thread *threads = calloc(count + 1, sizeof *threads);
-    if (io == NULL || threads == NULL) {
-        abort();
-    }
+    struct io_threads *io = allocate_zeroed(1, sizeof *io);
+    struct io_thread *threads = allocate_zeroed(count + 1, sizeof *threads);
     *io = (struct io_threads){.loop = loop, .events = *events, .file = -1, .threads = threads};
     io_port_init(&io->port, loop->base, &own_events, false, io);
     if (count > 0) {

@@ -1,7 +1,7 @@
 /* collection_many.c: changes of many items at once, see collection.h. */
+#include "allocate.h"
 #include "collection_internal.h"
 #include "item_list.h"
-#include "storage_memory.h"
 #include "tree_ahead.h"
 #include "tree_change.h"
 #include "tree_merge.h"
@@ -34,7 +34,7 @@ static struct item_list copy_without(struct collection *it, uint64_t first, uint
 
 static struct tree_new_item *sort_items(const struct tree *tree, const struct item *items, size_t *count)
 {
-    struct tree_new_item *sorted = storage_allocate((*count + 1) * sizeof *sorted);
+    struct tree_new_item *sorted = allocate((*count + 1) * sizeof *sorted);
     for (size_t i = 0; i < *count; i++) {
         sorted[i] = (struct tree_new_item){.item = items[i], .arrival = i};
     }
@@ -61,7 +61,7 @@ void collection_add_members(struct collection *it)
 static void merge_scored(struct collection *it, const struct tree_new_item *members, size_t count)
 {
     struct byte_buffer keys = {0};
-    struct item *items = storage_allocate((count + 1) * sizeof *items);
+    struct item *items = allocate((count + 1) * sizeof *items);
     for (size_t i = 0; i < count; i++) {
         byte_buffer_append(&keys, members[i].item.b.bytes, SCORE_BYTES);
         byte_buffer_append(&keys, members[i].item.a.bytes, members[i].item.a.size);

@@ -1,8 +1,8 @@
 /* item_list.c: see item_list.h. The bytes move while they grow, so items point to them only at the end. */
 #include "item_list.h"
 
+#include "allocate.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -36,7 +36,7 @@ void item_list_deinit(struct item_list *list)
 size_t items_drop_repeated(struct item *items, size_t count, uint64_t hash_seed)
 {
     const size_t places_count = 2 * count + 1;
-    uint32_t *places = storage_allocate_zero(places_count * sizeof *places); /* numbers of items, from 1 */
+    uint32_t *places = allocate_zeroed(places_count, sizeof *places); /* numbers of items, from 1 */
     size_t kept = 0;
     for (size_t i = 0; i < count; i++) {
         size_t place = storage_hash_key(hash_seed, items[i].a.bytes, items[i].a.size) % places_count;

@@ -5,8 +5,8 @@
  */
 #include "tree_cut.h"
 
+#include "allocate.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -65,7 +65,7 @@ static bool sort_run(struct tree *tree)
     if (run->entries > tree_run_size(run)) {
         return tree_nodes_damaged(nodes);
     }
-    struct hashed_item *items = storage_allocate(run->entries * sizeof *items);
+    struct hashed_item *items = allocate(run->entries * sizeof *items);
     const uint8_t *const end = run->bytes.bytes + tree_run_size(run);
     struct node_item read = {.end = run->bytes.bytes + NODE_HEAD_BYTES};
     bool is_sound = true;

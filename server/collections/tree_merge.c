@@ -1,8 +1,8 @@
 /* tree_merge.c: see tree_merge.h. */
 #include "tree_merge.h"
 
+#include "allocate.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 #include "tree_ahead.h"
 #include "tree_change.h"
 #include "tree_cut.h"
@@ -104,7 +104,7 @@ static void merge_into_leaf(struct tree *tree, struct tree_path *path, const str
         (void)tree_nodes_damaged(tree->nodes);
         return;
     }
-    struct tree_new_item *all = storage_allocate((old + count) * sizeof *all);
+    struct tree_new_item *all = allocate((old + count) * sizeof *all);
     if (read_leaf(tree, &path->leaf, all)) {
         for (size_t i = 0; i < count; i++) {
             all[old + i] = items[i];

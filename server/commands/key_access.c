@@ -1,13 +1,13 @@
 /* key_access.c: see key_access.h. */
 #include "key_access.h"
 
+#include "allocate.h"
 #include "command_functions.h"
 #include "command_text.h"
 #include "field_times.h"
 #include "glob.h"
 
 #include <assert.h>
-#include <stdlib.h>
 #include <string.h>
 
 uint64_t key_due_ms(const struct command_context *context, uint64_t expiry_ms)
@@ -226,10 +226,7 @@ void key_store_expiry(struct command_context *context, const struct argument *ke
 uint8_t *key_copy_value(const struct map_value *value, size_t size)
 {
     assert(size >= value->size);
-    uint8_t *bytes = malloc(size + 1);
-    if (bytes == NULL) {
-        abort();
-    }
+    uint8_t *bytes = allocate(size + 1);
     if (value->size > 0) {
         memcpy(bytes, value->bytes, value->size);
     }

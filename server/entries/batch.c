@@ -22,6 +22,7 @@
  */
 #include "batch.h"
 
+#include "allocate.h"
 #include "clocks.h"
 #include "commit_times.h"
 #include "copy_weight.h"
@@ -87,10 +88,7 @@ static struct batch *batch_create(struct replica *replica)
         replica->batches->spare_batches = batch->next;
         replica->batches->spare_batches_count--;
     } else {
-        batch = calloc(1, sizeof *batch);
-        if (batch == NULL) {
-            abort();
-        }
+        batch = allocate_zeroed(1, sizeof *batch);
     }
     batch->payload = raft_payload_create(PAYLOAD_CAPACITY_MIN);
     batch->payload->size = ENTRY_HEADER_BYTES;
@@ -143,13 +141,8 @@ static struct batch *open_batch(struct replica *replica, size_t bytes, uint64_t 
 
 static void add_waiter(const struct replica *replica, struct batch *batch, struct waiter waiter)
 {
-    if (batch->waiters_count == batch->waiters_capacity) {
-        batch->waiters_capacity = batch->waiters_capacity == 0 ? 64 : batch->waiters_capacity * 2;
-        batch->waiters = realloc(batch->waiters, batch->waiters_capacity * sizeof *batch->waiters);
-        if (batch->waiters == NULL) {
-            abort();
-        }
-    }
+    batch->waiters = allocate_reserve(batch->waiters, &batch->waiters_capacity, batch->waiters_count + 1,
+                                      sizeof *batch->waiters);
     batch->waiters[batch->waiters_count++] = waiter;
     if (waiter.requester.client != NULL) {
         uint64_t due_ms = replica->requesters->due_ms(replica, waiter.requester);

@@ -3,6 +3,8 @@
  */
 #include "entry_commands.h"
 
+#include "allocate.h"
+
 #include <stdlib.h>
 
 enum { ARGUMENTS_KEPT_MAX = 64 * 1024 };
@@ -13,11 +15,8 @@ static void reserve(struct entry_commands *commands, uint32_t count)
 {
     if (count > commands->capacity) {
         free(commands->list);
-        commands->list = calloc(count, sizeof *commands->list);
+        commands->list = allocate_zeroed(count, sizeof *commands->list);
         commands->capacity = count;
-        if (commands->list == NULL) {
-            abort();
-        }
     }
 }
 

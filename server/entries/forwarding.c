@@ -15,6 +15,7 @@
 #include "forwarding.h"
 
 #include "admission.h"
+#include "allocate.h"
 #include "batch.h"
 #include "replica_state.h"
 #include "senders.h"
@@ -45,10 +46,7 @@ static struct forwarded *find_forwarded(const struct forwarding *forwarding, uin
 static void grow(struct forwarding *forwarding)
 {
     const uint32_t capacity = forwarding->capacity == 0 ? 64 : forwarding->capacity * 2;
-    struct forwarded *list = calloc(capacity, sizeof *list);
-    if (list == NULL) {
-        abort();
-    }
+    struct forwarded *list = allocate_zeroed(capacity, sizeof *list);
     for (uint64_t n = forwarding->first; n < forwarding->end; n++) {
         list[n & (capacity - 1)] = *find_forwarded(forwarding, n);
     }
@@ -106,11 +104,8 @@ void forwarding_add(struct replica *replica, struct requester requester, const s
         .term = term,
         .is_read = (call->command->flags & COMMAND_WRITE) == 0 && !command_runs_script(call->command),
         .is_script = command_runs_script(call->command),
-        .encoded = malloc(size),
+        .encoded = allocate(size),
     };
-    if (forwarded->encoded == NULL) {
-        abort();
-    }
     command_call_write(forwarded->encoded, call);
     forwarding->bytes += size;
     forwarding->end++;

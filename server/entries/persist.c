@@ -6,6 +6,7 @@
  */
 #include "persist.h"
 
+#include "allocate.h"
 #include "batch.h"
 #include "checkpoint.h"
 #include "disk_space.h"
@@ -31,10 +32,7 @@ void persist_send(struct replica *replica, const struct raft_message *message)
 
 static void hold_message(struct replica *replica, uint64_t after_sequence, struct raft_message *message)
 {
-    struct held_message *held = calloc(1, sizeof *held);
-    if (held == NULL) {
-        abort();
-    }
+    struct held_message *held = allocate_zeroed(1, sizeof *held);
     held->after_sequence = after_sequence;
     held->message = *message;
     if (replica->persist->held_last == NULL) {
@@ -71,20 +69,6 @@ static void release_messages(struct replica *replica)
 }
 
 /* ---- gathering ----------------------------------------------------------------------------------- */
-
-static void reserve_entries(struct disk_job *job, uint32_t more)
-{
-    uint32_t needed = job->entries_count + more;
-    if (needed <= job->entries_capacity) {
-        return;
-    }
-    uint32_t capacity = job->entries_capacity == 0 ? 16 : job->entries_capacity * 2;
-    job->entries_capacity = capacity < needed ? needed : capacity;
-    job->entries = realloc(job->entries, job->entries_capacity * sizeof *job->entries);
-    if (job->entries == NULL) {
-        abort();
-    }
-}
 
 /* Entries that a later write of the same job replaces are not written at all. */
 static void drop_overwritten(struct disk_job *job, uint64_t first_index)
@@ -133,7 +117,8 @@ static void gather(struct replica *replica, struct raft_ready *ready)
     }
     if (ready->entries_count > 0) {
         drop_overwritten(job, ready->entries[0].id.index);
-        reserve_entries(job, ready->entries_count);
+        job->entries = allocate_reserve(job->entries, &job->entries_capacity,
+                                        job->entries_count + ready->entries_count, sizeof *job->entries);
         for (uint32_t i = 0; i < ready->entries_count; i++) {
             job->entries[job->entries_count++] = ready->entries[i]; /* with its reference */
         }

@@ -9,11 +9,6 @@
 
 enum { CREDENTIALS_BYTES_MAX = 4096 };
 
-static struct argument word(const char *text)
-{
-    return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
-}
-
 /* "Basic <base64 of NAME:PASSWORD>" */
 static bool decode(const char *authorization, char credentials[CREDENTIALS_BYTES_MAX], size_t *size)
 {
@@ -35,8 +30,8 @@ static void log_in(struct replica *replica, struct replica_client *client, const
     const char *colon = memchr(credentials, ':', size);
     const size_t name_size = (size_t)(colon - credentials);
     struct argument arguments[] = {
-        word("AUTH"),
-        word("default"),
+        argument_of_text("AUTH"),
+        argument_of_text("default"),
         {.bytes = (const uint8_t *)colon + 1, .size = size - name_size - 1},
     };
     if (name_size > 0) {
@@ -50,7 +45,7 @@ bool http_login_begin(struct http_login_attempt *attempt, struct replica *replic
 {
     char credentials[CREDENTIALS_BYTES_MAX];
     size_t size = 0;
-    const struct argument question[] = {word("INFO"), word("http")};
+    const struct argument question[] = {argument_of_text("INFO"), argument_of_text("http")};
     const bool is_understood = authorization == NULL || decode(authorization, credentials, &size);
     *attempt = (struct http_login_attempt){.has_password = authorization != NULL};
     if (is_understood) {

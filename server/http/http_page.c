@@ -1,10 +1,10 @@
 /* http_page.c: see http_page.h. */
 #include "http_page.h"
 
+#include "allocate.h"
 #include "byte_buffer.h"
 
 #include <sodium.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* The Makefile knows that this file depends on the page. */
@@ -54,10 +54,7 @@ char *http_page_make_policy(const char *page, size_t size)
     append(&text, "; style-src");
     append_hashes(&text, page, size, "<style>", "</style>");
     byte_buffer_append(&text, "", 1);
-    char *policy = strdup((const char *)byte_buffer_front(&text));
+    char *policy = allocate_format("%s", (const char *)byte_buffer_front(&text));
     byte_buffer_deinit(&text);
-    if (policy == NULL) {
-        abort();
-    }
     return policy;
 }

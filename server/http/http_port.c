@@ -5,6 +5,7 @@
  */
 #include "http_port.h"
 
+#include "allocate.h"
 #include "byte_buffer.h"
 #include "clocks.h"
 #include "http_host.h"
@@ -458,10 +459,7 @@ void http_port_end_turn(struct http_port *port, uint64_t now_ms)
 
 struct http_port *http_port_create(const struct http_port_world *world)
 {
-    struct http_port *port = calloc(1, sizeof *port);
-    if (port == NULL) {
-        abort();
-    }
+    struct http_port *port = allocate_zeroed(1, sizeof *port);
     port->world = *world;
     port->answers_left = ANSWERS_MAX;
     if (evtimer_assign(&port->answers_timer, world->base, on_answers_timer, port) != 0) {

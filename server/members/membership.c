@@ -15,6 +15,7 @@
 #include "replica_state.h"
 #include "rules.h"
 
+#include "allocate.h"
 #include "command.h"
 
 #include <inttypes.h>
@@ -159,13 +160,7 @@ static void collect(void *context, const struct log_entry *read)
     if (read->id.index <= list->after_index) {
         return;
     }
-    if (list->count == list->capacity) {
-        list->capacity = list->capacity == 0 ? 4 : list->capacity * 2;
-        list->entries = realloc(list->entries, list->capacity * sizeof *list->entries);
-        if (list->entries == NULL) {
-            abort();
-        }
-    }
+    list->entries = allocate_reserve(list->entries, &list->capacity, list->count + 1, sizeof *list->entries);
     struct raft_payload *payload = raft_payload_create(read->size);
     memcpy(payload->bytes, read->bytes, read->size);
     payload->size = read->size;
@@ -188,10 +183,7 @@ enum storage_status membership_restore(const struct replica *replica, struct mem
     list->after_index = map_get_meta(replica->map)->applied_index;
     list->commit = list->commit < list->after_index ? list->after_index : list->commit;
     if (first.payload != NULL) {
-        list->entries = calloc(4, sizeof *list->entries);
-        if (list->entries == NULL) {
-            abort();
-        }
+        list->entries = allocate_zeroed(4, sizeof *list->entries);
         list->capacity = 4;
         list->entries[list->count++] = first;
     }

@@ -23,6 +23,7 @@
  */
 #include "bus_codec.h"
 
+#include "allocate.h"
 #include "bus_fields.h"
 #include "channels_codec.h"
 #include "hello_codec.h"
@@ -419,10 +420,7 @@ static bool decode_entries(struct cursor *cursor, struct raft_message *raft, uin
         raft->log.index > UINT64_MAX - count) {
         return false;
     }
-    raft->entries = calloc(count, sizeof *raft->entries);
-    if (raft->entries == NULL) {
-        abort();
-    }
+    raft->entries = allocate_zeroed(count, sizeof *raft->entries);
     for (uint32_t i = 0; i < count; i++) {
         struct raft_entry *entry = &raft->entries[i];
 

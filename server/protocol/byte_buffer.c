@@ -6,12 +6,14 @@
  */
 #include "byte_buffer.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
 
-enum { BYTE_BUFFER_CAPACITY_MIN = 256, LARGE_PAGE_BYTES = 2 * 1024 * 1024 };
+enum { BYTE_BUFFER_CAPACITY_MIN = 256 };
 
 static void byte_buffer_check(const struct byte_buffer *buffer)
 {
@@ -28,16 +30,12 @@ void byte_buffer_deinit(struct byte_buffer *buffer)
 /* New memory is given by the page when it is touched, which takes longer than filling the page: so large
  * buffers ask for the large pages that lie within them. They are not aligned for that: the C library does not
  * put an aligned block where one of its size was freed, so the heap would grow to several times as much. */
-static uint8_t *allocate(size_t capacity)
+static uint8_t *allocate_bytes(size_t capacity)
 {
-    uint8_t *bytes = malloc(capacity);
-    if (bytes == NULL) {
-        abort();
-    }
-    if (capacity > LARGE_PAGE_BYTES) { /* a system that has none does without */
-        const size_t before = LARGE_PAGE_BYTES - (uintptr_t)bytes % LARGE_PAGE_BYTES;
-        (void)madvise(bytes + before, (capacity - before) / LARGE_PAGE_BYTES * LARGE_PAGE_BYTES,
-                      MADV_HUGEPAGE);
+    uint8_t *bytes = allocate(capacity);
+    if (capacity > HUGE_PAGE_BYTES) { /* a system that has none does without */
+        const size_t before = HUGE_PAGE_BYTES - (uintptr_t)bytes % HUGE_PAGE_BYTES;
+        (void)madvise(bytes + before, (capacity - before) / HUGE_PAGE_BYTES * HUGE_PAGE_BYTES, MADV_HUGEPAGE);
     }
     return bytes;
 }
@@ -60,7 +58,7 @@ static void byte_buffer_make_room(struct byte_buffer *buffer, size_t size)
     while (capacity - used < size) {
         capacity *= 2;
     }
-    uint8_t *bytes = allocate(capacity);
+    uint8_t *bytes = allocate_bytes(capacity);
     if (used > 0) {
         memcpy(bytes, buffer->bytes + buffer->start, used);
     }

@@ -3,6 +3,8 @@
  */
 #include "command_codec.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -91,10 +93,7 @@ static struct argument *append(struct argument_list *list, uint32_t more)
     if (needed > list->capacity) {
         const uint32_t doubled = list->capacity == 0 ? 64 : list->capacity * 2;
         list->capacity = needed > doubled ? needed : doubled;
-        list->items = realloc(list->items, list->capacity * sizeof *list->items);
-        if (list->items == NULL) {
-            abort();
-        }
+        list->items = allocate_resized(list->items, list->capacity, sizeof *list->items);
     }
     list->count = needed;
     return &list->items[needed - more];

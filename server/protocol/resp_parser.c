@@ -9,6 +9,7 @@
  */
 #include "resp_parser.h"
 
+#include "allocate.h"
 #include "number_parse.h"
 #include "quoted_words.h"
 
@@ -92,14 +93,8 @@ static void resp_parser_add_argument(struct resp_parser *parser, size_t offset, 
     if (parser->arguments_count == parser->arguments_capacity) {
         uint32_t capacity =
             parser->arguments_capacity == 0 ? ARGUMENTS_CAPACITY_MIN : parser->arguments_capacity * 2;
-        struct argument *arguments = realloc(parser->arguments, capacity * sizeof *arguments);
-        if (arguments == NULL) {
-            abort();
-        }
-        size_t *offsets = realloc(parser->offsets, capacity * sizeof *offsets);
-        if (offsets == NULL) {
-            abort();
-        }
+        struct argument *arguments = allocate_resized(parser->arguments, capacity, sizeof *arguments);
+        size_t *offsets = allocate_resized(parser->offsets, capacity, sizeof *offsets);
         parser->arguments = arguments;
         parser->offsets = offsets;
         parser->arguments_capacity = capacity;

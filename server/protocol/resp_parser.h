@@ -26,11 +26,17 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <string.h>
 
 struct argument {
     const uint8_t *bytes;
     size_t size;
 };
+
+static inline struct argument argument_of_text(const char *text)
+{
+    return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
+}
 
 enum { RESP_STRANGER_ARGUMENTS_MAX = 10, RESP_STRANGER_BULK_BYTES_MAX = 16 * 1024 };
 

@@ -1,6 +1,8 @@
 /* typed_text.c: see typed_text.h. */
 #include "typed_text.h"
 
+#include "allocate.h"
+
 #include <ctype.h>
 #include <stdlib.h>
 #include <string.h>
@@ -62,12 +64,9 @@ static size_t decode_utf16(const uint8_t *bytes, size_t size, size_t high, char 
 
 char *typed_text_decode(const uint8_t *bytes, size_t size, const char **problem)
 {
-    char *text = calloc(1, size / 2 * UTF8_BYTES_MAX + 2);
+    char *text = allocate_zeroed(1, size / 2 * UTF8_BYTES_MAX + 2);
     size_t text_size = size;
 
-    if (text == NULL) {
-        abort();
-    }
     if (size >= 2 && memcmp(bytes, "\xff\xfe", 2) == 0) {
         text_size = decode_utf16(bytes + 2, size - 2, 1, text);
     } else if (size >= 2 && memcmp(bytes, "\xfe\xff", 2) == 0) {

@@ -1,6 +1,8 @@
 /* unix_address.c: see unix_address.h. */
 #include "unix_address.h"
 
+#include "allocate.h"
+
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -10,10 +12,7 @@
 
 static int open_parent(const char *path, size_t size)
 {
-    char *parent = strndup(path, size);
-    if (parent == NULL) {
-        abort();
-    }
+    char *parent = allocate_copy(path, size);
     const int file = open(parent, O_PATH | O_DIRECTORY | O_CLOEXEC);
     free(parent);
     return file;

@@ -1,6 +1,8 @@
 /* disk_job.c: see disk_job.h. disk_job_run() is the only code of a replica that runs on other threads. */
 #include "disk_job.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <malloc.h>
 #include <stdlib.h>
@@ -14,10 +16,7 @@ _Static_assert((int)RAFT_NODES_MAX == (int)LOG_MEMBERS_MAX, "an identity holds a
 
 struct disk_job *disk_job_create(enum disk_job_kind kind, struct log_store *log)
 {
-    struct disk_job *job = calloc(1, sizeof *job);
-    if (job == NULL) {
-        abort();
-    }
+    struct disk_job *job = allocate_zeroed(1, sizeof *job);
     job->kind = kind;
     job->log = log;
     job->file = -1;
@@ -69,10 +68,7 @@ static void run_log_write(struct disk_job *job)
     free(job->log_entries); /* of an earlier try */
     job->log_entries = NULL;
     if (job->entries_count > 0) {
-        job->log_entries = calloc(job->entries_count, sizeof *job->log_entries);
-        if (job->log_entries == NULL) {
-            abort();
-        }
+        job->log_entries = allocate_zeroed(job->entries_count, sizeof *job->log_entries);
     }
     for (uint32_t i = 0; i < job->entries_count; i++) {
         const struct raft_entry *entry = &job->entries[i];
@@ -102,13 +98,8 @@ static void run_log_write(struct disk_job *job)
 static void collect_entry(void *context, const struct log_entry *read)
 {
     struct disk_job *job = context;
-    if (job->entries_count == job->entries_capacity) {
-        job->entries_capacity = job->entries_capacity == 0 ? 64 : job->entries_capacity * 2;
-        job->entries = realloc(job->entries, job->entries_capacity * sizeof *job->entries);
-        if (job->entries == NULL) {
-            abort();
-        }
-    }
+    job->entries =
+        allocate_reserve(job->entries, &job->entries_capacity, job->entries_count + 1, sizeof *job->entries);
     struct raft_entry *entry = &job->entries[job->entries_count++];
     *entry = (struct raft_entry){
         .id = {.term = read->id.term, .index = read->id.index},

@@ -3,6 +3,7 @@
 
 #include "replica_state.h"
 
+#include "allocate.h"
 #include "command_secrets.h"
 #include "command_text.h"
 #include "transaction_walk.h"
@@ -69,10 +70,7 @@ static void keep_arguments(struct byte_buffer *to, const struct command_context 
 /* Gives the log this much room; the newest ones stay. */
 static void resize(struct command_slow_log *log, uint32_t room)
 {
-    struct command_slow *items = room == 0 ? NULL : calloc(room, sizeof *items);
-    if (room > 0 && items == NULL) {
-        abort();
-    }
+    struct command_slow *items = room == 0 ? NULL : allocate_zeroed(room, sizeof *items);
     const uint64_t begin = log->end - log->begin > room ? log->end - room : log->begin;
     for (uint64_t i = begin; i < log->end && room > 0; i++) {
         struct command_slow *item = &log->items[i % log->room];

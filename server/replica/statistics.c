@@ -10,6 +10,7 @@
 #include "replica_state.h"
 #include "slow_commands.h"
 
+#include "allocate.h"
 #include "map_pages.h"
 #include "transaction_walk.h"
 
@@ -33,10 +34,7 @@ struct command_count *statistics_count(struct replica *replica, const struct com
 {
     struct command_count **count = &replica->statistics->commands.counts[command_number(command, subcommand)];
     if (*count == NULL) {
-        *count = calloc(1, sizeof **count);
-        if (*count == NULL) {
-            abort();
-        }
+        *count = allocate_zeroed(1, sizeof **count);
     }
     return *count;
 }
@@ -192,10 +190,7 @@ static void reset_commands(struct command_statistics *commands)
             continue;
         }
         if (commands->counts_before[i] == NULL) {
-            commands->counts_before[i] = malloc(sizeof *commands->counts_before[i]);
-            if (commands->counts_before[i] == NULL) {
-                abort();
-            }
+            commands->counts_before[i] = allocate(sizeof *commands->counts_before[i]);
         }
         commands->counts[i]->untimed = 0; /* no later call stands for them */
         *commands->counts_before[i] = *commands->counts[i];

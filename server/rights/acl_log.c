@@ -1,6 +1,7 @@
 /* acl_log.c: see acl_log.h. */
 #include "acl_log.h"
 
+#include "allocate.h"
 #include "command_text.h"
 
 #include <stdlib.h>
@@ -32,13 +33,7 @@ static size_t kept_size(const struct argument *text)
 static struct text keep(const struct argument *text)
 {
     struct text kept = {.size = kept_size(text)};
-    kept.bytes = malloc(kept.size + 1);
-    if (kept.bytes == NULL) {
-        abort();
-    }
-    if (kept.size > 0) {
-        memcpy(kept.bytes, text->bytes, kept.size);
-    }
+    kept.bytes = allocate_copy(text->bytes, kept.size);
     return kept;
 }
 
@@ -58,10 +53,7 @@ static void free_texts(struct acl_log_entry *entry)
 void acl_log_init(struct acl_log *log)
 {
     *log = (struct acl_log){.entries_max = ACL_LOG_ENTRIES_MAX};
-    log->entries = calloc(ACL_LOG_ENTRIES_MAX, sizeof *log->entries);
-    if (log->entries == NULL) {
-        abort();
-    }
+    log->entries = allocate_zeroed(ACL_LOG_ENTRIES_MAX, sizeof *log->entries);
 }
 
 void acl_log_clear(struct acl_log *log)
@@ -124,7 +116,7 @@ struct acl_log_event acl_log_denial(const struct rights_denial *denial, char nam
     case RIGHTS_COMMAND:
         rights_write_name(denial->command, denial->subcommand, name);
         event.reason = ACL_LOG_COMMAND;
-        event.object = (struct argument){.bytes = (const uint8_t *)name, .size = strlen(name)};
+        event.object = argument_of_text(name);
         break;
     case RIGHTS_KEY:
         event.reason = ACL_LOG_KEY;

@@ -5,6 +5,7 @@
  */
 #include "command_rights.h"
 
+#include "allocate.h"
 #include "command_categories.h"
 #include "command_text.h"
 #include "known_commands.h"
@@ -108,10 +109,7 @@ static void add_rule(struct command_rights *rights, const struct command_rule *r
         free(rule->name);
         return;
     }
-    struct command_rule *rules = reallocarray(rights->rules, kept + 1u, sizeof *rules);
-    if (rules == NULL) {
-        abort();
-    }
+    struct command_rule *rules = allocate_resized(rights->rules, kept + 1u, sizeof *rules);
     rules[kept] = *rule;
     rights->rules = rules;
     rights->rules_count = kept + 1;
@@ -121,10 +119,7 @@ static void add_rule(struct command_rights *rights, const struct command_rule *r
 
 static char *copy_name(const uint8_t *bytes, size_t size, size_t lower_size)
 {
-    char *name = malloc(size + 1);
-    if (name == NULL) {
-        abort();
-    }
+    char *name = allocate(size + 1);
     for (size_t i = 0; i < size; i++) {
         name[i] = (char)(i < lower_size ? tolower(bytes[i]) : bytes[i]);
     }

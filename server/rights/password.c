@@ -1,6 +1,7 @@
 /* password.c: see password.h. */
 #include "password.h"
 
+#include "allocate.h"
 #include "command_text.h"
 #include "quoted_words.h"
 #include "rights_limits.h"
@@ -49,10 +50,7 @@ static bool is_secret(const struct argument *word)
  * too few may hide one. */
 static bool selector_has_secret(const struct argument *selector, bool is_open)
 {
-    uint8_t *bytes = malloc(selector->size + 1);
-    if (bytes == NULL) {
-        abort();
-    }
+    uint8_t *bytes = allocate(selector->size + 1);
     struct quoted_words words = {
         .at = selector->bytes + 1, .end = selector->bytes + selector->size - (is_open ? 0 : 1), .to = bytes};
     struct argument word = {.bytes = bytes};
@@ -100,11 +98,8 @@ bool passwords_hide(const struct argument *arguments, uint32_t count, struct hid
     user_words_init(&hidden->words, arguments + FIRST_RULE, count - FIRST_RULE);
     const uint32_t rules_count = hidden->words.count;
     const bool are_too_many = rules_count > USER_RULES_MAX; /* refused anyway: spare the work */
-    hidden->arguments = calloc(FIRST_RULE + rules_count, sizeof *hidden->arguments);
-    hidden->hashes = calloc(rules_count, 1 + PASSWORD_HASH_BYTES);
-    if (hidden->arguments == NULL || hidden->hashes == NULL) {
-        abort();
-    }
+    hidden->arguments = allocate_zeroed(FIRST_RULE + rules_count, sizeof *hidden->arguments);
+    hidden->hashes = allocate_zeroed(rules_count, 1 + PASSWORD_HASH_BYTES);
     memcpy(hidden->arguments, arguments, FIRST_RULE * sizeof *arguments);
     for (uint32_t i = 0; i < rules_count; i++) {
         struct argument *word = &hidden->arguments[hidden->count++];

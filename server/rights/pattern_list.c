@@ -2,6 +2,7 @@
  * compared without the work of a pattern. */
 #include "pattern_list.h"
 
+#include "allocate.h"
 #include "glob.h"
 #include "rights_limits.h"
 
@@ -44,12 +45,8 @@ void pattern_list_add(struct pattern_list *list, const uint8_t *bytes, size_t si
         same->access |= access;
         return;
     }
-    struct pattern added = {.bytes = malloc(size + 1), .size = (uint32_t)size, .access = access};
-    struct pattern *items = reallocarray(list->items, list->count + 1u, sizeof *items);
-    if (added.bytes == NULL || items == NULL) {
-        abort();
-    }
-    memcpy(added.bytes, bytes, size);
+    struct pattern added = {.bytes = allocate_copy(bytes, size), .size = (uint32_t)size, .access = access};
+    struct pattern *items = allocate_resized(list->items, list->count + 1u, sizeof *items);
     added.literal_size = literal_size(added.bytes, added.size);
     items[list->count++] = added;
     list->items = items;

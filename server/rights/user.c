@@ -1,6 +1,7 @@
 /* user.c: see user.h. */
 #include "user.h"
 
+#include "allocate.h"
 #include "command_text.h"
 #include "password.h"
 #include "quoted_words.h"
@@ -11,18 +12,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void *enlarge(void *items, uint32_t count, size_t item_size)
-{
-    void *moved = reallocarray(items, count + 1u, item_size);
-    if (moved == NULL) {
-        abort();
-    }
-    return moved;
-}
-
 static struct user_selector *add_selector(struct user *user)
 {
-    user->selectors = enlarge(user->selectors, user->selectors_count, sizeof *user->selectors);
+    user->selectors = allocate_resized(user->selectors, user->selectors_count + 1u, sizeof *user->selectors);
     struct user_selector *selector = &user->selectors[user->selectors_count++];
     *selector = (struct user_selector){0};
     return selector;
@@ -30,10 +22,7 @@ static struct user_selector *add_selector(struct user *user)
 
 struct user *user_create(void)
 {
-    struct user *user = calloc(1, sizeof *user);
-    if (user == NULL) {
-        abort();
-    }
+    struct user *user = allocate_zeroed(1, sizeof *user);
     add_selector(user);
     return user;
 }
@@ -94,7 +83,7 @@ static enum user_rule_result apply_password(struct user *user, const struct argu
     if (is_added) {
         user->needs_no_password = false;
         if (!is_there) {
-            user->passwords = enlarge(user->passwords, user->passwords_count, sizeof hash);
+            user->passwords = allocate_resized(user->passwords, user->passwords_count + 1u, sizeof hash);
             memcpy(user->passwords[user->passwords_count++], hash, sizeof hash);
         }
     } else if (is_there) {
@@ -110,10 +99,7 @@ static enum user_rule_result apply_password(struct user *user, const struct argu
 static enum user_rule_result apply_typed_selector(struct user *user, const struct argument *rule,
                                                   uint32_t *rules_left)
 {
-    uint8_t *bytes = malloc(rule->size);
-    if (bytes == NULL) {
-        abort();
-    }
+    uint8_t *bytes = allocate(rule->size);
     struct user_selector *selector = add_selector(user);
     struct quoted_words words = {.at = rule->bytes + 1, .end = rule->bytes + rule->size - 1, .to = bytes};
     enum user_rule_result result = USER_RULE_OK;

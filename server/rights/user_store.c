@@ -1,6 +1,7 @@
 /* user_store.c: see user_store.h. */
 #include "user_store.h"
 
+#include "allocate.h"
 #include "command_codec.h"
 #include "command_text.h"
 #include "quoted_words.h"
@@ -17,11 +18,7 @@ static const char DEFAULT_RULES[] = "on nopass ~* &* +@all";
 
 static void set_rules(struct user_account *account, const struct argument *rules)
 {
-    uint8_t *copy = malloc(rules->size + 1);
-    if (copy == NULL) {
-        abort();
-    }
-    memcpy(copy, rules->bytes, rules->size);
+    uint8_t *copy = allocate_copy(rules->bytes, rules->size);
     free(account->rules);
     account->rules = copy;
     account->rules_size = (uint32_t)rules->size;
@@ -31,10 +28,7 @@ static void set_rules(struct user_account *account, const struct argument *rules
 
 static struct user_account *create_account(const struct user_change_put *put)
 {
-    struct user_account *account = calloc(1, sizeof *account + put->name.size + 1);
-    if (account == NULL) {
-        abort();
-    }
+    struct user_account *account = allocate_zeroed(1, sizeof *account + put->name.size + 1);
     account->number = put->number;
     account->name_size = (uint32_t)put->name.size;
     memcpy(account->name, put->name.bytes, put->name.size);
@@ -150,10 +144,7 @@ static void put_account(struct user_store *store, const struct user_change_put *
     }
     if ((store->count & (store->count - 1)) == 0) { /* full: its room is a power of two */
         const size_t room = store->count == 0 ? 1 : 2 * (size_t)store->count;
-        store->accounts = reallocarray(store->accounts, room, sizeof(void *));
-        if (store->accounts == NULL) {
-            abort();
-        }
+        store->accounts = allocate_resized(store->accounts, room, sizeof(void *));
     }
     memmove(&store->accounts[position + 1], &store->accounts[position],
             (store->count - position) * sizeof(void *));
@@ -163,16 +154,11 @@ static void put_account(struct user_store *store, const struct user_change_put *
     store->last_number = put->number > store->last_number ? put->number : store->last_number;
 }
 
-static struct argument text_argument(const char *text)
-{
-    return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
-}
-
 static void put_default(struct user_store *store)
 {
     if (user_store_find(store, USER_DEFAULT_NAME, strlen(USER_DEFAULT_NAME)) == NULL) {
-        put_account(store, &(struct user_change_put){.name = text_argument(USER_DEFAULT_NAME),
-                                                     .rules = text_argument(DEFAULT_RULES)});
+        put_account(store, &(struct user_change_put){.name = argument_of_text(USER_DEFAULT_NAME),
+                                                     .rules = argument_of_text(DEFAULT_RULES)});
     }
 }
 

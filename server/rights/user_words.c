@@ -1,6 +1,8 @@
 /* user_words.c: see user_words.h. */
 #include "user_words.h"
 
+#include "allocate.h"
+
 #include <stdlib.h>
 #include <string.h>
 
@@ -25,10 +27,8 @@ void user_words_init(struct user_words *words, const struct argument *arguments,
     for (uint32_t i = 0; i < count; i++) {
         size += arguments[i].size + 1; /* with a blank before it */
     }
-    *words = (struct user_words){.items = calloc(count + 1u, sizeof *words->items), .bytes = malloc(size)};
-    if (words->items == NULL || words->bytes == NULL) {
-        abort();
-    }
+    *words = (struct user_words){.items = allocate_zeroed(count + 1u, sizeof *words->items),
+                                 .bytes = allocate(size)};
     uint8_t *to = words->bytes;
     struct argument *selector = NULL; /* that is not closed */
     for (uint32_t i = 0; i < count; i++) {

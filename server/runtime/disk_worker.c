@@ -2,6 +2,8 @@
  */
 #include "disk_worker.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <pthread.h>
@@ -99,11 +101,8 @@ struct disk_workers *disk_workers_create(void (*run)(struct disk_job *job))
 {
     static const char *const names[DISK_QUEUES_COUNT] = {"kvd-disk-log", "kvd-disk-map", "kvd-disk-read",
                                                          "kvd-disk-pages"};
-    struct disk_workers *workers = calloc(1, sizeof *workers);
+    struct disk_workers *workers = allocate_zeroed(1, sizeof *workers);
 
-    if (workers == NULL) {
-        abort();
-    }
     workers->run = run;
     check(pthread_mutex_init(&workers->done_mutex, NULL));
     for (size_t i = 0; i < DISK_QUEUES_COUNT; i++) {

@@ -1,6 +1,7 @@
 /* runtime.c: builds a node from its settings, and turns the loop. */
 #include "runtime_internal.h"
 
+#include "allocate.h"
 #include "private_memory.h"
 #include "process_facts.h"
 #include "process_memory.h"
@@ -426,12 +427,9 @@ static void log_start(const struct runtime *runtime)
 
 struct runtime *runtime_create(struct config *config, bool asks, struct startup_problem *problem)
 {
-    struct runtime *runtime = calloc(1, sizeof *runtime);
+    struct runtime *runtime = allocate_zeroed(1, sizeof *runtime);
     struct storage_error error = {0};
 
-    if (runtime == NULL) {
-        abort();
-    }
     runtime->config = config;
     runtime->signal_file = -1;
     runtime->log = (struct log){(enum replica_log_level)config->log_level,

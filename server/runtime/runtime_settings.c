@@ -1,4 +1,5 @@
 /* runtime_settings.c: CONFIG GET and SET for kvd's own settings. What is changed reaches the node's parts. */
+#include "allocate.h"
 #include "runtime_internal.h"
 
 #include <stdio.h>
@@ -95,12 +96,7 @@ static char *copy_word(const struct argument *word)
     if (memchr(word->bytes, '\0', word->size) != NULL || word->size >= CONFIG_TEXT_BYTES_MAX) {
         return NULL;
     }
-    char *copy = strndup((const char *)word->bytes, word->size);
-
-    if (copy == NULL) {
-        abort();
-    }
-    return copy;
+    return allocate_copy(word->bytes, word->size);
 }
 
 static void log_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count)

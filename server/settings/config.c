@@ -4,6 +4,7 @@
  * a service called "kvd" (KVD_SERVICE_HOST, KVD_PORT_7000_TCP...) are not ours and are passed over. Names
  * that Redis has are not unknown: see config_redis.c.
  */
+#include "allocate.h"
 #include "config_internal.h"
 #include "typed_text.h"
 
@@ -37,11 +38,8 @@ void config_error_add(struct config_errors *errors, const char *format, ...)
     va_end(arguments);
 
     size_t before = errors->text == NULL ? 0 : strlen(errors->text) + 1;
-    char *text = realloc(errors->text, before + strlen(line) + 1);
+    char *text = allocate_resized(errors->text, before + strlen(line) + 1, 1);
 
-    if (text == NULL) {
-        abort();
-    }
     if (before > 0) {
         text[before - 1] = '\n';
     }
@@ -106,7 +104,7 @@ static void append_to_list(struct config *config, const struct setting *setting,
 {
     char **text = config_text(config, setting);
     size_t bytes = strlen(*text) + strlen(value) + 2;
-    char *joined = config_allocate(bytes);
+    char *joined = allocate_zeroed(1, bytes);
 
     (void)snprintf(joined, bytes, "%s,%s", *text, value);
     free(*text);
@@ -246,7 +244,7 @@ static void read_line(struct source *source, char *line, const char *origin)
 
 static char *load_text(const char *path, struct config_errors *errors)
 {
-    uint8_t *bytes = config_allocate(CONFIG_FILE_BYTES_MAX + 1);
+    uint8_t *bytes = allocate_zeroed(1, CONFIG_FILE_BYTES_MAX + 1);
     const char *problem = NULL;
     char *text = NULL;
     FILE *file = fopen(path, "re");

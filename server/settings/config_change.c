@@ -1,5 +1,6 @@
 /* config_change.c: settings that can be changed while a node runs: numbers that are looked up each time, what
  * the members prove to each other, and how TLS is spoken. */
+#include "allocate.h"
 #include "config_internal.h"
 #include "queue_names.h"
 
@@ -173,7 +174,7 @@ bool config_read_secrets_again(struct config *config, char *problem, size_t prob
 bool config_change(struct config *config, const struct config_change *changes, uint32_t count,
                    uint32_t *wrong, char *problem, size_t problem_bytes)
 {
-    struct config *changed = config_allocate(sizeof *changed);
+    struct config *changed = allocate_zeroed(1, sizeof *changed);
     bool is_right = true, has_new_secrets = false, has_new_tls = false;
     *changed = *config;
     for (*wrong = 0; *wrong < count; ++*wrong) {

@@ -161,7 +161,6 @@ void config_fit_memory(struct config *config, uint64_t memory_bytes);
 /* Where there are several processors, threads serve clients' sockets. */
 void config_fit_processors(struct config *config, uint64_t processors);
 
-void *config_allocate(size_t bytes); /* aborts when out of memory */
 char *config_copy_text(const char *text);
 
 #endif

@@ -4,6 +4,7 @@
  * semicolon, so these separate addresses too. A key may have any byte: in quotes, those that would be taken
  * for something else become \xNN (queue_names.h).
  */
+#include "allocate.h"
 #include "config_internal.h"
 #include "typed_text.h"
 
@@ -129,7 +130,7 @@ static bool has_same_items(const char *one, const char *other)
 char *config_clean_list(const struct setting *setting, const char *value)
 {
     const bool has_keys = setting->offset == offsetof(struct config, queues);
-    char *copy = config_copy_text(value), *clean = config_allocate(ESCAPE_BYTES * strlen(value) + 1);
+    char *copy = config_copy_text(value), *clean = allocate_zeroed(1, ESCAPE_BYTES * strlen(value) + 1);
     char *to = clean, *place = NULL;
     for (char *at = copy; *at != '\0'; at++) {
         *at = *at != '\n' && isspace((unsigned char)*at) ? ' ' : *at;

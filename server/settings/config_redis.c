@@ -6,6 +6,7 @@
  *
  * No value is ever repeated: it may be a password.
  */
+#include "allocate.h"
 #include "config_internal.h"
 
 #include <fnmatch.h>
@@ -154,7 +155,7 @@ static void pass_over(struct config *config, const char *name)
         }
     }
     size = strlen(config->passed_over) + strlen(name) + sizeof ", ";
-    char *longer = config_allocate(size);
+    char *longer = allocate_zeroed(1, size);
     (void)snprintf(longer, size, "%s%s%s", config->passed_over, config->passed_over[0] == '\0' ? "" : ", ",
                    name);
     free(config->passed_over);

@@ -4,6 +4,7 @@
  * that can be changed comes into force, also over CONFIG SET. Where it says nothing of a setting any more,
  * the default counts. What it never named stays as it is.
  */
+#include "allocate.h"
 #include "config_internal.h"
 #include "storage_hash.h"
 
@@ -110,11 +111,11 @@ static bool take_over(struct reload *reload, struct config_news *news, char *pro
 
 bool config_read_again(struct config *config, struct config_news *news, char *problem, size_t problem_bytes)
 {
-    struct reload *reload = config_allocate(sizeof *reload);
+    struct reload *reload = allocate_zeroed(1, sizeof *reload);
     struct config_errors errors;
     enum config_request request;
     reload->config = config;
-    reload->fresh = config_allocate(sizeof *reload->fresh);
+    reload->fresh = allocate_zeroed(1, sizeof *reload->fresh);
     (void)config_read_values(reload->fresh, config->arguments_count, config->arguments, config->environment,
                              &request, &errors);
     const bool is_read =

@@ -1,5 +1,6 @@
 /* config_table.c: every setting of kvd, one row each. */
 #include "config_internal.h"
+#include "minimum.h"
 #include "renamed_settings.h"
 #include "streams.h"
 #include "tls_context.h"
@@ -319,11 +320,6 @@ const struct setting *config_find_setting(const char *name)
     return NULL;
 }
 
-static size_t least(size_t a, size_t b)
-{
-    return a < b ? a : b;
-}
-
 enum { NAME_BYTES_MAX = 40 };
 
 static bool is_alike(char typed, char right)
@@ -346,10 +342,10 @@ static size_t distance(const char *a, const char *b)
                 slips[i][j] = i + j;
                 continue;
             }
-            slips[i][j] = least(slips[i - 1][j - 1] + (is_alike(a[i - 1], b[j - 1]) ? 0 : 1),
-                                least(slips[i - 1][j], slips[i][j - 1]) + 1);
+            slips[i][j] = min_u64(slips[i - 1][j - 1] + (is_alike(a[i - 1], b[j - 1]) ? 0 : 1),
+                                  min_u64(slips[i - 1][j], slips[i][j - 1]) + 1);
             if (i > 1 && j > 1 && is_alike(a[i - 1], b[j - 2]) && is_alike(a[i - 2], b[j - 1])) {
-                slips[i][j] = least(slips[i][j], slips[i - 2][j - 2] + 1);
+                slips[i][j] = min_u64(slips[i][j], slips[i - 2][j - 2] + 1);
             }
         }
     }
@@ -360,7 +356,7 @@ const struct setting *config_nearest_setting(const char *name)
 {
     const struct setting *nearest = NULL;
     size_t nearest_distance =
-        least(strlen(name) / 5, 3) + (strlen(name) == 4 ? 2 : 1); /* one more than may be */
+        min_u64(strlen(name) / 5, 3) + (strlen(name) == 4 ? 2 : 1); /* one more than may be */
 
     for (size_t i = 0; i < config_settings_count; i++) {
         size_t d = distance(name, config_settings[i].name);

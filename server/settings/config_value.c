@@ -1,4 +1,5 @@
 /* config_value.c: single values: numbers, durations, sizes, addresses, as text and back. Pure. */
+#include "allocate.h"
 #include "config_internal.h"
 #include "typed_text.h"
 
@@ -8,21 +9,11 @@
 #include <string.h>
 #include <strings.h>
 
-void *config_allocate(size_t bytes)
-{
-    void *memory = calloc(1, bytes);
-
-    if (memory == NULL) {
-        abort();
-    }
-    return memory;
-}
-
 char *config_copy_text(const char *text)
 {
     size_t bytes = strlen(text) + 1;
 
-    return memcpy(config_allocate(bytes), text, bytes);
+    return memcpy(allocate_zeroed(1, bytes), text, bytes);
 }
 
 struct unit {

@@ -1,14 +1,11 @@
 /* control_group.c: see control_group.h. */
 #include "control_group.h"
 
+#include "minimum.h"
+
 #include <stdbool.h>
 #include <stdio.h>
 #include <string.h>
-
-static uint64_t least(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
 
 static uint64_t read_limit(const struct control_group_limit *limit, const char *path)
 {
@@ -32,7 +29,7 @@ static uint64_t find_upwards(const struct control_group_limit *limit, const char
     for (char *end = group + strlen(group); end != NULL; end = strrchr(group, '/')) {
         *end = '\0';
         (void)snprintf(path, sizeof path, "%s%s/%s", root, group, file_name);
-        found = least(found, read_limit(limit, path));
+        found = min_u64(found, read_limit(limit, path));
     }
     return found;
 }
@@ -67,7 +64,7 @@ uint64_t control_group_find_limit(const struct control_group_limit *limit)
         return found;
     }
     while (fgets(line, sizeof line, file) != NULL) {
-        found = least(found, find_in_line(limit, line));
+        found = min_u64(found, find_in_line(limit, line));
     }
     (void)fclose(file);
     return found;

@@ -2,6 +2,7 @@
 #include "process_memory.h"
 
 #include "control_group.h"
+#include "minimum.h"
 
 #include <link.h>
 #include <stdbool.h>
@@ -36,11 +37,6 @@ uint64_t process_memory_own_bytes(void)
     return read_resident_bytes(false);
 }
 
-static uint64_t least(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
-
 /* "max": none. */
 static uint64_t parse_limit(const char *text)
 {
@@ -61,8 +57,8 @@ uint64_t process_memory_limit_bytes(void)
     struct rlimit address_space = {.rlim_cur = RLIM_INFINITY};
 
     (void)getrlimit(RLIMIT_AS, &address_space);
-    return least(least(machine, control_group_find_limit(&of_groups)),
-                 address_space.rlim_cur); /* infinity is the greatest number */
+    return min_u64(min_u64(machine, control_group_find_limit(&of_groups)),
+                   address_space.rlim_cur); /* infinity is the greatest number */
 }
 
 static int lock_segments(struct dl_phdr_info *object, size_t size, void *wants_crypto)

@@ -1,6 +1,8 @@
 /* resolver.c: a thread for each lookup. What threads and loop share lives until the last of them has gone. */
 #include "resolver.h"
 
+#include "allocate.h"
+
 #include <errno.h>
 #include <event2/event_struct.h>
 #include <netdb.h>
@@ -148,12 +150,9 @@ struct resolver *resolver_create(struct event_base *base)
     if (event_file < 0) {
         return NULL;
     }
-    struct resolver *resolver = calloc(1, sizeof *resolver);
-    struct resolver_shared *shared = calloc(1, sizeof *shared);
+    struct resolver *resolver = allocate_zeroed(1, sizeof *resolver);
+    struct resolver_shared *shared = allocate_zeroed(1, sizeof *shared);
 
-    if (resolver == NULL || shared == NULL) {
-        abort();
-    }
     check(pthread_mutex_init(&shared->mutex, NULL));
     shared->references = 1;
     shared->event_file = event_file;
@@ -197,11 +196,8 @@ static bool start_thread(struct resolver_lookup *lookup)
 struct resolver_lookup *resolver_start(struct resolver *resolver, const char *host, uint16_t port,
                                        resolver_callback callback, void *context)
 {
-    struct resolver_lookup *lookup = calloc(1, sizeof *lookup);
+    struct resolver_lookup *lookup = allocate_zeroed(1, sizeof *lookup);
 
-    if (lookup == NULL) {
-        abort();
-    }
     lookup->shared = resolver->shared;
     lookup->port = port;
     lookup->callback = callback;

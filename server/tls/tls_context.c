@@ -1,6 +1,7 @@
 /* tls_context.c: see tls_context.h. An SSL_CTX of OpenSSL for each side. */
 #include "tls_context.h"
 
+#include "allocate.h"
 #include "tls_files.h"
 #include "tls_sessions.h"
 
@@ -143,10 +144,7 @@ static bool is_complete(const struct tls_options *options, char problem[TLS_PROB
 
 struct tls_context *tls_context_create(const struct tls_options *options, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    struct tls_context *context = calloc(1, sizeof *context);
-    if (context == NULL) {
-        abort();
-    }
+    struct tls_context *context = allocate_zeroed(1, sizeof *context);
     atomic_init(&context->references, 1);
     context->clients = options->clients;
     context->has_authorities = options->ca_cert_file[0] != '\0' || options->ca_cert_dir[0] != '\0';

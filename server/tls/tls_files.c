@@ -1,6 +1,7 @@
 /* tls_files.c: see tls_files.h. */
 #include "tls_files.h"
 
+#include "allocate.h"
 #include "typed_text.h"
 
 #include <dirent.h>
@@ -36,10 +37,8 @@ static void forget_bytes(struct bytes *file)
 
 static bool read_bytes(const struct tls_file *file, struct bytes *to, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    *to = (struct bytes){.bytes = calloc(1, FILE_BYTES_MAX + 1)}; /* the system gives what is used of it */
-    if (to->bytes == NULL) {
-        abort();
-    }
+    *to = (struct bytes){
+        .bytes = allocate_zeroed(1, FILE_BYTES_MAX + 1)}; /* the system gives what is used of it */
     FILE *opened = fopen(file->path, "re");
     to->size = opened == NULL ? 0 : fread(to->bytes, 1, FILE_BYTES_MAX + 1, opened);
     const char *reason = opened == NULL || ferror(opened) ? strerror(errno)

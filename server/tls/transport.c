@@ -7,6 +7,7 @@
  */
 #include "transport.h"
 
+#include "allocate.h"
 #include "tls_problem.h"
 
 #include <assert.h>
@@ -326,10 +327,7 @@ struct transport transport_plain(int file)
 
 struct transport transport_encrypted(int file, struct tls_context *context, enum tls_role role)
 {
-    struct tls_session *session = calloc(1, sizeof *session);
-    if (session == NULL) {
-        abort();
-    }
+    struct tls_session *session = allocate_zeroed(1, sizeof *session);
     session->context = tls_context_ref(context);
     session->file = file;
     session->role = role;

@@ -1,6 +1,7 @@
 /* creation.c: makes a replica with all its parts, and starts it from log and map. */
 #include "creation.h"
 
+#include "allocate.h"
 #include "apply.h"
 #include "backup.h"
 #include "batch.h"
@@ -21,6 +22,7 @@
 #include "map_readers.h"
 #include "member_story.h"
 #include "membership.h"
+#include "minimum.h"
 #include "notifications.h"
 #include "page_reads.h"
 #include "peers.h"
@@ -59,13 +61,7 @@ struct run_list {
 static void collect_run(void *context, uint64_t first_index, uint64_t term)
 {
     struct run_list *list = context;
-    if (list->count == list->capacity) {
-        list->capacity = list->capacity == 0 ? 16 : list->capacity * 2;
-        list->runs = realloc(list->runs, list->capacity * sizeof *list->runs);
-        if (list->runs == NULL) {
-            abort();
-        }
-    }
+    list->runs = allocate_reserve(list->runs, &list->capacity, list->count + 1, sizeof *list->runs);
     list->runs[list->count++] = (struct raft_term_run){.first_index = first_index, .term = term};
 }
 
@@ -97,11 +93,6 @@ static uint64_t value_or(uint64_t value, uint64_t otherwise)
     return value != 0 ? value : otherwise;
 }
 
-static uint64_t smaller(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
-
 static struct raft_config make_raft_config(const struct replica *replica)
 {
     const struct replica_options *options = &replica->options;
@@ -117,10 +108,10 @@ static struct raft_config make_raft_config(const struct replica *replica)
         .inflight_messages_max =
             (uint32_t)value_or(options->inflight_messages_max, RAFT_INFLIGHT_MESSAGES_MAX),
         .inflight_bytes_max =
-            (uint32_t)value_or(options->inflight_bytes_max, smaller(RAFT_INFLIGHT_BYTES_MAX, request / 4)),
-        .cache_bytes_max = value_or(options->cache_bytes_max, smaller(RAFT_CACHE_BYTES_MAX, request / 4)),
+            (uint32_t)value_or(options->inflight_bytes_max, min_u64(RAFT_INFLIGHT_BYTES_MAX, request / 4)),
+        .cache_bytes_max = value_or(options->cache_bytes_max, min_u64(RAFT_CACHE_BYTES_MAX, request / 4)),
         .unstable_bytes_max =
-            value_or(options->unstable_bytes_max, smaller(RAFT_UNSTABLE_BYTES_MAX, request)),
+            value_or(options->unstable_bytes_max, min_u64(RAFT_UNSTABLE_BYTES_MAX, request)),
         .incarnation_of = membership_find_disk,
         .incarnation = replica->identity.disk_id,
     };
@@ -260,10 +251,7 @@ struct replica_parts {
 
 static struct replica *allocate_parts(void)
 {
-    struct replica_parts *parts = calloc(1, sizeof *parts);
-    if (parts == NULL) {
-        abort();
-    }
+    struct replica_parts *parts = allocate_zeroed(1, sizeof *parts);
     struct replica *replica = &parts->replica;
     replica->application = &parts->application;
     replica->backups = &parts->backups;
@@ -301,8 +289,8 @@ static struct replica *allocate_parts(void)
     return replica;
 }
 
-static struct replica *allocate(const struct replica_options *options, const struct replica_io *io,
-                                uint64_t now_ms, uint64_t wall_clock_ms)
+static struct replica *create_replica(const struct replica_options *options, const struct replica_io *io,
+                                      uint64_t now_ms, uint64_t wall_clock_ms)
 {
     struct replica *replica = allocate_parts();
     replica->options = *options;
@@ -331,7 +319,7 @@ enum storage_status replica_create(const struct replica_options *options, const 
                                    uint64_t now_ms, uint64_t wall_clock_ms, struct replica **replica,
                                    struct storage_error *error)
 {
-    struct replica *created = allocate(options, io, now_ms, wall_clock_ms);
+    struct replica *created = create_replica(options, io, now_ms, wall_clock_ms);
     enum storage_status status = STORAGE_OK;
     membership_start(created);
     join_start(created);

@@ -2,14 +2,14 @@
  * simulator full of nodes) cost little and a large one few calls. */
 #include "buffer_arena.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <assert.h>
 #include <stdint.h>
 #include <stdlib.h>
 
 /* The largest chunks are huge pages: to get them, and to look for a key among them, takes far less time. */
-enum { CHUNK_BYTES_MIN = 4 * 1024, CHUNK_BYTES_MAX = STORAGE_HUGE_BYTES };
+enum { CHUNK_BYTES_MIN = 4 * 1024, CHUNK_BYTES_MAX = HUGE_PAGE_BYTES };
 
 struct buffer_arena_chunk {
     struct buffer_arena_chunk *next;
@@ -24,7 +24,7 @@ static struct buffer_arena_chunk *create_chunk(const struct buffer_arena *arena,
     size_t bytes = arena->chunks == NULL ? CHUNK_BYTES_MIN : (sizeof *chunk + arena->chunks->size) * 2;
     bytes = bytes > CHUNK_BYTES_MAX ? CHUNK_BYTES_MAX : bytes;
     bytes = bytes < sizeof *chunk + piece_bytes ? sizeof *chunk + piece_bytes : bytes;
-    chunk = bytes == CHUNK_BYTES_MAX ? storage_allocate_huge(bytes) : storage_allocate(bytes);
+    chunk = bytes == CHUNK_BYTES_MAX ? allocate_huge(bytes) : allocate(bytes);
     chunk->next = arena->chunks;
     chunk->size = bytes - sizeof *chunk;
     chunk->used = 0;

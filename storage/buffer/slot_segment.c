@@ -1,8 +1,8 @@
 /* slot_segment.c: see slot_segment.h. */
 #include "slot_segment.h"
 
+#include "allocate.h"
 #include "map_record.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -18,7 +18,7 @@ void slot_segment_init(struct slot_segment *segment, unsigned fill_max)
         .bits = BITS_MIN,
         .fill_max = fill_max,
     };
-    segment->slots = storage_allocate_zero(segment->slots_count * sizeof *segment->slots);
+    segment->slots = allocate_zeroed(segment->slots_count, sizeof *segment->slots);
 }
 
 void slot_segment_deinit(struct slot_segment *segment)
@@ -52,7 +52,7 @@ static bool lay_out(struct slot_segment *segment, unsigned bits, size_t extra)
     size_t next = 0;
     laid_out.bits = bits;
     laid_out.slots_count = ((size_t)1 << bits) + extra;
-    laid_out.slots = storage_allocate_zero(laid_out.slots_count * sizeof *laid_out.slots);
+    laid_out.slots = allocate_zeroed(laid_out.slots_count, sizeof *laid_out.slots);
     for (size_t i = 0; i < segment->slots_count; i++) {
         if (segment->slots[i].entry == NULL) {
             continue;

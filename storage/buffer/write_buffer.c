@@ -5,7 +5,7 @@
  */
 #include "write_buffer.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 #include "write_buffer_internal.h"
 
 #include <assert.h>
@@ -48,7 +48,7 @@ static void number_slots(struct write_buffer *buffer, size_t segment)
 
 struct write_buffer *write_buffer_create(bool cleared, size_t one_page_bytes)
 {
-    struct write_buffer *buffer = storage_allocate_zero(sizeof *buffer);
+    struct write_buffer *buffer = allocate_zeroed(1, sizeof *buffer);
     buffer->one_page_bytes = one_page_bytes;
     buffer->cleared = cleared;
     for (unsigned i = 0; i < SLOT_SEGMENTS; i++) {
@@ -254,7 +254,7 @@ static void store_outside(struct write_buffer *buffer, struct write_buffer_entry
 {
     /* What grew once may grow again (APPEND): leave room. */
     const size_t capacity = entry->value_size > 0 && size > entry->value_size ? size + size / 4 : size;
-    struct outside_value *outside = storage_allocate(sizeof *outside + capacity);
+    struct outside_value *outside = allocate(sizeof *outside + capacity);
     outside->capacity = (uint32_t)capacity;
     memcpy(outside->bytes, bytes, size);
     release_outside(buffer, entry);

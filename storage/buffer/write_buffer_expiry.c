@@ -3,8 +3,8 @@
  * A binary heap for each kind. Each entry knows its place in its heap, so that a changed expiry moves its
  * element: no other work is ever left over for later.
  */
+#include "allocate.h"
 #include "map_record.h"
-#include "storage_memory.h"
 #include "write_buffer_internal.h"
 
 #include <assert.h>
@@ -53,7 +53,7 @@ static size_t add_place(struct write_buffer_heap *heap)
 {
     if (heap->count == heap->capacity) {
         heap->capacity = heap->capacity == 0 ? HEAP_CAPACITY_MIN : heap->capacity * 2;
-        heap->elements = storage_reallocate(heap->elements, heap->capacity * sizeof *heap->elements);
+        heap->elements = allocate_resized(heap->elements, heap->capacity, sizeof *heap->elements);
     }
     assert(heap->count < UINT32_MAX);
     return heap->count++;

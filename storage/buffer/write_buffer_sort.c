@@ -6,9 +6,9 @@
  * the greatest. These numbers are sorted byte by byte, from the last to the first (radix sort); where they
  * are the same the keys are compared.
  */
+#include "allocate.h"
 #include "map_record.h"
 #include "storage_bytes.h"
-#include "storage_memory.h"
 #include "write_buffer_internal.h"
 
 #include <assert.h>
@@ -53,7 +53,7 @@ struct write_buffer_sorted *write_buffer_sort_by_digits(struct write_buffer_sort
     if (count == 0) {
         return sorted;
     }
-    struct write_buffer_sorted *other = storage_allocate(count * sizeof *other);
+    struct write_buffer_sorted *other = allocate(count * sizeof *other);
     for (size_t i = 0; i < count; i++) {
         for (unsigned byte = 0; byte < DIGITS; byte++) {
             ends[byte][digit(&sorted[i], byte)]++;
@@ -123,7 +123,7 @@ struct write_buffer_sorted *write_buffer_sort(const struct write_buffer *buffer)
     if (buffer->entries_count == 0) {
         return NULL;
     }
-    struct write_buffer_sorted *sorted = storage_allocate(buffer->entries_count * sizeof *sorted);
+    struct write_buffer_sorted *sorted = allocate(buffer->entries_count * sizeof *sorted);
     size_t common = 0, found = 0, size = 0;
     const struct write_buffer_entry *sample = sample_keys(buffer, &common);
     const struct buffer_arena_chunk *chunk = NULL;

@@ -1,10 +1,10 @@
 /* backup_check.c: see backup_check.h. */
 #include "backup_check.h"
 
+#include "allocate.h"
 #include "map_chunk.h"
 #include "map_stream.h"
 #include "storage_error.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -23,8 +23,8 @@ struct backup_check {
 
 struct backup_check *backup_check_create(const char *name)
 {
-    struct backup_check *check = storage_allocate_zero(sizeof *check);
-    check->name = storage_format("%s", name);
+    struct backup_check *check = allocate_zeroed(1, sizeof *check);
+    check->name = allocate_format("%s", name);
     check->stream = map_stream_create(NULL, NULL);
     return check;
 }

@@ -1,11 +1,11 @@
 /* backup_file.c: see backup_file.h. */
 #include "backup_file.h"
 
+#include "allocate.h"
 #include "map_chunk.h"
 #include "map_stream.h"
 #include "storage_error.h"
 #include "storage_file.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -110,7 +110,7 @@ enum storage_status backup_file_read(const char *path, const struct backup_readi
     struct backup_file backup = {.path = path, .reading = reading};
     enum storage_status status = backup_file_open(&backup, error);
     if (status == STORAGE_OK) {
-        backup.chunk = storage_allocate(MAP_CHUNK_BYTES_MAX);
+        backup.chunk = allocate(MAP_CHUNK_BYTES_MAX);
         status = backup_file_take_all(&backup, head, error);
     }
     free(backup.chunk);

@@ -1,9 +1,9 @@
 /* backup_writer.c: see backup_writer.h. */
 #include "backup_writer.h"
 
+#include "allocate.h"
 #include "storage_error.h"
 #include "storage_file.h"
-#include "storage_memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -37,9 +37,9 @@ static enum storage_status backup_writer_open(struct backup_writer *writer, stru
 enum storage_status backup_writer_create(const char *path, struct backup_writer **writer,
                                          struct storage_error *error)
 {
-    struct backup_writer *created = storage_allocate_zero(sizeof *created);
-    created->path = storage_format("%s", path);
-    created->part_path = storage_format("%s.part", path);
+    struct backup_writer *created = allocate_zeroed(1, sizeof *created);
+    created->path = allocate_format("%s", path);
+    created->part_path = allocate_format("%s.part", path);
     created->file = -1;
     enum storage_status status = backup_writer_open(created, error);
     if (status != STORAGE_OK) {

@@ -1,12 +1,12 @@
 /* map_stream.c: see map_stream.h. */
 #include "map_stream.h"
 
+#include "allocate.h"
 #include "map_chunk.h"
 #include "map_databases.h"
 #include "map_node_record.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
-#include "storage_memory.h"
 #include "storage_record.h"
 
 #include <stdlib.h>
@@ -43,7 +43,7 @@ struct map_stream {
 
 struct map_stream *map_stream_create(map_stream_visit *visit, void *context)
 {
-    struct map_stream *stream = storage_allocate_zero(sizeof *stream);
+    struct map_stream *stream = allocate_zeroed(1, sizeof *stream);
     stream->visit = visit;
     stream->context = context;
     return stream;
@@ -226,7 +226,7 @@ static void keep(struct kept_bytes *kept, const uint8_t *bytes, size_t size)
     size_t needed = kept->size + size;
     if (needed > kept->capacity) {
         size_t capacity = needed * 2 > PENDING_BYTES_MIN ? needed * 2 : PENDING_BYTES_MIN;
-        kept->bytes = storage_reallocate(kept->bytes, capacity);
+        kept->bytes = allocate_resized(kept->bytes, capacity, 1);
         kept->capacity = capacity;
     }
     memcpy(kept->bytes + kept->size, bytes, size);

@@ -1,8 +1,8 @@
 /* storage_file.c: see storage_file.h. */
 #include "storage_file.h"
 
+#include "allocate.h"
 #include "storage_error.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <dirent.h>
@@ -30,7 +30,7 @@ enum storage_status storage_sync_directory(const char *path, struct storage_erro
 /* The folder in which `path` is a name, in memory that the caller frees. */
 static char *storage_find_parent(const char *path)
 {
-    char *parent = storage_format("%s", path);
+    char *parent = allocate_format("%s", path);
     size_t length = strlen(parent);
     while (length > 1 && parent[length - 1] == '/') {
         parent[--length] = '\0';
@@ -38,7 +38,7 @@ static char *storage_find_parent(const char *path)
     char *slash = strrchr(parent, '/');
     if (slash == NULL) { /* a name in the working directory */
         free(parent);
-        return storage_format(".");
+        return allocate_format(".");
     }
     slash[slash == parent ? 1 : 0] = '\0'; /* the root keeps its slash */
     return parent;
@@ -88,7 +88,7 @@ static enum storage_status storage_create_one_directory(const char *path, struct
 enum storage_status storage_create_directory(const char *path, struct storage_error *error)
 {
     assert(path[0] != '\0');
-    char *copy = storage_format("%s", path);
+    char *copy = allocate_format("%s", path);
     enum storage_status status = STORAGE_OK;
     for (char *at = copy + 1; *at != '\0' && status == STORAGE_OK; at++) {
         if (*at == '/' && at[-1] != '/') {
@@ -118,7 +118,7 @@ enum storage_status storage_visit_directory(const char *directory, storage_visit
     const struct dirent *entry = NULL;
     while (status == STORAGE_OK && (entry = readdir(listing)) != NULL) {
         if (strcmp(entry->d_name, ".") != 0 && strcmp(entry->d_name, "..") != 0) {
-            char *path = storage_format("%s/%s", directory, entry->d_name);
+            char *path = allocate_format("%s/%s", directory, entry->d_name);
             status = visit(context, path, entry->d_name, error);
             free(path);
         }
@@ -146,7 +146,7 @@ enum storage_status storage_remove_directory(const char *path, struct storage_er
 
 enum storage_status storage_open_nameless(const char *directory, int *file, struct storage_error *error)
 {
-    char *path = storage_format("%s/nameless.tmp", directory);
+    char *path = allocate_format("%s/nameless.tmp", directory);
     enum storage_status status = STORAGE_OK;
     *file = open(path, O_RDWR | O_CREAT | O_EXCL | O_CLOEXEC, 0600);
     if (*file < 0) {

@@ -2,7 +2,7 @@
  * */
 #include "free_pages.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <assert.h>
 #include <stdbool.h>
@@ -150,7 +150,7 @@ int free_pages_count(MDB_env *environment, uint64_t run, struct free_pages *page
     result = mdb_env_info(environment, &information);
     assert(result == 0);
     struct page_set set = {.pages_count = (uint64_t)information.me_last_pgno + 1};
-    set.bits = storage_allocate_zero((set.pages_count / 64 + 1) * sizeof *set.bits);
+    set.bits = allocate_zeroed(1, (set.pages_count / 64 + 1) * sizeof *set.bits);
     result = oldest_transaction(environment, &oldest);
     if (result == 0) {
         result = mdb_cursor_open(transaction, FREE_TABLE, &cursor);

@@ -1,9 +1,9 @@
 /* lmdb_environment.c: see lmdb_environment.h. */
 #include "lmdb_environment.h"
 
+#include "allocate.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -43,7 +43,7 @@ static enum storage_status lmdb_environment_allocate_lock_file(const char *direc
                                                                struct storage_error *error)
 {
     enum storage_status status = STORAGE_OK;
-    char *path = storage_format("%s/lock.mdb", directory);
+    char *path = allocate_format("%s/lock.mdb", directory);
     int file = open(path, O_RDWR | O_CREAT | O_CLOEXEC, 0600);
     if (file < 0) {
         status = storage_fail_errno(error, path, "open the file for writing");
@@ -67,8 +67,8 @@ static enum storage_status lmdb_environment_confirm(MDB_env *environment, const 
                                                     struct storage_error *error)
 {
     const size_t bytes = 2 * lmdb_environment_page_bytes(environment);
-    char *path = storage_format("%s/data.mdb", directory);
-    uint8_t *pages = storage_allocate(bytes);
+    char *path = allocate_format("%s/data.mdb", directory);
+    uint8_t *pages = allocate(bytes);
     int file = open(path, O_RDWR | O_DSYNC | O_CLOEXEC);
     enum storage_status status = file >= 0 ? storage_read_at(file, pages, bytes, 0, path, error)
                                            : storage_fail_errno(error, path, "open the file for writing");
@@ -86,7 +86,7 @@ static enum storage_status lmdb_environment_confirm(MDB_env *environment, const 
 static int lmdb_environment_open_file(MDB_env *environment, const char *directory, unsigned flags)
 {
     struct stat information;
-    char *path = storage_format("%s/data.mdb", directory);
+    char *path = allocate_format("%s/data.mdb", directory);
     bool is_new = stat(path, &information) != 0 ? errno == ENOENT : information.st_size == 0;
     int result = mdb_env_open(environment, directory, flags, 0600);
     if (result != 0 && is_new) {
@@ -191,7 +191,7 @@ enum storage_status lmdb_environment_check_place(MDB_env *environment, struct st
     assert(result == 0);
     result = mdb_env_get_fd(environment, &file);
     assert(result == 0);
-    char *path = storage_format("%s/data.mdb", directory);
+    char *path = allocate_format("%s/data.mdb", directory);
     const enum storage_status status = storage_check_place(file, path, error);
     free(path);
     return status;

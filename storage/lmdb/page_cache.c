@@ -1,7 +1,7 @@
 /* page_cache.c: see page_cache.h. */
 #include "page_cache.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <assert.h>
 #include <fcntl.h>
@@ -25,10 +25,7 @@ void page_list_add(struct page_list *list, struct page_run run)
         last->size += run.size;
         return;
     }
-    if (list->count == list->capacity) {
-        list->capacity = list->capacity == 0 ? 8 : 2 * list->capacity;
-        list->runs = storage_reallocate(list->runs, list->capacity * sizeof *list->runs);
-    }
+    list->runs = allocate_reserve(list->runs, &list->capacity, list->count + 1, sizeof *list->runs);
     assert(list->runs != NULL);
     list->runs[list->count++] = run;
 }
@@ -41,7 +38,7 @@ void page_list_deinit(struct page_list *list)
 
 void page_list_read(const struct page_list *list, int file)
 {
-    uint8_t *ignored = storage_allocate(PAGE_RUN_BYTES_MAX);
+    uint8_t *ignored = allocate(PAGE_RUN_BYTES_MAX);
     for (size_t i = 0; i < list->count; i++) {
         (void)posix_fadvise(file, (off_t)list->runs[i].at, list->runs[i].size, POSIX_FADV_WILLNEED);
     }

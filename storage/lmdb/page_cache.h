@@ -30,7 +30,7 @@ struct page_list {
         uint64_t at;
         uint32_t size; /* at most PAGE_RUN_BYTES_MAX */
     } * runs;
-    size_t count, capacity;
+    uint32_t count, capacity;
     uint64_t bytes;
 };
 

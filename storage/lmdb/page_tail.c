@@ -1,8 +1,8 @@
 /* page_tail.c: see page_tail.h. */
 #include "page_tail.h"
 
+#include "allocate.h"
 #include "lmdb_page.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -29,7 +29,7 @@ int page_tail_set_aside(struct page_tail *tail, MDB_cursor *cursor, MDB_val key,
     int result = MDB_SUCCESS;
     assert(tail->size == 0);
     if (tail->records == NULL) {
-        tail->records = storage_allocate(2 * page_bytes);
+        tail->records = allocate(2 * page_bytes);
     }
     /* The records that are left on the page have fewer bytes than the page. */
     while (result == MDB_SUCCESS && tail->size < page_bytes &&

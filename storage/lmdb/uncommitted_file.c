@@ -1,10 +1,10 @@
 /* uncommitted_file.c: see uncommitted_file.h. */
 #include "uncommitted_file.h"
 
+#include "allocate.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 #include "storage_file.h"
-#include "storage_memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -46,7 +46,7 @@ static enum storage_status read_page_bytes(int file, const char *path, uint64_t 
 static enum storage_status has_only_zeros(int file, const char *path, uint64_t size, bool *only_zeros,
                                           struct storage_error *error)
 {
-    uint8_t *piece = storage_allocate(PIECE_BYTES);
+    uint8_t *piece = allocate(PIECE_BYTES);
     enum storage_status status = STORAGE_OK;
     *only_zeros = true;
     for (uint64_t at = 0; at < size && *only_zeros && status == STORAGE_OK; at += PIECE_BYTES) {

@@ -1,11 +1,11 @@
 /* journal_file.c: see journal_file.h. */
 #include "journal_file.h"
 
+#include "allocate.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 #include "storage_file.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -23,13 +23,13 @@ enum {
 
 char *journal_file_path(const char *directory, uint32_t number)
 {
-    return number == 0 ? storage_format("%s/journal", directory)
-                       : storage_format("%s/journal-%u", directory, number);
+    return number == 0 ? allocate_format("%s/journal", directory)
+                       : allocate_format("%s/journal-%u", directory, number);
 }
 
 uint8_t *journal_file_make_blocks(size_t bytes, uint8_t **memory)
 {
-    *memory = storage_allocate_zero(bytes + JOURNAL_BLOCK_BYTES);
+    *memory = allocate_zeroed(1, bytes + JOURNAL_BLOCK_BYTES);
     return *memory + (JOURNAL_BLOCK_BYTES - (uintptr_t)*memory % JOURNAL_BLOCK_BYTES);
 }
 

@@ -1,11 +1,11 @@
 /* kept_files.c: see kept_files.h. */
 #include "kept_files.h"
 
+#include "allocate.h"
 #include "journal_file.h"
 #include "log_terms.h"
 #include "storage_file.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -24,7 +24,7 @@ struct loading {
 void kept_files_add(struct kept_files *kept, const struct kept_file *file)
 {
     assert(kept->count == 0 || kept->list[kept->count - 1].last_index < file->last_index);
-    kept->list = storage_reallocate(kept->list, (kept->count + 1) * sizeof *kept->list);
+    kept->list = allocate_resized(kept->list, (kept->count + 1), sizeof *kept->list);
     kept->list[kept->count++] = *file;
 }
 
@@ -85,7 +85,7 @@ bool kept_files_has(const struct kept_files *kept, uint32_t number)
 uint32_t kept_files_free_number(const struct kept_files *kept, const uint32_t of_journal[2])
 {
     const size_t numbers = kept->count + 4; /* from 0 on: one of them is free, and it is not 0 */
-    bool *const is_used = storage_allocate_zero(numbers * sizeof *is_used);
+    bool *const is_used = allocate_zeroed(numbers, sizeof *is_used);
     for (size_t i = 0; i < kept->count; i++) {
         if (kept->list[i].number < numbers) {
             is_used[kept->list[i].number] = true;
@@ -176,7 +176,7 @@ int kept_reader_read(struct kept_reader *reader, const char *directory, const st
     }
     if (reader->capacity < place->size) {
         reader->capacity = place->size;
-        reader->bytes = storage_reallocate(reader->bytes, reader->capacity);
+        reader->bytes = allocate_resized(reader->bytes, reader->capacity, 1);
     }
     return storage_read_all(reader->descriptor, reader->bytes, place->size, place->offset);
 }

@@ -7,11 +7,11 @@
  */
 #include "log_journal.h"
 
+#include "allocate.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 #include "storage_file.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <pthread.h>
 #include <stdlib.h>
@@ -181,10 +181,10 @@ static void count_record(struct part *part, const struct record *record)
 
 static struct log_journal *make_journal(const char *directory, uint64_t salt, size_t part_bytes)
 {
-    struct log_journal *journal = storage_allocate_zero(sizeof *journal);
+    struct log_journal *journal = allocate_zeroed(1, sizeof *journal);
     int result = pthread_mutex_init(&journal->mutex, NULL);
     assert(result == 0);
-    journal->directory = storage_format("%s", directory);
+    journal->directory = allocate_format("%s", directory);
     journal->salt = salt;
     journal->part_bytes = part_bytes;
     for (size_t i = 0; i < 2; i++) {
@@ -435,7 +435,7 @@ struct log_entry *log_journal_merge(struct log_journal *journal, uint64_t last, 
     struct part parts[2];
     get_parts(journal, parts);
     size_t count = parts[0].entries_count + parts[1].entries_count + write->entries_count + 1;
-    struct log_entry *entries = storage_allocate(count * sizeof *entries);
+    struct log_entry *entries = allocate(count * sizeof *entries);
     *merged = *write;
     merged->entries = entries;
     merged->entries_count = 0;
@@ -553,7 +553,7 @@ void log_journal_copy(struct log_journal *journal, uint64_t first, uint64_t last
             end += decode(part->image + end).size;
         }
         if (begin < end) {
-            copy->records = storage_reallocate(copy->records, copy->size + (end - begin));
+            copy->records = allocate_resized(copy->records, copy->size + (end - begin), 1);
             memcpy(copy->records + copy->size, part->image + begin, end - begin);
             copy->size += end - begin;
         }

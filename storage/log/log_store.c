@@ -5,13 +5,13 @@
  */
 #include "log_store.h"
 
+#include "allocate.h"
 #include "lmdb_environment.h"
 #include "log_store_internal.h"
 #include "log_terms.h"
 #include "spare_pages.h"
 #include "storage_bytes.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 #include "storage_record.h"
 
 #include <stdlib.h>
@@ -322,8 +322,8 @@ static enum storage_status log_store_begin_use(struct log_store *store,
 enum storage_status log_store_open(const struct log_store_options *options, struct log_store **store,
                                    struct storage_error *error)
 {
-    struct log_store *opened = storage_allocate_zero(sizeof *opened);
-    opened->directory = storage_format("%s", options->directory);
+    struct log_store *opened = allocate_zeroed(1, sizeof *opened);
+    opened->directory = allocate_format("%s", options->directory);
     opened->paces_moves = options->paces_moves;
     int result = pthread_mutex_init(&opened->published_mutex, NULL);
     assert(result == 0);

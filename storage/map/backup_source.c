@@ -1,8 +1,8 @@
 /* backup_source.c: see backup_source.h. */
 #include "backup_source.h"
 
+#include "allocate.h"
 #include "storage_bytes.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -18,7 +18,7 @@ struct backup_source {
 enum storage_status backup_source_open(struct map *map, const struct backup_head *head,
                                        struct backup_source **source, struct storage_error *error)
 {
-    struct backup_source *opened = storage_allocate_zero(sizeof *opened);
+    struct backup_source *opened = allocate_zeroed(1, sizeof *opened);
     enum storage_status status = map_snapshot_open(map, &opened->snapshot, error);
     if (status != STORAGE_OK) {
         free(opened);

@@ -5,12 +5,12 @@
  */
 #include "key_sorter.h"
 
+#include "allocate.h"
 #include "map_record.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 #include "storage_file.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <errno.h>
 #include <stdlib.h>
@@ -71,8 +71,8 @@ struct key_sorter {
 
 struct key_sorter *key_sorter_create(const char *directory, size_t memory_bytes)
 {
-    struct key_sorter *sorter = storage_allocate_zero(sizeof *sorter);
-    sorter->directory = storage_format("%s", directory);
+    struct key_sorter *sorter = allocate_zeroed(1, sizeof *sorter);
+    sorter->directory = allocate_format("%s", directory);
     sorter->memory_bytes =
         memory_bytes > KEY_SORTER_MEMORY_BYTES_MIN ? memory_bytes : (size_t)KEY_SORTER_MEMORY_BYTES_MIN;
     sorter->memory_bytes = sorter->memory_bytes < UINT32_MAX ? sorter->memory_bytes : UINT32_MAX;
@@ -161,13 +161,13 @@ static void key_sorter_keep(struct key_sorter *sorter, const struct key_sorter_p
     const size_t key_size = pair->name_size;
     if (sorter->items_count == sorter->items_capacity) {
         sorter->items_capacity = sorter->items_capacity == 0 ? ITEMS_MIN : sorter->items_capacity * 2;
-        sorter->items = storage_reallocate(sorter->items, sorter->items_capacity * sizeof *sorter->items);
+        sorter->items = allocate_resized(sorter->items, sorter->items_capacity, sizeof *sorter->items);
     }
     if (sorter->bytes_capacity - sorter->bytes_size < key_size) {
         size_t needed = sorter->bytes_size + key_size;
         sorter->bytes_capacity = needed * 2 < sorter->memory_bytes ? needed * 2 : sorter->memory_bytes;
         assert(sorter->bytes_capacity >= needed);
-        sorter->bytes = storage_reallocate(sorter->bytes, sorter->bytes_capacity);
+        sorter->bytes = allocate_resized(sorter->bytes, sorter->bytes_capacity, 1);
     }
     sorter->items[sorter->items_count++] = (struct key_sorter_item){.part = pair->part,
                                                                     .number = pair->number,
@@ -189,7 +189,7 @@ static enum storage_status key_sorter_write_run(struct key_sorter *sorter, struc
     }
     key_sorter_sort_items(sorter);
     const uint64_t start = sorter->file_bytes;
-    uint8_t *buffer = storage_allocate(WRITE_BYTES);
+    uint8_t *buffer = allocate(WRITE_BYTES);
     size_t size = 0;
     for (size_t i = 0; i < sorter->items_count && status == STORAGE_OK; i++) {
         const struct key_sorter_item *item = &sorter->items[i];
@@ -208,7 +208,7 @@ static enum storage_status key_sorter_write_run(struct key_sorter *sorter, struc
         }
     }
     free(buffer);
-    sorter->runs = storage_reallocate(sorter->runs, (sorter->runs_count + 1) * sizeof *sorter->runs);
+    sorter->runs = allocate_resized(sorter->runs, (sorter->runs_count + 1), sizeof *sorter->runs);
     sorter->runs[sorter->runs_count++] = (struct key_sorter_run){.offset = start, .end = sorter->file_bytes};
     sorter->items_count = 0;
     sorter->bytes_size = 0;
@@ -291,10 +291,10 @@ static enum storage_status key_sorter_begin_merge(struct key_sorter *sorter, str
     sorter->read_bytes = share < READ_BYTES_MIN   ? READ_BYTES_MIN
                          : share > READ_BYTES_MAX ? READ_BYTES_MAX
                                                   : share;
-    sorter->heap = storage_allocate(sorter->runs_count * sizeof *sorter->heap);
+    sorter->heap = allocate(sorter->runs_count * sizeof *sorter->heap);
     for (size_t i = 0; i < sorter->runs_count; i++) {
         bool found = false;
-        sorter->runs[i].buffer = storage_allocate(sorter->read_bytes);
+        sorter->runs[i].buffer = allocate(sorter->read_bytes);
         enum storage_status status = key_sorter_advance_run(sorter, &sorter->runs[i], &found, error);
         if (status != STORAGE_OK) {
             return status;

@@ -7,10 +7,10 @@
  */
 #include "map_internal.h"
 
+#include "allocate.h"
 #include "lmdb_environment.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -43,7 +43,7 @@ static void release_rows(struct map_row_share rows[MAP_ROWS_COUNT])
 
 static void open_parts(struct map *map, const struct map_databases *databases)
 {
-    map->parts = storage_allocate_zero(MAP_DATABASES * sizeof *map->parts);
+    map->parts = allocate_zeroed(MAP_DATABASES, sizeof *map->parts);
     map->nothing = write_buffer_create(false, map->store->page_bytes);
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
         struct map_part *part = &map->parts[i];
@@ -60,7 +60,7 @@ static void open_parts(struct map *map, const struct map_databases *databases)
 
 enum storage_status map_open(const struct map_options *options, struct map **map, struct storage_error *error)
 {
-    struct map *opened = storage_allocate_zero(sizeof *opened);
+    struct map *opened = allocate_zeroed(1, sizeof *opened);
     struct map_databases databases;
     const struct map_store_options store = {.directory = options->directory,
                                             .map_bytes = options->map_bytes,
@@ -155,7 +155,7 @@ uint64_t map_hash_key(const struct map *map, const uint8_t *key, size_t key_size
 static uint8_t *join_key(const uint8_t *key, size_t key_size, struct map_value *value)
 {
     const size_t before = MAP_LONG_KEY_HEAD_BYTES + key_size;
-    uint8_t *joined = storage_allocate(before + value->size);
+    uint8_t *joined = allocate(before + value->size);
     storage_put_u16(joined, (uint16_t)key_size);
     memcpy(joined + MAP_LONG_KEY_HEAD_BYTES, key, key_size);
     if (value->size > 0) {

@@ -6,6 +6,7 @@
  */
 #include "map_loader.h"
 
+#include "allocate.h"
 #include "key_sorter.h"
 #include "lmdb_environment.h"
 #include "map_store.h"
@@ -14,7 +15,6 @@
 #include "storage_file.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <errno.h>
 #include <fcntl.h>
@@ -247,15 +247,15 @@ static enum storage_status map_loader_open(struct map_loader *loader, size_t map
 enum storage_status map_loader_create(const struct map_loader_options *options, struct map_loader **loader,
                                       struct storage_error *error)
 {
-    struct map_loader *created = storage_allocate_zero(sizeof *created);
+    struct map_loader *created = allocate_zeroed(1, sizeof *created);
     const size_t sort_bytes = options->sort_bytes > 0 ? options->sort_bytes : SORT_BYTES;
-    created->store.directory = storage_format("%s", options->directory);
+    created->store.directory = allocate_format("%s", options->directory);
     created->stream = map_stream_create(map_loader_take_record, created);
     created->scan = key_sorter_create(options->directory, sort_bytes);
     created->expiry = key_sorter_create(options->directory, sort_bytes);
     if (options->membership != NULL) {
         assert(options->membership_size <= MAP_MEMBERSHIP_BYTES_MAX);
-        created->membership = storage_allocate((size_t)options->membership_size + 1);
+        created->membership = allocate((size_t)options->membership_size + 1);
         created->membership_size = options->membership_size;
         memcpy(created->membership, options->membership, options->membership_size);
     }
@@ -391,7 +391,7 @@ static enum storage_status map_loader_seal(struct map_loader *loader, struct sto
     if (status != STORAGE_OK) {
         return status;
     }
-    struct map_meta *meta = storage_allocate(sizeof *meta);
+    struct map_meta *meta = allocate(sizeof *meta);
     *meta = *map_stream_get_meta(loader->stream);
     if (loader->membership != NULL) {
         memcpy(meta->membership, loader->membership, loader->membership_size);

@@ -2,7 +2,7 @@
  * sees. */
 #include "map_row.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -48,7 +48,7 @@ void map_row_append(struct map_row_share *share, const uint8_t *bytes, size_t si
     }
     if (share->memory == NULL || needed > share->memory->capacity) {
         const size_t capacity = needed * 2 > CAPACITY_MIN ? needed * 2 : CAPACITY_MIN;
-        struct map_row_memory *memory = storage_allocate(sizeof *memory + capacity);
+        struct map_row_memory *memory = allocate(sizeof *memory + capacity);
         struct map_row_share grown = *share;
         grown.memory = memory;
         memory->owners = 1;

@@ -1,11 +1,11 @@
 /* map_scrub.c: see map_scrub.h. */
 #include "map_scrub.h"
 
+#include "allocate.h"
 #include "map_internal.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <assert.h>
 #include <stdlib.h>
@@ -443,8 +443,8 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
                         .progress = &map->store->scrub,
                         .slice = slice,
                         .work_bytes_max = work_bytes_max,
-                        .meta = storage_allocate(sizeof *walk.meta),
-                        .databases = storage_allocate(sizeof *walk.databases)};
+                        .meta = allocate(sizeof *walk.meta),
+                        .databases = allocate(sizeof *walk.databases)};
     bool found_meta = false;
     int result = mdb_txn_begin(walk.store->environment, NULL, MDB_RDONLY, &walk.transaction);
     if (result != 0) {

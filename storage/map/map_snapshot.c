@@ -1,12 +1,12 @@
 /* map_snapshot.c: see map_snapshot.h. */
 #include "map_snapshot.h"
 
+#include "allocate.h"
 #include "free_pages.h"
 #include "map_internal.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -74,7 +74,7 @@ enum storage_status map_snapshot_open(struct map *map, struct map_snapshot **sna
     if (broken != NULL) {
         return storage_fail(error, STORAGE_CORRUPT, "%s", broken);
     }
-    struct map_snapshot *opened = storage_allocate_zero(sizeof *opened);
+    struct map_snapshot *opened = allocate_zeroed(1, sizeof *opened);
     opened->store = map->store;
     opened->next = MAP_CHUNK_META;
     atomic_fetch_add(&map->store->snapshots_count, 1);

@@ -3,6 +3,7 @@
  */
 #include "map_store.h"
 
+#include "allocate.h"
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
@@ -10,7 +11,6 @@
 #include "storage_file.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <stdarg.h>
 #include <stdio.h>
@@ -65,7 +65,7 @@ enum storage_status map_store_read_meta(const struct map_store *store, MDB_txn *
 int map_store_put_meta(struct map_store *store, MDB_txn *transaction, const struct map_meta *meta)
 {
     uint8_t *record =
-        storage_allocate(STORAGE_RECORD_HEAD_BYTES + MAP_META_FIXED_BYTES + (size_t)meta->membership_size);
+        allocate(STORAGE_RECORD_HEAD_BYTES + MAP_META_FIXED_BYTES + (size_t)meta->membership_size);
     char name[] = MAP_META_NAME;
     MDB_val key = {sizeof name - 1, name};
     MDB_val value = {map_meta_encode(record, meta), record};
@@ -275,7 +275,7 @@ static int open_trees(const struct map_store *store, struct map_store_reading *r
 static enum storage_status read_applied_index(const struct map_store *store,
                                               struct map_store_reading *reading, struct storage_error *error)
 {
-    struct map_meta *meta = storage_allocate(sizeof *meta);
+    struct map_meta *meta = allocate(sizeof *meta);
     bool found = false;
     const enum storage_status status = map_store_read_meta(store, reading->transaction, meta, &found, error);
     reading->applied_index = status == STORAGE_OK && found ? meta->applied_index : UINT64_MAX;
@@ -352,8 +352,8 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
                                    struct map_meta *meta, struct map_databases *databases,
                                    struct storage_error *error)
 {
-    struct map_store *opened = storage_allocate_zero(sizeof *opened);
-    opened->directory = storage_format("%s", options->directory);
+    struct map_store *opened = allocate_zeroed(1, sizeof *opened);
+    opened->directory = allocate_format("%s", options->directory);
     *meta = (struct map_meta){0};
     const struct lmdb_environment_options environment = {
         .directory = options->directory,

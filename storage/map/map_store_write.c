@@ -7,16 +7,17 @@
  */
 #include "map_store.h"
 
+#include "allocate.h"
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
+#include "minimum.h"
 #include "node_checkpoint.h"
 #include "page_tail.h"
 #include "read_ahead.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 #include <sys/mman.h>
@@ -350,20 +351,15 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
     return result != 0 ? result : map_store_put_meta(store, transaction, changes->meta);
 }
 
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
-
 /* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
  * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
  * for each. New data comes on top. */
 static uint64_t copied_pages(const struct map_store_part *part, const struct write_buffer *table)
 {
     const uint64_t keys = table->entries_count;
-    const uint64_t expiries = table->expiring_count + smaller(keys, part->expiring_count);
+    const uint64_t expiries = table->expiring_count + min_u64(keys, part->expiring_count);
     return table->cleared ? 0
-                          : smaller(keys, part->data_leaves) + smaller(keys, part->scan_leaves) +
+                          : min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
                                 expiries * PAGES_PER_EXPIRY + part->branch_pages;
 }
 
@@ -381,7 +377,7 @@ struct space_need map_store_need(const struct map_store *store, const struct wri
         }
     }
     struct space_need need = {
-        .pages = smaller(copied, store->reading.used_bytes / page) + new_bytes / page +
+        .pages = min_u64(copied, store->reading.used_bytes / page) + new_bytes / page +
                  MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
         .run_pages = (MAP_RECORD_HEAD_BYTES + value_bytes_max) / page + 2,
     };
@@ -441,7 +437,7 @@ static void evict_stretch(void *context, uint64_t page, uint64_t count)
         return;
     }
     for (uint64_t done = 0; done < count; done += EVICTED_AT_ONCE) {
-        const uint64_t piece = smaller(count - done, EVICTED_AT_ONCE);
+        const uint64_t piece = min_u64(count - done, EVICTED_AT_ONCE);
         (void)madvise(file->begin + (page + done) * file->page_bytes, piece * file->page_bytes, MADV_PAGEOUT);
     }
 }
@@ -486,7 +482,7 @@ static int map_store_commit_unchanged(struct map_store *store)
     }
     result = mdb_get(transaction, store->meta, &key, &value);
     if (result == 0) {
-        uint8_t *copy = storage_allocate(value.mv_size);
+        uint8_t *copy = allocate(value.mv_size);
         memcpy(copy, value.mv_data, value.mv_size);
         value.mv_data = copy;
         result = mdb_put(transaction, store->meta, &key, &value, 0);

@@ -4,6 +4,7 @@
  */
 #include "node_checkpoint.h"
 
+#include "minimum.h"
 #include "page_tail.h"
 #include "storage_bytes.h"
 
@@ -24,11 +25,6 @@ enum {
     RUN_NODES_MIN = 32,      /* so many new nodes in a row are worth a page_tail */
     ENTRIES_AHEAD = 8,       /* how early entries are fetched into the processor's cache */
 };
-
-static uint64_t smaller(uint64_t a, uint64_t b)
-{
-    return a < b ? a : b;
-}
 
 static const struct write_buffer *nodes_in(const struct write_buffer *table)
 {
@@ -73,7 +69,7 @@ static struct node_work plan_work(const struct node_store *store, const struct w
     work.deaths = store->leaves == 0 ? 0 : work.deaths;
     work.sweep_nodes = SWEEP_NODES + 2 * work.entries;
     work.sweep_trees =
-        smaller(1 + ((SWEEP_TREES + work.entries) >> store->sweep_shift), store->dead_count + work.deaths);
+        min_u64(1 + ((SWEEP_TREES + work.entries) >> store->sweep_shift), store->dead_count + work.deaths);
     return work;
 }
 
@@ -84,10 +80,10 @@ uint64_t node_checkpoint_copied_pages(const struct node_store *store,
         return 0;
     }
     const struct node_work work = plan_work(store, tables);
-    const uint64_t leaves = smaller(work.entries + work.sweep_trees * SWEEP_PAGES_PER_TREE, store->leaves);
+    const uint64_t leaves = min_u64(work.entries + work.sweep_trees * SWEEP_PAGES_PER_TREE, store->leaves);
     const uint64_t dead_leaves = work.deaths + work.sweep_trees / DEAD_ROWS_PER_PAGE + 1;
-    return leaves + smaller(leaves * store->levels, store->branch_pages) +
-           smaller(dead_leaves * SWEEP_PAGES_PER_TREE, store->dead_pages);
+    return leaves + min_u64(leaves * store->levels, store->branch_pages) +
+           min_u64(dead_leaves * SWEEP_PAGES_PER_TREE, store->dead_pages);
 }
 
 static uint64_t dead_bytes_of(const struct write_buffer *nodes)

@@ -18,7 +18,7 @@ fi
 bad=0
 for symbol in $undefined; do
     case $symbol in
-    mem*|str*|malloc|calloc|realloc|free|abort|__assert_fail|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_) continue ;;
+    mem*|str*|allocate|allocate_zeroed|allocate_resized|allocate_grown|free|abort|__assert_fail|__stack_chk_fail|_GLOBAL_OFFSET_TABLE_) continue ;;
     esac
     if ! printf '%s\n' "$defined" | grep -qxF -- "$symbol"; then
         echo "the raft library must not use: $symbol" >&2

@@ -1,10 +1,10 @@
 /* map_inspection.c: see map_inspection.h. */
 #include "map_inspection.h"
 
+#include "allocate.h"
 #include "map_internal.h"
 #include "storage_error.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -115,7 +115,7 @@ static struct tree_sum *sum_of(struct tree_sums *sums, const uint8_t *key)
     }
     if (sums->count == sums->capacity) {
         sums->capacity = 2 * sums->capacity + 64;
-        sums->list = storage_reallocate(sums->list, sums->capacity * sizeof *sums->list);
+        sums->list = allocate_resized(sums->list, sums->capacity, sizeof *sums->list);
     }
     struct tree_sum *sum = &sums->list[sums->count++];
     *sum = (struct tree_sum){0};

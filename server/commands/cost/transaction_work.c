@@ -12,6 +12,7 @@
  */
 #include "transaction_work.h"
 
+#include "allocate.h"
 #include "command_functions.h"
 #include "commands_databases.h"
 #include "map_copy_cost.h"
@@ -123,12 +124,9 @@ static struct work add_up(struct map *map, const struct argument *arguments, uin
                           uint64_t unknown_bytes)
 {
     struct sizes sizes = {.map = map,
-                          .places = calloc((size_t)all * 2, sizeof *sizes.places),
+                          .places = allocate_zeroed((size_t)all * 2, sizeof *sizes.places),
                           .count = all * 2,
                           .unknown_bytes = unknown_bytes};
-    if (sizes.places == NULL) {
-        abort();
-    }
     for (uint32_t i = 0; i < MAP_DATABASES; i++) {
         sizes.databases[i] = (uint8_t)i;
     }

@@ -18,6 +18,7 @@
 #include "item_limits.h"
 #include "map_copy_cost.h"
 #include "map_pages.h"
+#include "minimum.h"
 #include "once.h"
 #include "open_key.h"
 #include "sort_commands.h"
@@ -51,11 +52,6 @@ struct guess {
     bool may_try;
     bool is_once; /* all nodes make the replies */
 };
-
-static uint64_t smaller(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
-}
 
 struct key_size {
     uint64_t bytes, items_count;
@@ -102,7 +98,7 @@ static uint64_t cost_of_keys(const struct guess *guess, const struct command_cal
                 : size.is_string ? size.bytes
                                  : size.bytes * COPIES_OF_BYTES + size.items_count * 2 * ARGUMENT_BYTES;
     }
-    return smaller(cost, ANY_COST);
+    return min_u64(cost, ANY_COST);
 }
 
 /* It begins with counts that are close to their limits, so that it is refused if it would do much. */
@@ -146,9 +142,9 @@ static uint64_t cost_of_pop(const struct guess *guess, const struct command_call
     }
     for (uint32_t i = 0; i < pop.keys_count; i++) {
         const struct key_size size = size_of_key(guess->map, call->database, &pop.keys[i]);
-        const uint64_t count = smaller(pop.count, size.items_count);
+        const uint64_t count = min_u64(pop.count, size.items_count);
         const uint64_t changed =
-            pop.type == MAP_VALUE_SORTED_SET ? smaller(count * CHANGED_ITEM_BYTES / 3, 3 * size.bytes) : 0;
+            pop.type == MAP_VALUE_SORTED_SET ? min_u64(count * CHANGED_ITEM_BYTES / 3, 3 * size.bytes) : 0;
         const uint64_t cost = count == 0 ? 0 : count * (size.bytes / size.items_count) + changed;
         most = cost > most ? cost : most;
     }
@@ -184,7 +180,7 @@ static uint64_t cost_of_named(const struct guess *guess, const struct command_ca
     const uint64_t cost = moves ? MAP_VALUE_BYTES_MAX : (call->count - 1) * per_item;
     return guess->cost + cost <= guess->bytes_max / 4
                ? cost
-               : smaller(cost, cost_of_keys(guess, call) + guess->moved + (moves ? guess->added : 0));
+               : min_u64(cost, cost_of_keys(guess, call) + guess->moved + (moves ? guess->added : 0));
 }
 
 /* Its payload may be compressed. */
@@ -192,7 +188,7 @@ static uint64_t cost_of_restore(const struct command_call *call)
 {
     const struct argument *payload = &call->arguments[call->count > 3 ? 3 : 0];
     const bool is_string = payload->size == 0 || payload->bytes[0] == 0;
-    return smaller(payload->size * UNPACKED_PER_BYTE, is_string ? MAP_VALUE_BYTES_MAX : ANY_COST);
+    return min_u64(payload->size * UNPACKED_PER_BYTE, is_string ? MAP_VALUE_BYTES_MAX : ANY_COST);
 }
 
 /* The same for one that may come to any number of them. */
@@ -211,7 +207,7 @@ static uint64_t cost_of_any_number(struct guess *guess, const struct command_cal
     const bool can_try =
         guess->may_try && (call->command->flags & COMMAND_COLLECTION) != 0; /* COPY of a string would write */
     if (cost > guess->bytes_max / MOVED_PARTS && can_try && guess->moved == 0) {
-        cost = smaller(cost, cost_by_trial(guess, call));
+        cost = min_u64(cost, cost_by_trial(guess, call));
     }
     guess->moved += copies ? cost : 0;
     return cost + from_others;
@@ -230,7 +226,7 @@ static void add_large_item(struct guess *guess, const struct command_call *call)
     if (guess->large < guess->large_max && takes_item(call->command)) {
         const uint64_t bytes = guess->is_once ? cost_of_keys(guess, call) + guess->moved
                                               : write_cost_taken_item(guess->map, call);
-        guess->large = smaller(guess->large + smaller(bytes, MAP_VALUE_BYTES_MAX), guess->large_max);
+        guess->large = min_u64(guess->large + min_u64(bytes, MAP_VALUE_BYTES_MAX), guess->large_max);
     }
 }
 
@@ -268,9 +264,9 @@ static void add_command(struct guess *guess, const struct command_call *call)
     } else if (call->command->run == command_rename || call->command->run == command_renamenx) {
         guess->moved += cost_of_keys(guess, call);
     } else if ((flags & COMMAND_COPIES) != 0) {
-        guess->cost += smaller(guess->moved, MAP_VALUE_BYTES_MAX);
+        guess->cost += min_u64(guess->moved, MAP_VALUE_BYTES_MAX);
     }
-    guess->moved = smaller(guess->moved, ANY_COST);
+    guess->moved = min_u64(guess->moved, ANY_COST);
 }
 
 struct write_cost write_cost_guess(struct map *map, const struct command_call *call, uint64_t pending_bytes,

@@ -256,7 +256,7 @@ static struct argument own_name(const struct command_context *context, const str
     if (!command_word_is(name, "maxclients")) { /* the only name of Redis that stands for a setting of kvd */
         (void)find_name(context, name, &answer);
     }
-    return (struct argument){.bytes = (const uint8_t *)answer.name, .size = strlen(answer.name)};
+    return argument_of_text(answer.name);
 }
 
 static void set_for_node(struct command_context *context)

@@ -3,6 +3,7 @@
  * The order in which arguments are looked at is that of Redis: BITCOUNT does not look at any of them when the
  * key does not exist.
  */
+#include "allocate.h"
 #include "bit_offset.h"
 #include "bits.h"
 #include "command_functions.h"
@@ -245,10 +246,7 @@ struct combination {
 static void combine(struct combination *all, enum bits_operation operation, const struct map_value *value)
 {
     if (value->size > all->size) {
-        all->bytes = realloc(all->bytes, value->size);
-        if (all->bytes == NULL) {
-            abort();
-        }
+        all->bytes = allocate_resized(all->bytes, value->size, 1);
         memset(all->bytes + all->size, 0, value->size - all->size);
         all->size = value->size;
     }

@@ -1,4 +1,5 @@
 /* commands_string.c: GET, MGET, STRLEN, APPEND, GETDEL, GETSET, MSET, MSETNX. SET is in commands_set.c. */
+#include "allocate.h"
 #include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
@@ -68,10 +69,7 @@ void command_append(struct command_context *context)
         return;
     }
     size_t size = value.size + more->size;
-    uint8_t *bytes = malloc(size + 1);
-    if (bytes == NULL) {
-        abort();
-    }
+    uint8_t *bytes = allocate(size + 1);
     if (value.size > 0) {
         memcpy(bytes, value.bytes, value.size);
     }

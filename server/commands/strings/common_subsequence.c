@@ -7,6 +7,8 @@
  */
 #include "common_subsequence.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
@@ -15,10 +17,7 @@ enum { WORD_BITS = 64, BYTES = 256 };
 
 static uint64_t *create_words(size_t rows_count, size_t row_words)
 {
-    uint64_t *words = calloc(rows_count * row_words + 1, sizeof *words);
-    if (words == NULL) {
-        abort();
-    }
+    uint64_t *words = allocate_zeroed(rows_count * row_words + 1, sizeof *words);
     return words;
 }
 

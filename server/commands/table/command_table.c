@@ -344,5 +344,5 @@ const struct command *command_find_full(const struct argument *name,
 
 struct argument command_name_argument(const struct command *command)
 {
-    return (struct argument){.bytes = (const uint8_t *)command->name, .size = strlen(command->name)};
+    return argument_of_text(command->name);
 }

@@ -3,6 +3,7 @@
  */
 #include "transaction_walk.h"
 
+#include "allocate.h"
 #include "command_functions.h"
 #include "key_access.h"
 #include "once.h"
@@ -10,7 +11,6 @@
 #include "transaction_work.h"
 
 #include <endian.h>
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- the commands inside ------------------------------------------------------------------------- */
@@ -43,10 +43,8 @@ void transaction_end_walk(struct transaction_walk *walk)
 struct argument *transaction_arguments(const struct command *transaction, struct argument first,
                                        const uint8_t *commands, uint32_t count)
 {
-    struct argument *arguments = calloc((size_t)count + TRANSACTION_FIRST_COMMAND, sizeof *arguments);
-    if (arguments == NULL) {
-        abort();
-    }
+    struct argument *arguments =
+        allocate_zeroed((size_t)count + TRANSACTION_FIRST_COMMAND, sizeof *arguments);
     arguments[0] = command_name_argument(transaction);
     arguments[1] = first;
     for (uint32_t i = 0; i < count; i++) {

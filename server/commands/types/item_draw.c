@@ -1,13 +1,13 @@
 /* item_draw.c: see item_draw.h. */
 #include "item_draw.h"
 
+#include "allocate.h"
 #include "command_text.h"
 #include "item_limits.h"
 #include "item_replies.h"
 #include "key_access.h"
 #include "number_parse.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -80,7 +80,7 @@ bool item_draw_different(struct open_key *open, uint64_t count, struct item_list
     if (!items_may_look_up(open->context, count)) {
         return false;
     }
-    uint32_t *taken = storage_allocate_zero((2 * count + 1) * sizeof *taken);
+    uint32_t *taken = allocate_zeroed(1, (2 * count + 1) * sizeof *taken);
     for (uint64_t last = all - count; last < all; last++) {
         uint64_t position = draw_below(&draw, last + 1);
         if (!take_position(taken, 2 * count, position)) {

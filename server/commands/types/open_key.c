@@ -1,6 +1,7 @@
 /* open_key.c: see open_key.h. Sizes of pieces decide the form of trees, so they are part of the rules. */
 #include "open_key.h"
 
+#include "allocate.h"
 #include "command_text.h"
 #include "field_times.h"
 #include "item_limits.h"
@@ -9,7 +10,6 @@
 #include "map_pages.h"
 #include "request_memory.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -201,8 +201,8 @@ static uint32_t *order_by_hash(const struct open_key *open, const struct item *i
 {
     enum { BITS = 12 };
     size_t begins[(1 << BITS) + 1] = {0};
-    uint16_t *groups = storage_allocate(count * sizeof *groups);
-    uint32_t *order = storage_allocate(count * sizeof *order);
+    uint16_t *groups = allocate(count * sizeof *groups);
+    uint32_t *order = allocate(count * sizeof *order);
     for (size_t i = 0; i < count; i++) {
         const uint64_t hash = storage_hash_key(open->home.hash_seed, items[i].a.bytes, items[i].a.size);
         groups[i] = (uint16_t)(hash >> (64 - BITS));
@@ -223,7 +223,7 @@ static uint32_t *order_by_hash(const struct open_key *open, const struct item *i
 static struct item *group_by_hash(const struct open_key *open, const struct item *items, size_t count)
 {
     uint32_t *order = order_by_hash(open, items, count);
-    struct item *grouped = storage_allocate(count * sizeof *grouped);
+    struct item *grouped = allocate(count * sizeof *grouped);
     for (size_t i = 0; i < count; i++) {
         grouped[i] = items[order[i]];
     }

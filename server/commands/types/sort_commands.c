@@ -5,6 +5,7 @@
  */
 #include "sort_commands.h"
 
+#include "allocate.h"
 #include "command_text.h"
 #include "double_text.h"
 #include "item_limits.h"
@@ -13,7 +14,6 @@
 #include "open_key.h"
 #include "set_order.h"
 #include "sort_options.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -163,7 +163,7 @@ static void weigh(struct sort *sort, struct entry *entries, struct item_list *we
 static void put_in_order(struct sort *sort)
 {
     const size_t count = sort->elements.count;
-    struct entry *entries = storage_allocate(count * sizeof *entries);
+    struct entry *entries = allocate(count * sizeof *entries);
     struct item_list weights = {0};
     weigh(sort, entries, &weights);
     if (sort->context->refusal == NULL) {
@@ -271,7 +271,7 @@ static void give_result(struct sort *sort, const uint32_t *gets)
 {
     struct command_context *context = sort->context;
     const uint32_t gets_count = sort->options.gets_count, store = sort->options.store;
-    struct key_pattern *patterns = storage_allocate((gets_count + 1) * sizeof *patterns);
+    struct key_pattern *patterns = allocate((gets_count + 1) * sizeof *patterns);
     struct item_list stored = {0};
     uint64_t count = sort->count * (gets_count == 0 ? 1 : gets_count);
     for (uint32_t get = 0; get < gets_count; get++) {
@@ -302,7 +302,7 @@ static void give_result(struct sort *sort, const uint32_t *gets)
 static void run_sort(struct command_context *context, bool may_store)
 {
     struct sort sort = {.context = context};
-    uint32_t *gets = storage_allocate(context->arguments_count / 2 * sizeof *gets);
+    uint32_t *gets = allocate(context->arguments_count / 2 * sizeof *gets);
     context->refusal =
         sort_options_parse(context->arguments, context->arguments_count, may_store, &sort.options, gets);
     if (context->refusal == NULL && find_elements(&sort)) {

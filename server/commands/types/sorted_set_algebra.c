@@ -6,6 +6,7 @@
  */
 #include "sorted_set_commands.h"
 
+#include "allocate.h"
 #include "command_text.h"
 #include "double_text.h"
 #include "item_limits.h"
@@ -14,7 +15,6 @@
 #include "number_parse.h"
 #include "request_memory.h"
 #include "sorted_set_members.h"
-#include "storage_memory.h"
 
 #include <math.h>
 #include <stdlib.h>
@@ -130,7 +130,7 @@ static bool read_arguments(struct algebra *algebra)
         return false;
     }
     algebra->inputs_count = (uint32_t)count;
-    algebra->inputs = storage_allocate(algebra->inputs_count * sizeof *algebra->inputs);
+    algebra->inputs = allocate(algebra->inputs_count * sizeof *algebra->inputs);
     for (uint32_t i = 0; i < algebra->inputs_count && context->refusal == NULL; i++) {
         algebra->inputs[i] = (struct input){.key = &keys[i], .weight = 1};
         context->refusal = count_members(context, &algebra->inputs[i]);

@@ -1,21 +1,21 @@
 /* sorted_set_members.c: see sorted_set_members.h. */
 #include "sorted_set_members.h"
 
+#include "allocate.h"
 #include "storage_hash.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
 void scored_list_init(struct scored_list *list, size_t count_max)
 {
-    *list = (struct scored_list){.members = storage_allocate((count_max + 1) * sizeof *list->members)};
+    *list = (struct scored_list){.members = allocate((count_max + 1) * sizeof *list->members)};
 }
 
 void scored_list_init_with_table(struct scored_list *list, size_t count_max, const struct map *map)
 {
     scored_list_init(list, count_max);
     list->places_count = 2 * count_max + 1;
-    list->places = storage_allocate_zero(list->places_count * sizeof *list->places);
+    list->places = allocate_zeroed(list->places_count, sizeof *list->places);
     list->hash_seed = map_get_meta(map)->hash_seed;
 }
 
@@ -45,7 +45,7 @@ struct scored *scored_list_find_or_add(struct scored_list *list, struct scored s
 /* The bytes of their scores are behind them. The caller frees them. */
 static struct item *make_items(const struct scored_list *list)
 {
-    struct item *items = storage_allocate((list->count + 1) * (sizeof *items + SCORE_BYTES));
+    struct item *items = allocate((list->count + 1) * (sizeof *items + SCORE_BYTES));
     uint8_t *score = (uint8_t *)(items + list->count);
     for (size_t i = 0; i < list->count; i++, score += SCORE_BYTES) {
         score_write(score, list->members[i].score);

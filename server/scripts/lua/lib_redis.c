@@ -3,6 +3,7 @@
  * What controls replication has no effect here and says so by its answers: the log always gets what a script
  * wrote, as one transaction.
  */
+#include "allocate.h"
 #include "script_call.h"
 #include "script_error.h"
 #include "script_libraries.h"
@@ -24,10 +25,7 @@ static struct argument *reserve_arguments(struct script_machine *machine, size_t
 {
     if (machine->arguments_capacity < count) {
         free(machine->arguments);
-        machine->arguments = calloc(count, sizeof *machine->arguments);
-        if (machine->arguments == NULL) {
-            abort();
-        }
+        machine->arguments = allocate_zeroed(count, sizeof *machine->arguments);
         machine->arguments_capacity = count;
     }
     return machine->arguments;

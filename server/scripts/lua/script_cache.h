@@ -3,21 +3,24 @@
 #ifndef SCRIPT_CACHE_H
 #define SCRIPT_CACHE_H
 
+#include "hash_chains.h"
 #include "script_flags.h"
 #include "script_limits.h"
+
+#include <sys/queue.h>
 
 struct script_cache_entry {
     struct script script; /* the first: the engine's callers see only this */
     bool is_library;
     uint8_t *code; /* of script_compile_save() */
     size_t code_size;
-    struct script_cache_entry *next_in_bucket;
-    struct script_cache_entry *older, *newer; /* a ring through script_cache.ring */
+    struct hash_link link;
+    TAILQ_ENTRY(script_cache_entry) by_use;
 };
 
 struct script_cache {
-    struct script_cache_entry *buckets[SCRIPT_COMPILED_COUNT_MAX];
-    struct script_cache_entry ring; /* older: the one used last; newer: the one to go next */
+    struct hash_chains table;
+    TAILQ_HEAD(, script_cache_entry) by_use; /* the first one goes next */
     uint32_t count;
     size_t bytes;
 };

@@ -5,6 +5,7 @@
  */
 #include "script_engine.h"
 
+#include "allocate.h"
 #include "function_library.h"
 #include "script_cache.h"
 #include "script_compile.h"
@@ -28,10 +29,7 @@ struct script_engine {
 
 struct script_engine *script_engine_create(void)
 {
-    struct script_engine *engine = calloc(1, sizeof *engine);
-    if (engine == NULL) {
-        abort();
-    }
+    struct script_engine *engine = allocate_zeroed(1, sizeof *engine);
     script_interpreter_init(&engine->machine);
     script_cache_init(&engine->compiled);
     return engine;

@@ -1,6 +1,8 @@
 /* script_heap.c: see script_heap.h. */
 #include "script_heap.h"
 
+#include "allocate.h"
+
 #include <assert.h>
 #include <stdbool.h>
 #include <stdlib.h>
@@ -208,10 +210,7 @@ void script_heap_save(struct script_heap *heap)
 {
     assert(heap->saved_arena == NULL && heap->large.next == &heap->large);
     size_t bytes = heap->state.arena_used;
-    heap->saved_arena = malloc(bytes);
-    if (heap->saved_arena == NULL) {
-        abort();
-    }
+    heap->saved_arena = allocate(bytes);
     open_bytes(heap->arena, bytes);
     memcpy(heap->saved_arena, heap->arena, bytes);
     heap->saved_state = heap->state;

@@ -16,7 +16,7 @@
 /* Copying so many bytes takes milliseconds, and Lua can do it in one instruction. */
 enum { LARGE_BLOCK_BYTES = 64 * 1024, LARGE_BYTES_BETWEEN_QUESTIONS = 16 * 1024 * 1024 };
 
-static void *allocate(void *context, void *block, size_t old_bytes, size_t new_bytes)
+static void *allocate_for_lua(void *context, void *block, size_t old_bytes, size_t new_bytes)
 {
     struct script_machine *machine = context;
     if (new_bytes >= LARGE_BLOCK_BYTES) {
@@ -99,7 +99,7 @@ void script_interpreter_init(struct script_machine *machine)
 {
     *machine = (struct script_machine){0};
     script_heap_init(&machine->heap, SCRIPT_MEMORY_BYTES_MAX);
-    machine->lua = lua_newstate(allocate, machine);
+    machine->lua = lua_newstate(allocate_for_lua, machine);
     assert(machine->lua != NULL);
     lua_atpanic(machine->lua, panic);
     int status = lua_cpcall(machine->lua, build, NULL);

@@ -1,17 +1,11 @@
 /* function_library.c: see function_library.h. */
 #include "function_library.h"
 
+#include "allocate.h"
+
 #include <stdlib.h>
 #include <string.h>
 #include <strings.h>
-
-static void *check(void *memory)
-{
-    if (memory == NULL) {
-        abort();
-    }
-    return memory;
-}
 
 bool function_name_is_valid(const char *name)
 {
@@ -21,11 +15,9 @@ bool function_name_is_valid(const char *name)
 
 struct function_library *function_library_create(const char *name, const void *code, size_t code_size)
 {
-    struct function_library *library = check(calloc(1, sizeof *library));
-    library->name = check(strdup(name));
-    library->code = check(malloc(code_size + 1));
-    memcpy(library->code, code, code_size);
-    library->code[code_size] = '\0';
+    struct function_library *library = allocate_zeroed(1, sizeof *library);
+    library->name = allocate_format("%s", name);
+    library->code = allocate_copy(code, code_size);
     library->code_size = code_size;
     sha1_hex(code, code_size, library->sha1);
     return library;
@@ -50,10 +42,10 @@ void function_library_add(struct function_library *library, const char *name, co
                           uint32_t flags)
 {
     size_t count = library->functions_count;
-    library->functions = check(reallocarray(library->functions, count + 1, sizeof *library->functions));
+    library->functions = allocate_resized(library->functions, count + 1, sizeof *library->functions);
     library->functions[count] = (struct function){
-        .name = check(strdup(name)),
-        .description = description == NULL ? NULL : check(strdup(description)),
+        .name = allocate_format("%s", name),
+        .description = description == NULL ? NULL : allocate_format("%s", description),
         .flags = flags,
     };
     library->functions_count++;

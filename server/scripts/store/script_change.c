@@ -1,17 +1,13 @@
 /* script_change.c: see script_change.h. */
 #include "script_change.h"
 
+#include "allocate.h"
 #include "command_codec.h"
 #include "storage_bytes.h"
 
 #include <stdlib.h>
 
 enum { LIBRARY_ARGUMENTS = 2, FUNCTION_ARGUMENTS = 3, FLAGS_BYTES = 4 };
-
-static struct argument text_argument(const char *text)
-{
-    return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
-}
 
 static void add_step(struct byte_buffer *change, enum script_change_step step,
                      const struct argument *arguments, uint32_t count)
@@ -37,7 +33,7 @@ void script_change_clear_texts(struct byte_buffer *change, uint64_t clears)
 
 void script_change_remove_library(struct byte_buffer *change, const char *name)
 {
-    struct argument argument = text_argument(name);
+    struct argument argument = argument_of_text(name);
     add_step(change, SCRIPT_CHANGE_REMOVE_LIBRARY, &argument, 1);
 }
 
@@ -49,12 +45,9 @@ void script_change_clear_libraries(struct byte_buffer *change)
 void script_change_put_library(struct byte_buffer *change, const struct function_library *library)
 {
     uint32_t count = LIBRARY_ARGUMENTS + FUNCTION_ARGUMENTS * library->functions_count;
-    struct argument *arguments = calloc(count, sizeof *arguments);
-    uint8_t *flags = calloc(library->functions_count + 1u, FLAGS_BYTES);
-    if (arguments == NULL || flags == NULL) {
-        abort();
-    }
-    arguments[0] = text_argument(library->name);
+    struct argument *arguments = allocate_zeroed(count, sizeof *arguments);
+    uint8_t *flags = allocate_zeroed(library->functions_count + 1u, FLAGS_BYTES);
+    arguments[0] = argument_of_text(library->name);
     arguments[1] = (struct argument){.bytes = (const uint8_t *)library->code, .size = library->code_size};
     for (uint32_t i = 0; i < library->functions_count; i++) {
         const struct function *function = &library->functions[i];
@@ -62,9 +55,9 @@ void script_change_put_library(struct byte_buffer *change, const struct function
         uint8_t *bytes = flags + (size_t)FLAGS_BYTES * i;
         storage_put_u32(bytes, function->flags |
                                    (function->description == NULL ? 0 : SCRIPT_CHANGE_HAS_DESCRIPTION));
-        to[0] = text_argument(function->name);
+        to[0] = argument_of_text(function->name);
         to[1] = (struct argument){.bytes = bytes, .size = FLAGS_BYTES};
-        to[2] = text_argument(function->description == NULL ? "" : function->description);
+        to[2] = argument_of_text(function->description == NULL ? "" : function->description);
     }
     add_step(change, SCRIPT_CHANGE_PUT_LIBRARY, arguments, count);
     free(flags);
@@ -77,11 +70,7 @@ static char *read_text(const struct argument *argument)
     if (memchr(argument->bytes, '\0', argument->size) != NULL) {
         return NULL;
     }
-    char *text = strndup((const char *)argument->bytes, argument->size);
-    if (text == NULL) {
-        abort();
-    }
-    return text;
+    return allocate_copy(argument->bytes, argument->size);
 }
 
 static bool read_function(struct function_library *library, const struct argument *arguments)

@@ -1,6 +1,7 @@
 /* script_header.c: see script_header.h. The line is split as an inline command is, with the same quotes. */
 #include "script_header.h"
 
+#include "allocate.h"
 #include "function_library.h"
 #include "script_flags.h"
 
@@ -120,10 +121,7 @@ static bool read_library_words(struct script_header *header, const struct argume
         if (header->name != NULL) {
             return refuse(header, "Invalid metadata value, name argument was given multiple times", NULL);
         }
-        header->name = strndup(word + strlen(NAME), words[i].size - strlen(NAME));
-        if (header->name == NULL) {
-            abort();
-        }
+        header->name = allocate_copy(word + strlen(NAME), words[i].size - strlen(NAME));
     }
     if (header->name == NULL) {
         return refuse(header, "Library name was not given", NULL);

@@ -1,6 +1,7 @@
 /* script_store.c: see script_store.h. Changes are rare, and may cost what moving some entries costs. */
 #include "script_store.h"
 
+#include "allocate.h"
 #include "command_codec.h"
 #include "script_change.h"
 #include "storage_bytes.h"
@@ -13,6 +14,7 @@
 void script_store_init(struct script_store *store)
 {
     *store = (struct script_store){0};
+    script_texts_init(&store->texts);
 }
 
 size_t script_store_library_bytes(const struct function_library *library)
@@ -61,10 +63,7 @@ static void sort_functions(struct script_store *store)
     for (uint32_t i = 0; i < store->libraries_count; i++) {
         count += store->libraries[i]->functions_count;
     }
-    store->functions = calloc(count + 1u, sizeof *store->functions);
-    if (store->functions == NULL) {
-        abort();
-    }
+    store->functions = allocate_zeroed(count + 1u, sizeof *store->functions);
     store->functions_count = 0;
     for (uint32_t i = 0; i < store->libraries_count; i++) {
         const struct function_library *library = store->libraries[i];
@@ -141,16 +140,6 @@ const struct script_store_function *script_store_find_function(const struct scri
 
 /* ---- changes ---- */
 
-/* Room for one more entry. */
-static void *enlarge(void *entries, uint32_t count, size_t entry_size)
-{
-    void *moved = reallocarray(entries, count + 1u, entry_size);
-    if (moved == NULL) {
-        abort();
-    }
-    return moved;
-}
-
 static void remove_library(struct script_store *store, const void *name, size_t size)
 {
     uint32_t position = library_position(store, name, size);
@@ -169,7 +158,7 @@ static void remove_library(struct script_store *store, const void *name, size_t 
 static void put_library(struct script_store *store, struct function_library *library)
 {
     remove_library(store, library->name, strlen(library->name));
-    store->libraries = enlarge(store->libraries, store->libraries_count, sizeof(void *));
+    store->libraries = allocate_resized(store->libraries, store->libraries_count + 1u, sizeof(void *));
     store->libraries[store->libraries_count++] = library;
     store->bytes += script_store_library_bytes(library);
 }
@@ -244,7 +233,7 @@ bool script_store_apply(struct script_store *store, const uint8_t *change, size_
 /* This one, and those used after it. */
 static void write_texts(const struct script_text *text, struct byte_buffer *to)
 {
-    for (; text != NULL; text = text->newer) {
+    for (; text != NULL; text = TAILQ_NEXT(text, by_use)) {
         script_change_add_text(to, text->bytes, text->size);
     }
 }
@@ -253,7 +242,7 @@ void script_store_write(const struct script_store *store, struct byte_buffer *to
 {
     script_change_clear_texts(to, store->clears);
     script_change_clear_libraries(to);
-    write_texts(store->texts.oldest, to);
+    write_texts(TAILQ_FIRST(&store->texts.by_use), to);
     for (uint32_t i = 0; i < store->libraries_count; i++) {
         script_change_put_library(to, store->libraries[i]);
     }
@@ -261,12 +250,12 @@ void script_store_write(const struct script_store *store, struct byte_buffer *to
 
 void script_store_write_forgetting(const struct script_store *store, size_t bytes_max, struct byte_buffer *to)
 {
-    const struct script_text *first = NULL, *next = store->texts.newest;
+    const struct script_text *first = NULL, *next = TAILQ_LAST(&store->texts.by_use, script_text_list);
     size_t bytes = 0;
     while (next != NULL && bytes + next->size + SCRIPT_STORE_ITEM_BYTES <= bytes_max) {
         bytes += next->size + SCRIPT_STORE_ITEM_BYTES;
         first = next;
-        next = next->older;
+        next = TAILQ_PREV(next, script_text_list, by_use);
     }
     script_change_clear_texts(to, store->clears); /* as it is: engines may keep what they have compiled */
     write_texts(first, to);

@@ -1,58 +1,43 @@
 /* script_texts.c: see script_texts.h. */
 #include "script_texts.h"
 
+#include "allocate.h"
 #include "script_limits.h"
 
-#include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
-enum { BUCKETS_COUNT = 16 * 1024 }; /* for SCRIPT_STORE_BYTES_MAX / SCRIPT_STORE_ITEM_BYTES texts at most */
-
-static struct script_text **bucket_of(const struct script_texts *texts, const char *sha1)
+void script_texts_init(struct script_texts *texts)
 {
-    uint64_t number;
-    memcpy(&number, sha1, sizeof number);
-    number *= UINT64_C(0x9e3779b97f4a7c15); /* the digits are letters: most of their bits are the same */
-    return &texts->buckets[(number >> 32) % BUCKETS_COUNT];
+    *texts = (struct script_texts){.by_use = TAILQ_HEAD_INITIALIZER(texts->by_use)};
 }
 
 void script_texts_clear(struct script_texts *texts)
 {
-    while (texts->oldest != NULL) {
-        struct script_text *text = texts->oldest;
-        texts->oldest = text->newer;
+    for (struct script_text *text = TAILQ_FIRST(&texts->by_use), *next; text != NULL; text = next) {
+        next = TAILQ_NEXT(text, by_use);
         free(text);
     }
-    free(texts->buckets);
-    *texts = (struct script_texts){0};
+    free(texts->table.chains);
+    script_texts_init(texts);
 }
 
 struct script_text *script_texts_find(const struct script_texts *texts, const char *sha1)
 {
-    struct script_text *text = texts->buckets == NULL ? NULL : *bucket_of(texts, sha1);
-    while (text != NULL && memcmp(text->sha1, sha1, SHA1_HEX_BYTES) != 0) {
-        text = text->next_in_bucket;
+    for (struct hash_link *link = hash_chains_first(&texts->table, sha1_hash(sha1)); link != NULL;
+         link = link->next) {
+        struct script_text *text = HASH_CHAINS_ITEM(link, struct script_text, link);
+        if (memcmp(text->sha1, sha1, SHA1_HEX_BYTES) == 0) {
+            return text;
+        }
     }
-    return text;
-}
-
-static void put_at_end(struct script_texts *texts, struct script_text *text)
-{
-    text->older = texts->newest;
-    text->newer = NULL;
-    *(texts->newest == NULL ? &texts->oldest : &texts->newest->newer) = text;
-    texts->newest = text;
+    return NULL;
 }
 
 void script_texts_note_use(struct script_texts *texts, struct script_text *text)
 {
-    if (text == texts->newest) {
-        return;
-    }
-    *(text->older == NULL ? &texts->oldest : &text->older->newer) = text->newer;
-    text->newer->older = text->older;
-    put_at_end(texts, text);
+    TAILQ_REMOVE(&texts->by_use, text, by_use);
+    TAILQ_INSERT_TAIL(&texts->by_use, text, by_use);
 }
 
 void script_texts_add(struct script_texts *texts, const struct argument *text)
@@ -64,20 +49,12 @@ void script_texts_add(struct script_texts *texts, const struct argument *text)
         script_texts_note_use(texts, known);
         return;
     }
-    if (texts->buckets == NULL) {
-        texts->buckets = calloc(BUCKETS_COUNT, sizeof(struct script_text *));
-    }
-    struct script_text *added = malloc(sizeof *added + text->size);
-    if (texts->buckets == NULL || added == NULL) {
-        abort();
-    }
+    struct script_text *added = allocate(sizeof *added + text->size);
     memcpy(added->sha1, sha1, sizeof sha1);
     added->size = text->size;
     memcpy(added->bytes, text->bytes, text->size);
-    struct script_text **bucket = bucket_of(texts, sha1);
-    added->next_in_bucket = *bucket;
-    *bucket = added;
-    put_at_end(texts, added);
+    hash_chains_add(&texts->table, &added->link, sha1_hash(sha1));
+    TAILQ_INSERT_TAIL(&texts->by_use, added, by_use);
     texts->count++;
     texts->bytes += text->size + SCRIPT_STORE_ITEM_BYTES;
 }

@@ -5,27 +5,30 @@
 #ifndef SCRIPT_TEXTS_H
 #define SCRIPT_TEXTS_H
 
+#include "hash_chains.h"
 #include "resp_parser.h"
 #include "sha1.h"
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 struct script_text {
-    struct script_text *next_in_bucket;
-    struct script_text *older, *newer; /* NULL at the ends */
+    struct hash_link link;
+    TAILQ_ENTRY(script_text) by_use;
     char sha1[SHA1_HEX_BYTES];
     size_t size;
     uint8_t bytes[];
 };
 
 struct script_texts {
-    struct script_text **buckets; /* NULL while there are no texts */
-    struct script_text *oldest, *newest;
+    struct hash_chains table;
+    TAILQ_HEAD(script_text_list, script_text) by_use; /* the oldest first */
     uint32_t count;
     size_t bytes; /* each with SCRIPT_STORE_ITEM_BYTES more */
 };
 
+void script_texts_init(struct script_texts *texts);
 void script_texts_clear(struct script_texts *texts);
 /* A copy, as the one used last. If it is there already, it counts as used. */
 void script_texts_add(struct script_texts *texts, const struct argument *text);

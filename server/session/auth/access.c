@@ -44,7 +44,7 @@ bool replica_has_other_password(const struct replica *replica, const char *hash)
 {
     const struct user_store *store = &replica->sessions->access->store;
     const struct user_account *account = user_store_find(store, USER_DEFAULT_NAME, strlen(USER_DEFAULT_NAME));
-    const struct argument password = {.bytes = (const uint8_t *)hash, .size = strlen(hash)};
+    const struct argument password = argument_of_text(hash);
     struct user *user = user_read(account->rules, account->rules_size);
     const bool has_passwords = user->is_enabled && !user->needs_no_password && user->passwords_count > 0;
     user_destroy(user);
@@ -54,7 +54,7 @@ bool replica_has_other_password(const struct replica *replica, const char *hash)
 /* Who sees what others send may have lost the right to. */
 static void judge_monitor(struct replica_client *client)
 {
-    const struct argument name = {.bytes = (const uint8_t *)"monitor", .size = strlen("monitor")};
+    const struct argument name = argument_of_text("monitor");
     client->info.is_monitor =
         client->info.is_monitor && access_allows(client, command_find(name.bytes, name.size), &name, 1);
 }

@@ -1,6 +1,7 @@
 /* client_access.c: see client_access.h. */
 #include "client_access.h"
 
+#include "allocate.h"
 #include "rights_check.h"
 
 #include <stdlib.h>
@@ -9,10 +10,7 @@
 
 struct access *access_create(void)
 {
-    struct access *access = calloc(1, sizeof *access);
-    if (access == NULL) {
-        abort();
-    }
+    struct access *access = allocate_zeroed(1, sizeof *access);
     user_store_init(&access->store);
     acl_log_init(&access->log);
     access->old_rights.due_ms = UINT64_MAX;

@@ -1,6 +1,7 @@
 /* guesses.c: see guesses.h. */
 #include "guesses.h"
 
+#include "allocate.h"
 #include "client_info.h"
 #include "storage_hash.h"
 
@@ -68,10 +69,7 @@ uint64_t guesses_due_ms(const struct guesses *guesses, const struct guess *guess
 void guesses_add(struct guesses *guesses, const struct guess *guess, uint64_t now_ms)
 {
     if (guesses->places == NULL) {
-        guesses->places = calloc(GUESSES_PLACES, sizeof *guesses->places);
-        if (guesses->places == NULL) {
-            abort();
-        }
+        guesses->places = allocate_zeroed(GUESSES_PLACES, sizeof *guesses->places);
     }
     struct guesses_place *place = find(guesses, guess->address);
     if (recall(place, guess->credential) != NULL) {

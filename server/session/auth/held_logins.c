@@ -9,6 +9,7 @@
 #include "guesses.h"
 #include "replica_state.h"
 
+#include "allocate.h"
 #include "storage_hash.h"
 
 #include <assert.h>
@@ -23,10 +24,7 @@ struct held_logins {
 
 struct held_logins *held_logins_create(uint64_t seed)
 {
-    struct held_logins *held = calloc(1, sizeof *held);
-    if (held == NULL) {
-        abort();
-    }
+    struct held_logins *held = allocate_zeroed(1, sizeof *held);
     held->due_ms = UINT64_MAX;
     guesses_init(&held->guesses, seed);
     return held;
@@ -79,13 +77,7 @@ void held_logins_note_right(const struct replica_client *client)
 
 static void append(struct held_logins *held, struct requester requester)
 {
-    if (held->count == held->capacity) {
-        held->capacity = held->capacity == 0 ? 64 : held->capacity * 2;
-        held->list = realloc(held->list, held->capacity * sizeof *held->list);
-        if (held->list == NULL) {
-            abort();
-        }
-    }
+    held->list = allocate_reserve(held->list, &held->capacity, held->count + 1, sizeof *held->list);
     held->list[held->count++] = requester;
 }
 

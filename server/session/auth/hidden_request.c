@@ -7,6 +7,7 @@
  */
 #include "hidden_request.h"
 
+#include "allocate.h"
 #include "command_text.h"
 
 #include <stdlib.h>
@@ -84,10 +85,7 @@ bool hidden_request_make(struct hidden_request *hidden, const struct argument *a
     if (way == WAYS_COUNT || count < 2) {
         return false;
     }
-    hidden->arguments = calloc(count, sizeof *arguments);
-    if (hidden->arguments == NULL) {
-        abort();
-    }
+    hidden->arguments = allocate_zeroed(count, sizeof *arguments);
     memcpy(hidden->arguments, arguments, count * sizeof *arguments);
     WAYS[way].hide(hidden);
     if (hidden->hashes_count == 0) {

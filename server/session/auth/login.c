@@ -32,7 +32,7 @@ static void log_failure(const struct command_context *context, const struct argu
     const char *object = command_word_is(&context->arguments[0], "auth") ? "AUTH" : "HELLO";
     const struct acl_log_event event = {
         .reason = ACL_LOG_AUTH,
-        .object = {.bytes = (const uint8_t *)object, .size = strlen(object)},
+        .object = argument_of_text(object),
         .user = *name,
     };
     access_log(context->session, event);
@@ -43,8 +43,7 @@ enum command_login login_run(struct command_context *context, const struct argum
 {
     struct replica_client *client = context->session;
     struct replica *replica = client->replica;
-    const struct argument default_name = {.bytes = (const uint8_t *)USER_DEFAULT_NAME,
-                                          .size = strlen(USER_DEFAULT_NAME)};
+    const struct argument default_name = argument_of_text(USER_DEFAULT_NAME);
     if (password == NULL) {
         access_welcome(client);
         return COMMAND_LOGIN_DONE;

@@ -27,6 +27,7 @@
 
 #include "command_functions.h"
 #include "commands_databases.h"
+#include "minimum.h"
 
 enum {
     KEYS_MAX = 10 * 1000, /* that one command waits for */
@@ -42,11 +43,6 @@ enum {
 static struct waiting_lines *lines_of(const struct replica *replica)
 {
     return &replica->sessions->blocking.lines;
-}
-
-static uint64_t min_ms(uint64_t left, uint64_t right)
-{
-    return left < right ? left : right;
 }
 
 static uint64_t turn_ms(const struct replica *replica)
@@ -212,7 +208,7 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
         time_out(replica, client);
         return false;
     }
-    struct ticket_news news = {.left_ms = blocked->ends_ms - min_ms(blocked->ends_ms, replica->now_ms)};
+    struct ticket_news news = {.left_ms = blocked->ends_ms - min_u64(blocked->ends_ms, replica->now_ms)};
     doubts_fill_ticket(replica, &news);
     pop_ticket_write(pop, blocked->ticket, &news, call, encoded);
     return true;
@@ -236,7 +232,7 @@ bool blocking_sleep(struct replica *replica, struct replica_client *client, uint
     struct blocked *blocked =
         client->blocked != NULL ? client->blocked : add_own(replica, client, timeout_ms);
     blocked->is_asleep = true;
-    waiting_lines_set_due(lines_of(replica), blocked, min_ms(replica->now_ms + ms, blocked->ends_ms));
+    waiting_lines_set_due(lines_of(replica), blocked, min_u64(replica->now_ms + ms, blocked->ends_ms));
     return true;
 }
 
@@ -270,7 +266,7 @@ static void set_late(struct replica *replica, const struct blocked *blocked, boo
             if (other->turn != NULL) {
                 waiting_lines_note_change(lines_of(replica), other->turn->line);
             }
-            waiting_lines_set_due(lines_of(replica), other, min_ms(due_ms, other->ends_ms));
+            waiting_lines_set_due(lines_of(replica), other, min_u64(due_ms, other->ends_ms));
         }
     }
 }
@@ -286,7 +282,7 @@ static void on_pop_of_other(struct replica *replica, uint8_t database, const str
     const uint64_t early_ms = turn_ms(replica);
     if (waits && content->news.left_ms > early_ms) {
         blocked = blocked != NULL ? blocked : waiting_lines_add(lines_of(replica), content->ticket);
-        blocked->ends_ms = replica->now_ms + min_ms(content->news.left_ms - early_ms, OTHERS_KEPT_MS_MAX);
+        blocked->ends_ms = replica->now_ms + min_u64(content->news.left_ms - early_ms, OTHERS_KEPT_MS_MAX);
         stand_in_line(replica, blocked, database, content);
     } else if (blocked != NULL) {
         forget(replica, blocked);
@@ -296,7 +292,7 @@ static void on_pop_of_other(struct replica *replica, uint8_t database, const str
 static void note_own_pop(struct replica *replica, struct replica_client *client)
 {
     uint64_t *pop_us = &replica->sessions->blocking.pop_us;
-    *pop_us = (7 * *pop_us + 1000 * min_ms(replica->now_ms - client->blocked->begun_ms, POP_MS_MAX)) / 8;
+    *pop_us = (7 * *pop_us + 1000 * min_u64(replica->now_ms - client->blocked->begun_ms, POP_MS_MAX)) / 8;
     if (replica->has_monitors && client->blocked->places == NULL) {
         const struct slot *slot = client_slot(client, client->first_slot);
         const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
@@ -419,7 +415,7 @@ static void give_turn(struct replica *replica, const struct waiting_place *place
         wake(replica, blocked);
     } else {
         waiting_lines_set_due(lines_of(replica), blocked,
-                              min_ms(replica->now_ms + turn_ms(replica), blocked->ends_ms));
+                              min_u64(replica->now_ms + turn_ms(replica), blocked->ends_ms));
     }
 }
 
@@ -461,7 +457,7 @@ bool blocking_goes_first(struct replica *replica, const struct replica_client *c
     if (replica->now_ms >= ends_ms) {
         return false;
     }
-    *reads_ms = *reads_ms == 0 ? ends_ms : min_ms(*reads_ms, ends_ms);
+    *reads_ms = *reads_ms == 0 ? ends_ms : min_u64(*reads_ms, ends_ms);
     if (transaction_is(read->command) || read->command->first_key == 0) {
         return read->ends_watch && known_index >= replica->sessions->blocking.turns_index;
     }
@@ -576,5 +572,5 @@ uint64_t blocking_deadline_ms(const struct replica *replica)
 {
     const struct blocked *first = waiting_lines_first_due(lines_of(replica));
     const uint64_t reads_ms = replica->sessions->blocking.reads_ms;
-    return min_ms(first == NULL ? UINT64_MAX : first->due_ms, reads_ms == 0 ? UINT64_MAX : reads_ms);
+    return min_u64(first == NULL ? UINT64_MAX : first->due_ms, reads_ms == 0 ? UINT64_MAX : reads_ms);
 }

@@ -1,12 +1,12 @@
 /* doubts.c: see doubts.h. */
 #include "doubts.h"
 
+#include "allocate.h"
 #include "client.h"
 #include "errands.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "statistics.h"
-#include "storage_memory.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -91,7 +91,7 @@ void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_c
     drop(doubts, content->ticket.process_id, news->answered_index, is_settlement && news->is_insured);
     hide(doubts, content->ticket.process_id, hidden_index);
     if (is_in_doubt) {
-        struct doubt *doubt = storage_allocate(sizeof *doubt);
+        struct doubt *doubt = allocate(sizeof *doubt);
         *doubt = (struct doubt){.process_id = content->ticket.process_id,
                                 .index = index,
                                 .since_ms = replica->now_ms,
@@ -148,7 +148,7 @@ void doubts_on_snapshot(struct replica *replica)
 static void put_back(struct replica *replica)
 {
     struct doubts *doubts = &replica->sessions->doubts;
-    const struct doubt **found = storage_allocate(doubts->count * sizeof(struct doubt *));
+    const struct doubt **found = allocate(doubts->count * sizeof(struct doubt *));
     const uint64_t process_id = doubts->first->process_id;
     uint64_t index = 0;
     size_t count = 0;

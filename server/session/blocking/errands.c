@@ -62,11 +62,6 @@ static void gather_words(const struct byte_buffer *reply, struct byte_buffer *wo
     }
 }
 
-static struct argument word_of(const char *text)
-{
-    return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
-}
-
 void errands_put_back(struct replica *replica, uint8_t database, const struct blocking_pop *pop,
                       const struct byte_buffer *reply)
 {
@@ -78,9 +73,9 @@ void errands_put_back(struct replica *replica, uint8_t database, const struct bl
     struct argument arguments[ARGUMENTS_MAX + 1];
     size_t left = byte_buffer_size(&gathered) / sizeof *words;
     while (left > 1) { /* behind the key; what was taken last goes back first */
-        arguments[0] = word_of(!is_list ? "zadd" : pop->takes_last ? "rpush" : "lpush");
+        arguments[0] = argument_of_text(!is_list ? "zadd" : pop->takes_last ? "rpush" : "lpush");
         arguments[1] = words[0];
-        arguments[2] = word_of("nx"); /* a member that was added again keeps its new score */
+        arguments[2] = argument_of_text("nx"); /* a member that was added again keeps its new score */
         uint32_t count = is_list ? 2 : 3;
         for (size_t bytes = 0; left > 1 && count < ARGUMENTS_MAX && bytes < BYTES_MAX;) {
             for (int i = is_list ? 1 : 2; i > 0; i--) {

@@ -1,7 +1,7 @@
 /* waiting_lines.c: see waiting_lines.h. A line that has become empty is freed when its change is taken. */
 #include "waiting_lines.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <assert.h>
 #include <search.h>
@@ -70,7 +70,7 @@ struct waiting_line *waiting_lines_of_key(const struct waiting_lines *lines, uin
 static struct waiting_line *create_line(struct waiting_lines *lines, uint8_t database,
                                         const struct argument *key)
 {
-    struct waiting_line *line = storage_allocate(sizeof *line + key->size);
+    struct waiting_line *line = allocate(sizeof *line + key->size);
     *line = (struct waiting_line){.key = {.bytes = (const uint8_t *)(line + 1), .size = key->size},
                                   .database = database};
     if (key->size > 0) {
@@ -88,7 +88,7 @@ void waiting_lines_join(struct waiting_lines *lines, struct blocked *blocked, ui
 {
     assert(blocked->places == NULL && keys_count > 0);
     blocked->places_count = keys_count + (token != NULL ? 1 : 0);
-    blocked->places = storage_allocate(blocked->places_count * sizeof *blocked->places);
+    blocked->places = allocate(blocked->places_count * sizeof *blocked->places);
     for (uint32_t i = 0; i < blocked->places_count; i++) {
         const struct argument *key = token != NULL && i == keys_count ? token : &keys[i];
         struct waiting_line *line = waiting_lines_of_key(lines, database, key);
@@ -159,17 +159,14 @@ struct blocked *waiting_lines_find(const struct waiting_lines *lines, struct tic
 
 struct blocked *waiting_lines_add(struct waiting_lines *lines, struct ticket ticket)
 {
-    struct blocked *blocked = storage_allocate(sizeof *blocked);
+    struct blocked *blocked = allocate(sizeof *blocked);
     *blocked = (struct blocked){.ticket = ticket, .ends_ms = UINT64_MAX, .due_ms = UINT64_MAX};
     struct blocked *const *found = tsearch(blocked, &lines->by_ticket, compare_tickets);
     if (found == NULL) {
         abort();
     }
     assert(*found == blocked);
-    if (lines->count == lines->capacity) {
-        lines->capacity = lines->capacity == 0 ? 64 : 2 * lines->capacity;
-        lines->heap = storage_reallocate(lines->heap, lines->capacity * sizeof(struct blocked *));
-    }
+    lines->heap = allocate_reserve(lines->heap, &lines->capacity, lines->count + 1, sizeof(struct blocked *));
     put(lines, lines->count++, blocked);
     return blocked;
 }

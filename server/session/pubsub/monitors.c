@@ -93,8 +93,7 @@ static void tell(struct replica *replica, const char *who, const struct argument
     const uint64_t now_us = replica->io.wall_clock_us(replica->io.context);
     command_text_append(&line, "+%llu.%06llu [%u %s]", (unsigned long long)now_us / 1000000,
                         (unsigned long long)now_us % 1000000, (unsigned)selection.database, who);
-    const struct argument hidden = {.bytes = (const uint8_t *)COMMAND_SECRET_SHOWN,
-                                    .size = strlen(COMMAND_SECRET_SHOWN)};
+    const struct argument hidden = argument_of_text(COMMAND_SECRET_SHOWN);
     for (uint32_t i = 0; i < count; i++) {
         const bool is_hidden = command_argument_is_secret(command, arguments, i);
         byte_buffer_append(&line, " ", 1);

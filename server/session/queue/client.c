@@ -8,6 +8,7 @@
  */
 #include "client.h"
 
+#include "allocate.h"
 #include "answer_times.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -57,10 +58,7 @@ static bool is_in_room(const struct slot *slot)
 uint8_t *client_keep_encoded(struct slot *slot, size_t size)
 {
     assert(slot->encoded == NULL);
-    slot->encoded = size <= sizeof slot->room ? slot->room : malloc(size);
-    if (slot->encoded == NULL) {
-        abort();
-    }
+    slot->encoded = size <= sizeof slot->room ? slot->room : allocate(size);
     return slot->encoded;
 }
 
@@ -89,10 +87,7 @@ static void move_slot(struct slot *to, const struct slot *from)
 static void grow_slots(struct replica_client *client)
 {
     uint32_t capacity = client->slots_capacity == 0 ? SLOTS_CAPACITY_MIN : client->slots_capacity * 2;
-    struct slot *slots = calloc(capacity, sizeof *slots);
-    if (slots == NULL) {
-        abort();
-    }
+    struct slot *slots = allocate_zeroed(capacity, sizeof *slots);
     for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
         move_slot(&slots[n & (capacity - 1)], client_slot(client, n));
     }
@@ -281,13 +276,7 @@ void client_answer_error(struct replica *replica, struct replica_client *client,
 
 uint8_t *client_copy_encoded(const struct slot *slot)
 {
-    size_t size = command_codec_whole_size(slot->encoded);
-    uint8_t *copy = malloc(size);
-    if (copy == NULL) {
-        abort();
-    }
-    memcpy(copy, slot->encoded, size);
-    return copy;
+    return allocate_copy(slot->encoded, command_codec_whole_size(slot->encoded));
 }
 
 void client_requeue_slot(struct replica *replica, struct replica_client *client, uint64_t number,
@@ -407,10 +396,7 @@ void clients_release_throttled(struct replica *replica)
 struct replica_client *replica_client_open(struct replica *replica, const struct client_info *info,
                                            void *connection)
 {
-    struct replica_client *client = calloc(1, sizeof *client);
-    if (client == NULL) {
-        abort();
-    }
+    struct replica_client *client = allocate_zeroed(1, sizeof *client);
     client->replica = replica;
     client->info = *info;
     client->info.protocol = 2;

@@ -3,16 +3,16 @@
  * Replies are written to `output`, as for any client. When a parcel comes, those that are there move into the
  * mailbox first. So the client gets the mailbox, then `output`, and all in the order in which it was written.
  */
+#include "allocate.h"
 #include "channels.h"
 #include "client.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
 struct client_mail *client_open_mail(struct replica *replica, struct replica_client *client)
 {
     if (client->mail == NULL) {
-        client->mail = storage_allocate_zero(sizeof *client->mail);
+        client->mail = allocate_zeroed(1, sizeof *client->mail);
         client->mail->client = client;
         client->mail->subscriber.is_apart = client->info.is_sentinel;
         client->mail->box.memory = &replica->sessions->subscribers.memory_bytes;

@@ -10,13 +10,13 @@
  */
 #include "cold_reads.h"
 
+#include "allocate.h"
 #include "client.h"
 #include "command_preload.h"
 #include "locked_read.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "statistics.h"
-#include "storage_memory.h"
 #include "transaction_walk.h"
 
 #include <stdlib.h>
@@ -66,7 +66,7 @@ static void preload_pipeline(struct replica *replica, const struct reader *reade
 static struct cold_read *cold_of(struct reader *reader)
 {
     if (reader->cold == NULL) {
-        reader->cold = storage_allocate_zero(sizeof *reader->cold);
+        reader->cold = allocate_zeroed(1, sizeof *reader->cold);
     }
     return reader->cold;
 }

@@ -13,6 +13,7 @@
 
 #include "access.h"
 #include "admission.h"
+#include "allocate.h"
 #include "audit.h"
 #include "backup.h"
 #include "batch.h"
@@ -409,10 +410,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
         replica->wakes_between_entries = true; /* what the leader has to look at begins there */
         return WAIT_ORDER;
     }
-    struct argument *arguments = malloc((request->call.count + (size_t)1) * sizeof *arguments);
-    if (arguments == NULL) {
-        abort();
-    }
+    struct argument *arguments = allocate((request->call.count + (size_t)1) * sizeof *arguments);
     memcpy(arguments, request->call.arguments, request->call.count * sizeof *arguments);
     if (transaction_is(request->call.command)) {
         transaction_note_puts(replica->map, watched, map_moment(replica->map));

@@ -1,13 +1,13 @@
 /* locked_read.c: see locked_read.h. */
 #include "locked_read.h"
 
+#include "allocate.h"
 #include "client.h"
 #include "fiber.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "snapshot.h"
 #include "statistics.h"
-#include "storage_memory.h"
 
 #include <stdlib.h>
 
@@ -24,7 +24,7 @@ struct locked_read {
 
 struct locked_read *locked_read_create(void)
 {
-    struct locked_read *read = storage_allocate_zero(sizeof *read);
+    struct locked_read *read = allocate_zeroed(1, sizeof *read);
     read->fiber = fiber_create();
     return read;
 }

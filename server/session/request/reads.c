@@ -15,6 +15,7 @@
  */
 #include "reads.h"
 
+#include "allocate.h"
 #include "blocking.h"
 #include "client.h"
 #include "cold_reads.h"
@@ -27,13 +28,7 @@
 
 static void list_append(struct reader_list *list, struct reader reader)
 {
-    if (list->count == list->capacity) {
-        list->capacity = list->capacity == 0 ? 64 : list->capacity * 2;
-        list->readers = realloc(list->readers, list->capacity * sizeof *list->readers);
-        if (list->readers == NULL) {
-            abort();
-        }
-    }
+    list->readers = allocate_reserve(list->readers, &list->capacity, list->count + 1, sizeof *list->readers);
     list->readers[list->count++] = reader;
 }
 

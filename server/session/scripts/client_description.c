@@ -72,7 +72,7 @@ static struct user_account *find_account(const struct replica *replica, struct a
 {
     const struct user_store *store = &replica->sessions->access->store;
     uint64_t number = 0; /* which the first default user has */
-    struct argument name = {.bytes = (const uint8_t *)USER_DEFAULT_NAME, .size = strlen(USER_DEFAULT_NAME)};
+    struct argument name = argument_of_text(USER_DEFAULT_NAME);
     if (tells_user(description)) {
         const size_t name_at = ADDRESS_AT + (size_t)description.bytes[ADDRESS_SIZE_AT];
         name = (struct argument){.bytes = description.bytes + name_at, .size = description.size - name_at};

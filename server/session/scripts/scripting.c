@@ -21,6 +21,7 @@
 #include "replica_state.h"
 #include "statistics.h"
 
+#include "allocate.h"
 #include "command_codec.h"
 #include "command_text.h"
 #include "script_commands.h"
@@ -36,10 +37,7 @@ _Static_assert(SCRIPT_OUTPUT_BYTES_MAX + COMMAND_REQUEST_BYTES_MAX + 1024 * 1024
 
 struct scripting *scripting_create(void)
 {
-    struct scripting *scripting = calloc(1, sizeof *scripting);
-    if (scripting == NULL) {
-        abort();
-    }
+    struct scripting *scripting = allocate_zeroed(1, sizeof *scripting);
     scripting->engine = script_engine_create();
     scripting->fiber = fiber_create();
     script_state_init(&scripting->state);

@@ -25,11 +25,6 @@
 
 enum { LOOK_AGAIN_MS = 1000 }; /* members have a turn each second at least */
 
-static struct argument word(const char *text)
-{
-    return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
-}
-
 bool sentinel_events_own(const struct argument *channel)
 {
     static const char *const names[] = {SWITCH_MASTER, NEW_SENTINEL, "+reboot"};
@@ -109,7 +104,7 @@ static void tell(struct replica *replica, const char *channel, write_event *writ
         if (write(replica, &client->info, peer, &master, &text)) {
             const struct argument words = {.bytes = byte_buffer_front(&text),
                                            .size = byte_buffer_size(&text)};
-            post(replica, client, &(struct published){CHANNEL_PLAIN, word(channel), words});
+            post(replica, client, &(struct published){CHANNEL_PLAIN, argument_of_text(channel), words});
             byte_buffer_consume(&text, words.size);
         }
     }

@@ -82,7 +82,8 @@ static void expect_all_found(const struct script_store *store)
 {
     uint32_t functions = 0;
     uint32_t texts = 0;
-    for (const struct script_text *text = store->texts.oldest; text != NULL; text = text->newer) {
+    for (const struct script_text *text = TAILQ_FIRST(&store->texts.by_use); text != NULL;
+         text = TAILQ_NEXT(text, by_use)) {
         assert_ptr_equal(script_texts_find(&store->texts, text->sha1), text);
         texts++;
     }

@@ -1,7 +1,7 @@
 /* hash_chains.c: see hash_chains.h. */
 #include "hash_chains.h"
 
-#include "storage_memory.h"
+#include "allocate.h"
 
 #include <stdlib.h>
 
@@ -17,7 +17,7 @@ static void put(struct hash_chains *table, struct hash_link *link)
 static void resize(struct hash_chains *table, size_t capacity)
 {
     const struct hash_chains before = *table;
-    table->chains = storage_allocate_zero(capacity * sizeof(struct hash_link *));
+    table->chains = allocate_zeroed(capacity, sizeof(struct hash_link *));
     table->capacity = capacity;
     for (size_t i = 0; i < before.capacity; i++) {
         for (struct hash_link *link = before.chains[i], *next; link != NULL; link = next) {

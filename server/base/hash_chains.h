@@ -21,6 +21,9 @@ static inline struct hash_link *hash_chains_first(const struct hash_chains *tabl
     return table->capacity == 0 ? NULL : table->chains[hash & (table->capacity - 1)];
 }
 
+/* The thing of this type whose field is the link that was found. */
+#define HASH_CHAINS_ITEM(found, type, field) ((type *)(void *)((char *)(found)-offsetof(type, field)))
+
 void hash_chains_add(struct hash_chains *table, struct hash_link *link, uint64_t hash);
 void hash_chains_remove(struct hash_chains *table, struct hash_link *link);
 
