@@ -147,7 +147,6 @@ $(call folder,client,client/%)
 $(call folder,tests/world,server/replica)
 $(call folder,tests/sim,tests/world server/turn client)
 $(call folder,tests/bench,server/protocol)
-$(foreach f,$(filter server/session/%,$(FOLDERS)),$(eval SEES_$(f) := $(SEES_server/session/request)))
 SEES_server/commands/cost += server/commands/transactions
 
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)

@@ -16,19 +16,16 @@ void notifications_start(struct replica *replica, struct raft_entry_id last)
 
 void notifications_deinit(struct notifications *notifications)
 {
-    byte_buffer_deinit(&notifications->events.waiting);
     byte_buffer_deinit(&notifications->channel);
 }
 
 /* An entry of a later term has taken the place of one that was in the log at the start. */
-void notifications_begin_entry(struct replica *replica, struct raft_entry_id id)
+void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events)
 {
-    struct notifications *notifications = replica->notifications;
-    const struct raft_entry_id old = notifications->last_at_start;
-    notifications->heard = NULL;
+    const struct raft_entry_id old = replica->notifications->last_at_start;
+    events->classes = 0;
     if (channels_have_subscribers_here(replica) && (id.index > old.index || id.term > old.term)) {
-        notifications->heard = &notifications->events;
-        key_events_follow(&notifications->events, replica->map);
+        key_events_follow(events, replica->map);
     }
 }
 
@@ -54,21 +51,18 @@ static bool has_room(const struct replica *replica)
     return byte_buffer_size(&replica->channels->delivery.queue) <= replica->options.pending_bytes_max / 2;
 }
 
-bool notifications_send(struct replica *replica, uint64_t work_end)
+bool notifications_send(struct replica *replica, const struct key_event *event)
 {
-    struct key_events *events = &replica->notifications->events;
-    while (key_events_wait(events) && map_work_bytes(replica->map) < work_end && has_room(replica)) {
-        const struct key_event event = key_events_first(events);
-        const struct argument name = {(const uint8_t *)event.name, strlen(event.name)};
-        if (event.is_by_key) {
-            tell(replica, "__keyspace@", event.database, event.key, name);
-        }
-        if (event.is_by_name) {
-            tell(replica, "__keyevent@", event.database, name, event.key);
-        }
-        key_events_drop_first(events);
+    if (!has_room(replica)) {
+        return false;
     }
-    return !key_events_wait(events);
+    if (event->is_by_key) {
+        tell(replica, "__keyspace@", event->database, event->key, argument_of_text(event->name));
+    }
+    if (event->is_by_name) {
+        tell(replica, "__keyevent@", event->database, argument_of_text(event->name), event->key);
+    }
+    return true;
 }
 
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map)

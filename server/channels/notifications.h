@@ -13,8 +13,6 @@
 struct replica;
 
 struct notifications {
-    struct key_events events;
-    struct key_events *heard; /* the same, for the commands of this entry; NULL: nobody hears of them */
     struct raft_entry_id last_at_start; /* of the log. Its events, and earlier ones, may have left before */
     struct byte_buffer channel;         /* room for a name */
 };
@@ -22,10 +20,10 @@ struct notifications {
 /* `last`: of the log. */
 void notifications_start(struct replica *replica, struct raft_entry_id last);
 void notifications_deinit(struct notifications *notifications);
-void notifications_begin_entry(struct replica *replica, struct raft_entry_id id);
-/* False: some wait for a later turn, because map_work_bytes() has reached `work_end`, or subscribers are
- * behind. */
-bool notifications_send(struct replica *replica, uint64_t work_end);
+/* Says in the record which ones are wanted of this entry. */
+void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events);
+/* False: it has to wait for a later turn, because subscribers are behind. */
+bool notifications_send(struct replica *replica, const struct key_event *event);
 /* A snapshot is about to take the place of entries. If events were wanted, subscribers learn of the gap. */
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map);
 

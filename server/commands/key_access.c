@@ -150,12 +150,21 @@ void key_tell_renewal(struct command_context *context, const struct argument *ke
     }
 }
 
+bool key_remove(struct command_context *context, uint8_t database, const struct argument *key)
+{
+    const bool was_there = map_delete(context->map, database, key->bytes, key->size);
+    if (was_there) {
+        key_changed(context, KEY_REMOVED, database, key);
+    }
+    return was_there;
+}
+
 bool key_delete(struct command_context *context, const struct argument *key)
 {
     if (key_events_are_on(context) && tell_if_expired(context, key)) {
         key_event(context, KEY_EVENTS_GENERIC, "del", key);
     }
-    return context->refusal == NULL && map_delete(context->map, context->database, key->bytes, key->size);
+    return context->refusal == NULL && key_remove(context, context->database, key);
 }
 
 bool key_matches(struct command_context *context, const struct argument *pattern, const uint8_t *key,
@@ -196,6 +205,7 @@ bool key_store_value(struct command_context *context, const struct argument *key
     }
     value.version = context->version;
     map_put(context->map, context->database, key->bytes, key->size, &value);
+    key_changed(context, KEY_STORED, context->database, key);
     return true;
 }
 
@@ -219,6 +229,7 @@ void key_store_expiry(struct command_context *context, const struct argument *ke
         key_store_value(context, key, found);
     } else if (context->refusal == NULL) {
         map_put_expiry(context->map, context->database, key->bytes, key->size, context->version, expiry_ms);
+        key_changed(context, KEY_STORED, context->database, key);
     }
     key_event(context, KEY_EVENTS_GENERIC, expiry_ms == 0 ? "persist" : "expire", key);
 }

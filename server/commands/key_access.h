@@ -54,6 +54,8 @@ static inline bool key_store_as(struct command_context *context, const char *eve
 }
 /* True: it was there, expired or not. Its event is `del`, or that of its expiry. */
 bool key_delete(struct command_context *context, const struct argument *key);
+/* The same without a notification. */
+bool key_remove(struct command_context *context, uint8_t database, const struct argument *key);
 /* Sets the expiry of a key that was found (0: none), and tells the event. One that has passed removes it. */
 void key_store_expiry(struct command_context *context, const struct argument *key, struct map_value found,
                       uint64_t expiry_ms);

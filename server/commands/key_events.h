@@ -1,11 +1,13 @@
-/* key_events.h: what commands tell of their keys, for keyspace notifications. The names are those of Redis.
+/* key_events.h: the one source of what commands do to keys. It tells two things:
  *
- * Only a context with `events` has them, and only whoever applies an entry gives it these. So drafts and
- * trials cause none. Events wait in a list until their command has ended. They change nothing in the map: one
- * node may make them, and another one not.
+ * - Changes: a key was stored or removed, or a whole database was. Each line that changes the map's keys
+ *   calls key_changed(). The listener hears of it at once, so a command of a million keys takes no memory.
+ * - Notifications, with the names that Redis gives them. key_access.c tells what follows from storing and
+ *   removing alone: `new`, `del` and `expired`. The commands tell all other names, after the change. They
+ *   wait in a list until their command has ended.
  *
- * key_access.c tells what follows from storing and removing alone: `new`, `del` and `expired`. The commands
- * tell all other names, after the change.
+ * Only whoever applies an entry gives a context `events`. So drafts and trials cause none. They change
+ * nothing in the map: one node may make them, and another one not.
  */
 #ifndef KEY_EVENTS_H
 #define KEY_EVENTS_H
@@ -13,11 +15,29 @@
 #include "command.h"
 #include "key_event_classes.h"
 
+enum key_change_kind {
+    KEY_STORED,  /* it has a new value, or a new expiry */
+    KEY_REMOVED, /* also by the purge, but not at the moment when it expires */
+    KEY_ALL,     /* any key of the database may have changed: FLUSHDB, SWAPDB */
+};
+
+struct key_change {
+    enum key_change_kind kind;
+    uint8_t database;
+    const struct argument *key; /* NULL with KEY_ALL */
+};
+
+struct replica;
+
 struct key_events {
-    uint64_t classes;           /* that are wanted; 0: none, or they would be sent on no channel */
+    /* In the middle of a command, so it must not use the map. NULL: nobody listens. */
+    void (*note_change)(struct replica *listener, const struct key_change *change);
+    struct replica *listener;
+    uint64_t classes; /* of notifications that are wanted; 0: none, or they would go to no channel */
     struct byte_buffer waiting; /* for each a struct key_event, then the bytes of its key */
 };
 
+/* A notification. */
 struct key_event {
     const char *name; /* static */
     struct argument key;
@@ -25,9 +45,18 @@ struct key_event {
     bool is_by_key, is_by_name; /* its channels */
 };
 
+static inline void key_changed(struct command_context *context, enum key_change_kind kind, uint8_t database,
+                               const struct argument *key)
+{
+    if (context->events != NULL && context->events->note_change != NULL) {
+        context->events->note_change(context->events->listener, &(struct key_change){kind, database, key});
+    }
+}
+
 /* Takes the classes from the cluster's setting. */
 void key_events_follow(struct key_events *events, const struct map *map);
 
+/* Notifications are wanted. */
 static inline bool key_events_are_on(const struct command_context *context)
 {
     return context->events != NULL && context->events->classes != 0;

@@ -164,7 +164,7 @@ static void run_command(struct replica *replica, const struct command_call *call
         .clock_ms = application->log_time_ms,
         .version = {.index = application->entry.id.index, .command = number},
         .draws = &application->draws,
-        .events = replica->notifications->heard,
+        .events = &application->events,
         .watched = answer.watched,
         .selection = answer.selection,
         .run_inside = answer.run_inside,
@@ -187,10 +187,9 @@ static void run_command(struct replica *replica, const struct command_call *call
         answer.replies_alone ||
         (application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
         (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1));
+    application->events.note_change =
+        replica->key_listeners_count > 0 ? replica->requesters->note_change : NULL;
     run_on_map(replica, &context, answer.info, !was_counted);
-    if (replica->has_blocked_clients) {
-        replica->requesters->note_write(replica, call);
-    }
     if (is_pop) {
         const bool has_reply = !context.blocks && !application->wait.gives_up;
         replica->requesters->end_pop(replica, requester, call, has_reply ? &application->reply : NULL);
@@ -329,7 +328,8 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     application->draws = versions_begin_draws(replica, header->rules_version);
     map_begin_entry(replica->map, entry->id.index, entry->id.term, log_time_ms);
     raise_rules(replica, entry, header->rules_version);
-    notifications_begin_entry(replica, entry->id);
+    notifications_begin_entry(replica, entry->id, &application->events);
+    application->events.listener = replica;
     raft_payload_ref(entry->payload);
     replica->is_within_entry = true;
     application->entry = *entry;
@@ -420,7 +420,7 @@ static void end_commands(struct replica *replica)
         replica->application->work_end = 0;
         replica_wake(replica, WAKE_ORDER);
     }
-    if (replica->has_blocked_clients) {
+    if (replica->key_listeners_count > 0) {
         replica->requesters->end_entry(replica);
     }
 }
@@ -434,11 +434,17 @@ static void note_applied(struct replica *replica)
     report_note_applied(replica, applied_index, replica->shown_digest);
 }
 
-/* False: the turn's work is used up before all have left. */
+/* The notifications of the last command. False: the rest waits for a later turn. */
 static bool send_events(struct replica *replica)
 {
-    return !key_events_wait(&replica->notifications->events) ||
-           notifications_send(replica, replica->application->work_end);
+    struct key_events *events = &replica->application->events;
+    for (; key_events_wait(events); key_events_drop_first(events)) {
+        const struct key_event event = key_events_first(events);
+        if (!has_time(replica) || !notifications_send(replica, &event)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 /* True: the whole entry is applied. False: it goes on in the next turn. */
@@ -572,6 +578,7 @@ void apply_destroy(struct replica *replica)
     fiber_destroy(application->fiber);
     page_wait_deinit(replica, &application->wait);
     byte_buffer_deinit(&application->reply);
+    byte_buffer_deinit(&application->events.waiting);
     if (replica->is_within_entry) {
         replica->is_within_entry = false;
         raft_payload_unref(application->entry.payload);

@@ -3,6 +3,7 @@
 #define APPLY_H
 
 #include "entry_commands.h"
+#include "key_events.h"
 #include "page_reads.h"
 #include "raft.h"
 #include "requester.h"
@@ -47,6 +48,7 @@ struct application {
     bool has_applied;         /* a whole entry, since the fiber went on */
     uint64_t work_end;        /* in map_work_bytes(): then the turn's work is used up */
     struct byte_buffer reply; /* of the command that runs: its client's buffer may change during a pause */
+    struct key_events events; /* of the last command */
 };
 
 bool apply_is_due(const struct replica *replica);

@@ -55,11 +55,10 @@ struct replica {
     } seen;                         /* the state of the Raft core when it was last looked at */
     raft_node_id last_leader_known; /* 0 until the first one */
     uint64_t leaderless_since_ms;   /* 0: a leader is known */
-    uint64_t plain_clients_look_ms; /* when those that came meanwhile are sent away; 0: nobody is */
-    uint64_t idle_clients_look_ms;  /* see idle_clients.c */
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
-    bool has_monitors;              /* somebody wants to see all commands: see server/session/pubsub/monitors.h */
-    bool has_blocked_clients;       /* one of any node has waited for items: see server/session/blocking/blocking.c */
+    bool has_monitors;              /* somebody wants to see all commands: see monitors.h */
+    bool has_blocked_clients;       /* one of any node has waited for items: see blocking.c */
+    uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
     uint32_t wakes;                 /* see replica_wake() */
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
 
@@ -98,7 +97,6 @@ struct replica {
     struct peers *peers;
     struct persistence *persist;
     struct promises *promises;
-    struct reads *reads;
     struct replica_scrub *scrub;
     struct disk_space *disk_space;
     struct shutdown *shutdown;
@@ -112,7 +110,7 @@ struct replica {
     struct vitals *vitals;
 };
 
-/* Requests that wait are looked at again: see pipelines_resume(). Until then, `wakes` has a bit for each
+/* Requests that wait are looked at again: see sessions_dispatch(). Until then, `wakes` has a bit for each
  * reason. */
 static inline void replica_wake(struct replica *replica, enum wake_reason reason)
 {

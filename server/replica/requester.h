@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct key_change;
 struct replica;
 struct replica_client;
 
@@ -56,8 +57,8 @@ struct requester_functions {
      * with the client yet; NULL: there was nothing to pop. */
     void (*end_pop)(struct replica *replica, struct requester requester, const struct command_call *call,
                     const struct byte_buffer *reply);
-    /* Any command has run; an entry is applied. Called only with replica.has_blocked_clients. */
-    void (*note_write)(struct replica *replica, const struct command_call *call);
+    /* A key has changed; an entry is applied. Called only with replica.key_listeners_count. */
+    void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);
     /* A snapshot has replaced the map. */
     void (*note_snapshot)(struct replica *replica);

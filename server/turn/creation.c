@@ -1,6 +1,7 @@
 /* creation.c: makes a replica with all its parts, and starts it from log and map. */
 #include "creation.h"
 
+#include "access.h"
 #include "allocate.h"
 #include "apply.h"
 #include "backup.h"
@@ -28,7 +29,6 @@
 #include "peers.h"
 #include "persist.h"
 #include "promises.h"
-#include "reads.h"
 #include "replica_state.h"
 #include "report.h"
 #include "returning_clients.h"
@@ -234,7 +234,6 @@ struct replica_parts {
     struct peers peers;
     struct persistence persist;
     struct promises promises;
-    struct reads reads;
     struct replica_scrub scrub;
     struct lost_files lost_files;
     struct disk_space disk_space;
@@ -273,7 +272,6 @@ static struct replica *allocate_parts(void)
     replica->peers = &parts->peers;
     replica->persist = &parts->persist;
     replica->promises = &parts->promises;
-    replica->reads = &parts->reads;
     replica->scrub = &parts->scrub;
     replica->lost_files = &parts->lost_files;
     replica->disk_space = &parts->disk_space;
@@ -331,7 +329,7 @@ enum storage_status replica_create(const struct replica_options *options, const 
         replica_destroy(created);
         return status;
     }
-    sessions_follow_users(created); /* before the first client comes */
+    access_follow(created); /* before the first client comes */
     *replica = created;
     return STORAGE_OK;
 }

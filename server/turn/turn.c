@@ -1,5 +1,6 @@
 /* turn.c: one turn of a replica: the order in which its parts work. See replica.h. */
 
+#include "access.h"
 #include "apply.h"
 #include "batch.h"
 #include "checkpoint.h"
@@ -21,6 +22,7 @@
 #include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
+#include "reads.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "report.h"
@@ -100,7 +102,7 @@ static void send_now(const struct replica *replica)
 static void work(struct replica *replica)
 {
     for (int round = 0; round < TURN_ROUNDS_MAX && !replica->stopping; round++) {
-        sessions_follow_users(replica); /* a snapshot may have brought others */
+        access_follow(replica); /* a snapshot may have brought others */
         note_leader_change(replica);
         commit_times_tick(replica);
         membership_follow(replica);
@@ -111,13 +113,13 @@ static void work(struct replica *replica)
         leader_commands_purge(replica);
         if (!replica->returning_clients->are_awaited) {
             if (batch_has_scripts(replica)) {
-                sessions_serve_reads(replica); /* scripts that came meanwhile share the entry */
+                reads_serve(replica); /* scripts that came meanwhile share the entry */
             }
             if (!scripting_is_busy(replica)) { /* nothing may come between what a script saw and its entry */
                 batch_seal(replica);
             }
         }
-        sessions_ask_for_reads(replica);
+        reads_ask(replica);
         forwarding_tick(replica);
         persist_take_ready(replica);
         if (apply_is_due(replica)) {
@@ -128,8 +130,8 @@ static void work(struct replica *replica)
         }
         bool applied = apply_committed(replica);
         finished_jobs_catch_up(replica);
-        sessions_follow_users(replica);
-        sessions_serve_reads(replica);
+        access_follow(replica);
+        reads_serve(replica);
         const bool has_scripts = batch_has_scripts(replica); /* which ran as reads, and write */
         if (!applied && !has_scripts && replica->wakes == 0 && !raft_has_ready(replica->raft)) {
             break;
@@ -150,7 +152,7 @@ static void take_turn(struct replica *replica)
         raft_tick(replica->raft, replica->now_ms);
         page_reads_note_progress(replica);
         batch_expire(replica);
-        sessions_expire_reads(replica);
+        reads_expire(replica);
         shutdown_tick(replica);
         returning_clients_tick(replica);
         scripting_go_on(replica);

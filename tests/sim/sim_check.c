@@ -6,6 +6,7 @@
 #include "sim_members.h"
 #include "sim_promise.h"
 
+#include "sessions.h"
 #include "storage_hash.h"
 
 #include <inttypes.h>
@@ -509,6 +510,7 @@ void sim_check_turn(struct sim_node *node)
     struct seen *seen = &node->sim->check->seen[node->number];
     struct raft_status status;
     raft_check_invariants(raft);
+    sessions_check(node->replica);
     raft_get_status(raft, &status);
     check_votes(node, seen, &status);
     note_configuration(node);

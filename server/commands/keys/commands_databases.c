@@ -94,7 +94,7 @@ void command_move(struct command_context *context)
     context->database = from;
     moves = moves && open_key_copy(context, key, &value, to, key);
     if (moves) {
-        (void)map_delete(context->map, from, key->bytes, key->size); /* without `del` */
+        (void)key_remove(context, from, key);
         key_event_in(context, from, "move_from", key);
         key_event_in(context, to, "move_to", key);
     }
@@ -133,6 +133,8 @@ void command_swapdb(struct command_context *context)
         return;
     }
     map_swap_databases(context->map, pair[0], pair[1]);
+    key_changed(context, KEY_ALL, pair[0], NULL);
+    key_changed(context, KEY_ALL, pair[1], NULL);
     reply_simple(context->reply, "OK");
 }
 

@@ -26,6 +26,8 @@ static void rename_run(struct command_context *context, bool only_new)
         key_tell_renewal(context, to);
         (void)map_rename(context->map, context->database, from->bytes, from->size, to->bytes, to->size,
                          context->version);
+        key_changed(context, KEY_REMOVED, context->database, from);
+        key_changed(context, KEY_STORED, context->database, to);
         key_event(context, KEY_EVENTS_GENERIC, "rename_from", from);
         key_event(context, KEY_EVENTS_GENERIC, "rename_to", to);
     }

@@ -51,6 +51,9 @@ static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, s
     struct purge *purge = pointer;
     const struct argument key = {bytes, size};
     const bool is_spared = has_fields_left(purge->context, value);
+    if (!is_spared) {
+        key_changed(purge->context, KEY_REMOVED, (uint8_t)database, &key);
+    }
     if (!is_spared && !key_events_are_on(purge->context)) {
         return false;
     }

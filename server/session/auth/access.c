@@ -13,11 +13,11 @@
 
 #include "batch.h"
 #include "checkpoint.h"
-#include "client.h"
 #include "forwarding.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
+#include "subscribers.h"
 #include "transaction_walk.h"
 #include "user_change.h"
 #include "users_mark.h"
@@ -25,10 +25,53 @@
 #include <stdlib.h>
 #include <string.h>
 
+#define ADMINISTRATOR  "(administrator)"
 #define ERROR_STRANGER "NOAUTH Authentication required."
 #define ERROR_REMOVED  "NOAUTH The user of this connection was removed."
 
 /* ---- who a client is ----------------------------------------------------------------------------- */
+
+bool access_is_open(const struct access *access)
+{
+    struct user_account *account = user_store_welcome(&access->store);
+    user_account_release(account);
+    return account != NULL;
+}
+
+bool access_is_administrator(const struct replica_client *client)
+{
+    return client->info.is_administrator && client->access->account == NULL;
+}
+
+static void note_rights(struct replica_client *client)
+{
+    struct user_account *account = client->access->account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    const bool is_administrator = access_is_administrator(client);
+    client->access->is_limited = !is_administrator && (user == NULL || !rights_are_full(user));
+    client->access->version = ++client->replica->sessions->access->versions;
+    client->info.is_stranger = account == NULL && !is_administrator;
+    client->info.user = account != NULL ? account->name : is_administrator ? ADMINISTRATOR : NULL;
+}
+
+static void log_out(struct replica *replica, struct replica_client *client)
+{
+    (void)replica;
+    user_account_release(client->access->account);
+    client->access->account = NULL;
+    client->info.user = NULL;
+}
+
+void access_look(struct replica_client *client)
+{
+    struct client_access *own = client->access;
+    own->has_logged_in = own->has_logged_in || own->has_changed_users;
+    own->has_changed_users = false;
+    if (own->account != NULL && !own->has_logged_in && !access_is_open(client->replica->sessions->access)) {
+        log_out(client->replica, client);
+    }
+    note_rights(client);
+}
 
 bool access_needs_password(const struct replica *replica)
 {
@@ -61,10 +104,11 @@ static void judge_monitor(struct replica_client *client)
 
 static bool may_listen(const struct replica_client *client)
 {
-    struct user_account *account = client->access.account;
+    struct user_account *account = client->access->account;
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
     for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
-        const struct subscription *subscription = LIST_FIRST(&client->mail->subscriber.subscriptions[kind]);
+        const struct subscription *subscription =
+            LIST_FIRST(&client->subscribers->subscriber.subscriptions[kind]);
         for (; subscription != NULL; subscription = LIST_NEXT(subscription, of_subscriber)) {
             const struct argument name = channel_name(subscription->channel);
             if (user == NULL || !rights_check_channel(user, &name, kind == CHANNEL_PATTERN)) {
@@ -78,28 +122,34 @@ static bool may_listen(const struct replica_client *client)
 /* So may a subscriber. False: it has, and its connection ends, as in Redis. */
 static bool judge_subscriber(struct replica_client *client)
 {
-    if (client->mail == NULL || !client->access.is_limited ||
+    if (client->mail == NULL || !client->access->is_limited ||
         (client->info.is_sentinel ? sentinel_access_may_listen(client) : may_listen(client))) {
         return true;
     }
-    client_unsubscribe_all(client->replica, client);
+    subscribers_unsubscribe_all(client);
     client->closing = true;
     return false;
 }
 
-void access_welcome(struct replica_client *client)
+static void become(struct replica_client *client, struct user_account *account, bool has_logged_in)
 {
-    client_access_welcome(client->replica->sessions->access, &client->access, &client->info,
-                          access_needs_password(client->replica));
+    log_out(client->replica, client);
+    client->access->account = account;
+    client->access->has_logged_in = has_logged_in;
+    note_rights(client);
     judge_monitor(client);
     (void)judge_subscriber(client);
 }
 
+void access_welcome(struct replica *replica, struct replica_client *client)
+{
+    const bool is_let_in = !client->info.is_administrator && !access_needs_password(replica);
+    become(client, is_let_in ? user_store_welcome(&replica->sessions->access->store) : NULL, false);
+}
+
 void access_become(struct replica_client *client, struct user_account *account)
 {
-    client_access_become(client->replica->sessions->access, &client->access, &client->info, account);
-    judge_monitor(client);
-    (void)judge_subscriber(client);
+    become(client, account, true);
 }
 
 /* ---- what it may do ------------------------------------------------------------------------------ */
@@ -125,8 +175,8 @@ static void log_denial(struct replica_client *client, const struct rights_denial
     event.context = place == RIGHTS_IN_SCRIPT                                ? ACL_LOG_LUA
                     : place == RIGHTS_AT_EXEC || client->transaction.is_open ? ACL_LOG_MULTI
                                                                              : ACL_LOG_TOPLEVEL;
-    event.user = (struct argument){.bytes = (const uint8_t *)client->access.account->name,
-                                   .size = client->access.account->name_size};
+    event.user = (struct argument){.bytes = (const uint8_t *)client->access->account->name,
+                                   .size = client->access->account->name_size};
     access_log(client, event);
 }
 
@@ -156,13 +206,13 @@ const char *access_refuses(struct replica_client *client, const struct command *
                            const struct argument *arguments, uint32_t count, enum rights_place place)
 {
     struct byte_buffer *error = &client->replica->sessions->access->error;
-    if (!client->access.is_limited || sentinel_access_is_free(client, command, arguments, count)) {
+    if (!client->access->is_limited || sentinel_access_is_free(client, command, arguments, count)) {
         return NULL;
     }
-    if (client->access.account == NULL) {
+    if (client->access->account == NULL) {
         return (command->flags & COMMAND_NO_AUTH) != 0 ? NULL : ERROR_STRANGER;
     }
-    const struct user *user = user_account_rights(client->access.account);
+    const struct user *user = user_account_rights(client->access->account);
     if (user == NULL) {
         return ERROR_REMOVED;
     }
@@ -181,10 +231,10 @@ const char *access_refuses(struct replica_client *client, const struct command *
 bool access_allows(const struct replica_client *client, const struct command *command,
                    const struct argument *arguments, uint32_t count)
 {
-    struct user_account *account = client->access.account;
+    struct user_account *account = client->access->account;
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
     struct rights_denial denial;
-    return !client->access.is_limited ||
+    return !client->access->is_limited ||
            (user != NULL && may_run(user, command, arguments, count, &denial)) ||
            sentinel_access_is_free(client, command, arguments, count);
 }
@@ -193,11 +243,11 @@ bool access_judge(struct replica_client *client, uint64_t number, const struct a
                   uint32_t count)
 {
     struct slot *slot = client_slot(client, number);
-    if (slot->judged == client->access.version || client->origin.process_id != 0) {
+    if (slot->judged == client->access->version || client->kind == CLIENT_REMOTE) {
         return true; /* scripts of other nodes are judged when they run */
     }
     const char *refusal = access_refuses(client, slot->command, arguments, count, RIGHTS_AT_COMMAND);
-    slot->judged = client->access.version;
+    slot->judged = client->access->version;
     if (refusal != NULL) {
         client_answer_error(client->replica, client, number, refusal);
     }
@@ -247,13 +297,12 @@ void access_follow(struct replica *replica)
          * is not to let in everybody meanwhile. */
         replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
     }
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
-        client_access_look(access, &client->access, &client->info);
+    FOR_EACH_CLIENT (client, replica) {
+        access_look(client);
         judge_monitor(client);
-        const bool is_elsewhere = client->origin.process_id != 0; /* its own node closes it */
+        const bool is_elsewhere = client->kind == CLIENT_REMOTE; /* its own node closes it */
         if (!judge_subscriber(client) ||
-            (client->access.account != NULL && client->access.account->is_removed && !is_elsewhere)) {
+            (client->access->account != NULL && client->access->account->is_removed && !is_elsewhere)) {
             close_removed(replica, client);
         }
     }
@@ -261,3 +310,26 @@ void access_follow(struct replica *replica)
     forwarding_judge_anew(replica);
     replica_wake(replica, WAKE_USERS);
 }
+
+static void start(struct replica *replica)
+{
+    user_store_init(&replica->sessions->access->store);
+    acl_log_init(&replica->sessions->access->log);
+}
+
+static void destroy(struct replica *replica)
+{
+    struct access *access = replica->sessions->access;
+    user_store_deinit(&access->store);
+    acl_log_deinit(&access->log);
+    byte_buffer_deinit(&access->error);
+}
+
+const struct feature access_feature = {
+    .node_bytes = sizeof(struct access),
+    .client_bytes = sizeof(struct client_access),
+    .start = start,
+    .destroy = destroy,
+    .open = access_welcome,
+    .close = log_out,
+};

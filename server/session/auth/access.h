@@ -2,18 +2,43 @@
 #ifndef ACCESS_H
 #define ACCESS_H
 
-#include "client_access.h"
-#include "command.h"
+#include "acl_log.h"
+#include "bus_message.h"
+#include "client.h"
 #include "rights_check.h"
+#include "user_store.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct replica;
-struct replica_client;
+struct access {
+    struct user_store store;    /* the users of the map, ... */
+    struct bus_users_mark mark; /* ... of this state of its row */
+    uint32_t versions;
+    struct acl_log log;
+    struct byte_buffer error; /* what access_refuses() said last */
+};
 
+struct client_access {
+    /* Held. NULL: the client has to log in first, or is the administrator, or is not open. */
+    struct user_account *account;
+    bool is_limited; /* it may not do everything: access_refuses() tells */
+    /* It gave a password. Otherwise it is the default user only while he needs none: see access_look(). */
+    bool has_logged_in;
+    bool has_changed_users; /* since access_follow() looked last */
+    uint32_t version;       /* another one whenever what it may do may have changed */
+};
+
+/* The default user is on and needs no password. */
+bool access_is_open(const struct access *access);
+/* Who came by the administrator's socket, and has not logged in as somebody else. */
+bool access_is_administrator(const struct replica_client *client);
+/* Users have changed. When the default user gets a password, or is switched off, those who gave none have to
+ * log in, but for the one who did it. So a door that was closed is closed, also for those who came while this
+ * node was behind. */
+void access_look(struct replica_client *client);
 /* Makes the client what a new connection is. */
-void access_welcome(struct replica_client *client);
+void access_welcome(struct replica *replica, struct replica_client *client);
 /* Makes it this user's; the account is held for it. */
 void access_become(struct replica_client *client, struct user_account *account);
 /* `requirepass`: this node wants a password of the default user though he needs none. */

@@ -46,13 +46,13 @@ void acl_run(struct command_context *context)
         context->asks_for_users = true;
         return;
     }
-    if (client->access.account == NULL && command_word_is(subcommand, "whoami")) {
+    if (client->access->account == NULL && command_word_is(subcommand, "whoami")) {
         reply_bulk_text(context->reply, client->info.user);
         return;
     }
     const struct acl_commands commands = {
         .store = is_led ? context->users : &replica->sessions->access->store,
-        .account = client->access.account,
+        .account = client->access->account,
         .growth_refusal = disk_space_refuses_growth(replica),
         .default_password = access_needs_password(replica) && access_is_open(replica->sessions->access)
                                 ? replica->options.default_password

@@ -2,6 +2,8 @@
 #include "audit.h"
 
 #include "client.h"
+#include "login_log.h"
+#include "replica.h"
 #include "replica_state.h"
 #include "shown_text.h"
 #include "transaction_walk.h"
@@ -9,6 +11,10 @@
 #include <string.h>
 
 enum { ORDER_TEXT_BYTES_MAX = 200 };
+
+struct audit {
+    struct login_log logins;
+};
 
 /* Of ACL SETUSER: the hash of a password. */
 static bool is_hash(const struct command *command, const struct argument *word)
@@ -74,21 +80,41 @@ void audit_login(struct replica *replica, const struct client_info *client, cons
                  bool has_failed)
 {
     char name[SHOWN_NAME_BYTES_MAX];
-    if (login_log_note(&replica->sessions->login_log, client->address, user, has_failed, replica->now_ms)) {
+    if (login_log_note(&replica->sessions->audit->logins, client->address, user, has_failed,
+                       replica->now_ms)) {
         shown_text_name(name, user->bytes, user->size);
         replica_log(replica, event_level(has_failed), event_name(has_failed), "client=%s user=\"%s\"",
                     client->address, name);
     }
 }
 
-void audit_tick(struct replica *replica, bool is_end)
+/* How many logins there were. */
+static void tell_counts(struct replica *replica, uint64_t until_ms)
 {
     struct login login;
-    const uint64_t until_ms = is_end ? UINT64_MAX - LOGIN_LOG_INTERVAL_MS : replica->now_ms;
-    while (login_log_next(&replica->sessions->login_log, &login, until_ms)) {
+    while (login_log_next(&replica->sessions->audit->logins, &login, until_ms)) {
         const bool is_known = login.host[0] != '\0';
         replica_log(replica, event_level(login.has_failed), event_name(login.has_failed),
                     is_known ? "client=%s user=\"%s\" more=%llu" : "client=others%s%s more=%llu", login.host,
                     login.user, (unsigned long long)login.count);
     }
 }
+
+void replica_tell_of_logins(struct replica *replica)
+{
+    tell_counts(replica, UINT64_MAX - LOGIN_LOG_INTERVAL_MS);
+}
+
+static void end_turn(struct replica *replica)
+{
+    tell_counts(replica, replica->now_ms);
+}
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    const uint64_t due_ms = replica->sessions->audit->logins.due_ms;
+    return due_ms == 0 ? UINT64_MAX : due_ms;
+}
+
+const struct feature audit_feature = {
+    .node_bytes = sizeof(struct audit), .end_turn = end_turn, .deadline_ms = deadline_ms};

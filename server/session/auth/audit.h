@@ -6,7 +6,6 @@
 
 #include "client_info.h"
 #include "command_call.h"
-#include "login_log.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -25,7 +24,5 @@ void audit_order(struct replica *replica, const struct client_info *client, cons
 /* `user`: the name that was given. */
 void audit_login(struct replica *replica, const struct client_info *client, const struct argument *user,
                  bool has_failed);
-/* Tells how many logins there were, when it is time; all of them at the end. */
-void audit_tick(struct replica *replica, bool is_end);
 
 #endif

@@ -22,15 +22,13 @@ struct held_logins {
     uint64_t due_ms; /* when the first of them may go; UINT64_MAX: there are none */
 };
 
-struct held_logins *held_logins_create(uint64_t seed)
+static void start(struct replica *replica)
 {
-    struct held_logins *held = allocate_zeroed(1, sizeof *held);
-    held->due_ms = UINT64_MAX;
-    guesses_init(&held->guesses, seed);
-    return held;
+    replica->sessions->held_logins->due_ms = UINT64_MAX;
+    guesses_init(&replica->sessions->held_logins->guesses, replica->options.seed);
 }
 
-void held_logins_destroy(struct replica *replica)
+static void destroy(struct replica *replica)
 {
     struct held_logins *held = replica->sessions->held_logins;
     for (uint32_t i = 0; i < held->count; i++) {
@@ -39,12 +37,12 @@ void held_logins_destroy(struct replica *replica)
     }
     free(held->list);
     guesses_deinit(&held->guesses);
-    free(held);
 }
 
 static struct guess guess_of(const struct replica_client *client)
 {
-    return (struct guess){client->info.address, client->has_failed_login, client->credential};
+    return (struct guess){client->info.address, client->held_logins->has_failed_login,
+                          client->held_logins->credential};
 }
 
 /* It counts. False: not yet. */
@@ -65,7 +63,7 @@ bool held_logins_admit(struct replica_client *client, const struct argument *use
     struct held_logins *held = client->replica->sessions->held_logins;
     const uint64_t name = storage_hash_key(held->guesses.seed, user->bytes, user->size);
     uint64_t due_ms;
-    client->credential = storage_hash_chain(name, password->bytes, password->size);
+    client->held_logins->credential = storage_hash_chain(name, password->bytes, password->size);
     return client->info.is_administrator || try_now(held, client, client->replica->now_ms, &due_ms);
 }
 
@@ -75,12 +73,6 @@ void held_logins_note_right(const struct replica_client *client)
     guesses_take_back(&client->replica->sessions->held_logins->guesses, &guess);
 }
 
-static void append(struct held_logins *held, struct requester requester)
-{
-    held->list = allocate_reserve(held->list, &held->capacity, held->count + 1, sizeof *held->list);
-    held->list[held->count++] = requester;
-}
-
 void held_logins_add(struct replica *replica, struct requester requester)
 {
     struct held_logins *held = replica->sessions->held_logins;
@@ -88,7 +80,8 @@ void held_logins_add(struct replica *replica, struct requester requester)
     const uint64_t due_ms = guesses_due_ms(&held->guesses, &guess, replica->now_ms);
     assert(client_slot(requester.client, requester.number)->state == SLOT_READING);
     held->due_ms = due_ms < held->due_ms ? due_ms : held->due_ms;
-    append(held, requester);
+    held->list = allocate_reserve(held->list, &held->capacity, held->count + 1, sizeof *held->list);
+    held->list[held->count++] = requester;
 }
 
 /* True: it does not wait any more. */
@@ -110,7 +103,7 @@ static bool let_go(struct replica *replica, struct requester requester, uint64_t
     return true;
 }
 
-void held_logins_tick(struct replica *replica)
+static void tick(struct replica *replica)
 {
     struct held_logins *held = replica->sessions->held_logins;
     if (replica->now_ms < held->due_ms) {
@@ -129,7 +122,16 @@ void held_logins_tick(struct replica *replica)
     held->count = kept;
 }
 
-uint64_t held_logins_deadline_ms(const struct replica *replica)
+static uint64_t deadline_ms(const struct replica *replica)
 {
     return replica->sessions->held_logins->due_ms;
 }
+
+const struct feature held_logins_feature = {
+    .node_bytes = sizeof(struct held_logins),
+    .client_bytes = sizeof(struct client_held_logins),
+    .start = start,
+    .destroy = destroy,
+    .tick = tick,
+    .deadline_ms = deadline_ms,
+};

@@ -13,9 +13,10 @@ struct replica_client;
 
 struct held_logins;
 
-/* `seed` decides who shares a place. */
-struct held_logins *held_logins_create(uint64_t seed);
-void held_logins_destroy(struct replica *replica);
+struct client_held_logins {
+    uint64_t credential;   /* a hash of the name and the password that it has given last */
+    bool has_failed_login; /* with another one */
+};
 
 /* A client gives a password. False: it may not be looked at yet, and its command is for held_logins_add(). */
 bool held_logins_admit(struct replica_client *client, const struct argument *user,
@@ -25,7 +26,5 @@ void held_logins_note_right(const struct replica_client *client);
 
 /* The command waits in SLOT_READING, and begins again by itself. */
 void held_logins_add(struct replica *replica, struct requester requester);
-void held_logins_tick(struct replica *replica);
-uint64_t held_logins_deadline_ms(const struct replica *replica);
 
 #endif

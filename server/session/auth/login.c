@@ -45,7 +45,7 @@ enum command_login login_run(struct command_context *context, const struct argum
     struct replica *replica = client->replica;
     const struct argument default_name = argument_of_text(USER_DEFAULT_NAME);
     if (password == NULL) {
-        access_welcome(client);
+        access_welcome(replica, client);
         return COMMAND_LOGIN_DONE;
     }
     const struct argument *name = user == NULL ? &default_name : user;
@@ -71,7 +71,7 @@ enum command_login login_run(struct command_context *context, const struct argum
     if (is_needless) {
         return COMMAND_LOGIN_NEEDLESS;
     }
-    client->has_failed_login = true;
+    client->held_logins->has_failed_login = true;
     log_failure(context, name);
     audit_login(replica, &client->info, name, true);
     return COMMAND_LOGIN_WRONG;

@@ -15,7 +15,6 @@
 
 #include "access.h"
 #include "client.h"
-#include "reads.h"
 #include "replica_state.h"
 
 #include "command_text.h"
@@ -25,19 +24,31 @@ enum {
     ASK_AGAIN_MS = 100, /* the answer may be lost */
 };
 
+/* Those who were refused wait until this node knows the newest users. */
+struct old_rights {
+    uint64_t awaited_ms; /* it has to know all that was acknowledged until then */
+    uint64_t asked_ms;   /* when it asked last */
+    uint64_t due_ms;     /* when it asks next; 0: nobody waits */
+};
+
+static void ask(struct replica *replica, bool is_awaited)
+{
+    replica->sessions->freshness.wants_to_know = true;
+    replica->sessions->freshness.is_awaited |= is_awaited;
+}
+
 bool old_rights_count(const struct replica_client *client)
 {
     struct replica *replica = client->replica;
     const struct bus_users_mark *mark = &replica->sessions->access->mark;
-    const uint64_t known_ms = replica->reads->known_ms;
+    const uint64_t known_ms = replica->sessions->freshness.known_ms;
     const uint64_t age_ms = known_ms == 0 ? UINT64_MAX : replica->now_ms - known_ms;
     const bool count = age_ms <= OLD_MS_MAX;
-    if (client_access_is_administrator(&client->access, &client->info) ||
-        (mark->begun_index == 0 && mark->size == 0)) {
+    if (access_is_administrator(client) || (mark->begun_index == 0 && mark->size == 0)) {
         return true;
     }
     if (age_ms > OLD_MS_MAX / 2) {
-        reads_ask_anyway(replica, !count);
+        ask(replica, !count);
     }
     return count;
 }
@@ -46,18 +57,18 @@ bool old_rights_may_mislead(const struct replica_client *client, const struct ar
                             uint32_t count)
 {
     const struct replica *replica = client->replica;
-    return replica->reads->known_ms == 0 && replica->raft != NULL && count > 1 &&
+    return replica->sessions->freshness.known_ms == 0 && replica->raft != NULL && count > 1 &&
            command_word_is(&arguments[0], "config") && command_word_is(&arguments[1], "set") &&
-           !client_access_is_administrator(&client->access, &client->info);
+           !access_is_administrator(client);
 }
 
 bool old_rights_may_lack_some(const struct replica_client *client, uint64_t since_ms)
 {
     struct replica *replica = client->replica;
-    struct old_rights *old = &replica->sessions->access->old_rights;
-    struct user_account *account = client->access.account;
+    struct old_rights *old = replica->sessions->old_rights;
+    struct user_account *account = client->access->account;
     const bool is_removed = account != NULL && user_account_rights(account) == NULL;
-    if (is_removed || replica->raft == NULL || replica->reads->known_ms > since_ms) {
+    if (is_removed || replica->raft == NULL || replica->sessions->freshness.known_ms > since_ms) {
         return false;
     }
     /* The default user may be open to all by now. But who asks whether a node wants a password hears it also
@@ -67,9 +78,9 @@ bool old_rights_may_lack_some(const struct replica_client *client, uint64_t sinc
     }
     /* Not within the same millisecond: what was acknowledged in it may not be covered. */
     const uint64_t due_ms = old->asked_ms > since_ms ? old->asked_ms + ASK_AGAIN_MS : since_ms + 1;
-    replica->reads->is_awaited = true; /* the round that counts may be on its way already */
+    replica->sessions->freshness.is_awaited = true; /* the round that counts may be on its way already */
     old->awaited_ms = since_ms > old->awaited_ms ? since_ms : old->awaited_ms;
-    old->due_ms = due_ms < old->due_ms ? due_ms : old->due_ms;
+    old->due_ms = old->due_ms == 0 || due_ms < old->due_ms ? due_ms : old->due_ms;
     return true;
 }
 
@@ -77,25 +88,33 @@ bool old_rights_hold(struct replica_client *client, uint64_t number, const struc
                      uint32_t count)
 {
     struct slot *slot = client_slot(client, number);
-    if (slot->judged == client->access.version || client->origin.process_id != 0) {
+    if (slot->judged == client->access->version || client->kind == CLIENT_REMOTE) {
         return false;
     }
     if (access_allows(client, slot->command, arguments, count)) {
-        slot->judged = client->access.version;
+        slot->judged = client->access->version;
         return false;
     }
     return old_rights_may_lack_some(client, slot->waiting_since_ms);
 }
 
-void old_rights_tick(struct replica *replica)
+static void tick(struct replica *replica)
 {
-    struct old_rights *old = &replica->sessions->access->old_rights;
-    if (replica->now_ms < old->due_ms) {
+    struct old_rights *old = replica->sessions->old_rights;
+    if (old->due_ms == 0 || replica->now_ms < old->due_ms) {
         return;
     }
-    old->due_ms = UINT64_MAX;
-    if (replica->reads->known_ms <= old->awaited_ms) {
+    old->due_ms = 0;
+    if (replica->sessions->freshness.known_ms <= old->awaited_ms) {
         old->asked_ms = replica->now_ms;
-        reads_ask_anyway(replica, true);
+        ask(replica, true);
     }
 }
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    return replica->sessions->old_rights->due_ms == 0 ? UINT64_MAX : replica->sessions->old_rights->due_ms;
+}
+
+const struct feature old_rights_feature = {
+    .node_bytes = sizeof(struct old_rights), .tick = tick, .deadline_ms = deadline_ms};

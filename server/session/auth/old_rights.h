@@ -25,6 +25,5 @@ bool old_rights_may_lack_some(const struct replica_client *client, uint64_t sinc
 /* The same of a request that begins. False: it is allowed, or the refusal counts: access_judge() tells. */
 bool old_rights_hold(struct replica_client *client, uint64_t number, const struct argument *arguments,
                      uint32_t count);
-void old_rights_tick(struct replica *replica); /* once in a turn */
 
 #endif

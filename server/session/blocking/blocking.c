@@ -25,15 +25,13 @@
 #include "rules.h"
 #include "statistics.h"
 
-#include "command_functions.h"
-#include "commands_databases.h"
+#include "key_events.h"
 #include "minimum.h"
+#include "replica.h"
 
 enum {
-    KEYS_MAX = 10 * 1000, /* that one command waits for */
-    PLACE_BYTES = 160,    /* that each of them takes in the lines */
-    TURN_MS_MIN = 5,      /* for the pop of another node; and POP_TIMES times what one takes */
-    POP_TIMES = 3,
+    KEYS_MAX = 10 * 1000,                /* that one command waits for */
+    PLACE_BYTES = 160,                   /* that each of them takes in the lines */
     POP_MS_MAX = 50,                     /* one that took longer has met a failover */
     OTHERS_KEPT_MS_MAX = 60 * 60 * 1000, /* their node may have died */
     LATE_MS_MAX = 1000,                  /* then the node is taken for dead */
@@ -42,12 +40,7 @@ enum {
 
 static struct waiting_lines *lines_of(const struct replica *replica)
 {
-    return &replica->sessions->blocking.lines;
-}
-
-static uint64_t turn_ms(const struct replica *replica)
-{
-    return TURN_MS_MIN + POP_TIMES * replica->sessions->blocking.pop_us / 1000;
+    return &replica->sessions->blocking->lines;
 }
 
 static bool is_own(const struct replica *replica, struct ticket ticket)
@@ -63,19 +56,13 @@ static bool is_gone(const struct replica_client *client)
 /* Its request is in its client's queue, and CLIENT PAUSE does not hold it there. */
 static bool has_no_pop_on_way(const struct replica_client *client)
 {
-    return client_slot(client, client->first_slot)->state == SLOT_QUEUED && !client->is_held;
-}
-
-static uint32_t *moves_to(const struct replica *replica, const struct argument *key)
-{
-    return &replica->sessions->blocking
-                .moves_to[map_hash_key(replica->map, key->bytes, key->size) % BLOCKING_DESTINATIONS];
+    return client_slot(client, client->first_slot)->state == SLOT_QUEUED && !client->is_paused;
 }
 
 /* Of a client of this node: it begins (1) or ends (-1). */
 static void count_turn(struct replica *replica, const struct blocked *blocked, int change)
 {
-    struct blocking *blocking = &replica->sessions->blocking;
+    struct blocking *blocking = replica->sessions->blocking;
     if (blocking->turns_count == 0) {
         blocking->turns_index = map_get_meta(replica->map)->applied_index;
     }
@@ -95,10 +82,22 @@ static void end_turn(struct replica *replica, struct blocked *blocked)
     blocked->turn = NULL;
 }
 
+/* Its request is answered, or its client is gone. on_due() sees to the rest. */
+static void end_wait(struct replica *replica, struct replica_client *client)
+{
+    struct blocked *blocked = blocked_of(client);
+    if (blocked != NULL) {
+        assert(blocked->client == client);
+        client_end_wait(replica, client);
+        waiting_lines_set_due(lines_of(replica), blocked, replica->now_ms);
+        blocked->client = NULL;
+    }
+}
+
 static void forget(struct replica *replica, struct blocked *blocked)
 {
     if (blocked->client != NULL) {
-        client_end_blocking(replica, blocked->client);
+        end_wait(replica, blocked->client);
     }
     end_turn(replica, blocked);
     waiting_lines_remove(lines_of(replica), blocked);
@@ -107,7 +106,7 @@ static void forget(struct replica *replica, struct blocked *blocked)
 /* Its command has ended in another way than by a pop. Other nodes know its time-out. */
 static void tell_of_leaving(struct replica *replica, struct blocked *blocked)
 {
-    if (blocked->was_sent && replica->now_ms < blocked->ends_ms && !replica->shutting_down &&
+    if (blocked->wait.was_sent && replica->now_ms < blocked->ends_ms && !replica->shutting_down &&
         rules_in_force(replica) >= command_by_opcode(COMMAND_OPCODE_POP)->rules) {
         struct ticketed_pop leaving;
         pop_ticket_write(&leaving, blocked->ticket, &(struct ticket_news){0}, NULL, NULL);
@@ -127,7 +126,7 @@ static void end_connection(struct replica *replica, struct replica_client *clien
 static void time_out(struct replica *replica, struct replica_client *client)
 {
     const uint64_t number = client->first_slot;
-    if (client->blocked->unblocking == BLOCKED_ENDS_WITH_ERROR) {
+    if (blocked_of(client)->unblocking == BLOCKED_ENDS_WITH_ERROR) {
         client_answer_error(replica, client, number, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
         return;
     }
@@ -142,9 +141,14 @@ static bool time_is_over(const struct replica *replica, const struct blocked *bl
     return replica->now_ms >= blocked->ends_ms || blocked->unblocking != BLOCKED_GOES_ON;
 }
 
+bool replica_client_asks_for_items(const struct replica_client *client)
+{
+    return client->first_slot < client->blocking->pops_end;
+}
+
 bool blocking_unblock(struct replica *replica, struct replica_client *client, bool with_error)
 {
-    struct blocked *blocked = client->blocked;
+    struct blocked *blocked = blocked_of(client);
     if (blocked == NULL || blocked->unblocking != BLOCKED_GOES_ON) {
         return false;
     }
@@ -159,13 +163,13 @@ bool blocking_unblock(struct replica *replica, struct replica_client *client, bo
 
 static struct blocked *add_own(struct replica *replica, struct replica_client *client, uint64_t timeout_ms)
 {
-    const struct ticket ticket = {replica->process_id, ++replica->sessions->blocking.last_number};
+    const struct ticket ticket = {replica->process_id, ++replica->sessions->blocking->last_number};
     struct blocked *blocked = waiting_lines_add(lines_of(replica), ticket);
     blocked->client = client;
-    blocked->begun_ms = replica->now_ms;
+    blocked->wait = (struct client_wait){.begun_ms = replica->now_ms, .end = end_wait};
     blocked->ends_ms =
         timeout_ms == 0 ? UINT64_MAX : replica->now_ms + timeout_ms + 1; /* now is rounded down */
-    client->blocked = blocked;
+    client->wait = &blocked->wait;
     return blocked;
 }
 
@@ -189,7 +193,7 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
         end_connection(replica, client);
         return false;
     }
-    if (client->blocked == NULL) {
+    if (client->wait == NULL) {
         uint64_t timeout_ms;
         size_t keys_count;
         pop_ticket_write(pop, (struct ticket){0}, &(struct ticket_news){0}, call, encoded);
@@ -203,7 +207,7 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
         const struct blocked *added = add_own(replica, client, timeout_ms);
         client->patient_until_ms = client->info.is_plain ? added->ends_ms : 0;
     }
-    const struct blocked *blocked = client->blocked;
+    const struct blocked *blocked = blocked_of(client);
     if (blocked->places != NULL && time_is_over(replica, blocked)) { /* its pop was lost, or held up */
         time_out(replica, client);
         return false;
@@ -216,8 +220,8 @@ bool blocking_begin(struct replica *replica, struct replica_client *client, cons
 
 static void wake(struct replica *replica, struct blocked *blocked)
 {
-    if (blocked->is_asleep) {
-        blocked->is_asleep = false;
+    if (blocked->wait.is_asleep) {
+        blocked->wait.is_asleep = false;
         client_give_new_time(replica, blocked->client);
         client_mark_parked(replica, blocked->client);
         replica_wake(replica, WAKE_ORDER);
@@ -226,17 +230,24 @@ static void wake(struct replica *replica, struct blocked *blocked)
 
 bool blocking_sleep(struct replica *replica, struct replica_client *client, uint64_t timeout_ms, uint64_t ms)
 {
-    if (is_gone(client) || (client->blocked != NULL && time_is_over(replica, client->blocked))) {
+    if (is_gone(client) || (client->wait != NULL && time_is_over(replica, blocked_of(client)))) {
         return false;
     }
     struct blocked *blocked =
-        client->blocked != NULL ? client->blocked : add_own(replica, client, timeout_ms);
-    blocked->is_asleep = true;
+        client->wait != NULL ? blocked_of(client) : add_own(replica, client, timeout_ms);
+    blocked->wait.kind = WAITS_FOR_DISKS;
+    blocked->wait.is_asleep = true;
     waiting_lines_set_due(lines_of(replica), blocked, min_u64(replica->now_ms + ms, blocked->ends_ms));
     return true;
 }
 
 /* ---- what the log says --------------------------------------------------------------------------- */
+
+static void set_listening(struct replica *replica, bool listens)
+{
+    replica->key_listeners_count += (uint32_t)listens - (uint32_t)replica->sessions->blocking->listens;
+    replica->sessions->blocking->listens = listens;
+}
 
 /* It has found nothing: it keeps its place, or takes the last one. */
 static void stand_in_line(struct replica *replica, struct blocked *blocked, uint8_t database,
@@ -246,21 +257,24 @@ static void stand_in_line(struct replica *replica, struct blocked *blocked, uint
         waiting_lines_join(lines_of(replica), blocked, database, content->pop.keys, content->pop.keys_count,
                            content->pop.type, content->is_once ? &content->token : NULL);
     }
+    blocked->wait.kind = WAITS_FOR_ITEMS;
     blocked->takes = content->pop.count;
     blocked->is_late = false;
     end_turn(replica, blocked);
     waiting_lines_set_due(lines_of(replica), blocked, blocked->ends_ms);
     replica->has_blocked_clients = true;
+    set_listening(replica, true);
 }
 
 /* The waiters of its node in the line where it has its turn are passed over, or count again. */
 static void set_late(struct replica *replica, const struct blocked *blocked, bool is_late)
 {
-    for (const struct waiting_place *place = blocked->turn->line->first; place != NULL; place = place->next) {
+    for (const struct waiting_place *place = TAILQ_FIRST(&blocked->turn->line->places); place != NULL;
+         place = TAILQ_NEXT(place, of_line)) {
         struct blocked *other = place->blocked;
         if (other->ticket.process_id == blocked->ticket.process_id && other->is_late != is_late) {
             const uint64_t due_ms = is_late               ? replica->now_ms + LATE_MS_MAX
-                                    : other->turn != NULL ? replica->now_ms + turn_ms(replica)
+                                    : other->turn != NULL ? replica->now_ms + blocking_turn_ms(replica)
                                                           : UINT64_MAX;
             other->is_late = is_late;
             if (other->turn != NULL) {
@@ -279,7 +293,7 @@ static void on_pop_of_other(struct replica *replica, uint8_t database, const str
         set_late(replica, blocked, false);
     }
     /* It is forgotten a little early, so that nobody waits for one whose time is over. */
-    const uint64_t early_ms = turn_ms(replica);
+    const uint64_t early_ms = blocking_turn_ms(replica);
     if (waits && content->news.left_ms > early_ms) {
         blocked = blocked != NULL ? blocked : waiting_lines_add(lines_of(replica), content->ticket);
         blocked->ends_ms = replica->now_ms + min_u64(content->news.left_ms - early_ms, OTHERS_KEPT_MS_MAX);
@@ -291,9 +305,9 @@ static void on_pop_of_other(struct replica *replica, uint8_t database, const str
 
 static void note_own_pop(struct replica *replica, struct replica_client *client)
 {
-    uint64_t *pop_us = &replica->sessions->blocking.pop_us;
-    *pop_us = (7 * *pop_us + 1000 * min_u64(replica->now_ms - client->blocked->begun_ms, POP_MS_MAX)) / 8;
-    if (replica->has_monitors && client->blocked->places == NULL) {
+    uint64_t *pop_us = &replica->sessions->blocking->pop_us;
+    *pop_us = (7 * *pop_us + 1000 * min_u64(replica->now_ms - client->wait->begun_ms, POP_MS_MAX)) / 8;
+    if (replica->has_monitors && blocked_of(client)->places == NULL) {
         const struct slot *slot = client_slot(client, client->first_slot);
         const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
         monitors_tell(
@@ -305,12 +319,13 @@ static void note_own_pop(struct replica *replica, struct replica_client *client)
 static void fall_asleep(struct replica *replica, struct replica_client *client, uint8_t database,
                         const struct pop_content *content)
 {
-    struct blocked *blocked = client->blocked;
+    struct blocked *blocked = blocked_of(client);
     client_requeue_slot(replica, client, client->first_slot, NULL);
     stand_in_line(replica, blocked, database, content);
-    blocked->moves_to = content->pop.destination == NULL ? NULL : moves_to(replica, content->pop.destination);
-    blocked->is_asleep = true;
-    replica->sessions->blocking.leads |= replica_leads(replica);
+    blocked->moves_to =
+        content->pop.destination == NULL ? NULL : blocking_moves_to(replica, content->pop.destination);
+    blocked->wait.is_asleep = true;
+    replica->sessions->blocking->leads |= replica_leads(replica);
     if (time_is_over(replica, blocked)) {
         time_out(replica, client);
     } else if (!client->info.is_plain && !replica_leads(replica)) {
@@ -352,7 +367,7 @@ static void on_own_pop(struct replica *replica, struct requester requester, uint
     if (out != NULL) {
         byte_buffer_append(out, byte_buffer_front(reply), byte_buffer_size(reply));
     }
-    forget(replica, client->blocked);
+    forget(replica, blocked_of(client));
     client_finish_slot(replica, client, requester.number);
     client_limit_output(replica, client);
 }
@@ -378,28 +393,15 @@ void blocking_on_pop(struct replica *replica, struct requester requester, const 
     pop_ticket_end(&content);
 }
 
-void blocking_on_write(struct replica *replica, const struct command_call *call)
+static void note_change(struct replica *replica, const struct key_change *change)
 {
-    const struct command *command = call->command;
     struct waiting_lines *lines = lines_of(replica);
-    if (lines->count == 0) {
-        return;
-    }
-    if (transaction_is(command)) {
-        struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-        while (transaction_walk_next(&walk)) {
-            blocking_on_write(replica, &walk.call);
-        }
-    } else if (command->run == command_swapdb) {
+    struct waiting_line *line =
+        change->kind == KEY_STORED ? waiting_lines_of_key(lines, change->database, change->key) : NULL;
+    if (line != NULL) {
+        waiting_lines_note_change(lines, line);
+    } else if (change->kind == KEY_ALL) {
         waiting_lines_change_all(lines);
-    } else if (!command_only_replaces(command, call->count)) {
-        const uint8_t database = command_target(call);
-        for (uint32_t i = 0; (i = command_next_key(command, call->arguments, call->count, i)) != 0;) {
-            struct waiting_line *line = waiting_lines_of_key(lines, database, &call->arguments[i]);
-            if (line != NULL) {
-                waiting_lines_note_change(lines, line);
-            }
-        }
     }
 }
 
@@ -411,11 +413,11 @@ static void give_turn(struct replica *replica, const struct waiting_place *place
     blocked->turn = place;
     if (is_own(replica, blocked->ticket)) {
         count_turn(replica, blocked, 1);
-        blocked->begun_ms = replica->now_ms;
+        blocked->wait.begun_ms = replica->now_ms;
         wake(replica, blocked);
     } else {
         waiting_lines_set_due(lines_of(replica), blocked,
-                              min_u64(replica->now_ms + turn_ms(replica), blocked->ends_ms));
+                              min_u64(replica->now_ms + blocking_turn_ms(replica), blocked->ends_ms));
     }
 }
 
@@ -423,7 +425,8 @@ static void serve_line(struct replica *replica, const struct waiting_line *line)
 {
     enum map_value_type type = MAP_VALUE_STRING;
     uint64_t items = blocking_pop_items(replica->map, line->database, &line->key, &type);
-    for (const struct waiting_place *place = line->first; place != NULL && items > 0; place = place->next) {
+    for (const struct waiting_place *place = TAILQ_FIRST(&line->places); place != NULL && items > 0;
+         place = TAILQ_NEXT(place, of_line)) {
         const struct blocked *blocked = place->blocked;
         const bool is_over = blocked->client == NULL && is_own(replica, blocked->ticket);
         if (place->type != type || is_over || blocked->is_late) {
@@ -438,37 +441,12 @@ static void serve_line(struct replica *replica, const struct waiting_line *line)
     }
 }
 
-void blocking_serve(struct replica *replica)
+static void serve(struct replica *replica)
 {
     const struct waiting_line *line;
     while ((line = waiting_lines_take_changed(lines_of(replica))) != NULL) {
         serve_line(replica, line);
     }
-}
-
-/* In Redis a push and the pops that it causes are one step. So who has pushed does not find the item
- * again, and finds it where it is moved to. An EXEC that came before the push is not to fail because of
- * that. */
-bool blocking_goes_first(struct replica *replica, const struct replica_client *client,
-                         const struct slot *read, uint64_t known_index)
-{
-    uint64_t *reads_ms = &replica->sessions->blocking.reads_ms;
-    const uint64_t ends_ms = read->read_begun_ms + turn_ms(replica);
-    if (replica->now_ms >= ends_ms) {
-        return false;
-    }
-    *reads_ms = *reads_ms == 0 ? ends_ms : min_u64(*reads_ms, ends_ms);
-    if (transaction_is(read->command) || read->command->first_key == 0) {
-        return read->ends_watch && known_index >= replica->sessions->blocking.turns_index;
-    }
-    const struct argument_list *sent = client_decode(replica, read->command, read->encoded);
-    const uint8_t database = client->info.selection.database;
-    uint32_t key = 0;
-    do {
-        key = command_next_key(read->command, sent->items, sent->count, key);
-    } while (key != 0 && waiting_lines_of_key(lines_of(replica), database, &sent->items[key]) == NULL &&
-             *moves_to(replica, &sent->items[key]) == 0);
-    return key != 0;
 }
 
 /* ---- once in a round ----------------------------------------------------------------------------- */
@@ -485,7 +463,7 @@ static void on_due(struct replica *replica, struct blocked *blocked)
         tell_of_leaving(replica, blocked);
     } else if (time_is_over(replica, blocked) && has_no_pop_on_way(blocked->client) &&
                (blocked->places != NULL ||
-                (blocked->index != 0 && blocked->unblocking == BLOCKED_ENDS_WITH_ERROR))) {
+                (blocked->wait.kind == WAITS_FOR_DISKS && blocked->unblocking == BLOCKED_ENDS_WITH_ERROR))) {
         time_out(replica, blocked->client);
     } else {
         waiting_lines_set_due(lines_of(replica), blocked, UINT64_MAX);
@@ -497,9 +475,9 @@ static void on_due(struct replica *replica, struct blocked *blocked)
 static void send_away(struct replica *replica, struct replica_client *client)
 {
     client->patient_until_ms = 0;
-    if (client->blocked->index != 0) {
-        client->blocked->ends_ms = replica->now_ms; /* WAIT answers what it knows */
-        wake(replica, client->blocked);
+    if (client->wait->kind == WAITS_FOR_DISKS) {
+        blocked_of(client)->ends_ms = replica->now_ms; /* WAIT answers what it knows */
+        wake(replica, blocked_of(client));
     } else if (client_slot(client, client->first_slot)->state == SLOT_QUEUED) {
         end_connection(replica, client);
     }
@@ -509,19 +487,19 @@ static void send_away(struct replica *replica, struct replica_client *client)
 static void look_at_all(struct replica *replica, bool sheds)
 {
     const uint64_t bytes_max = replica->options.pending_bytes_max / 2 / replica->sessions->clients_count;
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
-        if (client->blocked == NULL) {
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->wait == NULL) {
             continue;
         }
         if (replica->now_ms >= replica->input_ends_ms) {
             send_away(replica, client);
-        } else if (sheds && client->blocked->is_asleep && client->pending_bytes > bytes_max) {
+        } else if (sheds && client->wait->is_asleep && client->pending_bytes > bytes_max) {
             client_answer_error(replica, client, client->first_slot,
                                 "UNBLOCKED too many requests wait on this node: send fewer behind a "
                                 "blocking command");
-        } else if (!client->info.is_plain && !replica_leads(replica) && client->blocked->index == 0) {
-            wake(replica, client->blocked); /* to be redirected */
+        } else if (!client->info.is_plain && !replica_leads(replica) &&
+                   client->wait->kind != WAITS_FOR_DISKS) {
+            wake(replica, blocked_of(client)); /* to be redirected */
         }
     }
 }
@@ -531,25 +509,24 @@ static bool must_shed(const struct replica *replica)
     return replica->pending_bytes >= replica->options.pending_bytes_max;
 }
 
-/* The snapshot may have filled any key, and settled any pop. */
-void blocking_on_snapshot(struct replica *replica)
+static void note_snapshot(struct replica *replica)
 {
     waiting_lines_change_all(lines_of(replica));
-    doubts_on_snapshot(replica);
 }
 
-void blocking_tick(struct replica *replica)
+static void tick(struct replica *replica)
 {
-    struct blocking *blocking = &replica->sessions->blocking;
+    struct blocking *blocking = replica->sessions->blocking;
     const bool has_led = blocking->leads;
     blocking->reads_ms = replica->now_ms < blocking->reads_ms ? blocking->reads_ms : 0;
-    if (blocking->lines.count == 0 && blocking->lines.first_changed == NULL) {
+    if (blocking->lines.count == 0 && TAILQ_EMPTY(&blocking->lines.changed)) {
+        set_listening(replica, false);
         return;
     }
     blocking->leads = replica_leads(replica);
-    for (struct replica_client *client = replica->sessions->ready_first; client != NULL;
-         client = client->ready_next) {
-        if (client->blocked != NULL && is_gone(client)) {
+    for (struct replica_client *client = TAILQ_FIRST(&replica->sessions->ready); client != NULL;
+         client = TAILQ_NEXT(client, of_ready)) {
+        if (client->wait != NULL && is_gone(client)) {
             send_away(replica, client);
         }
     }
@@ -564,13 +541,37 @@ void blocking_tick(struct replica *replica)
         on_due(replica, first);
     }
     if (!replica->is_within_entry) {
-        blocking_serve(replica);
+        serve(replica);
     }
 }
 
-uint64_t blocking_deadline_ms(const struct replica *replica)
+static uint64_t deadline_ms(const struct replica *replica)
 {
     const struct blocked *first = waiting_lines_first_due(lines_of(replica));
-    const uint64_t reads_ms = replica->sessions->blocking.reads_ms;
+    const uint64_t reads_ms = replica->sessions->blocking->reads_ms;
     return min_u64(first == NULL ? UINT64_MAX : first->due_ms, reads_ms == 0 ? UINT64_MAX : reads_ms);
 }
+
+static void start(struct replica *replica)
+{
+    waiting_lines_init(lines_of(replica), replica->options.seed);
+}
+
+static void destroy(struct replica *replica)
+{
+    waiting_lines_deinit(lines_of(replica));
+}
+
+const struct feature blocking_feature = {
+    .node_bytes = sizeof(struct blocking),
+    .client_bytes = sizeof(struct client_blocking),
+    .start = start,
+    .destroy = destroy,
+    .close = end_wait,
+    .tick = tick,
+    .end_turn = tick, /* for connections that end */
+    .deadline_ms = deadline_ms,
+    .note_change = note_change,
+    .end_entry = serve,
+    .note_snapshot = note_snapshot,
+};

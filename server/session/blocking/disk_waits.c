@@ -20,8 +20,8 @@ static bool waits_for_disks(const struct command *command)
 /* WAITAOF asks for the last write of its connection. The others ask for all that the node has answered. */
 static uint64_t find_index(const struct replica_client *client, const struct command *command)
 {
-    if (client->blocked != NULL && client->blocked->index != 0) {
-        return client->blocked->index;
+    if (client->wait != NULL && client->wait->kind == WAITS_FOR_DISKS) {
+        return blocked_of(client)->index;
     }
     return command->run == command_waitaof && client->info.written_index != 0
                ? client->info.written_index
@@ -37,7 +37,7 @@ static bool is_done(struct replica *replica, const struct replica_client *client
         return command_read_wait(call->arguments, call->count, &wanted, timeout_ms) != NULL ||
                copies_are_enough(replica, index, wanted);
     }
-    if (client->blocked == NULL) {
+    if (client->wait == NULL) {
         checkpoint_ask(replica, index);
     }
     return checkpoint_has(replica, index) || replica->disk_space->checkpoint_is_full;
@@ -53,13 +53,12 @@ bool disk_waits_hold(struct replica *replica, struct replica_client *client, con
     if (is_done(replica, client, call, index, &timeout_ms)) {
         return false;
     }
-    const uint64_t look_ms =
-        client->blocked == NULL ? 1 : 1 + (replica->now_ms - client->blocked->begun_ms) / 4;
+    const uint64_t look_ms = client->wait == NULL ? 1 : 1 + (replica->now_ms - client->wait->begun_ms) / 4;
     if (!blocking_sleep(replica, client, (uint64_t)timeout_ms,
                         look_ms < LOOK_MS_MAX ? look_ms : LOOK_MS_MAX)) {
         return false;
     }
-    client->blocked->index = index;
+    blocked_of(client)->index = index;
     return true;
 }
 
@@ -67,7 +66,7 @@ bool disk_waits_hold(struct replica *replica, struct replica_client *client, con
 static uint64_t find_node(const struct replica_client *client)
 {
     const struct peers *peers = client->replica->peers;
-    if (client->origin.process_id == 0 || client->origin.process_id == client->replica->process_id) {
+    if (client->kind != CLIENT_REMOTE || client->origin.process_id == client->replica->process_id) {
         return client->replica->options.node_id;
     }
     for (uint32_t i = 0; i < peers->count; i++) {

@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "client.h"
 #include "errands.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "statistics.h"
@@ -26,16 +27,29 @@ struct doubt {
     struct byte_buffer reply;
 };
 
+struct doubts {
+    struct doubt *first, *last; /* of other nodes, in the order of the log */
+    size_t count;
+    uint64_t leads_since_ms; /* and has applied what others have left; 0: this node does not */
+    uint64_t own_index;      /* the last entry with an insured pop of this process */
+    uint64_t answered_index; /* its replies have left up to here */
+    uint64_t settled_index;  /* ... and the log says so up to here */
+    uint64_t settle_ms;      /* when an errand says it */
+    uint64_t undone_index;   /* the last insured pop of this process that it has put back itself */
+    uint64_t hidden_index;   /* of a snapshot that the log has not told of yet; 0: there is none */
+    bool has_insured;        /* this process has sent such a ticket */
+};
+
 void doubts_fill_ticket(struct replica *replica, struct ticket_news *news)
 {
-    news->answered_index = replica->sessions->doubts.answered_index;
+    news->answered_index = replica->sessions->doubts->answered_index;
     news->is_insured = replica->options.puts_doubts_back;
-    replica->sessions->doubts.has_insured |= news->is_insured;
+    replica->sessions->doubts->has_insured |= news->is_insured;
 }
 
 bool doubts_are_unsettled(const struct replica *replica)
 {
-    const struct doubts *doubts = &replica->sessions->doubts;
+    const struct doubts *doubts = replica->sessions->doubts;
     return doubts->settled_index < doubts->own_index || doubts->hidden_index != 0;
 }
 
@@ -59,9 +73,9 @@ static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index, boo
     doubts->last = *link == NULL ? kept : doubts->last;
 }
 
-void doubts_forget(struct replica *replica)
+static void doubts_forget(struct replica *replica)
 {
-    drop(&replica->sessions->doubts, 0, UINT64_MAX, true);
+    drop(replica->sessions->doubts, 0, UINT64_MAX, true);
 }
 
 static void hide(struct doubts *doubts, uint64_t process_id, uint64_t index)
@@ -74,7 +88,7 @@ static void hide(struct doubts *doubts, uint64_t process_id, uint64_t index)
 void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
                    const struct byte_buffer *reply)
 {
-    struct doubts *doubts = &replica->sessions->doubts;
+    struct doubts *doubts = replica->sessions->doubts;
     const struct ticket_news *news = &content->news;
     const uint64_t index = map_get_meta(replica->map)->applied_index + 1;
     const bool is_in_doubt = reply != NULL && news->is_insured;
@@ -119,7 +133,7 @@ static void settle(struct replica *replica, uint64_t process_id, struct ticket_n
 /* The errand may fail at once, as it does on a node that was removed. So the next one waits. */
 static void settle_own(struct replica *replica)
 {
-    struct doubts *doubts = &replica->sessions->doubts;
+    struct doubts *doubts = replica->sessions->doubts;
     settle(replica, replica->process_id,
            (struct ticket_news){.left_ms = doubts->hidden_index, .answered_index = doubts->answered_index});
     doubts->settle_ms = replica->now_ms + SETTLE_MS;
@@ -127,12 +141,12 @@ static void settle_own(struct replica *replica)
 
 void doubts_on_undone(struct replica *replica)
 {
-    replica->sessions->doubts.undone_index = replica->sessions->doubts.own_index;
+    replica->sessions->doubts->undone_index = replica->sessions->doubts->own_index;
 }
 
-void doubts_on_snapshot(struct replica *replica)
+static void note_snapshot(struct replica *replica)
 {
-    struct doubts *doubts = &replica->sessions->doubts;
+    struct doubts *doubts = replica->sessions->doubts;
     doubts_forget(replica);
     if (!doubts->has_insured || !all_know_hidden_pops(replica)) {
         return;
@@ -147,7 +161,7 @@ void doubts_on_snapshot(struct replica *replica)
 /* All of the first one's process, or its hidden ones. What was taken last goes back first. */
 static void put_back(struct replica *replica)
 {
-    struct doubts *doubts = &replica->sessions->doubts;
+    struct doubts *doubts = replica->sessions->doubts;
     const struct doubt **found = allocate(doubts->count * sizeof(struct doubt *));
     const uint64_t process_id = doubts->first->process_id;
     uint64_t index = 0;
@@ -171,7 +185,7 @@ static void put_back(struct replica *replica)
 /* A leader that is new has to hear of the others first. */
 static uint64_t put_back_ms(const struct replica *replica)
 {
-    const struct doubts *doubts = &replica->sessions->doubts;
+    const struct doubts *doubts = replica->sessions->doubts;
     if (doubts->first == NULL || doubts->leads_since_ms == 0) {
         return UINT64_MAX;
     }
@@ -182,13 +196,13 @@ static uint64_t put_back_ms(const struct replica *replica)
 
 static uint64_t settle_ms(const struct replica *replica)
 {
-    const bool is_needed = doubts_are_unsettled(replica) && replica->sessions->errands == NULL;
-    return is_needed ? replica->sessions->doubts.settle_ms : UINT64_MAX;
+    const bool is_needed = doubts_are_unsettled(replica) && !errands_are_left(replica);
+    return is_needed ? replica->sessions->doubts->settle_ms : UINT64_MAX;
 }
 
-void doubts_tick(struct replica *replica)
+static void end_turn(struct replica *replica)
 {
-    struct doubts *doubts = &replica->sessions->doubts;
+    struct doubts *doubts = replica->sessions->doubts;
     if (replica->map == NULL) {
         return;
     }
@@ -208,7 +222,13 @@ void doubts_tick(struct replica *replica)
     }
 }
 
-uint64_t doubts_deadline_ms(const struct replica *replica)
+static uint64_t deadline_ms(const struct replica *replica)
 {
-    return settle_ms(replica) < put_back_ms(replica) ? settle_ms(replica) : put_back_ms(replica);
+    return min_u64(settle_ms(replica), put_back_ms(replica));
 }
+
+const struct feature doubts_feature = {.node_bytes = sizeof(struct doubts),
+                                       .destroy = doubts_forget,
+                                       .end_turn = end_turn,
+                                       .deadline_ms = deadline_ms,
+                                       .note_snapshot = note_snapshot};

@@ -23,13 +23,7 @@ void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_c
                    const struct byte_buffer *reply);
 /* This node puts back what its pop has just taken. */
 void doubts_on_undone(struct replica *replica);
-/* The map is that of a snapshot now. */
-void doubts_on_snapshot(struct replica *replica);
-/* At the end of a turn, when its replies are about to leave. */
-void doubts_tick(struct replica *replica);
-uint64_t doubts_deadline_ms(const struct replica *replica);
 /* Others would put back what this node has answered. */
 bool doubts_are_unsettled(const struct replica *replica);
-void doubts_forget(struct replica *replica);
 
 #endif

@@ -9,38 +9,56 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct errands {
+    struct replica_client *client; /* NULL: there are none */
+};
+
 static struct replica_client *errand_client(struct replica *replica)
 {
-    struct sessions *sessions = replica->sessions;
-    if (sessions->errands == NULL) {
+    struct errands *errands = replica->sessions->errands;
+    if (errands->client == NULL) {
         const struct client_info info = {.is_plain = true, .is_administrator = true, .address = "this-node"};
-        sessions->errands = replica_client_open(replica, &info, NULL);
-        sessions->errands->is_silent = true;
-        sessions->errands->patient_until_ms = UINT64_MAX;
+        errands->client = replica_client_open(replica, &info, NULL);
+        errands->client->kind = CLIENT_INTERNAL;
+        errands->client->is_silent = true;
+        errands->client->patient_until_ms = UINT64_MAX;
     }
-    return sessions->errands;
+    return errands->client;
 }
 
 void errands_add(struct replica *replica, const struct command_call *call)
 {
     struct replica_client *client = errand_client(replica);
     const size_t size = command_call_size(call);
-    struct slot *slot = client_push_slot(replica, client);
-    slot->command = call->command;
-    slot->state = SLOT_QUEUED;
-    client_count_slot(replica, client, slot, sizeof *slot + size);
+    struct slot *slot = client_push_slot(replica, client, call->command, sizeof *slot + size);
     command_call_write(client_keep_encoded(slot, size), call);
     client_mark_parked(replica, client);
     replica_wake(replica, WAKE_ORDER);
 }
 
-void errands_tick(struct replica *replica)
+bool errands_are_left(const struct replica *replica)
 {
-    struct replica_client *client = replica->sessions->errands;
+    return replica->sessions->errands->client != NULL;
+}
+
+static void end_turn(struct replica *replica)
+{
+    struct replica_client *client = replica->sessions->errands->client;
     if (client != NULL && client->first_slot == client->end_slot) {
         replica_client_close(replica, client);
     }
 }
+
+static void on_close(struct replica *replica, struct replica_client *client)
+{
+    if (client->kind == CLIENT_INTERNAL) {
+        replica->sessions->errands->client = NULL;
+        client->patient_until_ms = 0;
+    }
+}
+
+const struct feature errands_feature = {
+    .node_bytes = sizeof(struct errands), .close = on_close, .end_turn = end_turn};
 
 /* ---- putting back ---- */
 

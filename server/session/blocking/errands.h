@@ -17,6 +17,7 @@ void errands_add(struct replica *replica, const struct command_call *call);
 /* Undoes a pop, which is no move, by the reply that nobody has taken. */
 void errands_put_back(struct replica *replica, uint8_t database, const struct blocking_pop *pop,
                       const struct byte_buffer *reply);
-void errands_tick(struct replica *replica);
+/* Some are not done yet. */
+bool errands_are_left(const struct replica *replica);
 
 #endif

@@ -2,15 +2,17 @@
 #include "waiting_lines.h"
 
 #include "allocate.h"
+#include "storage_hash.h"
 
 #include <assert.h>
-#include <search.h>
 #include <stdlib.h>
 #include <string.h>
 
-static int compare_numbers(uint64_t left, uint64_t right)
+void waiting_lines_init(struct waiting_lines *lines, uint64_t seed)
 {
-    return (left > right) - (left < right);
+    *lines = (struct waiting_lines){.seed = seed,
+                                    .all = TAILQ_HEAD_INITIALIZER(lines->all),
+                                    .changed = TAILQ_HEAD_INITIALIZER(lines->changed)};
 }
 
 /* ---- by time ---- */
@@ -49,22 +51,23 @@ struct blocked *waiting_lines_first_due(const struct waiting_lines *lines)
 
 /* ---- by key ---- */
 
-static int compare_lines(const void *left_line, const void *right_line)
+static uint64_t hash_of_key(const struct waiting_lines *lines, uint8_t database, const struct argument *key)
 {
-    const struct waiting_line *left = left_line, *right = right_line;
-    if (left->database != right->database || left->key.size != right->key.size) {
-        return left->database != right->database ? compare_numbers(left->database, right->database)
-                                                 : compare_numbers(left->key.size, right->key.size);
-    }
-    return left->key.size == 0 ? 0 : memcmp(left->key.bytes, right->key.bytes, left->key.size);
+    return storage_hash_key(lines->seed + database, key->bytes, key->size);
 }
 
 struct waiting_line *waiting_lines_of_key(const struct waiting_lines *lines, uint8_t database,
                                           const struct argument *key)
 {
-    const struct waiting_line wanted = {.key = *key, .database = database};
-    struct waiting_line *const *found = tfind(&wanted, &lines->by_key, compare_lines);
-    return found == NULL ? NULL : *found;
+    const uint64_t hash = hash_of_key(lines, database, key);
+    for (struct hash_link *link = hash_chains_first(&lines->by_key, hash); link != NULL; link = link->next) {
+        struct waiting_line *line = HASH_CHAINS_ITEM(link, struct waiting_line, link);
+        if (link->hash == hash && line->database == database && line->key.size == key->size &&
+            (key->size == 0 || memcmp(line->key.bytes, key->bytes, key->size) == 0)) {
+            return line;
+        }
+    }
+    return NULL;
 }
 
 static struct waiting_line *create_line(struct waiting_lines *lines, uint8_t database,
@@ -76,9 +79,9 @@ static struct waiting_line *create_line(struct waiting_lines *lines, uint8_t dat
     if (key->size > 0) {
         memcpy(line + 1, key->bytes, key->size);
     }
-    if (tsearch(line, &lines->by_key, compare_lines) == NULL) {
-        abort();
-    }
+    TAILQ_INIT(&line->places);
+    TAILQ_INSERT_TAIL(&lines->all, line, of_all);
+    hash_chains_add(&lines->by_key, &line->link, hash_of_key(lines, database, key));
     return line;
 }
 
@@ -94,12 +97,9 @@ void waiting_lines_join(struct waiting_lines *lines, struct blocked *blocked, ui
         struct waiting_line *line = waiting_lines_of_key(lines, database, key);
         line = line != NULL ? line : create_line(lines, database, key);
         struct waiting_place *place = &blocked->places[i];
-        *place = (struct waiting_place){.previous = line->last,
-                                        .line = line,
-                                        .blocked = blocked,
-                                        .type = i < keys_count ? type : MAP_VALUE_ANSWER};
-        *(line->last == NULL ? &line->first : &line->last->next) = place;
-        line->last = place;
+        *place = (struct waiting_place){
+            .line = line, .blocked = blocked, .type = i < keys_count ? type : MAP_VALUE_ANSWER};
+        TAILQ_INSERT_TAIL(&line->places, place, of_line);
     }
 }
 
@@ -107,34 +107,29 @@ void waiting_lines_note_change(struct waiting_lines *lines, struct waiting_line 
 {
     if (!line->is_changed) {
         line->is_changed = true;
-        line->next_changed = NULL;
-        *(lines->first_changed == NULL ? &lines->first_changed : &lines->last_changed->next_changed) = line;
-        lines->last_changed = line;
-    }
-}
-
-static void change_one(const void *node, VISIT visit, void *lines)
-{
-    if (visit == postorder || visit == leaf) {
-        waiting_lines_note_change(lines, *(struct waiting_line *const *)node);
+        TAILQ_INSERT_TAIL(&lines->changed, line, of_changed);
     }
 }
 
 void waiting_lines_change_all(struct waiting_lines *lines)
 {
-    twalk_r(lines->by_key, change_one, lines);
+    for (struct waiting_line *line = TAILQ_FIRST(&lines->all); line != NULL;
+         line = TAILQ_NEXT(line, of_all)) {
+        waiting_lines_note_change(lines, line);
+    }
 }
 
 struct waiting_line *waiting_lines_take_changed(struct waiting_lines *lines)
 {
-    while (lines->first_changed != NULL) {
-        struct waiting_line *line = lines->first_changed;
-        lines->first_changed = line->next_changed;
+    for (struct waiting_line *line = TAILQ_FIRST(&lines->changed), *next; line != NULL; line = next) {
+        next = TAILQ_NEXT(line, of_changed);
+        TAILQ_REMOVE(&lines->changed, line, of_changed);
         line->is_changed = false;
-        if (line->first != NULL) {
+        if (!TAILQ_EMPTY(&line->places)) {
             return line;
         }
-        (void)tdelete(line, &lines->by_key, compare_lines);
+        TAILQ_REMOVE(&lines->all, line, of_all);
+        hash_chains_remove(&lines->by_key, &line->link);
         free(line);
     }
     return NULL;
@@ -142,30 +137,29 @@ struct waiting_line *waiting_lines_take_changed(struct waiting_lines *lines)
 
 /* ---- by ticket ---- */
 
-static int compare_tickets(const void *left_blocked, const void *right_blocked)
+static uint64_t hash_of_ticket(struct ticket ticket)
 {
-    const struct ticket *left = &((const struct blocked *)left_blocked)->ticket;
-    const struct ticket *right = &((const struct blocked *)right_blocked)->ticket;
-    return left->process_id != right->process_id ? compare_numbers(left->process_id, right->process_id)
-                                                 : compare_numbers(left->number, right->number);
+    return ticket.process_id + ticket.number;
 }
 
 struct blocked *waiting_lines_find(const struct waiting_lines *lines, struct ticket ticket)
 {
-    const struct blocked wanted = {.ticket = ticket};
-    struct blocked *const *found = tfind(&wanted, &lines->by_ticket, compare_tickets);
-    return found == NULL ? NULL : *found;
+    for (struct hash_link *link = hash_chains_first(&lines->by_ticket, hash_of_ticket(ticket)); link != NULL;
+         link = link->next) {
+        struct blocked *blocked = HASH_CHAINS_ITEM(link, struct blocked, link);
+        if (blocked->ticket.process_id == ticket.process_id && blocked->ticket.number == ticket.number) {
+            return blocked;
+        }
+    }
+    return NULL;
 }
 
 struct blocked *waiting_lines_add(struct waiting_lines *lines, struct ticket ticket)
 {
     struct blocked *blocked = allocate(sizeof *blocked);
     *blocked = (struct blocked){.ticket = ticket, .ends_ms = UINT64_MAX, .due_ms = UINT64_MAX};
-    struct blocked *const *found = tsearch(blocked, &lines->by_ticket, compare_tickets);
-    if (found == NULL) {
-        abort();
-    }
-    assert(*found == blocked);
+    assert(waiting_lines_find(lines, ticket) == NULL);
+    hash_chains_add(&lines->by_ticket, &blocked->link, hash_of_ticket(ticket));
     lines->heap = allocate_reserve(lines->heap, &lines->capacity, lines->count + 1, sizeof(struct blocked *));
     put(lines, lines->count++, blocked);
     return blocked;
@@ -174,9 +168,8 @@ struct blocked *waiting_lines_add(struct waiting_lines *lines, struct ticket tic
 void waiting_lines_remove(struct waiting_lines *lines, struct blocked *blocked)
 {
     for (uint32_t i = 0; i < blocked->places_count; i++) {
-        const struct waiting_place *place = &blocked->places[i];
-        *(place->previous == NULL ? &place->line->first : &place->previous->next) = place->next;
-        *(place->next == NULL ? &place->line->last : &place->next->previous) = place->previous;
+        struct waiting_place *place = &blocked->places[i];
+        TAILQ_REMOVE(&place->line->places, place, of_line);
         waiting_lines_note_change(lines, place->line);
     }
     struct blocked *last = lines->heap[--lines->count];
@@ -184,7 +177,7 @@ void waiting_lines_remove(struct waiting_lines *lines, struct blocked *blocked)
         last->heap_place = blocked->heap_place;
         waiting_lines_set_due(lines, last, last->due_ms);
     }
-    (void)tdelete(blocked, &lines->by_ticket, compare_tickets);
+    hash_chains_remove(&lines->by_ticket, &blocked->link);
     free(blocked->places);
     free(blocked);
 }
@@ -194,7 +187,6 @@ void waiting_lines_deinit(struct waiting_lines *lines)
     while (lines->count > 0) {
         waiting_lines_remove(lines, lines->heap[lines->count - 1]);
     }
-    tdestroy(lines->by_key, free);
+    (void)waiting_lines_take_changed(lines); /* all are empty */
     free(lines->heap);
-    *lines = (struct waiting_lines){0};
 }

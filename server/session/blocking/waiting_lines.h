@@ -4,6 +4,8 @@
 #ifndef WAITING_LINES_H
 #define WAITING_LINES_H
 
+#include "client.h"
+#include "hash_chains.h"
 #include "map_meta.h"
 #include "resp_parser.h"
 
@@ -13,15 +15,13 @@
 struct blocked;
 struct replica_client;
 
-enum { BLOCKING_DESTINATIONS = 1024 };
-
 /* Names one blocking command in the whole cluster. */
 struct ticket {
     uint64_t process_id, number;
 };
 
 struct waiting_place {
-    struct waiting_place *next, *previous;
+    TAILQ_ENTRY(waiting_place) of_line;
     struct waiting_line *line;
     struct blocked *blocked;
     enum map_value_type type; /* that it waits for */
@@ -31,14 +31,17 @@ struct waiting_place {
 struct waiting_line {
     struct argument key;
     uint8_t database;
-    struct waiting_place *first, *last;
+    TAILQ_HEAD(, waiting_place) places;
+    struct hash_link link;
     bool is_changed;
-    struct waiting_line *next_changed;
+    TAILQ_ENTRY(waiting_line) of_all, of_changed;
 };
 
 /* A blocking command of a client of this node, or of another one. */
 struct blocked {
+    struct client_wait wait; /* first: the client's pointer to it leads here */
     struct ticket ticket;
+    struct hash_link link;
     struct replica_client *client; /* NULL: of another node, or the command is over */
     struct waiting_place *places;  /* NULL: it stands in no line */
     uint32_t places_count;
@@ -49,27 +52,20 @@ struct blocked {
     uint32_t heap_place;
     bool is_late; /* of another node, which has not used a turn in time */
     /* Of this node's only: */
-    bool is_asleep;     /* its request does not begin */
-    bool was_sent;      /* others may know of it */
     uint32_t *moves_to; /* counts it while it has its turn; NULL: it is no move */
-    uint64_t begun_ms;  /* when it came, or was woken last */
-    uint64_t index;     /* WAIT: the entry that members are to have */
+    uint64_t index;     /* WAITS_FOR_DISKS: the entry that members are to have */
     enum { BLOCKED_GOES_ON, BLOCKED_ENDS_WITH_NIL, BLOCKED_ENDS_WITH_ERROR } unblocking;
 };
 
-static inline bool blocked_has_waited(const struct blocked *blocked)
-{
-    return blocked->places != NULL || blocked->index != 0;
-}
-
-/* All zeros are an empty one. */
 struct waiting_lines {
-    void *by_key, *by_ticket; /* trees of tsearch() */
-    struct blocked **heap;    /* all, the first that is due on top */
+    uint64_t seed;
+    struct hash_chains by_key, by_ticket;
+    struct blocked **heap; /* all, the first that is due on top */
     uint32_t count, capacity;
-    struct waiting_line *first_changed, *last_changed;
+    TAILQ_HEAD(, waiting_line) all, changed;
 };
 
+void waiting_lines_init(struct waiting_lines *lines, uint64_t seed);
 void waiting_lines_deinit(struct waiting_lines *lines);
 
 /* A new one, in no line and never due. */

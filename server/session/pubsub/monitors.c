@@ -25,14 +25,37 @@
 
 /* ---- who monitors -------------------------------------------------------------------------------- */
 
-void monitors_follow(struct replica *replica, struct replica_client *client)
+struct monitors {
+    LIST_HEAD(, client_monitors) listed;
+};
+
+struct client_monitors {
+    struct replica_client *client; /* NULL: it is not in the list */
+    LIST_ENTRY(client_monitors) of_listed;
+};
+
+static void leave(struct replica *replica, struct replica_client *client)
 {
-    if (client->info.is_monitor && !client->is_told) {
-        client_join_monitors(replica, client);
-    } else if (!client->info.is_monitor) {
-        client_leave_monitors(replica, client);
+    if (client->monitors->client != NULL) {
+        client->monitors->client = NULL;
+        LIST_REMOVE(client->monitors, of_listed);
+        replica->has_monitors = !LIST_EMPTY(&replica->sessions->monitors->listed);
     }
 }
+
+void monitors_follow(struct replica *replica, struct replica_client *client)
+{
+    if (!client->info.is_monitor) {
+        leave(replica, client);
+    } else if (client->monitors->client == NULL) {
+        client->monitors->client = client;
+        LIST_INSERT_HEAD(&replica->sessions->monitors->listed, client->monitors, of_listed);
+        replica->has_monitors = true;
+    }
+}
+
+const struct feature monitors_feature = {
+    .node_bytes = sizeof(struct monitors), .client_bytes = sizeof(struct client_monitors), .close = leave};
 
 /* ---- the lines ----------------------------------------------------------------------------------- */
 
@@ -100,14 +123,14 @@ static void tell(struct replica *replica, const char *who, const struct argument
         append_quoted(&line, i == 0 ? name : is_hidden ? &hidden : &arguments[i]);
     }
     byte_buffer_append(&line, "\r\n", 2);
-    struct replica_client *next;
-    for (struct replica_client *monitor = replica->sessions->monitors_first; monitor != NULL;
-         monitor = next) {
-        next = monitor->monitors_next;
+    for (struct client_monitors *listed = LIST_FIRST(&replica->sessions->monitors->listed), *next;
+         listed != NULL; listed = next) {
+        struct replica_client *monitor = listed->client;
+        next = LIST_NEXT(listed, of_listed);
         if (monitor->info.is_monitor) {
             send_line(replica, monitor, &line);
         } else { /* it may not any more */
-            client_leave_monitors(replica, monitor);
+            leave(replica, monitor);
         }
     }
     byte_buffer_deinit(&line);

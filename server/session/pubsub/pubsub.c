@@ -12,7 +12,7 @@
 #include "channels.h"
 #include "client.h"
 #include "command_text.h"
-#include "sentinel_events.h"
+#include "subscribers.h"
 
 /* As in Redis, shard channels are counted apart. */
 static uint32_t count_subscriptions(const struct subscriber *subscriber, enum channel_kind kind)
@@ -41,7 +41,7 @@ static void confirm(struct replica_client *client, struct byte_buffer *replies)
     struct replica *replica = client->replica;
     struct parcel *parcel = parcel_create(client->mail->box.memory, replies);
     parcel->gate = client->info.is_sentinel ? 0 : replica->channels->relay.changes;
-    client_count_subscriptions(replica, client);
+    subscribers_count(client);
     client_post(replica, client, parcel);
     parcel_unref(parcel);
     byte_buffer_deinit(replies);
@@ -50,7 +50,7 @@ static void confirm(struct replica_client *client, struct byte_buffer *replies)
 static void subscribe(struct command_context *context, enum channel_kind kind)
 {
     struct replica_client *client = context->session;
-    struct subscriber *subscriber = &client_open_mail(client->replica, client)->subscriber;
+    struct subscriber *subscriber = subscribers_open(client);
     const char *refusal = channels_refuse(client->replica, subscriber, kind, context->arguments + 1,
                                           context->arguments_count - 1);
     if (refusal != NULL) {
@@ -70,7 +70,7 @@ static void unsubscribe(struct command_context *context, enum channel_kind kind)
 {
     struct replica_client *client = context->session;
     struct replica *replica = client->replica;
-    struct subscriber *subscriber = &client_open_mail(replica, client)->subscriber;
+    struct subscriber *subscriber = subscribers_open(client);
     struct byte_buffer replies = {0};
     struct reply reply = {&replies, client->info.protocol};
     for (uint32_t i = 1; i < context->arguments_count; i++) {
@@ -96,24 +96,35 @@ static void unsubscribe(struct command_context *context, enum channel_kind kind)
 
 static void reset(struct command_context *context)
 {
-    struct replica_client *client = context->session;
-    client_unsubscribe_all(client->replica, client);
+    subscribers_unsubscribe_all(context->session);
 }
 
 /* ---- PUBLISH ------------------------------------------------------------------------------------- */
+
+/* Sentinel's clients connect to the addresses that they hear on these channels. */
+static bool is_of_sentinel(const struct argument *channel)
+{
+    static const char *const names[] = {PUBSUB_SWITCH_MASTER, PUBSUB_NEW_SENTINEL, "+reboot"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (channel->size == strlen(names[i]) && memcmp(channel->bytes, names[i], channel->size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
 
 static void publish(struct command_context *context, enum channel_kind kind)
 {
     struct replica_client *client = context->session;
     struct replica *replica = client->replica;
     const struct published message = {kind, context->arguments[1], context->arguments[2]};
-    if (kind == CHANNEL_PLAIN && sentinel_events_own(&message.channel)) {
+    if (kind == CHANNEL_PLAIN && is_of_sentinel(&message.channel)) {
         reply_error(context->reply, "ERR only kvd publishes on this channel: Sentinel's clients believe it");
         return;
     }
-    client->uses_channels = true; /* its next script waits for room */
+    client->subscribers->uses_channels = true; /* its next script waits for room */
     if (context->can_wait) {
-        struct byte_buffer *kept = &replica->sessions->subscribers.kept_back;
+        struct byte_buffer *kept = &replica->sessions->subscribers->kept_back;
         const struct command_call call = command_call_of(context);
         const size_t size = command_call_size(&call);
         command_call_write(byte_buffer_reserve(kept, size), &call);
@@ -121,14 +132,14 @@ static void publish(struct command_context *context, enum channel_kind kind)
     }
     const uint64_t count = context->can_wait || context->is_trial
                                ? channels_count_audience(replica, &message)
-                               : channels_publish(replica, &client->published, &message);
+                               : channels_publish(replica, &client->subscribers->published, &message);
     reply_integer(context->reply, (int64_t)count);
 }
 
 void pubsub_end_read(struct replica_client *client, bool runs_again)
 {
     struct replica *replica = client->replica;
-    struct byte_buffer *kept = &replica->sessions->subscribers.kept_back;
+    struct byte_buffer *kept = &replica->sessions->subscribers->kept_back;
     struct argument_list arguments = {0};
     while (!runs_again && byte_buffer_size(kept) > 0) {
         struct command_call call;
@@ -136,7 +147,7 @@ void pubsub_end_read(struct replica_client *client, bool runs_again)
             command_call_read(byte_buffer_front(kept), byte_buffer_size(kept), &arguments, &call);
         assert(size > 0); /* this node wrote it */
         (void)channels_publish(
-            replica, &client->published,
+            replica, &client->subscribers->published,
             &(struct published){command_channel_kind(call.command), call.arguments[1], call.arguments[2]});
         byte_buffer_consume(kept, size);
     }

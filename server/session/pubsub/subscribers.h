@@ -3,13 +3,35 @@
 #ifndef SUBSCRIBERS_H
 #define SUBSCRIBERS_H
 
-#include "command.h"
+#include "client.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
-struct replica;
-struct replica_client;
+struct subscribers {
+    uint64_t count;
+    bool anybody_waits;           /* for room, or until messages are handed out */
+    bool anybody_awaits_round;    /* a publisher has used its share */
+    struct byte_buffer packing;   /* the next parcel */
+    struct byte_buffer kept_back; /* see pubsub_end_read() */
+    uint64_t delivered_total;
+};
+
+struct client_subscribers {
+    struct subscriber
+        subscriber; /* first: the table's pointer to it leads here. Empty without client->mail */
+    struct replica_client *client;
+    bool uses_channels; /* it has subscribed or published, or tried to */
+    uint64_t since;     /* the change (relay.h) by which it became a subscriber; 0: it is none */
+    uint64_t awaited;   /* its next request waits until so many messages are handed out; 0: it does not */
+    struct channels_share published;
+};
+
+/* Gives the client a mailbox, if it has none. */
+struct subscriber *subscribers_open(struct replica_client *client);
+/* After its subscriptions have changed. */
+void subscribers_count(struct replica_client *client);
+void subscribers_unsubscribe_all(struct replica_client *client);
 
 /* These two are asked for clients with `uses_channels`. */
 
@@ -19,8 +41,5 @@ const char *subscribers_refuse(const struct replica_client *client, const struct
                                char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* True: the request may not begin yet. Its client is woken. */
 bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command);
-
-/* Hands messages out, tells the other members, and confirms what they have acknowledged. */
-void subscribers_end_turn(struct replica *replica);
 
 #endif

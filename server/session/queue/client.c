@@ -26,6 +26,18 @@ enum {
     OUTPUT_KEEP_BYTES = 16 * 1024,
 };
 
+/* The state of each feature lies behind the client, in one block with it. */
+static size_t state_bytes(const struct feature *feature)
+{
+    return (feature->client_bytes + sizeof(uint64_t) - 1) / sizeof(uint64_t) * sizeof(uint64_t);
+}
+
+static size_t client_bytes(void)
+{
+#define ADD_BYTES(name) +state_bytes(&name##_feature)
+    return sizeof(struct replica_client) SESSION_FEATURES(ADD_BYTES);
+}
+
 struct client_info *client_describe(struct replica_client *client)
 {
     struct client_info *info = &client->info;
@@ -34,20 +46,14 @@ struct client_info *client_describe(struct replica_client *client)
     info->queued_commands = client->end_slot - client->first_slot;
     info->transaction_commands = transaction->is_open ? (int64_t)transaction->count : -1;
     info->transaction_bytes = byte_buffer_size(&transaction->commands);
-    info->is_blocked = client->blocked != NULL && blocked_has_waited(client->blocked);
+    info->is_blocked = client_is_blocked(client);
     info->output_bytes = client_mail_bytes(client) + byte_buffer_size(&client->output);
     info->output_room_bytes = client->output.capacity;
     info->pending_bytes = client->pending_bytes;
-    info->memory_bytes = sizeof *client + client->output.capacity + client->pending_bytes +
+    info->memory_bytes = client_bytes() + client->output.capacity + client->pending_bytes +
                          transaction->commands.capacity +
                          (uint64_t)client->slots_capacity * sizeof *client->slots;
     return info;
-}
-
-struct slot *client_slot(const struct replica_client *client, uint64_t number)
-{
-    assert(number >= client->first_slot && number < client->end_slot);
-    return &client->slots[number & (client->slots_capacity - 1)];
 }
 
 static bool is_in_room(const struct slot *slot)
@@ -106,7 +112,8 @@ static void trim_slots(struct replica_client *client)
     }
 }
 
-struct slot *client_push_slot(struct replica *replica, struct replica_client *client)
+struct slot *client_push_slot(struct replica *replica, struct replica_client *client,
+                              const struct command *command, size_t bytes)
 {
     if (client->end_slot - client->first_slot == client->slots_capacity) {
         grow_slots(client);
@@ -114,6 +121,11 @@ struct slot *client_push_slot(struct replica *replica, struct replica_client *cl
     client->end_slot++;
     struct slot *slot = client_slot(client, client->end_slot - 1);
     memset(slot, 0, offsetof(struct slot, room));
+    assert(client->open && bytes <= UINT32_MAX);
+    slot->command = command;
+    slot->bytes = (uint32_t)bytes;
+    client->pending_bytes += bytes;
+    replica->pending_bytes += bytes;
     slot->waiting_since_ms = replica->now_ms;
     slot->is_silent = client->is_silent;
     slot->capitals = client->capitals;
@@ -148,31 +160,6 @@ void client_count_gathered(struct replica *replica, struct replica_client *clien
     replica->sessions->gathered_bytes += client->gathered_counted;
 }
 
-/* After every change of the output. */
-void client_count_output(struct replica *replica, struct replica_client *client)
-{
-    uint64_t limit = replica->options.pending_bytes_max;
-    bool was_full = replica->sessions->output_bytes >= limit;
-    assert(replica->sessions->output_bytes >= client->output_counted);
-    replica->sessions->output_bytes -= client->output_counted;
-    size_t size = byte_buffer_size(&client->output);
-    if (size < client->output_counted || client->output_counted == 0) {
-        client->output_moved_ms = replica->now_ms;
-    }
-    client->output_counted = size;
-    replica->sessions->output_bytes += size;
-    if (was_full && replica->sessions->output_bytes < limit) {
-        replica_wake(replica, WAKE_REPLY_ROOM);
-        replica->sessions->output_full_since_ms = 0;
-        replica->sessions->output_check_ms = UINT64_MAX;
-    }
-}
-
-bool client_takes_replies(const struct replica_client *client)
-{
-    return client->open && !client->cut_off;
-}
-
 struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t number)
 {
     struct slot *slot = client_slot(client, number);
@@ -203,7 +190,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     struct slot *slot = client_slot(client, number);
     assert(slot->state != SLOT_DONE);
     bool was_served = !is_error && slot->state != SLOT_QUEUED; /* the cluster answered it */
-    if (was_served && client->origin.process_id == 0 && client_takes_replies(client)) {
+    if (was_served && client->kind != CLIENT_REMOTE && client_takes_replies(client)) {
         answer_times_end(replica, slot->command, slot->state == SLOT_PROPOSED, slot->arrived_ns);
     }
     if (slot->state == SLOT_PROPOSED) {
@@ -224,8 +211,8 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         /* Its reply is in the output already. The replies that waited behind it follow. */
         assert(byte_buffer_size(&slot->reply) == 0);
         byte_buffer_deinit(&slot->reply);
-        if (client->blocked != NULL) {
-            client_end_blocking(replica, client);
+        if (client->wait != NULL) {
+            client->wait->end(replica, client);
         }
         drop_front_slot(client);
         while (client->first_slot < client->end_slot) {
@@ -317,8 +304,9 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
     }
     slot->state = SLOT_PROPOSED;
     /* Scripts and blocking commands run again from what the client sent. */
-    if (client->blocked != NULL) {
-        client->blocked->was_sent = true;
+    if (client->wait != NULL) {
+        assert(number == client->first_slot && !client->wait->is_asleep);
+        client->wait->was_sent = true;
     } else if (!command_runs_script(slot->command)) {
         drop_encoded(slot);
     }
@@ -344,12 +332,12 @@ const struct argument_list *client_decode(struct replica *replica, const struct 
  * are. */
 static bool has_room(const struct replica *replica, const struct replica_client *client)
 {
-    uint64_t client_bytes = client->pending_bytes + byte_buffer_size(&client->output);
+    uint64_t bytes = client->pending_bytes + byte_buffer_size(&client->output);
     if (client->next_slot < client->end_slot &&
         (client->awaits_room || client_output_is_full(replica, client, true))) {
         return false;
     }
-    return client_bytes < replica->options.client_pending_bytes_max &&
+    return bytes < replica->options.client_pending_bytes_max &&
            (replica->pending_bytes < replica->options.pending_bytes_max || client->info.is_administrator);
 }
 
@@ -358,8 +346,8 @@ bool replica_client_wants_input(struct replica *replica, struct replica_client *
     if (client->closing) {
         return false;
     }
-    client->access.is_changing = client->access.is_changing && client->first_slot != client->end_slot;
-    if (client->access.is_changing) {
+    client->holds_input = client->holds_input && client->first_slot != client->end_slot;
+    if (client->holds_input) {
         return false; /* what follows is judged as that of another user */
     }
     if (replica->now_ms >= replica->input_ends_ms) {
@@ -380,8 +368,7 @@ void clients_release_throttled(struct replica *replica)
         return;
     }
     bool anybody = false;
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         if (client->throttled && has_room(replica, client)) {
             client->throttled = false;
             client_mark_ready(replica, client);
@@ -396,7 +383,12 @@ void clients_release_throttled(struct replica *replica)
 struct replica_client *replica_client_open(struct replica *replica, const struct client_info *info,
                                            void *connection)
 {
-    struct replica_client *client = allocate_zeroed(1, sizeof *client);
+    struct replica_client *client = allocate_zeroed(1, client_bytes());
+    uint8_t *state = (uint8_t *)(client + 1);
+#define PLACE_STATE(name)                                                                                    \
+    client->name = (void *)state;                                                                            \
+    state += state_bytes(&name##_feature);
+    SESSION_FEATURES(PLACE_STATE)
     client->replica = replica;
     client->info = *info;
     client->info.protocol = 2;
@@ -404,33 +396,10 @@ struct replica_client *replica_client_open(struct replica *replica, const struct
     client->info.last_command_ms = replica->now_ms;
     client->connection = connection;
     client->open = true;
-    client->previous = replica->sessions->clients_last;
-    if (replica->sessions->clients_last == NULL) {
-        replica->sessions->clients_first = client;
-    } else {
-        replica->sessions->clients_last->next = client;
-    }
-    replica->sessions->clients_last = client;
+    TAILQ_INSERT_TAIL(&replica->sessions->clients, client, of_all);
     replica->sessions->clients_count++;
-    client_access_welcome(replica->sessions->access, &client->access, &client->info,
-                          replica->options.default_password[0] != '\0');
+    CALL_FEATURES(open, replica, client);
     return client;
-}
-
-static void unlink_open(struct replica *replica, struct replica_client *client)
-{
-    if (client->previous == NULL) {
-        replica->sessions->clients_first = client->next;
-    } else {
-        client->previous->next = client->next;
-    }
-    if (client->next == NULL) {
-        replica->sessions->clients_last = client->previous;
-    } else {
-        client->next->previous = client->previous;
-    }
-    client->next = client->previous = NULL;
-    replica->sessions->clients_count--;
 }
 
 /* Drops requests that have not begun. They were never proposed, and nobody waits for them. */
@@ -486,15 +455,15 @@ void replica_client_close(struct replica *replica, struct replica_client *client
     assert(client->open);
     client->open = false;
     client->connection = NULL;
-    unlink_open(replica, client);
+    client_leave_lists(replica, client);
     byte_buffer_deinit(&client->output);
     client_count_output(replica, client);
     drop_unbegun_slots(replica, client);
     transaction_reset(&client->transaction);
     client_count_gathered(replica, client);
-    client_access_leave(&client->access, &client->info);
-    client_close_mail(replica, client);
-    client_leave_lists(replica, client);
+    CALL_FEATURES(close, replica, client);
+    assert(client->wait == NULL && !client->is_paused);
+    client_close_mail(client);
     client_maybe_free(replica, client);
 }
 
@@ -524,22 +493,6 @@ void replica_client_sent(struct replica *replica, struct replica_client *client,
     if (client->next_slot < client->end_slot) {
         replica_wake(replica, WAKE_REPLY_ROOM);
     }
-}
-
-bool replica_client_output_waits(const struct replica_client *client)
-{
-    enum { BYTES_MAX = 1024 }; /* more is worth sending */
-    if (client->first_slot == client->end_slot || byte_buffer_size(&client->output) > BYTES_MAX ||
-        client_mail_bytes(client) > 0) {
-        return false;
-    }
-    const struct slot *slot = client_slot(client, client->first_slot);
-    return slot->state == SLOT_PROPOSED && slot->command != NULL && transaction_is(slot->command);
-}
-
-bool replica_client_asks_for_items(const struct replica_client *client)
-{
-    return client->first_slot < client->pops_end;
 }
 
 bool replica_client_is_closing(const struct replica_client *client)

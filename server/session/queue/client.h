@@ -1,29 +1,32 @@
-/* client.h: a client's queue of requests. Its replies leave in the same order. See client.c. */
+/* client.h: a client's queue of requests. Its replies leave in the same order. See client.c. The queue knows
+ * no feature: session_features.h says how they join. */
 #ifndef REPLICA_CLIENT_H
 #define REPLICA_CLIENT_H
 
 #include "channels.h"
-#include "client_access.h"
 #include "client_info.h"
 #include "command.h"
 #include "command_codec.h"
-#include "login_log.h"
 #include "mailbox.h"
 #include "node_view.h"
 #include "requester.h"
+#include "session_features.h"
 #include "silence.h"
 #include "transaction.h"
-#include "waiting_lines.h"
 
+#include <assert.h>
 #include <stdbool.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 struct replica;
 
+/* A request goes from SLOT_QUEUED to SLOT_DONE: at once, or by one of the other two, from which it may come
+ * back. A read or a script may also go from SLOT_READING to SLOT_PROPOSED. */
 enum slot_state {
-    SLOT_QUEUED,   /* has not begun: waits for a leader, or for an earlier request; owns `encoded` */
+    SLOT_QUEUED,   /* has not begun: waits for a leader, or for an earlier request */
     SLOT_PROPOSED, /* in a batch, as a write or as a read at that place of the log */
-    SLOT_READING,  /* waits for a read index; owns `encoded` */
+    SLOT_READING,  /* waits for a read index, for its turn to run, or as a login that is held */
     SLOT_DONE,     /* `reply` is complete, but those before it are not */
 };
 
@@ -31,200 +34,185 @@ enum { SLOT_ROOM_BYTES = 48 }; /* most reads fit: a command with one key of 32 b
 
 /* One request, from its arrival until its reply is in the client's output. */
 struct slot {
-    const struct command *command; /* NULL: the request was refused when it arrived */
+    /* In all states: */
+    const struct command *command; /* NULL: it was answered when it arrived, so SLOT_DONE */
     enum slot_state state;
-    uint32_t bytes; /* counted in pending_bytes */
-    /* when its time began: see patience.c */
-    uint64_t waiting_since_ms;
-    uint64_t arrived_ns;    /* to measure how long its client waits; 0: it is not measured */
-    uint64_t read_begun_ms; /* waiting_since_ms at the time when it asked for a read index */
-    bool was_begun;         /* it was proposed or asked for a read index, and may have come back */
+    uint32_t bytes;           /* counted in pending_bytes */
+    struct byte_buffer reply; /* empty in the first slot, which writes into the output, unless is_silent */
+    bool is_silent;           /* CLIENT REPLY: its reply is thrown away */
+    bool ends_watch;          /* an EXEC behind WATCH */
+    /* Before SLOT_DONE: */
+    bool selects;              /* an EXEC with SELECT inside */
+    bool replies_alone;        /* an EXEC that stands for one command: see large_writes.c */
+    bool has_order;            /* the log is still to tell of it: see audit.h */
+    bool was_begun;            /* it has left SLOT_QUEUED, and may have come back */
+    bool was_counted;          /* a script that runs again, because it only read */
+    bool needs_entry;          /* a write that changes something: see trials.c */
+    uint32_t capitals;         /* in its name, as it was sent: see command_spell() */
+    uint32_t judged;           /* its client's access->version when it was found to be allowed; 0: never */
+    uint64_t waiting_since_ms; /* when its time began: see patience.c */
+    uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
+    /* In SLOT_PROPOSED: */
+    uint32_t reach; /* counted in reach_on_way; 0: it is no long write (long_writes.c) */
+    /* In SLOT_READING: */
     bool is_unconfirmed;    /* a script that runs before the leader knows that it still leads */
-    bool was_counted;       /* a script that runs again, because it only read */
-    bool is_silent;         /* CLIENT REPLY: its reply is thrown away */
-    bool ends_watch;        /* an EXEC behind WATCH */
-    bool has_order;         /* the log is to tell of it: see audit.h */
-    bool selects;           /* an EXEC with SELECT inside */
-    bool needs_entry;       /* a write that changes something: see trials.c */
-    bool replies_alone;     /* an EXEC that stands for one command: see large_writes.c */
-    uint32_t reach;         /* of a long write, see long_writes.c; else 0 */
-    uint32_t capitals;      /* in its name, as it was sent: see command_spell() */
-    uint32_t judged;        /* its client's access.version when it was found to be allowed; 0: never */
-    uint8_t *encoded;       /* as command_codec.h writes it, in `room` if it fits; NULL: none */
-    struct byte_buffer reply;
-    uint8_t room[SLOT_ROOM_BYTES]; /* its content only counts while `encoded` points to it */
+    uint64_t read_begun_ms; /* waiting_since_ms at the time when it asked for a read index */
+    /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
+     * never in SLOT_DONE. In SLOT_PROPOSED only scripts and blocking commands have it. */
+    uint8_t *encoded;
+    uint8_t room[SLOT_ROOM_BYTES];
 };
 
 /* Of a client that has subscribed: see client_mail.c. */
 struct client_mail {
-    struct subscriber subscriber; /* first: the table's pointer to it leads here */
     struct replica_client *client;
     struct mailbox box;
-    uint64_t gate;    /* the highest one in the box that is closed; 0: none */
-    uint64_t since;   /* the change (relay.h) by which it became a subscriber; 0: it is none */
-    uint64_t awaited; /* its next request waits until so many messages are handed out; 0: it does not */
-    LIST_ENTRY(client_mail) of_unconfirmed;
+    uint64_t gate;                          /* the highest one in the box that is closed; 0: none */
+    LIST_ENTRY(client_mail) of_unconfirmed; /* while `gate` is not 0 */
 };
 
+/* A client's first request is one that may wait for long. Nothing behind it begins. */
+struct client_wait {
+    enum { WAITS_NOT_YET, WAITS_FOR_ITEMS, WAITS_FOR_DISKS } kind;
+    bool is_asleep;    /* it does not begin, and is in SLOT_QUEUED; never with WAITS_NOT_YET */
+    bool was_sent;     /* it has been in SLOT_PROPOSED, so other nodes may know of it */
+    uint64_t begun_ms; /* when it came, or was woken last */
+    /* It is answered. Calls client_end_wait(). */
+    void (*end)(struct replica *replica, struct replica_client *client);
+};
+
+enum client_kind {
+    CLIENT_LOCAL,    /* has come to this node */
+    CLIENT_REMOTE,   /* stands for a client of another node, whose script runs here */
+    CLIENT_INTERNAL, /* this node's own writes: each has its database, and none is refused for lack of space */
+};
+
+/* client_check() asserts what the comments say. */
 struct replica_client {
-    struct replica_client *next, *previous; /* all open clients, by id */
+    struct replica *replica;
     struct client_info info;
-    struct client_access access;
-    uint64_t credential;    /* a hash of the name and the password that it has given last */
-    bool has_failed_login;  /* with another one */
-    bool wants_no_sentinel; /* see sentinel_access.c */
+    enum client_kind kind;
+    struct script_origin origin; /* of CLIENT_REMOTE; else zeros */
+    void *connection;            /* NULL: it has none. Only an open CLIENT_LOCAL may have one */
+
+    /* Its life: open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
+    bool open;        /* it is in the list of all clients */
+    bool closing;     /* it takes no more requests: QUIT, or an error */
+    bool cut_off;     /* closing, and nothing more is written: it did not read its replies */
+    bool has_hung_up; /* it has closed, but not all that it sent may have been taken */
+    bool ready;       /* it is in the list of those whose connections have to hear something; so open */
+    bool parked;      /* it is in the list of those whose requests wait to begin */
+    TAILQ_ENTRY(replica_client) of_all, of_ready, of_parked;
+
+    /* Its input, while it is open: */
+    bool throttled;   /* it was told to stop sending */
+    bool holds_input; /* nothing is read until all is answered: AUTH and SUBSCRIBE change what may follow */
     struct silence silence;
     struct transaction transaction;
-    size_t gathered_counted;     /* of its commands, in gathered_bytes of all */
-    struct script_origin origin; /* it stands for a client of another node, whose script runs here */
-    bool scripts_write;          /* its last script wrote something */
-    bool script_travels;         /* its script runs on the leader: later commands wait for its end */
-    uint64_t select_end;         /* requests from here on wait for those before: SELECT is in one of them */
-    uint64_t pops_end;           /* the number behind its last blocking command */
-    uint64_t moves_end;          /* large writes from here on wait for those before: see large_writes.c */
-    uint64_t round, round_end;   /* requests up to before `round_end` are in this round of scripts */
-    struct replica *replica;     /* for the local commands of a transaction */
-    bool is_silent;              /* the reply of the request that arrives now is thrown away */
-    uint32_t capitals;           /* in its name: see command_spell() */
-    uint32_t shown_capitals;     /* in the name of the request that runs */
-    void *connection;
-    /* Requests from first_slot to before end_slot are unanswered. Slot n is slots[n & (slots_capacity - 1)].
-     * Those before next_slot have begun. If one of them comes back, next_slot goes back to it. */
+    size_t gathered_counted; /* the size of the transaction's commands, as counted in gathered_bytes */
+    bool is_silent;          /* of the request that arrives now: its reply is thrown away, ... */
+    uint32_t capitals;       /* ... and these are in its name: see command_spell() */
+
+    /* Its requests. Those from first_slot to before end_slot are unanswered, and the first is not SLOT_DONE
+     * while the client is open. None before next_slot is SLOT_QUEUED: if one comes back, next_slot goes back
+     * to it. Slot n is slots[n & (slots_capacity - 1)]. */
     struct slot *slots;
     uint32_t slots_capacity;
     uint64_t first_slot, next_slot, end_slot;
-    uint32_t proposed_count; /* slots in SLOT_PROPOSED */
-    uint32_t reading_count;  /* slots in SLOT_READING */
-    /* The term in which they were proposed. If another term has begun, later writes wait until these are
-     * decided, so that a pipeline keeps its order when the leader changes. */
+    uint64_t pending_bytes;  /* the sum of their `bytes` */
+    uint32_t reading_count;  /* of them in SLOT_READING */
+    uint32_t proposed_count; /* ... and in SLOT_PROPOSED */
+    /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
+     * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
-    uint64_t pending_bytes; /* of unanswered requests */
+    uint64_t select_end;     /* requests from here on wait for those before: SELECT is in one of them */
+    uint32_t shown_capitals; /* in the name of the request that runs */
+
+    /* While it has requests, and is open: */
+    bool awaits_room;          /* the next one waited for room when dispatch.c looked last */
+    bool is_paused;            /* the next one waits for the end of a pause: see pause.c */
+    struct client_wait *wait;  /* of the first one; NULL: it has none */
+    uint64_t patient_until_ms; /* with `wait`, or CLIENT_INTERNAL: so long it waits for the cluster */
+    uint64_t backup_index;     /* RAFT BACKUP waits until the map on disk has this entry; 0: none does */
+
+    /* Its output, which is empty unless client_takes_replies(): */
     struct byte_buffer output;
-    size_t output_counted;     /* the part of `output` that is counted in output_bytes of all clients */
-    uint64_t output_moved_ms;  /* when the client last took some of it, or when it became empty */
-    bool open;                 /* the connection is there */
-    bool closing;              /* it takes no more requests: QUIT, or an error */
-    bool has_hung_up;          /* it has closed, but not all that it sent may have been taken */
-    bool cut_off;              /* it did not read its replies: write nothing more, close the connection */
-    bool ready;                /* it is on the ready list */
-    bool throttled;            /* it was told to stop sending */
-    bool parked;               /* it is on the parked list: requests wait to begin */
-    bool awaits_room;          /* its next request waited for room when dispatch.c looked last */
-    bool is_held;              /* its next request waits for the end of a pause: see pause.c */
-    struct blocked *blocked;   /* its first request is a blocking command; NULL: it is none */
-    uint64_t patient_until_ms; /* until then, that request waits for the cluster without a limit */
-    uint64_t backup_index; /* RAFT BACKUP waits until the map on disk has this entry; 0: no backup waits */
-    bool uses_channels;    /* it has subscribed or published, or tried to */
-    struct channels_share published;
-    struct client_mail *mail; /* NULL: it has never subscribed */
-    struct replica_client *ready_next, *parked_next;
-    struct replica_client *monitors_next; /* the next one after MONITOR: see monitors.c */
-    bool is_told;                         /* it is in that list, and sees all commands */
+    size_t output_counted;    /* its size, as counted in output_bytes */
+    uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
+    struct client_mail *mail; /* NULL: it has never subscribed, or is not open */
+
+#define CLIENT_STATE(name) struct client_##name *name;
+    SESSION_FEATURES(CLIENT_STATE)
 };
 
-/* CLIENT PAUSE: see pause.c. */
-struct pause {
-    uint64_t until_ms;     /* 0: there is none */
-    bool is_for_all;       /* else for writes only */
-    uint32_t clients_held; /* whose next request waits for its end */
-};
-
-/* What Sentinel's clients were told: see sentinel_events.c. */
-struct sentinel {
-    uint64_t master_id;    /* 0: there was none yet */
-    uint64_t leader_id;    /* who led then; 0: nobody */
-    bool has_named_itself; /* to somebody who asked since then, while it knew no leader */
-    uint64_t look_ms;      /* when the other members are looked at next */
-};
-
-/* See blocking.c. */
-struct blocking {
-    struct waiting_lines lines;
-    uint64_t last_number;                     /* of this process' tickets */
-    uint32_t turns_count;                     /* clients of this node whose turn it is */
-    uint64_t turns_index;                     /* the entry since which there are some */
-    uint32_t moves_to[BLOCKING_DESTINATIONS]; /* those of them that move items, by a hash of the key */
-    uint64_t pop_us;                          /* how long their pops take, smoothed */
-    uint64_t shed_ms;                         /* when it may be looked again who holds too much memory */
-    uint64_t reads_ms;                        /* when reads wait no longer for these pops; 0: none does */
-    bool leads;                               /* this node, when it was looked last */
-};
-
-/* Publish and subscribe: see subscribers.c. */
-struct subscribers {
-    uint64_t count;
-    uint64_t memory_bytes;                /* of parcels and mailboxes */
-    LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */
-    bool anybody_waits;                   /* for room, or until messages are handed out */
-    bool anybody_awaits_round;            /* a publisher has used its share */
-    struct byte_buffer packing;           /* the next parcel */
-    struct byte_buffer kept_back;         /* see pubsub_end_read() */
-    uint64_t delivered_total, dropped_total;
-};
-
-/* See doubts.h. */
-struct doubts {
-    struct doubt *first, *last; /* of other nodes, in the order of the log */
-    size_t count;
-    uint64_t leads_since_ms; /* and has applied what others have left; 0: this node does not */
-    uint64_t own_index;      /* the last entry with an insured pop of this process */
-    uint64_t answered_index; /* its replies have left up to here */
-    uint64_t settled_index;  /* ... and the log says so up to here */
-    uint64_t settle_ms;      /* when an errand says it */
-    uint64_t undone_index;   /* the last insured pop of this process that it has put back itself */
-    uint64_t hidden_index;   /* of a snapshot that the log has not told of yet; 0: there is none */
-    bool has_insured;        /* this process has sent such a ticket */
-};
+TAILQ_HEAD(client_list, replica_client);
 
 /* All clients of this node. */
 struct sessions {
+    struct client_list clients, ready, parked; /* the first is by id */
+    uint64_t clients_count;
+    struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
+    uint64_t parked_next_ms;                /* when the time of the first parked command is over */
+    bool anybody_throttled;
+    uint64_t gathered_bytes; /* commands between MULTI and EXEC */
+    uint64_t reach_on_way;   /* of the slots that are proposed */
+    uint64_t output_bytes;   /* replies that are not sent yet */
+    struct {
+        uint64_t memory_bytes;                /* of parcels and mailboxes */
+        LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */
+        uint64_t dropped_total;               /* subscribers that were cut off */
+    } mail;
+    struct {
+        uint64_t known_ms;  /* this node has all that was acknowledged before; 0: not known */
+        bool wants_to_know; /* it asks for a read index with the end of the turn, though nobody reads */
+        bool is_awaited;    /* waiting requests are looked at when the next one is applied */
+    } freshness;
     struct argument_list arguments; /* of the request that is looked at */
     struct node_view view;          /* for the local command that is run */
-    struct access *access;
-    struct scripting *scripting;
-    struct locked_read *locked_read;
-    uint32_t others_count; /* clients of other nodes, whose scripts run here */
-    struct replica_client *clients_first, *clients_last;
-    uint64_t clients_count;
-    struct replica_client *ready_first, *ready_last;
-    struct replica_client *parked_first, *parked_last;
-    struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
-    struct replica_client *monitors_first;
-    struct pause pause;
-    struct sentinel sentinel;
-    struct blocking blocking;
-    struct doubts doubts;
-    struct replica_client *errands; /* see errands.h; NULL: there are none */
-    uint64_t parked_next_ms;        /* when the time of the first parked command is over */
-    uint64_t output_bytes;          /* replies of all clients that are not sent yet */
-    uint64_t output_full_since_ms;  /* since when there is no room for replies; 0: there is room */
-    uint64_t output_check_ms;       /* when clients_shed_output() must look again; UINT64_MAX: never */
-    struct subscribers subscribers;
-    bool output_is_overdue; /* it has looked once; the next time it cuts off clients that take nothing */
-    bool anybody_throttled;
-    uint64_t reach_on_way;   /* of the slots that are proposed */
-    uint64_t gathered_bytes; /* commands between MULTI and EXEC, of all clients */
-    struct login_log login_log;
-    struct held_logins *held_logins;
+
+    /* From request/sessions.c: the table, which ends with NULL, and local_command_fill(). */
+    const struct feature *const *features;
+    void (*fill_local_command)(struct replica_client *client, struct command_context *context);
+#define NODE_STATE(name) struct name *name;
+    SESSION_FEATURES(NODE_STATE)
 };
 
-/* What CLIENT LIST shows, as it is now. */
-struct client_info *client_describe(struct replica_client *client);
-struct slot *client_slot(const struct replica_client *client, uint64_t number);
-/* Adds a slot at the end. The caller fills it. */
-struct slot *client_push_slot(struct replica *replica, struct replica_client *client);
+#define DECLARE_FEATURE(name) extern const struct feature name##_feature;
+SESSION_FEATURES(DECLARE_FEATURE)
+
+/* The open ones. None may be closed meanwhile. */
+#define FOR_EACH_CLIENT(client, replica)                                                                     \
+    for (struct replica_client *client = TAILQ_FIRST(&(replica)->sessions->clients); client != NULL;         \
+         client = TAILQ_NEXT(client, of_all))
+
+static inline struct slot *client_slot(const struct replica_client *client, uint64_t number)
+{
+    assert(number >= client->first_slot && number < client->end_slot);
+    return &client->slots[number & (client->slots_capacity - 1)];
+}
+
 /* False: the connection is gone, or the client was cut off. */
-bool client_takes_replies(const struct replica_client *client);
-/* Changes what the slot counts for in the limits. */
-void client_count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
-                       size_t bytes);
-/* Its transaction has grown or shrunk. */
-void client_count_gathered(struct replica *replica, struct replica_client *client);
-/* Its output has grown or shrunk. */
-void client_count_output(struct replica *replica, struct replica_client *client);
+static inline bool client_takes_replies(const struct replica_client *client)
+{
+    return client->open && !client->cut_off;
+}
+
+/* Its first request has found nothing to pop, or waits for disks. */
+static inline bool client_is_blocked(const struct replica_client *client)
+{
+    return client->wait != NULL && client->wait->kind != WAITS_NOT_YET;
+}
+
+/* ---- client_check.c ---- */
+
+/* Asserts what this file says of an open client between two turns. It looks at each slot, so it is for tests
+ * and the simulator. */
+void client_check(const struct replica_client *client);
 
 /* ---- client_output.c ---- */
 
+/* Its output has grown or shrunk. */
+void client_count_output(struct replica *replica, struct replica_client *client);
 /* Drops the unsent replies, writes nothing more, and closes the connection. After a gap, the client would
  * take a reply for that to another command. */
 void client_cut_off(struct replica *replica, struct replica_client *client);
@@ -237,14 +225,10 @@ void client_limit_output(struct replica *replica, struct replica_client *client)
  * that do not read values have short replies, and may go on for longer. So clients that do not take their
  * replies hold up no writes. */
 bool client_output_is_full(const struct replica *replica, const struct replica_client *client, bool reads);
-/* If all clients together have too many unsent replies, cuts off those with the most. Clients that read
- * nothing at all come first. */
-void clients_shed_output(struct replica *replica);
 /* Cuts off a subscriber that has left too much in its mailbox. True: it did. */
 bool client_limit_mail(struct replica *replica, struct replica_client *client);
 /* If all mailboxes together take too much memory, cuts off those who are furthest behind. */
 void clients_shed_mail(struct replica *replica);
-uint64_t clients_deadline_ms(const struct replica *replica);
 
 /* ---- client_mail.c ---- */
 
@@ -254,10 +238,7 @@ struct client_mail *client_open_mail(struct replica *replica, struct replica_cli
  * one. */
 void client_post(struct replica *replica, struct replica_client *client, struct parcel *parcel);
 struct byte_buffer *client_mail_front(struct replica_client *client);
-/* After its subscriptions have changed. */
-void client_count_subscriptions(struct replica *replica, struct replica_client *client);
-void client_unsubscribe_all(struct replica *replica, struct replica_client *client);
-void client_close_mail(struct replica *replica, struct replica_client *client);
+void client_close_mail(struct replica_client *client);
 
 static inline uint64_t client_mail_bytes(const struct replica_client *client)
 {
@@ -270,20 +251,27 @@ void client_mark_ready(struct replica *replica, struct replica_client *client);
 /* How long a command waits for a leader. */
 uint64_t client_leader_wait_ms(const struct replica *replica, const struct replica_client *client);
 void client_mark_parked(struct replica *replica, struct replica_client *client);
-/* All that are parked, in the order in which they should begin; none is then. */
-struct replica_client *clients_take_parked(struct replica *replica);
+/* Moves all that are parked to an empty list, in the order in which they should begin. */
+void clients_take_parked(struct replica *replica, struct client_list *to);
 void clients_announce_ready(struct replica *replica);
-void client_join_monitors(struct replica *replica, struct replica_client *client);
-void client_leave_monitors(struct replica *replica, struct replica_client *client);
 /* Its requests have waited for its own sake: their time begins anew. */
 void client_give_new_time(const struct replica *replica, struct replica_client *client);
-/* Its blocking command is over. blocking.c sees to the rest. */
-void client_end_blocking(struct replica *replica, struct replica_client *client);
+void client_end_wait(const struct replica *replica, struct replica_client *client);
 /* Its connection is gone. */
 void client_leave_lists(struct replica *replica, struct replica_client *client);
 
 /* ---- client.c ---- */
 
+/* What CLIENT LIST shows, as it is now. */
+struct client_info *client_describe(struct replica_client *client);
+/* Adds a slot in SLOT_QUEUED at the end, which counts for `bytes` in the limits. */
+struct slot *client_push_slot(struct replica *replica, struct replica_client *client,
+                              const struct command *command, size_t bytes);
+/* Changes what it counts for. */
+void client_count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
+                       size_t bytes);
+/* Its transaction has grown or shrunk. */
+void client_count_gathered(struct replica *replica, struct replica_client *client);
 /* Where the reply of this slot is written: into the output if it is the first unanswered request, else into
  * its own buffer. A reply that nobody wants is thrown away there. */
 struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t number);

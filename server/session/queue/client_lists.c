@@ -1,5 +1,5 @@
 /* client_lists.c: the lists that clients are on: whose connection has to hear something, whose requests wait
- * to begin, who monitors.
+ * to begin.
  */
 #include "client.h"
 #include "replica.h"
@@ -7,17 +7,10 @@
 
 void client_mark_ready(struct replica *replica, struct replica_client *client)
 {
-    if (client->ready || !client->open) {
-        return;
+    if (client->open && !client->ready) {
+        client->ready = true;
+        TAILQ_INSERT_TAIL(&replica->sessions->ready, client, of_ready);
     }
-    client->ready = true;
-    client->ready_next = NULL;
-    if (replica->sessions->ready_last == NULL) {
-        replica->sessions->ready_first = client;
-    } else {
-        replica->sessions->ready_last->ready_next = client;
-    }
-    replica->sessions->ready_last = client;
 }
 
 /* A plain client has nobody else to ask. */
@@ -29,12 +22,8 @@ uint64_t client_leader_wait_ms(const struct replica *replica, const struct repli
 void client_mark_parked(struct replica *replica, struct replica_client *client)
 {
     if (!client->parked) {
-        struct sessions *sessions = replica->sessions;
         client->parked = true;
-        client->parked_next = NULL;
-        *(sessions->parked_first == NULL ? &sessions->parked_first : &sessions->parked_last->parked_next) =
-            client;
-        sessions->parked_last = client;
+        TAILQ_INSERT_TAIL(&replica->sessions->parked, client, of_parked);
     }
     /* Makes sure that the time-out of the waiting command is noticed. If an earlier request must be answered
      * first, this is called again when it is. */
@@ -48,33 +37,26 @@ void client_mark_parked(struct replica *replica, struct replica_client *client)
     }
 }
 
-struct replica_client *clients_take_parked(struct replica *replica)
+void clients_take_parked(struct replica *replica, struct client_list *to)
 {
     struct sessions *sessions = replica->sessions;
-    struct replica_client *first = sessions->parked_first, *next_one = sessions->parked_next_one;
-    if (next_one != NULL && next_one != first) { /* those before it had some the last time */
-        struct replica_client *before = first;
-        while (before->parked_next != next_one) {
-            before = before->parked_next;
-        }
-        before->parked_next = NULL;
-        sessions->parked_last->parked_next = first;
-        first = next_one;
+    TAILQ_CONCAT(to, &sessions->parked, of_parked);
+    while (sessions->parked_next_one != NULL && TAILQ_FIRST(to) != sessions->parked_next_one) {
+        struct replica_client *first = TAILQ_FIRST(to); /* it had some the last time */
+        TAILQ_REMOVE(to, first, of_parked);
+        TAILQ_INSERT_TAIL(to, first, of_parked);
     }
-    sessions->parked_first = sessions->parked_last = sessions->parked_next_one = NULL;
-    return first;
+    sessions->parked_next_one = NULL;
 }
 
 void clients_announce_ready(struct replica *replica)
 {
-    while (replica->sessions->ready_first != NULL) {
-        struct replica_client *client = replica->sessions->ready_first;
-        replica->sessions->ready_first = client->ready_next;
-        if (replica->sessions->ready_first == NULL) {
-            replica->sessions->ready_last = NULL;
-        }
+    struct replica_client *client;
+    while ((client = TAILQ_FIRST(&replica->sessions->ready)) != NULL) {
+        assert(client->open && client->ready);
+        TAILQ_REMOVE(&replica->sessions->ready, client, of_ready);
         client->ready = false;
-        if (client->open && client->connection != NULL) {
+        if (client->connection != NULL) {
             replica->io.client_ready(replica->io.context, client, client->connection);
         }
     }
@@ -89,82 +71,28 @@ void client_give_new_time(const struct replica *replica, struct replica_client *
     }
 }
 
-void client_end_blocking(struct replica *replica, struct replica_client *client)
+void client_end_wait(const struct replica *replica, struct replica_client *client)
 {
-    struct blocked *blocked = client->blocked;
-    if (blocked_has_waited(blocked)) {
+    if (client_is_blocked(client)) {
         client_give_new_time(replica, client);
     }
-    waiting_lines_set_due(&replica->sessions->blocking.lines, blocked, replica->now_ms);
-    blocked->client = NULL;
-    client->blocked = NULL;
+    client->wait = NULL;
     client->patient_until_ms = 0;
 }
 
-/* ---- monitors ------------------------------------------------------------------------------------ */
-
-void client_join_monitors(struct replica *replica, struct replica_client *client)
-{
-    client->is_told = true;
-    client->monitors_next = replica->sessions->monitors_first;
-    replica->sessions->monitors_first = client;
-    replica->has_monitors = true;
-}
-
-void client_leave_monitors(struct replica *replica, struct replica_client *client)
-{
-    struct replica_client **link = &replica->sessions->monitors_first;
-    while (client->is_told && *link != client) {
-        link = &(*link)->monitors_next;
-    }
-    if (client->is_told) {
-        *link = client->monitors_next;
-    }
-    client->is_told = false;
-    replica->has_monitors = replica->sessions->monitors_first != NULL;
-}
-
-/* ---- the end ------------------------------------------------------------------------------------- */
-
 void client_leave_lists(struct replica *replica, struct replica_client *client)
 {
-    client_leave_monitors(replica, client);
-    if (client->blocked != NULL) {
-        client_end_blocking(replica, client);
-    }
-    if (replica->sessions->errands == client) {
-        replica->sessions->errands = NULL;
-        client->patient_until_ms = 0;
-    }
-    replica->sessions->pause.clients_held -= client->is_held;
-    client->is_held = false;
-    /* Either list would lead to freed memory; both are short-lived, so taking it out by walking is cheap
-     * enough. */
+    struct sessions *sessions = replica->sessions;
+    TAILQ_REMOVE(&sessions->clients, client, of_all);
+    sessions->clients_count--;
     if (client->ready) {
-        struct replica_client **link = &replica->sessions->ready_first;
-        struct replica_client *before = NULL;
-        while (*link != client) {
-            before = *link;
-            link = &(*link)->ready_next;
-        }
-        *link = client->ready_next;
-        if (replica->sessions->ready_last == client) {
-            replica->sessions->ready_last = before;
-        }
-        client->ready = false;
+        TAILQ_REMOVE(&sessions->ready, client, of_ready);
+    }
+    if (sessions->parked_next_one == client) {
+        sessions->parked_next_one = TAILQ_NEXT(client, of_parked);
     }
     if (client->parked) {
-        struct sessions *sessions = replica->sessions;
-        struct replica_client **link = &sessions->parked_first, *before = NULL;
-        while (*link != client) {
-            before = *link;
-            link = &before->parked_next;
-        }
-        *link = client->parked_next;
-        sessions->parked_last = sessions->parked_last == client ? before : sessions->parked_last;
-        if (sessions->parked_next_one == client) {
-            sessions->parked_next_one = client->parked_next;
-        }
-        client->parked = false;
+        TAILQ_REMOVE(&sessions->parked, client, of_parked);
     }
+    client->ready = client->parked = false;
 }

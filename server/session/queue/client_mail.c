@@ -1,4 +1,4 @@
-/* client_mail.c: what a client has that subscribes: its subscriptions, and a mailbox in front of its output.
+/* client_mail.c: what a client has that subscribes: a mailbox in front of its output.
  *
  * Replies are written to `output`, as for any client. When a parcel comes, those that are there move into the
  * mailbox first. So the client gets the mailbox, then `output`, and all in the order in which it was written.
@@ -14,9 +14,7 @@ struct client_mail *client_open_mail(struct replica *replica, struct replica_cli
     if (client->mail == NULL) {
         client->mail = allocate_zeroed(1, sizeof *client->mail);
         client->mail->client = client;
-        client->mail->subscriber.is_apart = client->info.is_sentinel;
-        client->mail->box.memory = &replica->sessions->subscribers.memory_bytes;
-        client->uses_channels = true;
+        client->mail->box.memory = &replica->sessions->mail.memory_bytes;
     }
     return client->mail;
 }
@@ -37,7 +35,7 @@ void client_post(struct replica *replica, struct replica_client *client, struct 
     mailbox_add(&mail->box, parcel);
     if (parcel->gate > replica->channels->relay.confirmed) {
         if (mail->gate == 0) {
-            LIST_INSERT_HEAD(&replica->sessions->subscribers.unconfirmed, mail, of_unconfirmed);
+            LIST_INSERT_HEAD(&replica->sessions->mail.unconfirmed, mail, of_unconfirmed);
         }
         mail->gate = parcel->gate;
     }
@@ -49,36 +47,11 @@ struct byte_buffer *client_mail_front(struct replica_client *client)
     return mailbox_front(&client->mail->box, client->replica->channels->relay.confirmed);
 }
 
-void client_count_subscriptions(struct replica *replica, struct replica_client *client)
-{
-    const uint32_t *counts = client->mail->subscriber.counts;
-    struct client_info *info = &client->info;
-    replica->sessions->subscribers.count -= client_info_is_subscriber(info);
-    info->channels = counts[CHANNEL_PLAIN];
-    info->patterns = counts[CHANNEL_PATTERN];
-    info->shard_channels = counts[CHANNEL_SHARD];
-    replica->sessions->subscribers.count += client_info_is_subscriber(info);
-    if (!client_info_is_subscriber(info) || info->is_sentinel) {
-        client->mail->since = 0;
-    } else if (client->mail->since == 0) {
-        client->mail->since = replica->channels->relay.changes;
-    }
-}
-
-void client_unsubscribe_all(struct replica *replica, struct replica_client *client)
-{
-    if (client->mail != NULL) {
-        channels_unsubscribe_all(replica, &client->mail->subscriber);
-        client_count_subscriptions(replica, client);
-    }
-}
-
-void client_close_mail(struct replica *replica, struct replica_client *client)
+void client_close_mail(struct replica_client *client)
 {
     if (client->mail == NULL) {
         return;
     }
-    client_unsubscribe_all(replica, client);
     if (client->mail->gate != 0) {
         LIST_REMOVE(client->mail, of_unconfirmed);
     }

@@ -4,6 +4,7 @@
 #include "client.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "transaction_walk.h"
 
 #include <string.h>
 
@@ -13,6 +14,31 @@ enum {
     OUTPUT_GRACE_MS = 100,     /* ... and then so long again, in case this node itself stood still */
     OUTPUT_FULL_MS_MAX = 5000, /* others wait so long for clients that take their replies slowly */
 };
+
+struct output_limits {
+    uint64_t full_since_ms; /* since when there is no room for replies; 0: there is room */
+    uint64_t check_ms;      /* when shed_output() must look again; UINT64_MAX: never */
+    bool is_overdue;        /* it has looked once; the next time it cuts off clients that take nothing */
+};
+
+void client_count_output(struct replica *replica, struct replica_client *client)
+{
+    uint64_t limit = replica->options.pending_bytes_max;
+    bool was_full = replica->sessions->output_bytes >= limit;
+    assert(replica->sessions->output_bytes >= client->output_counted);
+    replica->sessions->output_bytes -= client->output_counted;
+    size_t size = byte_buffer_size(&client->output);
+    if (size < client->output_counted || client->output_counted == 0) {
+        client->output_moved_ms = replica->now_ms;
+    }
+    client->output_counted = size;
+    replica->sessions->output_bytes += size;
+    if (was_full && replica->sessions->output_bytes < limit) {
+        replica_wake(replica, WAKE_REPLY_ROOM);
+        replica->sessions->output_limits->full_since_ms = 0;
+        replica->sessions->output_limits->check_ms = UINT64_MAX;
+    }
+}
 
 void client_cut_off(struct replica *replica, struct replica_client *client)
 {
@@ -29,7 +55,7 @@ void client_cut_off(struct replica *replica, struct replica_client *client)
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error)
 {
     const bool is_spared = replica->options.outage_closes && client->info.is_plain &&
-                           !client->info.is_administrator && client->origin.process_id == 0 &&
+                           !client->info.is_administrator && client->kind != CLIENT_REMOTE &&
                            client->connection != NULL && client_takes_replies(client);
     if (is_spared && (strncmp(error, "CLUSTERDOWN ", strlen("CLUSTERDOWN ")) == 0 ||
                       strncmp(error, "UNKNOWN ", strlen("UNKNOWN ")) == 0)) {
@@ -71,12 +97,23 @@ bool client_output_is_full(const struct replica *replica, const struct replica_c
            (replica->sessions->output_bytes >= limit_together && !client->info.is_administrator);
 }
 
+bool replica_client_output_waits(const struct replica_client *client)
+{
+    enum { BYTES_MAX = 1024 }; /* more is worth sending */
+    if (client->first_slot == client->end_slot || byte_buffer_size(&client->output) > BYTES_MAX ||
+        client_mail_bytes(client) > 0) {
+        return false;
+    }
+    const struct slot *slot = client_slot(client, client->first_slot);
+    return slot->state == SLOT_PROPOSED && slot->command != NULL && transaction_is(slot->command);
+}
+
 uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const struct replica_client *client)
 {
     const bool has_replies = client->output_counted > 0 && !replica_client_output_waits(client);
-    const struct blocked *blocked = client->blocked;
-    if (!has_replies && blocked != NULL && blocked->is_asleep && blocked->places != NULL) {
-        return replica->now_ms - blocked->begun_ms;
+    const struct client_wait *wait = client->wait;
+    if (!has_replies && wait != NULL && wait->is_asleep && wait->kind == WAITS_FOR_ITEMS) {
+        return replica->now_ms - wait->begun_ms;
     }
     return has_replies ? replica->now_ms - client->output_moved_ms : 0;
 }
@@ -86,8 +123,7 @@ uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const st
 static struct replica_client *find_largest_output(const struct replica *replica, bool also_slow_ones)
 {
     struct replica_client *largest = NULL;
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         bool stuck = replica->now_ms - client->output_moved_ms >= OUTPUT_STUCK_MS_MAX;
         if ((stuck || also_slow_ones) && client->output_counted > 0 &&
             (largest == NULL || client->output_counted > largest->output_counted)) {
@@ -97,27 +133,29 @@ static struct replica_client *find_largest_output(const struct replica *replica,
     return largest;
 }
 
-void clients_shed_output(struct replica *replica)
+/* If all clients together have too many unsent replies, cuts off those with the most. */
+static void shed_output(struct replica *replica)
 {
+    struct output_limits *limits = replica->sessions->output_limits;
     uint64_t limit = replica->options.pending_bytes_max;
-    if (replica->sessions->output_bytes < limit || replica->now_ms < replica->sessions->output_check_ms) {
-        if (replica->sessions->output_bytes >= limit && replica->sessions->output_full_since_ms == 0) {
-            replica->sessions->output_full_since_ms = replica->now_ms;
-            replica->sessions->output_check_ms = replica->now_ms + OUTPUT_STUCK_MS_MAX;
-            replica->sessions->output_is_overdue = false;
+    if (replica->sessions->output_bytes < limit || replica->now_ms < limits->check_ms) {
+        if (replica->sessions->output_bytes >= limit && limits->full_since_ms == 0) {
+            limits->full_since_ms = replica->now_ms;
+            limits->check_ms = replica->now_ms + OUTPUT_STUCK_MS_MAX;
+            limits->is_overdue = false;
         }
         return;
     }
-    if (!replica->sessions->output_is_overdue) {
+    if (!limits->is_overdue) {
         /* If this node or its machine stood still, no client could take anything. They can now: replies are
          * written at the end of this turn and of the next ones. */
-        replica->sessions->output_is_overdue = true;
-        replica->sessions->output_check_ms = replica->now_ms + OUTPUT_GRACE_MS;
+        limits->is_overdue = true;
+        limits->check_ms = replica->now_ms + OUTPUT_GRACE_MS;
         return;
     }
-    replica->sessions->output_is_overdue = false;
-    replica->sessions->output_check_ms = replica->now_ms + OUTPUT_STUCK_MS_MAX;
-    bool too_long = replica->now_ms - replica->sessions->output_full_since_ms >= OUTPUT_FULL_MS_MAX;
+    limits->is_overdue = false;
+    limits->check_ms = replica->now_ms + OUTPUT_STUCK_MS_MAX;
+    bool too_long = replica->now_ms - limits->full_since_ms >= OUTPUT_FULL_MS_MAX;
     while (replica->sessions->output_bytes > limit - limit / 4) {
         struct replica_client *largest = find_largest_output(replica, too_long);
         if (largest == NULL) {
@@ -127,10 +165,20 @@ void clients_shed_output(struct replica *replica)
     }
 }
 
-uint64_t clients_deadline_ms(const struct replica *replica)
+static void start(struct replica *replica)
 {
-    return replica->sessions->output_check_ms;
+    replica->sessions->output_limits->check_ms = UINT64_MAX;
 }
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    return replica->sessions->output_limits->check_ms;
+}
+
+const struct feature output_limits_feature = {.node_bytes = sizeof(struct output_limits),
+                                              .start = start,
+                                              .end_turn = shed_output,
+                                              .deadline_ms = deadline_ms};
 
 /* ---- subscribers ---- */
 
@@ -139,7 +187,7 @@ bool client_limit_mail(struct replica *replica, struct replica_client *client)
     if (client_mail_bytes(client) <= replica->options.client_pending_bytes_max * OUTPUT_LIMIT_FACTOR) {
         return false;
     }
-    replica->sessions->subscribers.dropped_total++;
+    replica->sessions->mail.dropped_total++;
     cut_off(replica, client);
     return true;
 }
@@ -148,23 +196,22 @@ bool client_limit_mail(struct replica *replica, struct replica_client *client)
  * message of any size is never too much. */
 void clients_shed_mail(struct replica *replica)
 {
-    struct subscribers *subscribers = &replica->sessions->subscribers;
-    while (subscribers->memory_bytes > replica->options.pending_bytes_max + COMMAND_REQUEST_BYTES_MAX) {
+    while (replica->sessions->mail.memory_bytes >
+           replica->options.pending_bytes_max + COMMAND_REQUEST_BYTES_MAX) {
         uint64_t most = 0, count = 0;
-        struct replica_client *client;
-        for (client = replica->sessions->clients_first; client != NULL; client = client->next) {
+        FOR_EACH_CLIENT (client, replica) {
             most = client_mail_bytes(client) > most ? client_mail_bytes(client) : most;
         }
         if (most == 0) {
             return;
         }
-        for (client = replica->sessions->clients_first; client != NULL; client = client->next) {
+        FOR_EACH_CLIENT (client, replica) {
             if (client_mail_bytes(client) >= most - most / 4) {
                 client_cut_off(replica, client);
                 count++;
             }
         }
-        subscribers->dropped_total += count;
+        replica->sessions->mail.dropped_total += count;
         replica_log(replica, REPLICA_LOG_WARNING, "subscribers-too-slow", "closed=%llu",
                     (unsigned long long)count);
     }

@@ -31,10 +31,10 @@ bool databases_are_known(struct replica_client *client, uint64_t number)
 
 void databases_choose(struct replica_client *client, struct slot *slot)
 {
-    if (client->origin.process_id != 0) {
+    if (client->kind == CLIENT_REMOTE) {
         return; /* they were chosen at its node */
     }
-    if (client == client->replica->sessions->errands) {
+    if (client->kind == CLIENT_INTERNAL) {
         client->info.selection.database = command_codec_database(slot->encoded);
         return;
     }

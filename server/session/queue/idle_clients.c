@@ -1,14 +1,16 @@
-/* idle_clients.c: see idle_clients.h.
+/* idle_clients.c: the setting `timeout`: clients that do nothing for so long are closed.
  *
  * As in Redis, a client is idle while it sends nothing and takes no replies. Subscribers and monitors never
  * are, and nor is a client that waits for an answer: it is blocked or paused, or the cluster is slow.
  */
-#include "idle_clients.h"
-
 #include "client.h"
 #include "replica_state.h"
 
 enum { LOOK_INTERVAL_MS = 500 };
+
+struct idle_clients {
+    uint64_t look_ms;
+};
 
 static bool is_idle(const struct replica *replica, const struct replica_client *client)
 {
@@ -22,14 +24,18 @@ static bool is_idle(const struct replica *replica, const struct replica_client *
     return replica->now_ms - active_ms > replica->options.idle_timeout_ms;
 }
 
-void idle_clients_tick(struct replica *replica)
+static uint64_t deadline_ms(const struct replica *replica)
 {
-    if (replica->now_ms < idle_clients_deadline_ms(replica)) {
+    return replica->options.idle_timeout_ms == 0 ? UINT64_MAX : replica->sessions->idle_clients->look_ms;
+}
+
+static void end_turn(struct replica *replica)
+{
+    if (replica->now_ms < deadline_ms(replica)) {
         return;
     }
-    replica->idle_clients_look_ms = replica->now_ms + LOOK_INTERVAL_MS;
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    replica->sessions->idle_clients->look_ms = replica->now_ms + LOOK_INTERVAL_MS;
+    FOR_EACH_CLIENT (client, replica) {
         if (is_idle(replica, client)) {
             replica_log(replica, REPLICA_LOG_DEBUG, "idle-client-closed", "client=%s", client->info.address);
             client_cut_off(replica, client);
@@ -37,7 +43,5 @@ void idle_clients_tick(struct replica *replica)
     }
 }
 
-uint64_t idle_clients_deadline_ms(const struct replica *replica)
-{
-    return replica->options.idle_timeout_ms == 0 ? UINT64_MAX : replica->idle_clients_look_ms;
-}
+const struct feature idle_clients_feature = {
+    .node_bytes = sizeof(struct idle_clients), .end_turn = end_turn, .deadline_ms = deadline_ms};

@@ -102,3 +102,12 @@ bool patience_is_over(const struct replica *replica, const struct replica_client
            replica->now_ms >= client->patient_until_ms &&
            waited_ms(replica, client) >= replica->options.command_timeout_ms;
 }
+
+void patience_restart_all(struct replica *replica)
+{
+    FOR_EACH_CLIENT (client, replica) {
+        for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
+            client_slot(client, n)->waiting_since_ms = replica->now_ms;
+        }
+    }
+}

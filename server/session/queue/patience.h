@@ -11,6 +11,8 @@ struct slot;
 
 /* It has come back. If the cluster was busy, that was no fault of its own: its time begins anew. */
 void patience_renew(const struct replica *replica, struct slot *slot);
+/* All who wait have their whole time again. */
+void patience_restart_all(struct replica *replica);
 /* The command begins. If it has waited long for a leader, it gets a little more time, but only once. */
 void patience_begin(const struct replica *replica, struct slot *slot);
 /* When a command that has begun must be answered, whatever is known by then. If an earlier request of its

@@ -13,10 +13,9 @@ static void look(void *context, uint64_t moment)
 {
     const struct replica *replica = context;
     bool does_anybody_watch = false;
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         struct byte_buffer *watched = &client->transaction.watched;
-        if (client->origin.process_id != 0) {
+        if (client->kind == CLIENT_REMOTE) {
             continue; /* its own node looks */
         }
         does_anybody_watch = does_anybody_watch || byte_buffer_size(watched) > 0;

@@ -1,12 +1,14 @@
 /* answers.c: what a client is told of its command in the log. See requester.h. */
 #include "answers.h"
 
+#include "access.h"
 #include "blocking.h"
 #include "client.h"
 #include "copies.h"
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
+#include "pipeline.h"
 #include "reads.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
@@ -48,7 +50,7 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .subcommand = find_subcommand(replica, slot),
         .capitals = client_begin_run(client, requester.number),
         .replies_alone = slot->replies_alone,
-        .has_changed_users = &client->access.has_changed_users,
+        .has_changed_users = &client->access->has_changed_users,
         .session = client,
     };
 }
@@ -95,18 +97,40 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
     }
 }
 
+static void note_change(struct replica *replica, const struct key_change *change)
+{
+    CALL_FEATURES(note_change, replica, change);
+}
+
+static void end_entry(struct replica *replica)
+{
+    CALL_FEATURES(end_entry, replica);
+}
+
+static void note_snapshot(struct replica *replica)
+{
+    CALL_FEATURES(note_snapshot, replica);
+}
+
+static void run_script(struct replica *replica, struct script_origin origin, struct argument description,
+                       const struct command_call *call)
+{
+    struct replica_client *client = remote_scripts_open(replica, origin, description, call);
+    pipeline_add(replica, client, call->command, call->arguments, call->count);
+}
+
 const struct requester_functions CLIENT_ANSWERS = {
     .due_ms = due_ms,
     .begin_answer = begin_answer,
     .was_run = monitors_on_run,
     .end_answer = end_answer,
     .end_pop = blocking_on_pop,
-    .note_write = blocking_on_write,
-    .end_entry = blocking_serve,
-    .note_snapshot = blocking_on_snapshot,
+    .note_change = note_change,
+    .end_entry = end_entry,
+    .note_snapshot = note_snapshot,
     .give_back = give_back,
     .refuse = refuse,
     .leave_unknown = leave_unknown,
-    .run_script = remote_scripts_run,
+    .run_script = run_script,
     .on_read_index = reads_on_result,
 };

@@ -1,9 +1,10 @@
 /* arrival.c: a request has come. What can be said at once is its answer, in its turn; the rest is begun
  * (dispatch.c), or waits in a transaction.
  */
+#include "arrival.h"
+
 #include "access.h"
 #include "acl_commands.h"
-#include "client.h"
 #include "cluster_settings.h"
 #include "command_text.h"
 #include "disk_space.h"
@@ -16,6 +17,7 @@
 #include "replica_state.h"
 #include "rules.h"
 #include "scripting.h"
+#include "sentinel.h"
 #include "sentinel_access.h"
 #include "statistics.h"
 #include "subscribers.h"
@@ -31,9 +33,8 @@ static void answer_at_arrival(struct replica *replica, struct replica_client *cl
     if (answer[0] != '+') {
         client_maybe_spare_error(replica, client, answer);
     }
-    struct slot *slot = client_push_slot(replica, client);
+    (void)client_push_slot(replica, client, NULL, 0);
     uint64_t number = client->end_slot - 1;
-    slot->state = SLOT_QUEUED;
     if (client->next_slot == number) {
         client->next_slot = client->end_slot;
     }
@@ -102,8 +103,8 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
         return command_unknown_error(arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
     }
     const char *error =
-        !client->access.is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
-    if (error == NULL && client->uses_channels) {
+        !client->access->is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
+    if (error == NULL && client->subscribers->uses_channels) {
         error = subscribers_refuse(client, command, arguments, count, buffer);
     }
     if (error == NULL) {
@@ -111,7 +112,7 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
                     ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
                     : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
     }
-    if (error == NULL && client->wants_no_sentinel) {
+    if (error == NULL && client->sentinel->wants_none) {
         error = sentinel_access_refuses(client, command, arguments, count);
     }
     if (error == NULL && replica->options.busy_reply_ms != 0) {
@@ -208,15 +209,10 @@ static void come_again(struct replica *replica, struct replica_client *client, c
 {
     const size_t size = command_codec_size(arguments + 1, count - 1);
     client->is_silent = silence_covers(&client->silence, NULL, 0);
-    struct slot *slot = client_push_slot(replica, client);
-    slot->command = command;
-    slot->state = SLOT_QUEUED;
+    struct slot *slot = client_push_slot(replica, client, command, sizeof *slot + size);
     slot->judged = ACCESS_COMES_AGAIN;
-    slot->bytes = (uint32_t)(sizeof *slot + size);
-    client->pending_bytes += slot->bytes;
-    replica->pending_bytes += slot->bytes;
     command_codec_write(client_keep_encoded(slot, size), command->opcode, arguments + 1, count - 1);
-    client->access.is_changing = true;
+    client->holds_input = true;
     client_mark_parked(replica, client);
 }
 
@@ -274,7 +270,7 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
     client->capitals = slot->capitals;
     client_drop_behind(replica, client, number - 1);
     if (client->info.is_stranger) {
-        access_welcome(client); /* as if it had connected now */
+        access_welcome(replica, client); /* as if it had connected now */
     }
     arrive(replica, client, command, arguments.items, arguments.count,
            is_over ? USERS_UNKNOWN : USERS_NEWEST);
@@ -316,8 +312,8 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     client->info.last_command_ms = replica->now_ms;
     client->capitals = command_capitals(&arguments[0]);
     if (command != NULL && (command->flags & (COMMAND_SUBSCRIBES | COMMAND_PUBLISHES)) != 0) {
-        client->uses_channels = true;
-        client->access.is_changing |= (command->flags & COMMAND_SUBSCRIBES) != 0; /* what it may send next */
+        client->subscribers->uses_channels = true;
+        client->holds_input |= (command->flags & COMMAND_SUBSCRIBES) != 0; /* what it may send next */
     }
     if (command != NULL && command->subcommands != NULL) {
         sentinel_access_note(client, command, arguments, count);
@@ -327,7 +323,7 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
         return false;
     }
     if ((command->flags & COMMAND_NO_AUTH) != 0) { /* AUTH and its like */
-        client->access.is_changing = true;
+        client->holds_input = true;
     }
     struct hidden_request hidden;
     const bool is_hidden = hidden_request_make(&hidden, arguments, count);

@@ -203,12 +203,6 @@ static enum begin_result redirect(struct replica *replica, const struct request 
 
 /* ---- writes and reads ---------------------------------------------------------------------------- */
 
-/* An item has to go back even if there is no room for new ones. */
-static bool is_errand(const struct request *request)
-{
-    return request->client == request->client->replica->sessions->errands;
-}
-
 /* A plain client knows no other node: its command travels. */
 static enum begin_result forward(struct replica *replica, const struct request *request)
 {
@@ -220,7 +214,8 @@ static enum begin_result forward(struct replica *replica, const struct request *
     if (!forwarding_has_room(replica)) {
         return WAIT_ROOM;
     }
-    const char *refusal = is_errand(request) ? NULL : forwarding_refuses(replica, &request->call, buffer);
+    const char *refusal =
+        client->kind == CLIENT_INTERNAL ? NULL : forwarding_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
         return refuse(replica, request, refusal);
     }
@@ -298,7 +293,8 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         return WAIT_ORDER;
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal = is_errand(request) ? NULL : admission_refuses(replica, &request->call, buffer);
+    const char *refusal =
+        client->kind == CLIENT_INTERNAL ? NULL : admission_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
         return refuse(replica, request, refusal);
     }
@@ -332,7 +328,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     leave_queue(replica, request);
     /* What a script writes is not committed unless this node still leads. So the log confirms it. */
     slot->is_unconfirmed = command_runs_script(request->call.command) && replica_leads(replica) &&
-                           (client->scripts_write || client->origin.process_id != 0);
+                           (client->scripting->scripts_write || client->kind == CLIENT_REMOTE);
     if (slot->is_unconfirmed) {
         reads_add_unconfirmed(replica, client, request->number);
     } else {
@@ -427,7 +423,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     const enum begin_result result = forward(replica, &whole);
     byte_buffer_deinit(&description);
     free(arguments);
-    client->script_travels = client->proposed_count > 0;
+    client->scripting->script_travels = client->proposed_count > 0;
     return result;
 }
 
@@ -447,7 +443,7 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     if (!replica_leads(replica)) {
         return forward_script(replica, request);
     }
-    if (request->client->origin.process_id != 0) { /* whatever comes of it has to be in the log */
+    if (request->client->kind == CLIENT_REMOTE) { /* whatever comes of it has to be in the log */
         return await_read_index(replica, request);
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -464,8 +460,9 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
 static enum begin_result begin_by_kind(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
-    client->script_travels = client->script_travels && client->proposed_count > 0;
-    if ((client->script_travels && !scripting_follows_scripts(replica, request->client, request->number)) ||
+    client->scripting->script_travels = client->scripting->script_travels && client->proposed_count > 0;
+    if ((client->scripting->script_travels &&
+         !scripting_follows_scripts(replica, request->client, request->number)) ||
         !databases_are_known(client, request->number)) {
         return WAIT_ORDER;
     }
@@ -488,7 +485,7 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
 
 enum begin_result dispatch_begin(struct replica *replica, const struct request *request)
 {
-    if (request->client->access.is_limited) {
+    if (request->client->access->is_limited) {
         if (old_rights_hold(request->client, request->number, request->call.arguments, request->call.count)) {
             return WAIT_LEADER; /* who knows the newest users */
         }
@@ -500,7 +497,8 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
                     request->call.count)) {
         return WAIT_ORDER;
     }
-    if (request->client->uses_channels && subscribers_hold(replica, request->client, request->call.command)) {
+    if (request->client->subscribers->uses_channels &&
+        subscribers_hold(replica, request->client, request->call.command)) {
         return WAIT_ORDER;
     }
     const bool has_order = client_slot(request->client, request->number)->has_order;

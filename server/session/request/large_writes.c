@@ -16,22 +16,28 @@
 #include <stdlib.h>
 #include <string.h>
 
+struct client_large_writes {
+    uint64_t moves_end; /* large writes from here on wait for those before */
+};
+
+const struct feature large_writes_feature = {.client_bytes = sizeof(struct client_large_writes)};
+
 enum large_write large_writes_judge(struct replica_client *client, uint64_t number,
                                     const struct command_call *call)
 {
     const struct replica *replica = client->replica;
-    if (!write_cost_depends_on_keys(call) || client == replica->sessions->errands ||
+    if (!write_cost_depends_on_keys(call) || client->kind == CLIENT_INTERNAL ||
         rules_in_force(replica) < command_by_opcode(COMMAND_OPCODE_LED_TRANSACTION)->rules) {
         return LARGE_WRITE_NO;
     }
-    if (client->first_slot < client->moves_end && client->moves_end <= number) {
+    if (client->first_slot < client->large_writes->moves_end && client->large_writes->moves_end <= number) {
         return LARGE_WRITE_UNKNOWN;
     }
     const uint64_t before = number == client->first_slot ? 0 : client->pending_bytes;
     const struct write_cost cost = write_cost_guess(
         replica->map, call, before, replica_request_bytes_max(replica), !replica->is_within_command);
     if (cost.moves_much) {
-        client->moves_end = number + 1;
+        client->large_writes->moves_end = number + 1;
     }
     return cost.may_exceed ? LARGE_WRITE_MAYBE : LARGE_WRITE_NO;
 }

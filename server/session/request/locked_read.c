@@ -1,13 +1,13 @@
 /* locked_read.c: see locked_read.h. */
 #include "locked_read.h"
 
-#include "allocate.h"
 #include "client.h"
 #include "fiber.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "snapshot.h"
 #include "statistics.h"
+#include "subscribers.h"
 
 #include <stdlib.h>
 
@@ -22,17 +22,14 @@ struct locked_read {
     struct byte_buffer kept_back; /* its messages: see pubsub_end_read() */
 };
 
-struct locked_read *locked_read_create(void)
+static void start(struct replica *replica)
 {
-    struct locked_read *read = allocate_zeroed(1, sizeof *read);
-    read->fiber = fiber_create();
-    return read;
+    replica->sessions->locked_read->fiber = fiber_create();
 }
 
-void locked_read_destroy(struct replica *replica)
+static void destroy(struct replica *replica)
 {
     fiber_destroy(replica->sessions->locked_read->fiber);
-    free(replica->sessions->locked_read);
 }
 
 bool locked_read_may_begin(const struct replica *replica)
@@ -72,7 +69,7 @@ static void end(struct replica *replica, struct locked_read *read)
 
 static void run_part(struct replica *replica, struct locked_read *read)
 {
-    struct byte_buffer *kept_back = &replica->sessions->subscribers.kept_back;
+    struct byte_buffer *kept_back = &replica->sessions->subscribers->kept_back;
     *kept_back = read->kept_back;
     read->kept_back = (struct byte_buffer){0};
     if (read->wait.locks_map ? fiber_go_on(read->fiber) : fiber_begin(read->fiber, run_command, replica)) {
@@ -107,7 +104,7 @@ void locked_read_begin(struct replica *replica, struct reader reader, const uint
     run_part(replica, read);
 }
 
-bool locked_read_can_go_on(const struct replica *replica)
+static bool can_go_on(const struct replica *replica)
 {
     const struct locked_read *read = replica->sessions->locked_read;
     return read->wait.locks_map && page_wait_is_over(replica, &read->wait);
@@ -119,7 +116,7 @@ void locked_read_go_on(struct replica *replica)
     if (read->wait.locks_map &&
         (!client_takes_replies(read->run.reader.client) || page_reads_hang(replica))) {
         locked_read_abandon(replica);
-    } else if (locked_read_can_go_on(replica)) {
+    } else if (can_go_on(replica)) {
         run_part(replica, read);
     }
 }
@@ -132,3 +129,6 @@ void locked_read_abandon(struct replica *replica)
         run_part(replica, read);
     }
 }
+
+const struct feature locked_read_feature = {
+    .node_bytes = sizeof(struct locked_read), .start = start, .destroy = destroy, .is_busy = can_go_on};

@@ -5,13 +5,9 @@
 
 #include "read_run.h"
 
-struct locked_read *locked_read_create(void);
-void locked_read_destroy(struct replica *replica);
-
 bool locked_read_may_begin(const struct replica *replica);
 /* Runs it as far as it gets. `draws`: those of its earlier tries; NULL: it has had none. */
 void locked_read_begin(struct replica *replica, struct reader reader, const uint64_t *draws);
-bool locked_read_can_go_on(const struct replica *replica);
 void locked_read_go_on(struct replica *replica);   /* once in a turn */
 void locked_read_abandon(struct replica *replica); /* its client gets an error */
 

@@ -52,22 +52,22 @@ static bool may_write(struct replica *replica, const struct command *command,
 bool pause_holds(struct replica *replica, struct replica_client *client, const struct command *command,
                  const struct argument *arguments, uint32_t count)
 {
-    struct pause *pause = &replica->sessions->pause;
-    if (pause->until_ms == 0 && !client->is_held) {
+    struct pause *pause = replica->sessions->pause;
+    if (pause->until_ms == 0 && !client->is_paused) {
         return false;
     }
-    const bool is_meant = pause->until_ms != 0 && client->origin.process_id == 0 &&
+    const bool is_meant = pause->until_ms != 0 && client->kind != CLIENT_REMOTE &&
                           !client->info.is_administrator && !replica->shutting_down;
     /* A follower sends clients that know the cluster to the leader. */
     const bool runs_here =
         client->info.is_plain || replica_leads(replica) || (command->flags & COMMAND_PUBLISHES) != 0;
     const bool holds =
         is_meant && (pause->is_for_all || (runs_here && may_write(replica, command, arguments, count)));
-    if (!holds && client->is_held) {
+    if (!holds && client->is_paused) {
         client_give_new_time(replica, client);
     }
-    pause->clients_held += (uint32_t)holds - (uint32_t)client->is_held;
-    client->is_held = holds;
+    pause->clients_held += (uint32_t)holds - (uint32_t)client->is_paused;
+    client->is_paused = holds;
     return holds;
 }
 
@@ -75,7 +75,7 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
 
 void pause_begin(struct replica *replica, uint64_t ms, bool is_for_all)
 {
-    struct pause *pause = &replica->sessions->pause;
+    struct pause *pause = replica->sessions->pause;
     const uint64_t until_ms = replica->now_ms + (ms < LONGEST_MS ? ms : LONGEST_MS);
     pause->until_ms = until_ms > pause->until_ms ? until_ms : pause->until_ms;
     pause->is_for_all = pause->is_for_all || is_for_all;
@@ -86,7 +86,7 @@ void pause_begin(struct replica *replica, uint64_t ms, bool is_for_all)
 
 void pause_end(struct replica *replica)
 {
-    struct pause *pause = &replica->sessions->pause;
+    struct pause *pause = replica->sessions->pause;
     if (pause->until_ms != 0) {
         pause->until_ms = 0;
         pause->is_for_all = false;
@@ -95,9 +95,23 @@ void pause_end(struct replica *replica)
     }
 }
 
-void pause_tick(struct replica *replica)
+static void tick(struct replica *replica)
 {
-    if (replica->now_ms >= replica->sessions->pause.until_ms) {
+    if (replica->now_ms >= replica->sessions->pause->until_ms) {
         pause_end(replica);
     }
 }
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    return replica->sessions->pause->until_ms == 0 ? UINT64_MAX : replica->sessions->pause->until_ms;
+}
+
+static void on_close(struct replica *replica, struct replica_client *client)
+{
+    replica->sessions->pause->clients_held -= client->is_paused;
+    client->is_paused = false;
+}
+
+const struct feature pause_feature = {
+    .node_bytes = sizeof(struct pause), .close = on_close, .tick = tick, .deadline_ms = deadline_ms};

@@ -10,11 +10,15 @@
 struct replica;
 struct replica_client;
 
+struct pause {
+    uint64_t until_ms;     /* 0: there is none */
+    bool is_for_all;       /* else for writes only */
+    uint32_t clients_held; /* whose next request waits for its end */
+};
+
 /* One that is under way gets no shorter, and holds no less than before. */
 void pause_begin(struct replica *replica, uint64_t ms, bool is_for_all);
 void pause_end(struct replica *replica);
-/* Ends it when it is time. */
-void pause_tick(struct replica *replica);
 /* The client's next request has to wait. Call it each time before that begins. */
 bool pause_holds(struct replica *replica, struct replica_client *client, const struct command *command,
                  const struct argument *arguments, uint32_t count);

@@ -13,6 +13,7 @@
 #include "pubsub.h"
 #include "replica_state.h"
 #include "rules.h"
+#include "subscribers.h"
 #include "watching.h"
 
 /* Old rules let no follower use the leader's log, and a read must not raise them. */
@@ -131,7 +132,7 @@ void read_run_undo(struct read_run *run)
     if (byte_buffer_size(watched) > run->watched_size) {
         watched->end = watched->start + run->watched_size;
     }
-    if (client->uses_channels) {
+    if (client->subscribers->uses_channels) {
         pubsub_end_read(client, true);
     }
 }
@@ -145,7 +146,7 @@ void read_run_end(struct replica *replica, struct read_run *run)
         run_in_log(replica, client, number, &run->context);
         return;
     }
-    if (client->uses_channels) {
+    if (client->subscribers->uses_channels) {
         pubsub_end_read(client, false);
     }
     struct byte_buffer *target = client_reply_target(client, number);

@@ -20,11 +20,35 @@
 #include "client.h"
 #include "cold_reads.h"
 #include "page_reads.h"
+#include "pops_first.h"
 #include "replica_state.h"
 #include "scripting.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+struct reader_list {
+    struct reader *readers;
+    uint32_t first, count, capacity; /* those before `first` were served */
+    uint64_t work;                   /* of `waiting_turn`: the work beyond the budgets of the turns so far */
+};
+
+/* Reads that share a read index. */
+struct read_round {
+    uint64_t read_id;
+    uint64_t asked_ms;
+    bool confirmed;
+    uint64_t index;
+    struct reader_list list;
+};
+
+struct reads {
+    uint64_t slow_work;              /* that counts against READS_SLOW_WORK_PER_TURN */
+    struct reader_list gathering;    /* for the next round */
+    struct reader_list waiting_turn; /* for earlier requests, the budget, the disk or the log; no round */
+    struct read_round rounds[READ_ROUNDS_MAX * 2]; /* waiting for an answer or for entries; read_id 0: free */
+    uint64_t known_index;                          /* of the round that was served last */
+};
 
 static void list_append(struct reader_list *list, struct reader reader)
 {
@@ -38,10 +62,11 @@ void reads_add(struct replica *replica, struct replica_client *client, uint64_t 
     /* To hash a long key would take longer than what it saves. */
     const uint64_t key_hash =
         key->size > MAP_SHORT_KEY_BYTES_MAX ? 0 : map_hash_key(replica->map, key->bytes, key->size);
-    list_append(&replica->reads->gathering, (struct reader){.client = client,
-                                                            .slot = slot,
-                                                            .key_hash = key_hash,
-                                                            .database = client->info.selection.database});
+    list_append(&replica->sessions->reads->gathering,
+                (struct reader){.client = client,
+                                .slot = slot,
+                                .key_hash = key_hash,
+                                .database = client->info.selection.database});
 }
 
 /* Ends the slot of a client that is gone. True: there is nothing more to do for it. */
@@ -79,7 +104,7 @@ static struct read_round *find_free_round(struct replica *replica)
     uint32_t unanswered = 0;
     struct read_round *free_round = NULL;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        struct read_round *round = &replica->reads->rounds[i];
+        struct read_round *round = &replica->sessions->reads->rounds[i];
         if (round->read_id == 0) {
             free_round = round;
         } else if (!round->confirmed) {
@@ -89,38 +114,32 @@ static struct read_round *find_free_round(struct replica *replica)
     return unanswered < READ_ROUNDS_MAX ? free_round : NULL;
 }
 
-void reads_ask_anyway(struct replica *replica, bool is_awaited)
-{
-    replica->reads->wants_to_know = true;
-    replica->reads->is_awaited = replica->reads->is_awaited || is_awaited;
-}
-
 void reads_ask(struct replica *replica)
 {
-    if (replica->reads->gathering.count == 0 && !replica->reads->wants_to_know) {
+    if (replica->sessions->reads->gathering.count == 0 && !replica->sessions->freshness.wants_to_know) {
         return;
     }
     struct read_round *round = find_free_round(replica);
     if (round == NULL) {
         return; /* they wait for the next round */
     }
-    replica->reads->wants_to_know = false;
+    replica->sessions->freshness.wants_to_know = false;
     uint64_t read_id = raft_read_index(replica->raft);
     if (read_id == 0) {
-        give_back(replica, &replica->reads->gathering);
+        give_back(replica, &replica->sessions->reads->gathering);
         return;
     }
     struct reader_list empty = round->list;
     assert(empty.count == 0);
     *round = (struct read_round){
-        .read_id = read_id, .asked_ms = replica->now_ms, .list = replica->reads->gathering};
-    replica->reads->gathering = empty;
+        .read_id = read_id, .asked_ms = replica->now_ms, .list = replica->sessions->reads->gathering};
+    replica->sessions->reads->gathering = empty;
 }
 
 void reads_on_result(struct replica *replica, const struct raft_read_result *result)
 {
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        struct read_round *round = &replica->reads->rounds[i];
+        struct read_round *round = &replica->sessions->reads->rounds[i];
         if (round->read_id != result->read_id) {
             continue;
         }
@@ -154,12 +173,12 @@ static uint64_t round_due_ms(const struct replica *replica, const struct read_ro
 /* Ends rounds whose entries do not arrive. The Raft core ends those that are not confirmed. */
 void reads_expire(struct replica *replica)
 {
-    uint64_t *work = &replica->reads->waiting_turn.work;
-    uint64_t *slow_work = &replica->reads->slow_work;
+    uint64_t *work = &replica->sessions->reads->waiting_turn.work;
+    uint64_t *slow_work = &replica->sessions->reads->slow_work;
     *work -= *work < READS_WORK_PER_TURN ? *work : READS_WORK_PER_TURN;
     *slow_work -= *slow_work < READS_SLOW_WORK_PER_TURN ? *slow_work : READS_SLOW_WORK_PER_TURN;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        struct read_round *round = &replica->reads->rounds[i];
+        struct read_round *round = &replica->sessions->reads->rounds[i];
         if (waits_for_entries(replica, round) && replica->now_ms >= round_due_ms(replica, round)) {
             round->read_id = 0;
             round->confirmed = false;
@@ -168,11 +187,11 @@ void reads_expire(struct replica *replica)
     }
 }
 
-uint64_t reads_deadline_ms(const struct replica *replica)
+static uint64_t next_due_ms(const struct replica *replica)
 {
     uint64_t deadline_ms = UINT64_MAX;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        const struct read_round *round = &replica->reads->rounds[i];
+        const struct read_round *round = &replica->sessions->reads->rounds[i];
         if (waits_for_entries(replica, round) && round_due_ms(replica, round) < deadline_ms) {
             deadline_ms = round_due_ms(replica, round);
         }
@@ -187,7 +206,7 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
 {
     const struct slot *slot = client_slot(reader.client, reader.slot);
     return (command_runs_script(slot->command) || page_reads_hang(replica)) &&
-           reader.client->origin.process_id == 0 && reader.slot == reader.client->first_slot &&
+           reader.client->kind != CLIENT_REMOTE && reader.slot == reader.client->first_slot &&
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 
@@ -202,7 +221,7 @@ static bool is_slow(const struct slot *slot)
 
 static bool slow_share_is_used_up(const struct replica *replica)
 {
-    return replica->reads->slow_work >= READS_SLOW_WORK_PER_TURN;
+    return replica->sessions->reads->slow_work >= READS_SLOW_WORK_PER_TURN;
 }
 
 static void run_script(struct replica *replica, struct replica_client *client, uint64_t number)
@@ -210,7 +229,7 @@ static void run_script(struct replica *replica, struct replica_client *client, u
     if (replica_leads(replica)) {
         const uint64_t work_before = map_work_bytes(replica->map);
         scripting_run(replica, client, number);
-        replica->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
+        replica->sessions->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
     } else {
         client_requeue_slot(replica, client, number, NULL);
     }
@@ -239,7 +258,8 @@ static bool run(struct replica *replica, struct reader *reader)
         return true;
     }
     const uint64_t work_before = map_work_bytes(replica->map);
-    uint64_t *work = is_slow(slot) ? &replica->reads->slow_work : &replica->reads->waiting_turn.work;
+    uint64_t *work =
+        is_slow(slot) ? &replica->sessions->reads->slow_work : &replica->sessions->reads->waiting_turn.work;
     const bool has_run = cold_reads_try(replica, reader);
     *work += map_work_bytes(replica->map) - work_before;
     return has_run;
@@ -267,11 +287,11 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
                (reader.cold != NULL && cold_reads_wait(replica, &reader)) ||
-               (replica->sessions->blocking.turns_count > 0 &&
-                blocking_goes_first(replica, reader.client, slot, replica->reads->known_index)) ||
+               (replica->sessions->blocking->turns_count > 0 &&
+                pops_go_first(replica, reader.client, slot, replica->sessions->reads->known_index)) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
     }
-    if (reader.client->origin.process_id != 0 && !replica_leads(replica)) {
+    if (reader.client->kind == CLIENT_REMOTE && !replica_leads(replica)) {
         return true;
     }
     return !scripting_can_run(replica, reader.client, reader.slot) ||
@@ -282,13 +302,13 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
 /* Or the map is in the middle of a command. */
 static bool share_is_used_up(const struct replica *replica)
 {
-    return replica->is_within_command || replica->reads->waiting_turn.work >= READS_WORK_PER_TURN;
+    return replica->is_within_command || replica->sessions->reads->waiting_turn.work >= READS_WORK_PER_TURN;
 }
 
 static void run_or_wait(struct replica *replica, struct reader reader)
 {
     if (share_is_used_up(replica) || waits_for_turn(replica, reader) || !serve(replica, &reader)) {
-        list_append(&replica->reads->waiting_turn, reader);
+        list_append(&replica->sessions->reads->waiting_turn, reader);
     }
 }
 
@@ -302,13 +322,13 @@ void reads_add_stale(struct replica *replica, struct replica_client *client, uin
 
 void reads_add_unconfirmed(struct replica *replica, struct replica_client *client, uint64_t slot)
 {
-    list_append(&replica->reads->waiting_turn, (struct reader){.client = client, .slot = slot});
+    list_append(&replica->sessions->reads->waiting_turn, (struct reader){.client = client, .slot = slot});
 }
 
 /* Serves the reads whose turn has come now. */
 static void serve_waiting(struct replica *replica)
 {
-    struct reader_list *list = &replica->reads->waiting_turn;
+    struct reader_list *list = &replica->sessions->reads->waiting_turn;
     bool served = true;
     while (served && list->count > 0 && (!share_is_used_up(replica) || page_reads_hang(replica))) {
         uint32_t kept = 0;
@@ -332,9 +352,9 @@ static int find_served_round(const struct replica *replica)
 {
     int oldest = -1;
     for (int i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        const struct read_round *round = &replica->reads->rounds[i];
+        const struct read_round *round = &replica->sessions->reads->rounds[i];
         if (round->read_id != 0 && round->confirmed && !waits_for_entries(replica, round) &&
-            (oldest < 0 || round->read_id < replica->reads->rounds[oldest].read_id)) {
+            (oldest < 0 || round->read_id < replica->sessions->reads->rounds[oldest].read_id)) {
             oldest = i;
         }
     }
@@ -359,14 +379,14 @@ static void prefetch_keys(const struct replica *replica, const struct reader_lis
 /* All that had been acknowledged when the round began is applied. */
 static void note_known(struct replica *replica, const struct read_round *round)
 {
-    replica->reads->known_index = round->index;
-    if (round->asked_ms > replica->reads->known_ms) {
-        replica->reads->known_ms = round->asked_ms;
+    replica->sessions->reads->known_index = round->index;
+    if (round->asked_ms > replica->sessions->freshness.known_ms) {
+        replica->sessions->freshness.known_ms = round->asked_ms;
     }
-    if (replica->reads->is_awaited) {
+    if (replica->sessions->freshness.is_awaited) {
         replica_wake(replica, WAKE_READ_INDEX);
     }
-    replica->reads->is_awaited = false;
+    replica->sessions->freshness.is_awaited = false;
 }
 
 /* False: some are left, for which there is no time now. */
@@ -383,13 +403,13 @@ static bool serve_list(struct replica *replica, struct reader_list *list)
     return true;
 }
 
-void reads_serve(struct replica *replica)
+static void serve_all(struct replica *replica)
 {
     replica->scripts_wait = false; /* who waits still says so again */
     serve_waiting(replica);        /* first: they have waited longest */
     int number;
     while (!share_is_used_up(replica) && (number = find_served_round(replica)) >= 0) {
-        struct read_round *round = &replica->reads->rounds[number];
+        struct read_round *round = &replica->sessions->reads->rounds[number];
         note_known(replica, round);
         if (!serve_list(replica, &round->list)) {
             return;
@@ -400,26 +420,33 @@ void reads_serve(struct replica *replica)
     serve_waiting(replica);
 }
 
-bool reads_are_left(const struct replica *replica)
+void reads_serve(struct replica *replica)
+{
+    serve_all(replica);
+    reads_ask(replica); /* there may be room for another round */
+}
+
+/* More reads could be served, but the budget of this turn is used up. */
+static bool are_left(const struct replica *replica)
 {
     if (replica->is_within_command) {
         return false; /* they go on when it does */
     }
-    if (slow_share_is_used_up(replica) && replica->reads->waiting_turn.count > 0) {
+    if (slow_share_is_used_up(replica) && replica->sessions->reads->waiting_turn.count > 0) {
         return true;
     }
     return share_is_used_up(replica) &&
-           (replica->reads->waiting_turn.count > 0 || find_served_round(replica) >= 0);
+           (replica->sessions->reads->waiting_turn.count > 0 || find_served_round(replica) >= 0);
 }
 
-void reads_destroy(struct replica *replica)
+static void destroy(struct replica *replica)
 {
     struct reader_list *lists[READ_ROUNDS_MAX * 2 + 2];
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        lists[i] = &replica->reads->rounds[i].list;
+        lists[i] = &replica->sessions->reads->rounds[i].list;
     }
-    lists[READ_ROUNDS_MAX * 2] = &replica->reads->gathering;
-    lists[READ_ROUNDS_MAX * 2 + 1] = &replica->reads->waiting_turn;
+    lists[READ_ROUNDS_MAX * 2] = &replica->sessions->reads->gathering;
+    lists[READ_ROUNDS_MAX * 2 + 1] = &replica->sessions->reads->waiting_turn;
     for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2 + 2; i++) {
         for (uint32_t r = lists[i]->first; r < lists[i]->count; r++) {
             struct reader reader = lists[i]->readers[r];
@@ -431,3 +458,6 @@ void reads_destroy(struct replica *replica)
         *lists[i] = (struct reader_list){0};
     }
 }
+
+const struct feature reads_feature = {
+    .node_bytes = sizeof(struct reads), .destroy = destroy, .deadline_ms = next_due_ms, .is_busy = are_left};

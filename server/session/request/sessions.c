@@ -1,147 +1,167 @@
-/* sessions.c: all clients of this node together, as the turn sees them. */
+/* sessions.c: all clients of this node together, as the turn sees them: it calls the features, and begins the
+ * requests that had to wait.
+ *
+ * -CLUSTERDOWN is sent only for commands that were certainly not appended (cluster contract, rule 5), when
+ * their time is over.
+ */
 #include "sessions.h"
 
-#include "access.h"
+#include "allocate.h"
 #include "answers.h"
-#include "audit.h"
+#include "arrival.h"
 #include "blocking.h"
-#include "channels.h"
-#include "client.h"
+#include "databases.h"
 #include "doubts.h"
-#include "errands.h"
-#include "held_logins.h"
-#include "idle_clients.h"
-#include "locked_read.h"
-#include "old_rights.h"
-#include "pause.h"
+#include "local_command.h"
+#include "minimum.h"
+#include "patience.h"
 #include "pipeline.h"
-#include "plain_clients.h"
-#include "reads.h"
-#include "remote_scripts.h"
+#include "redirect.h"
 #include "replica.h"
 #include "replica_state.h"
-#include "scripting.h"
-#include "sentinel_events.h"
-#include "subscribers.h"
+
+#include <stdlib.h>
+
+enum { SHARE_BYTES = 64 * 1024 }; /* that one client may begin before it is the turn of others */
+
+#define ADDRESS(name) &name##_feature,
+static const struct feature *const FEATURES[] = {SESSION_FEATURES(ADDRESS) NULL};
 
 void sessions_start(struct replica *replica)
 {
+    struct sessions *sessions = replica->sessions;
     replica->requesters = &CLIENT_ANSWERS;
-    replica->sessions->access = access_create();
-    replica->sessions->scripting = scripting_create();
-    replica->sessions->locked_read = locked_read_create();
-    replica->sessions->held_logins = held_logins_create(replica->options.seed);
-    replica->sessions->parked_next_ms = UINT64_MAX;
-    replica->sessions->output_check_ms = UINT64_MAX;
+    TAILQ_INIT(&sessions->clients);
+    TAILQ_INIT(&sessions->ready);
+    TAILQ_INIT(&sessions->parked);
+    sessions->parked_next_ms = UINT64_MAX;
+    sessions->features = FEATURES;
+    sessions->fill_local_command = local_command_fill;
+#define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);
+    SESSION_FEATURES(ALLOCATE_STATE)
+    CALL_FEATURES(start, replica);
 }
 
 void sessions_close(struct replica *replica)
 {
-    while (replica->sessions->clients_first != NULL) {
-        replica_client_close(replica, replica->sessions->clients_first);
+    while (!TAILQ_EMPTY(&replica->sessions->clients)) {
+        replica_client_close(replica, TAILQ_FIRST(&replica->sessions->clients));
     }
-}
-
-void replica_tell_of_logins(struct replica *replica)
-{
-    audit_tick(replica, true);
 }
 
 void sessions_destroy(struct replica *replica)
 {
     sessions_close(replica); /* the end of an entry may have brought errands */
-    doubts_forget(replica);
-    waiting_lines_deinit(&replica->sessions->blocking.lines);
-    reads_destroy(replica);
-    held_logins_destroy(replica);
+    CALL_FEATURES(destroy, replica);
+#define FREE_STATE(name) free(replica->sessions->name);
+    SESSION_FEATURES(FREE_STATE)
     argument_list_deinit(&replica->sessions->arguments);
-    byte_buffer_deinit(&replica->sessions->subscribers.packing);
-    scripting_destroy(replica->sessions->scripting);
-    locked_read_destroy(replica);
-    access_destroy(replica->sessions->access);
 }
 
-void sessions_follow_users(struct replica *replica)
+/* Begins requests of about `bytes_max` bytes at most. */
+static void begin_requests(struct replica *replica, struct replica_client *client, size_t bytes_max)
 {
-    access_follow(replica);
+    char problem[REDIRECT_BYTES_MAX];
+    size_t bytes = 0;
+    while (client_takes_replies(client) && arrival_repeat(replica, client) &&
+           client->next_slot < client->end_slot) {
+        uint64_t number = client->next_slot;
+        struct slot *slot = client_slot(client, number);
+        if (slot->state != SLOT_QUEUED) {
+            client->next_slot++;
+            continue;
+        }
+        if (blocking_holds(client, number)) {
+            return;
+        }
+        if (bytes >= bytes_max) {
+            client_mark_parked(replica, client);
+            replica_wake(replica, WAKE_ORDER);
+            return;
+        }
+        if (patience_is_over(replica, client)) {
+            client_answer_error(replica, client, number, redirect_explain_down(client, problem));
+            continue;
+        }
+        databases_choose(client, slot);
+        /* The arguments of a local command, and what the log tells of, must live longer than its slot. */
+        const bool is_local = (slot->command->flags & COMMAND_LOCAL) != 0 && number == client->first_slot;
+        uint8_t *held = is_local || slot->has_order ? client_copy_encoded(slot) : NULL;
+        const struct argument_list *arguments =
+            client_decode(replica, slot->command, held == NULL ? slot->encoded : held);
+        const uint8_t database = client->info.selection.database;
+        const struct request request = {
+            client, number, {slot->command, arguments->items, arguments->count, database}};
+        bytes += slot->bytes;
+        enum begin_result result = dispatch_begin(replica, &request);
+        free(held);
+        if (result == BEGUN) {
+            if (client->next_slot == number) {
+                client->next_slot = number + 1;
+            }
+            continue;
+        }
+        if (result == WAIT_LEADER && patience_with_leader_is_over(replica, client)) {
+            client_answer_error(replica, client, number, redirect_explain_down(client, problem));
+            continue;
+        }
+        pipeline_keep_waiting(replica, client, slot, result);
+        if (result == WAIT_ROOM && bytes == slot->bytes && replica->sessions->parked_next_one == NULL) {
+            replica->sessions->parked_next_one = client;
+        }
+        return;
+    }
 }
 
 void sessions_dispatch(struct replica *replica)
 {
-    held_logins_tick(replica);
-    old_rights_tick(replica);
-    pause_tick(replica);
-    blocking_tick(replica);
-    pipelines_resume(replica);
-}
-
-void sessions_ask_for_reads(struct replica *replica)
-{
-    reads_ask(replica);
-}
-
-void sessions_serve_reads(struct replica *replica)
-{
-    reads_serve(replica);
-    reads_ask(replica); /* there may be room for another round */
-}
-
-void sessions_expire_reads(struct replica *replica)
-{
-    reads_expire(replica);
+    CALL_FEATURES(tick, replica);
+    if (replica->wakes == 0 && replica->now_ms < replica->sessions->parked_next_ms) {
+        return;
+    }
+    replica->wakes = 0;
+    replica->sessions->parked_next_ms = UINT64_MAX;
+    struct client_list taken = TAILQ_HEAD_INITIALIZER(taken);
+    clients_take_parked(replica, &taken);
+    for (struct replica_client *client = TAILQ_FIRST(&taken), *next; client != NULL; client = next) {
+        next = TAILQ_NEXT(client, of_parked);
+        const bool is_alone = next == NULL && TAILQ_EMPTY(&replica->sessions->parked);
+        client->parked = false;
+        begin_requests(replica, client, is_alone ? SIZE_MAX : SHARE_BYTES);
+        client_maybe_free(replica, client);
+    }
 }
 
 void sessions_end_turn(struct replica *replica)
 {
-    sentinel_events_tick(replica);
-    plain_clients_tick(replica);
-    idle_clients_tick(replica);
-    remote_scripts_end(replica);
-    scripting_maybe_end_round(replica);
-    errands_tick(replica);
-    doubts_tick(replica);
-    audit_tick(replica, false);
-    subscribers_end_turn(replica);
-    clients_shed_output(replica);
-    blocking_tick(replica); /* for connections that end */
+    CALL_FEATURES(end_turn, replica);
     clients_release_throttled(replica);
     clients_announce_ready(replica);
 }
 
 uint64_t sessions_deadline_ms(const struct replica *replica)
 {
-    uint64_t deadline_ms = clients_deadline_ms(replica);
-    const uint64_t others_ms[] = {
-        replica->raft == NULL ? UINT64_MAX : reads_deadline_ms(replica),
-        scripting_deadline_ms(replica),
-        replica->sessions->parked_next_ms,
-        replica->sessions->pause.until_ms == 0 ? UINT64_MAX : replica->sessions->pause.until_ms,
-        relay_deadline_ms(&replica->channels->relay),
-        held_logins_deadline_ms(replica),
-        blocking_deadline_ms(replica),
-        doubts_deadline_ms(replica),
-        replica->sessions->access->old_rights.due_ms,
-        plain_clients_deadline_ms(replica),
-        idle_clients_deadline_ms(replica),
-        replica->sessions->login_log.due_ms == 0 ? UINT64_MAX : replica->sessions->login_log.due_ms,
-    };
-    for (size_t i = 0; i < sizeof others_ms / sizeof others_ms[0]; i++) {
-        deadline_ms = others_ms[i] < deadline_ms ? others_ms[i] : deadline_ms;
+    uint64_t deadline_ms = replica->sessions->parked_next_ms;
+    for (const struct feature *const *feature = FEATURES; *feature != NULL; feature++) {
+        if ((*feature)->deadline_ms != NULL) {
+            deadline_ms = min_u64(deadline_ms, (*feature)->deadline_ms(replica));
+        }
     }
     return deadline_ms;
 }
 
 bool sessions_are_busy(const struct replica *replica)
 {
-    return (replica->wakes != 0 && replica->sessions->parked_first != NULL) || channels_are_busy(replica) ||
-           scripting_can_go_on(replica) || locked_read_can_go_on(replica) ||
-           (replica->raft != NULL && reads_are_left(replica));
+    bool is_busy = replica->wakes != 0 && !TAILQ_EMPTY(&replica->sessions->parked);
+    for (const struct feature *const *feature = FEATURES; *feature != NULL && !is_busy; feature++) {
+        is_busy = (*feature)->is_busy != NULL && (*feature)->is_busy(replica);
+    }
+    return is_busy;
 }
 
 bool sessions_have_requests(const struct replica *replica)
 {
-    for (const struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         if (client->first_slot != client->end_slot || byte_buffer_size(&client->output) > 0 ||
             client_mail_bytes(client) > 0) {
             return true;
@@ -149,4 +169,17 @@ bool sessions_have_requests(const struct replica *replica)
     }
     return replica->channels->is_behind || relay_has_unsent(&replica->channels->relay) ||
            doubts_are_unsettled(replica);
+}
+
+void sessions_check(const struct replica *replica)
+{
+    uint64_t count = 0, output_bytes = 0, gathered_bytes = 0;
+    FOR_EACH_CLIENT (client, replica) {
+        client_check(client);
+        count++;
+        output_bytes += client->output_counted;
+        gathered_bytes += client->gathered_counted;
+    }
+    assert(count == replica->sessions->clients_count && output_bytes == replica->sessions->output_bytes);
+    assert(gathered_bytes == replica->sessions->gathered_bytes);
 }

@@ -13,14 +13,9 @@ void sessions_close(struct replica *replica);
 /* Called when no entry refers to a client any more. */
 void sessions_destroy(struct replica *replica);
 
-/* The map has changed. Call this before anything else happens. */
-void sessions_follow_users(struct replica *replica);
-/* Begins requests that had to wait, if they can begin now. */
+/* Begins as many waiting requests as possible, some of each client in turn, and answers -CLUSTERDOWN to those
+ * that have waited too long. */
 void sessions_dispatch(struct replica *replica);
-void sessions_ask_for_reads(struct replica *replica);
-/* Serves reads whose entries are applied. */
-void sessions_serve_reads(struct replica *replica);
-void sessions_expire_reads(struct replica *replica);
 /* Tells the runtime which clients have output, and which may be read again. */
 void sessions_end_turn(struct replica *replica);
 
@@ -29,5 +24,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica);
 bool sessions_are_busy(const struct replica *replica);
 /* A client waits for an answer, or has not taken one. */
 bool sessions_have_requests(const struct replica *replica);
+/* client_check() of all, and their sums. */
+void sessions_check(const struct replica *replica);
 
 #endif

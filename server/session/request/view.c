@@ -1,4 +1,5 @@
 /* view.c: fills in struct node_view, the numbers that INFO, CLUSTER and RAFT STATUS show. */
+#include "access.h"
 #include "blocking.h"
 #include "channels.h"
 #include "checkpoint.h"
@@ -18,6 +19,7 @@
 #include "scrub.h"
 #include "snapshot.h"
 #include "statistics.h"
+#include "subscribers.h"
 #include "vitals.h"
 
 #include <inttypes.h>
@@ -30,8 +32,7 @@ static void visit_clients(void *clients, void (*visit)(void *context, const stru
                           void *context)
 {
     struct replica *replica = clients;
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         if (client->connection == NULL) {
             continue;
         }
@@ -52,11 +53,12 @@ static void close_client(void *clients, const struct client_info *info)
 static bool unblock_client(void *clients, uint64_t id, bool with_error)
 {
     struct replica *replica = clients;
-    struct replica_client *client = replica->sessions->clients_first;
-    while (client != NULL && client->info.id != id) {
-        client = client->next;
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->info.id == id) {
+            return blocking_unblock(replica, client, with_error);
+        }
     }
-    return client != NULL && blocking_unblock(replica, client, with_error);
+    return false;
 }
 
 static void reset(void *clients, enum node_view_reset what)
@@ -343,12 +345,10 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
         view->snapshot_from = replica->snapshots->from;
         view->snapshot_index = replica->snapshots->upto.index;
     }
-    for (const struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         view->reads_pending += client->reading_count;
         view->writes_pending += client->proposed_count;
-        const bool is_blocked =
-            client->blocked != NULL && blocked_has_waited(client->blocked) && !client->is_held;
+        const bool is_blocked = client_is_blocked(client) && !client->is_paused;
         view->clients_blocked += is_blocked;
         view->commands_parked += is_blocked ? 0 : client->end_slot - client->next_slot;
     }
@@ -356,7 +356,7 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
 
 static struct node_view_messages describe_messages(const struct replica *replica)
 {
-    const struct subscribers *subscribers = &replica->sessions->subscribers;
+    const struct subscribers *subscribers = replica->sessions->subscribers;
     const struct channels *channels = replica->channels;
     return (struct node_view_messages){
         .subscribers = subscribers->count,
@@ -364,10 +364,10 @@ static struct node_view_messages describe_messages(const struct replica *replica
         .channels = channels->table.here_counts[CHANNEL_PLAIN],
         .patterns = channels->table.here_counts[CHANNEL_PATTERN],
         .shard_channels = channels->table.here_counts[CHANNEL_SHARD],
-        .waiting_bytes = subscribers->memory_bytes + byte_buffer_size(&channels->delivery.queue),
+        .waiting_bytes = replica->sessions->mail.memory_bytes + byte_buffer_size(&channels->delivery.queue),
         .published_total = channels->published_total,
         .delivered_total = subscribers->delivered_total,
-        .dropped_subscribers_total = subscribers->dropped_total,
+        .dropped_subscribers_total = replica->sessions->mail.dropped_total,
     };
 }
 
@@ -415,7 +415,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->unblock_client = unblock_client;
     view->reset = reset;
     view->pause_clients = pause_clients;
-    view->clients_held = replica->sessions->pause.clients_held;
+    view->clients_held = replica->sessions->pause->clients_held;
     view->has_user = has_user;
     view->queues = replica->options.queues;
     view->queue_length = queue_length;

@@ -31,16 +31,16 @@ static const char OTHER_DATABASE[] = " other database";
 void client_description_write(struct byte_buffer *to, const struct replica_client *client)
 {
     const bool other_database = client->info.selection.was_refused;
-    const struct user_account *account = client->access.account;
+    const struct user_account *account = client->access->account;
     byte_buffer_append(to, client->info.protocol == 3 ? "3" : "2", 1);
     if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS) {
         byte_buffer_append(to, OTHER_DATABASE, other_database ? strlen(OTHER_DATABASE) : 0);
         return;
     }
-    const bool is_administrator = client_access_is_administrator(&client->access, &client->info);
+    const bool is_administrator = access_is_administrator(client);
     const uint8_t flags =
         (uint8_t)((other_database ? FLAG_OTHER_DATABASE : 0) | (is_administrator ? FLAG_ADMINISTRATOR : 0) |
-                  (client->access.has_logged_in ? FLAG_LOGGED_IN : 0));
+                  (client->access->has_logged_in ? FLAG_LOGGED_IN : 0));
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
     const uint8_t address_size = (uint8_t)strlen(client->info.address);
@@ -97,6 +97,6 @@ void client_description_take(struct argument description, struct replica_client 
     }
     client->info.is_administrator = (flags & FLAG_ADMINISTRATOR) != 0;
     access_become(client, client->info.is_administrator ? NULL : find_account(client->replica, description));
-    client->access.has_logged_in = (flags & FLAG_LOGGED_IN) != 0;
-    client_access_look(client->replica->sessions->access, &client->access, &client->info);
+    client->access->has_logged_in = (flags & FLAG_LOGGED_IN) != 0;
+    access_look(client);
 }

@@ -6,27 +6,31 @@
 
 #include "client.h"
 #include "client_description.h"
+#include "patience.h"
 #include "peers.h"
-#include "pipeline.h"
 #include "replica.h"
 #include "replica_state.h"
-#include "scripting.h"
 #include "transaction_walk.h"
 
-void remote_scripts_run(struct replica *replica, struct script_origin origin, struct argument description,
-                        const struct command_call *call)
+struct remote_scripts {
+    uint32_t count; /* of their clients */
+};
+
+struct replica_client *remote_scripts_open(struct replica *replica, struct script_origin origin,
+                                           struct argument description, const struct command_call *call)
 {
     const struct client_info info = {.is_plain = true, .address = "another-node"};
     struct replica_client *client = replica_client_open(replica, &info, NULL);
     client_description_take(description, client);
+    client->kind = CLIENT_REMOTE;
     client->origin = origin;
     client->info.selection.database = call->database;
     if (transaction_is(call->command)) {
         const struct argument *watched = &call->arguments[1];
         byte_buffer_append(&client->transaction.watched, watched->bytes, watched->size);
     }
-    replica->sessions->others_count++;
-    pipeline_add(replica, client, call->command, call->arguments, call->count);
+    replica->sessions->remote_scripts->count++;
+    return client;
 }
 
 /* A message of commands to who does not lead has no other meaning, and says nothing to older versions. What
@@ -56,18 +60,18 @@ void remote_scripts_tell_of_wait(struct replica *replica)
 void remote_scripts_on_wait(struct replica *replica, uint64_t node_id, uint64_t term)
 {
     if (raft_leader(replica->raft) == node_id && raft_get_term(replica->raft) == term) {
-        scripting_give_time(replica);
+        patience_restart_all(replica);
     }
 }
 
 static void end(struct replica *replica, bool all)
 {
     struct replica_client *client =
-        replica->sessions->others_count == 0 ? NULL : replica->sessions->clients_first;
+        replica->sessions->remote_scripts->count == 0 ? NULL : TAILQ_FIRST(&replica->sessions->clients);
     while (client != NULL) {
-        struct replica_client *next = client->next;
-        if (client->origin.process_id != 0 && (all || client->first_slot == client->end_slot)) {
-            replica->sessions->others_count--;
+        struct replica_client *next = TAILQ_NEXT(client, of_all);
+        if (client->kind == CLIENT_REMOTE && (all || client->first_slot == client->end_slot)) {
+            replica->sessions->remote_scripts->count--;
             replica_client_close(replica, client);
         }
         client = next;
@@ -79,7 +83,11 @@ void remote_scripts_forget(struct replica *replica)
     end(replica, true);
 }
 
-void remote_scripts_end(struct replica *replica)
+/* Those that have run, or cannot, are over. */
+static void end_turn(struct replica *replica)
 {
     end(replica, false);
 }
+
+const struct feature remote_scripts_feature = {.node_bytes = sizeof(struct remote_scripts),
+                                               .end_turn = end_turn};

@@ -9,12 +9,11 @@
 
 struct replica;
 
-void remote_scripts_run(struct replica *replica, struct script_origin origin, struct argument description,
-                        const struct command_call *call);
+/* The client that is to send `call`. */
+struct replica_client *remote_scripts_open(struct replica *replica, struct script_origin origin,
+                                           struct argument description, const struct command_call *call);
 /* This node leads no more, or in another term. Who sent them sends them again, so here none may run now. */
 void remote_scripts_forget(struct replica *replica);
-/* Once in a turn: those that have run, or cannot, are over. */
-void remote_scripts_end(struct replica *replica);
 /* A script takes long on this leader. Other nodes hear that what they have sent is not lost, but waits. */
 void remote_scripts_tell_of_wait(struct replica *replica);
 /* This node was told so, by that node. */

@@ -6,7 +6,6 @@
 #include "client.h"
 #include "databases.h"
 #include "disk_space.h"
-#include "local_command.h"
 #include "monitors.h"
 #include "replica_state.h"
 #include "shown_text.h"
@@ -159,7 +158,7 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .draws = &scripting->round.draws,
         .memory = &scripting->memory,
         .session = scripting->client,
-        .maybe_pause = script_turns_maybe_pause_command,
+        .maybe_pause = script_time_maybe_pause_command,
         .pause_context = scripting,
         .is_abandoned = &scripting->job.is_lost,
     };
@@ -232,7 +231,7 @@ static void run_call(void *context, const struct script_call *asked)
     }
     struct command_context run = script_calls_context(scripting, &call, asked->reply);
     if (command_is_local(command, call.arguments, call.count)) {
-        local_command_fill(scripting->client, &run);
+        scripting->replica->sessions->fill_local_command(scripting->client, &run);
     }
     run.capitals = command_capitals(&call.arguments[0]);
     run.is_trial = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
@@ -271,9 +270,9 @@ static bool allows(void *context, const struct argument *arguments, uint32_t cou
 static enum script_verdict may_go_on(void *context, uint64_t steps)
 {
     struct scripting *scripting = context;
-    script_turns_maybe_pause(scripting);
+    script_time_maybe_pause(scripting);
     scripting->was_stopped =
-        (steps > STEPS_MAX && scripting->replica->io.clock_ns == NULL) || !script_turns_may_go_on(scripting);
+        (steps > STEPS_MAX && scripting->replica->io.clock_ns == NULL) || !script_time_is_left(scripting);
     return !scripting->was_stopped    ? SCRIPT_GOES_ON
            : scripting->job.is_killed ? SCRIPT_KILLED
                                       : SCRIPT_TIMED_OUT;

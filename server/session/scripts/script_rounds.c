@@ -64,7 +64,8 @@ uint64_t scripting_deadline_ms(const struct replica *replica)
 bool scripting_may_join(const struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     const struct scripting *scripting = replica->sessions->scripting;
-    return scripting->round.is_on && client->round == scripting->round.number && client->round_end == number;
+    return scripting->round.is_on && client->scripting->round == scripting->round.number &&
+           client->scripting->round_end == number;
 }
 
 bool scripting_follows_scripts(const struct replica *replica, const struct replica_client *client,
@@ -85,7 +86,7 @@ bool scripting_follows_scripts(const struct replica *replica, const struct repli
         return false;
     }
     const bool may_change_rights = before->command->opcode == COMMAND_OPCODE_LED_ACL;
-    return client->script_travels && !transaction_is(before->command) && !may_change_rights &&
+    return client->scripting->script_travels && !transaction_is(before->command) && !may_change_rights &&
            !transaction_is(command) && client->proposed_count < TRAVELLING_SCRIPTS_MAX;
 }
 

@@ -78,11 +78,11 @@ static const char *run_next(struct scripting *scripting, const struct transactio
         }
     }
     (void)command_selects(&walk->call, &scripting->selection);
-    script_turns_maybe_pause(scripting);
+    script_time_maybe_pause(scripting);
     if (scripting->is_over_maxmemory) {
         return scripting->is_once ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
     }
-    if (scripting->was_stopped || !script_turns_may_go_on(scripting)) {
+    if (scripting->was_stopped || !script_time_is_left(scripting)) {
         return scripting->job.is_killed
                    ? "ERR The transaction was killed with SCRIPT KILL. Nothing of it was carried out."
                    : "ERR The transaction ran for too long and was stopped. Nothing of it was carried out. "
@@ -121,7 +121,7 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     struct transaction_walk walk = transaction_begin_walk(arguments->items, arguments->count);
     struct shared shared = {0};
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *error = scripting->client->origin.process_id == 0
+    const char *error = scripting->client->kind != CLIENT_REMOTE
                             ? NULL /* it was asked when the request came */
                             : admission_refuses(scripting->replica, &call, buffer);
     monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");

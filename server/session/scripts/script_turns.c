@@ -13,7 +13,9 @@
 #include "scripting.h"
 #include "scripting_internal.h"
 
+#include "access.h"
 #include "batch.h"
+#include "patience.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -21,52 +23,11 @@
 #include <assert.h>
 
 enum {
-    PART_US = 5 * 1000, /* of a turn */
     LONG_US = 20 * 1000,
     REST_MS_MAX = 100,
-    TIMEOUT_MS = 5000,
     DISK_WAIT_PARTS = 10,
     GIVE_TIME_PARTS = 4, /* of command-timeout: so often those who wait get more time */
 };
-
-static uint64_t part_ns(const struct scripting *scripting)
-{
-    return statistics_clock_ns(scripting->replica) - scripting->job.resumed_ns;
-}
-
-bool script_turns_may_go_on(const struct scripting *scripting)
-{
-    const struct script_job *job = &scripting->job;
-    const uint64_t set_ms = scripting->replica->options.script_timeout_ms;
-    const uint64_t limit_ns = (set_ms == 0 ? TIMEOUT_MS : set_ms) * 1000000;
-    return !job->is_lost && !job->is_killed &&
-           (job->has_no_timeout || job->used_ns + part_ns(scripting) <= limit_ns);
-}
-
-void script_turns_maybe_pause(struct scripting *scripting)
-{
-    if (part_ns(scripting) > (uint64_t)PART_US * 1000 && script_turns_may_go_on(scripting)) {
-        page_wait_pause(&scripting->wait);
-    }
-}
-
-void script_turns_maybe_pause_command(void *context)
-{
-    struct scripting *scripting = context;
-    if (!scripting->job.is_lost && part_ns(scripting) > (uint64_t)PART_US * 1000) {
-        page_wait_pause(&scripting->wait);
-    }
-}
-
-void scripting_give_time(struct replica *replica)
-{
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
-        for (uint64_t n = client->first_slot; n < client->end_slot; n++) {
-            client_slot(client, n)->waiting_since_ms = replica->now_ms;
-        }
-    }
-}
 
 /* What a script wrote may be a large entry, which takes its time, too (patience.c). */
 static bool is_on_its_way(const struct replica *replica)
@@ -91,7 +52,7 @@ static void maybe_give_time(struct replica *replica)
     scripting->counted_ms = replica->now_ms;
     if (scripting->others_wait_ns / 1000000 >= replica->options.command_timeout_ms / GIVE_TIME_PARTS) {
         scripting->others_wait_ns = 0;
-        scripting_give_time(replica);
+        patience_restart_all(replica);
         remote_scripts_tell_of_wait(replica);
     }
 }
@@ -131,7 +92,7 @@ static void run_part(struct scripting *scripting, bool is_first)
 {
     struct replica *replica = scripting->replica;
     struct script_job *job = &scripting->job;
-    struct client_access *access = &scripting->client->access;
+    struct client_access *access = scripting->client->access;
     const bool has_client = scripting->client->open;
     const bool sees_draft = !job->is_lost || scripting->wait.locks_map; /* else it only comes to its end */
     if (!has_client) {
@@ -144,11 +105,10 @@ static void run_part(struct scripting *scripting, bool is_first)
     if (scripting->wait.locks_map) {
         job->used_ns += (job->resumed_ns - job->paused_ns) / DISK_WAIT_PARTS;
     }
-    scripting->wait.gives_up =
-        job->is_lost || (scripting->wait.locks_map && !script_turns_may_go_on(scripting));
+    scripting->wait.gives_up = job->is_lost || (scripting->wait.locks_map && !script_time_is_left(scripting));
     job->is_paused =
         is_first ? !fiber_begin(scripting->fiber, run_job, scripting) : !fiber_go_on(scripting->fiber);
-    const uint64_t ns = part_ns(scripting);
+    const uint64_t ns = script_time_part_ns(scripting);
     if (!has_client) {
         access->account = NULL;
     }
@@ -164,7 +124,7 @@ static void run_part(struct scripting *scripting, bool is_first)
         scripting->others_wait_ns += ns;
         const uint64_t used_ms = job->used_ns / 1000000;
         if (job->used_ns > (uint64_t)LONG_US * 1000) {
-            scripting->rest_until_ms = replica->now_ms + part_ns(scripting) / 1000000 +
+            scripting->rest_until_ms = replica->now_ms + script_time_part_ns(scripting) / 1000000 +
                                        (used_ms < REST_MS_MAX ? used_ms : REST_MS_MAX);
         }
         scripting_end_job(scripting);

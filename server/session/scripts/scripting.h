@@ -12,8 +12,11 @@ struct node_view;
 struct replica;
 struct scripting;
 
-struct scripting *scripting_create(void);
-void scripting_destroy(struct scripting *scripting);
+struct client_scripting {
+    bool scripts_write;  /* its last script wrote something */
+    bool script_travels; /* while it has proposed slots: its script runs on the leader, and others wait */
+    uint64_t round, round_end; /* its requests up to before `round_end` are in this round of scripts */
+};
 
 /* How much SCRIPT LOAD and FUNCTION LOAD keep. */
 void scripting_fill_view(struct replica *replica, struct node_view *view);
@@ -46,8 +49,6 @@ void scripting_maybe_end_round(struct replica *replica);
 /* The error for a request that arrives now, if a script is beyond busy-reply-threshold (not 0); or NULL. */
 const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
                                       const struct argument *arguments, uint32_t count);
-/* All who wait have their whole time again. */
-void scripting_give_time(struct replica *replica);
 /* Ends the one that is on its way. Its client may send it again, to whoever leads then. */
 void scripting_abandon(struct replica *replica);
 

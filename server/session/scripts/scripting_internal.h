@@ -1,5 +1,4 @@
-/* scripting_internal.h: shared by scripting, script_turns, script_rounds, script_calls,
- * script_transactions and running_script. */
+/* scripting_internal.h: what the files of this folder share. */
 #ifndef SCRIPTING_INTERNAL_H
 #define SCRIPTING_INTERNAL_H
 
@@ -105,12 +104,25 @@ struct scripting {
     bool is_once;        /* its answer will be a part of the map, and is not in the draft */
 };
 
-/* ---- scripting.c ---- */
+/* ---- script_job.c ---- */
 
 /* Runs the job: the answer is in its reply, what it wrote in `writes` or `transaction`. */
 void scripting_run_job(void *scripting);
 /* The job is over: its client is answered, or the log gets what it did. */
 void scripting_end_job(struct scripting *scripting);
+/* The request's reply and its writes are a part of the next entry. */
+void script_job_propose(struct replica *replica, struct replica_client *client, uint64_t number,
+                        const struct command *command, struct argument reply,
+                        const struct script_output *output);
+void script_job_answer(struct replica *replica, struct replica_client *client, uint64_t number,
+                       const struct byte_buffer *answer);
+
+/* ---- script_run.c ---- */
+
+/* Another one for each script of each process. */
+uint64_t script_run_next_seed(struct scripting *scripting);
+/* A command that may be a script. If it runs for another node, it counts there. */
+void script_run_counted(struct scripting *scripting, struct command_context *context);
 /* A script, or SCRIPT and the like. What it writes is in `writes`. */
 void scripting_run_one(struct scripting *scripting, const struct argument *arguments, uint32_t count,
                        struct reply *reply);
@@ -122,12 +134,17 @@ void scripting_run_inside(struct scripting *scripting, const struct transaction_
 
 /* Runs the job, or the first part of it. */
 void script_turns_begin(struct scripting *scripting);
+
+/* ---- script_time.c ---- */
+
+/* For how long the job has run in this turn. */
+uint64_t script_time_part_ns(const struct scripting *scripting);
 /* Called by the job, at any place where it holds nothing of the map: lets others go on if it is time. */
-void script_turns_maybe_pause(struct scripting *scripting);
+void script_time_maybe_pause(struct scripting *scripting);
 /* The same within a long command, which runs to its end also when the job's time is over. */
-void script_turns_maybe_pause_command(void *scripting);
+void script_time_maybe_pause_command(void *scripting);
 /* False: the time of the whole job is over, or somebody has ended it. */
-bool script_turns_may_go_on(const struct scripting *scripting);
+bool script_time_is_left(const struct scripting *scripting);
 
 /* ---- script_rounds.c ---- */
 

@@ -68,7 +68,7 @@ const struct user_store *users_ahead_store(struct users_ahead *ahead, const stru
 /* The client itself may do something else from now on. */
 static bool is_about(const struct replica_client *client, const struct argument_list *arguments)
 {
-    const struct user_account *account = client->access.account;
+    const struct user_account *account = client->access->account;
     for (uint32_t i = 2; i < arguments->count && account != NULL; i++) {
         const struct argument *name = &arguments->items[i];
         if (name->size == account->name_size && memcmp(name->bytes, account->name, name->size) == 0) {
@@ -100,7 +100,7 @@ bool users_ahead_add(struct users_ahead *ahead, const struct replica_client *cli
     ahead->client = client;
     ahead->row_bytes = (replaces ? 0 : before) + byte_buffer_size(entry);
     /* A client of another node may be gone before its entry leaves. */
-    ahead->is_over = client->origin.process_id != 0 || is_about(client, arguments) ||
+    ahead->is_over = client->kind == CLIENT_REMOTE || is_about(client, arguments) ||
                      (!replaces && is_long(&access->store, ahead->row_bytes));
     byte_buffer_append(&ahead->changes, byte_buffer_front(change), byte_buffer_size(change));
     return replaces;

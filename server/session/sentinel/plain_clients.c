@@ -14,45 +14,36 @@
 #include "plain_clients.h"
 
 #include "client.h"
-#include "peers.h"
 #include "replica_state.h"
+#include "sentinel.h"
 
 enum { LOOK_AGAIN_MS = 1000 }; /* a client may have been on its way in */
 
-static uint64_t end_ms(const struct replica *replica)
-{
-    return replica->leaderless_since_ms == 0
-               ? UINT64_MAX
-               : replica->leaderless_since_ms + PEER_SILENCE_MS + replica->options.election_timeout_ms;
-}
-
-bool plain_clients_are_taken(const struct replica *replica)
-{
-    return replica->now_ms < end_ms(replica);
-}
+struct plain_clients {
+    uint64_t look_ms; /* when those that came meanwhile are sent away; 0: nobody is */
+};
 
 static bool has_to_go(const struct replica_client *client, bool names_another)
 {
     const struct client_info *info = &client->info;
-    if (info->is_administrator || client->origin.process_id != 0) {
+    if (info->is_administrator || client->kind == CLIENT_REMOTE) {
         return false;
     }
     return client_info_is_subscriber(info) || (info->is_sentinel ? !names_another : info->is_plain);
 }
 
-void plain_clients_tick(struct replica *replica)
+static void end_turn(struct replica *replica)
 {
     if (plain_clients_are_taken(replica)) {
-        replica->plain_clients_look_ms = 0;
+        replica->sessions->plain_clients->look_ms = 0;
         return;
     }
-    if (replica->now_ms < replica->plain_clients_look_ms) {
+    if (replica->now_ms < replica->sessions->plain_clients->look_ms) {
         return;
     }
-    replica->plain_clients_look_ms = replica->now_ms + LOOK_AGAIN_MS;
+    replica->sessions->plain_clients->look_ms = replica->now_ms + LOOK_AGAIN_MS;
     const bool names_another = sentinel_clients_are_taken(replica);
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         if (has_to_go(client, names_another) && !client->closing) {
             client->closing = true;
             client_mark_ready(replica, client);
@@ -60,7 +51,11 @@ void plain_clients_tick(struct replica *replica)
     }
 }
 
-uint64_t plain_clients_deadline_ms(const struct replica *replica)
+static uint64_t deadline_ms(const struct replica *replica)
 {
-    return replica->plain_clients_look_ms != 0 ? replica->plain_clients_look_ms : end_ms(replica);
+    return replica->sessions->plain_clients->look_ms != 0 ? replica->sessions->plain_clients->look_ms
+                                                          : sentinel_gives_up_ms(replica);
 }
+
+const struct feature plain_clients_feature = {
+    .node_bytes = sizeof(struct plain_clients), .end_turn = end_turn, .deadline_ms = deadline_ms};

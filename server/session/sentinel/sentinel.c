@@ -120,6 +120,18 @@ static const struct peer *guess(const struct replica *replica)
     return count == 0 ? NULL : others[replica->now_ms / GUESS_MS % (few < count ? few : count)];
 }
 
+uint64_t sentinel_gives_up_ms(const struct replica *replica)
+{
+    return replica->leaderless_since_ms == 0
+               ? UINT64_MAX
+               : replica->leaderless_since_ms + PEER_SILENCE_MS + replica->options.election_timeout_ms;
+}
+
+bool plain_clients_are_taken(const struct replica *replica)
+{
+    return replica->now_ms < sentinel_gives_up_ms(replica);
+}
+
 bool sentinel_clients_are_taken(const struct replica *replica)
 {
     return plain_clients_are_taken(replica) || guess(replica) != NULL;
@@ -182,5 +194,5 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     view->is_open = replica->options.sentinel_is_open;
     view->has_leader = replica->leaderless_since_ms == 0;
     fill_others(replica, client, view);
-    replica->sessions->sentinel.has_named_itself |= sentinel_master(replica)->is_self;
+    replica->sessions->sentinel->has_named_itself |= sentinel_master(replica)->is_self;
 }

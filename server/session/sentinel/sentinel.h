@@ -11,6 +11,20 @@ struct client_info;
 struct peer;
 struct replica;
 
+/* What Sentinel's clients were told: see sentinel_events.c. */
+struct sentinel {
+    uint64_t master_id;    /* 0: there was none yet */
+    uint64_t leader_id;    /* who led then; 0: nobody */
+    bool has_named_itself; /* to somebody who asked since then, while it knew no leader */
+    uint64_t look_ms;      /* when the other members are looked at next */
+};
+
+struct client_sentinel {
+    bool wants_none; /* see sentinel_access.c */
+};
+
+/* From when on this node sends its plain clients away (plain_clients.c); UINT64_MAX: it knows a leader. */
+uint64_t sentinel_gives_up_ms(const struct replica *replica);
 /* The member that is named as the master now. */
 const struct peer *sentinel_master(const struct replica *replica);
 /* A member with a plain listener. */

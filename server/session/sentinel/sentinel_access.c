@@ -16,6 +16,7 @@
 
 #include "command_text.h"
 #include "replica_state.h"
+#include "sentinel.h"
 
 #include <string.h>
 
@@ -96,14 +97,14 @@ void sentinel_access_note(struct replica_client *client, const struct command *c
                                command_word_is(&arguments[2], "lib-name") &&
                                names_stackexchange(&arguments[3]);
     if (client->info.is_plain && !client->info.is_sentinel && (asks_for_databases || names_library)) {
-        client->wants_no_sentinel = true;
+        client->sentinel->wants_none = true;
     }
 }
 
 const char *sentinel_access_refuses(const struct replica_client *client, const struct command *command,
                                     const struct argument *arguments, uint32_t count)
 {
-    return client->wants_no_sentinel && command->opcode == COMMAND_OPCODE_SENTINEL && count == 2 &&
+    return client->sentinel->wants_none && command->opcode == COMMAND_OPCODE_SENTINEL && count == 2 &&
                    command_word_is(&arguments[1], "masters")
                ? "ERR this connection uses the node as a server, not as a Sentinel: ask SENTINEL MASTERS on "
                  "a "

@@ -10,37 +10,21 @@
  * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's
  * messages.
  */
-#include "sentinel_events.h"
-
 #include "client.h"
 #include "command_text.h"
 #include "peers.h"
 #include "plain_clients.h"
+#include "pubsub.h"
 #include "sentinel.h"
-
-#include <string.h>
-
-#define SWITCH_MASTER "+switch-master"
-#define NEW_SENTINEL  "+sentinel"
+#include "subscribers.h"
 
 enum { LOOK_AGAIN_MS = 1000 }; /* members have a turn each second at least */
-
-bool sentinel_events_own(const struct argument *channel)
-{
-    static const char *const names[] = {SWITCH_MASTER, NEW_SENTINEL, "+reboot"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (channel->size == strlen(names[i]) && memcmp(channel->bytes, names[i], channel->size) == 0) {
-            return true;
-        }
-    }
-    return false;
-}
 
 /* ---- telling ------------------------------------------------------------------------------------- */
 
 static void post(struct replica *replica, struct replica_client *client, const struct published *message)
 {
-    const struct subscriber *subscriber = &client->mail->subscriber;
+    const struct subscriber *subscriber = &client->subscribers->subscriber;
     struct byte_buffer bytes = {0};
     struct reply reply = {&bytes, client->info.protocol};
     if (channel_table_find_subscription(channels_table_of(replica, subscriber), subscriber, CHANNEL_PLAIN,
@@ -94,8 +78,7 @@ static bool write_sentinel(const struct replica *replica, const struct client_in
 static void tell(struct replica *replica, const char *channel, write_event *write, const struct peer *peer)
 {
     struct byte_buffer text = {0};
-    for (struct replica_client *client = replica->sessions->clients_first; client != NULL;
-         client = client->next) {
+    FOR_EACH_CLIENT (client, replica) {
         if (!client->info.is_plain || !client_info_is_subscriber(&client->info) || client->closing) {
             continue;
         }
@@ -115,7 +98,7 @@ static void tell(struct replica *replica, const char *channel, write_event *writ
 
 static void follow_master(struct replica *replica)
 {
-    struct sentinel *told = &replica->sessions->sentinel;
+    struct sentinel *told = replica->sessions->sentinel;
     const struct peer *master = sentinel_master(replica),
                       *self = peers_find_const(replica, replica->options.node_id);
     const struct peer *former = peers_find_const(replica, told->master_id);
@@ -124,7 +107,7 @@ static void follow_master(struct replica *replica)
     }
     const bool has_changed = told->master_id != 0 && told->master_id != master->member.node_id;
     if (has_changed || (told->has_named_itself && master != self)) {
-        tell(replica, SWITCH_MASTER, write_switch, former);
+        tell(replica, PUBSUB_SWITCH_MASTER, write_switch, former);
     }
     told->master_id = master->member.node_id;
     told->has_named_itself = false;
@@ -136,14 +119,14 @@ static void follow_members(struct replica *replica)
         struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && !peer->is_told_as_sentinel && sentinel_can_name(replica, peer)) {
             peer->is_told_as_sentinel = true;
-            tell(replica, NEW_SENTINEL, write_sentinel, peer);
+            tell(replica, PUBSUB_NEW_SENTINEL, write_sentinel, peer);
         }
     }
 }
 
-void sentinel_events_tick(struct replica *replica)
+static void end_turn(struct replica *replica)
 {
-    struct sentinel *told = &replica->sessions->sentinel;
+    struct sentinel *told = replica->sessions->sentinel;
     const uint64_t leader = replica->seen.leader;
     if (replica->options.plain.count == 0) {
         return;
@@ -163,3 +146,7 @@ void sentinel_events_tick(struct replica *replica)
         follow_members(replica);
     }
 }
+
+const struct feature sentinel_feature = {.node_bytes = sizeof(struct sentinel),
+                                         .client_bytes = sizeof(struct client_sentinel),
+                                         .end_turn = end_turn};

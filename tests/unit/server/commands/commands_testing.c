@@ -1,6 +1,7 @@
 /* commands_testing.c: see commands_testing.h. */
 #include "commands_testing.h"
 
+#include "command_text.h"
 #include "map_inspection.h"
 #include "temp_directory.h"
 
@@ -153,6 +154,7 @@ int commands_testing_teardown(void **state)
     temp_directory_remove(testing->directory);
     byte_buffer_deinit(&testing->out);
     byte_buffer_deinit(&testing->events.waiting);
+    byte_buffer_deinit(&testing->changes);
     free(testing);
     return 0;
 }
@@ -170,11 +172,26 @@ static enum command_login log_in(struct command_context *context, const struct a
     return testing->login;
 }
 
+static void note_change(struct replica *listener, const struct key_change *change)
+{
+    struct byte_buffer *text = &((struct commands_testing *)listener)->changes;
+    command_text_append(text, "%s%c%u", byte_buffer_size(text) == 0 ? "" : " ", "+-*"[change->kind],
+                        change -> database);
+    if (change->key != NULL) {
+        byte_buffer_append(text, ":", 1);
+        byte_buffer_append(text, change->key->bytes, change->key->size);
+    }
+}
+
 static void run_found(struct commands_testing *testing, const struct command *command,
                       const struct argument *arguments, uint32_t count, struct reply *reply)
 {
     bool writes = (command->flags & COMMAND_WRITE) != 0;
     bool has_map = (command->flags & COMMAND_LOCAL) == 0;
+    const uint64_t digest = map_digest(testing->map);
+    testing->events.note_change = note_change;
+    testing->events.listener = (struct replica *)testing;
+    byte_buffer_deinit(&testing->changes);
     if (writes)
         map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
     struct command_context context = {
@@ -200,6 +217,9 @@ static void run_found(struct commands_testing *testing, const struct command *co
     testing->close_client = context.close_client;
     if (writes)
         map_end_entry(testing->map, 100);
+    /* In every test: no key changes unnoticed. Internal commands may change rows beside the keys. */
+    assert_true(map_digest(testing->map) == digest || byte_buffer_size(&testing->changes) > 0 ||
+                (command->flags & COMMAND_INTERNAL) != 0);
 }
 
 static struct reply begin_reply(struct commands_testing *testing)

@@ -176,9 +176,44 @@ static void classes_are_written_as_they_are_read(void **state)
     assert_non_null(key_event_classes_read(&(struct argument){(const uint8_t *)"K\0", 2}, &read));
 }
 
+static void expect_changes(struct commands_testing *testing, const char *expected)
+{
+    byte_buffer_append(&testing->changes, "", 1);
+    assert_string_equal((const char *)byte_buffer_front(&testing->changes), expected);
+}
+
+static void each_change_of_a_key_is_told_with_its_database(void **state)
+{
+    static const char *const LINES[][2] = {
+        {"MSET a 1 b 2", "+0:a +0:b"},
+        {"SET a 2 NX", ""},
+        {"LPUSH a x", ""},
+        {"EXPIRE a 100", "+0:a"},
+        {"DEL b none", "-0:b"},
+        {"RENAME a b", "-0:a +0:b"},
+        {"COPY b c DB 2", "+2:c"},
+        {"MOVE b 1", "+1:b -0:b"},
+        {"RPUSH l x", "+0:l"},
+        {"LPOP l", "-0:l"},
+        {"SWAPDB 0 2", "*0 *2"},
+        {"FLUSHDB", "*0"},
+        {"FLUSHALL", "*1"},
+        {"SET k v PX 5", "+0:k"},
+    };
+    struct commands_testing *testing = *state;
+    for (size_t i = 0; i < sizeof LINES / sizeof LINES[0]; i++) {
+        (void)commands_run(testing, LINES[i][0]);
+        expect_changes(testing, LINES[i][1]);
+    }
+    testing->log_time_ms += 10;
+    purge(testing);
+    expect_changes(testing, "-0:k");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        commands_test(each_change_of_a_key_is_told_with_its_database),
         commands_test(an_expiry_is_told_once_whichever_write_comes_before_the_purge),
         commands_test(the_purge_names_long_keys_and_their_databases),
         commands_test(times_of_fields_have_events),

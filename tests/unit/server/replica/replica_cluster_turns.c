@@ -4,6 +4,7 @@
 #include "map_inspection.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "sessions.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -56,6 +57,7 @@ static void check_node(struct cluster_node *node)
         return;
     }
     raft_check_invariants(replica_raft(node->replica));
+    sessions_check(node->replica);
     struct raft_status status = cluster_status(node);
     if (status.role == RAFT_LEADER) {
         check_leader(node->cluster, &status);

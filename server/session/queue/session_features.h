@@ -1,0 +1,71 @@
+/* session_features.h: the table of the features of sessions.
+ *
+ * A feature owns its state, and joins by its row here. The row NAME stands for:
+ * - NAME_feature, its functions, which request/sessions.c calls in the order of the rows;
+ * - sessions->NAME, a `struct NAME` for the node;
+ * - client->NAME, a `struct client_NAME` for each client.
+ *
+ * The feature defines these. Both structs are zeroed at first, and only who includes the feature's header
+ * can look into them.
+ */
+#ifndef SESSION_FEATURES_H
+#define SESSION_FEATURES_H
+
+#include <stdbool.h>
+#include <stddef.h>
+#include <stdint.h>
+
+#define SESSION_FEATURES(ROW)                                                                                \
+    ROW(access)                                                                                              \
+    ROW(held_logins)                                                                                         \
+    ROW(old_rights)                                                                                          \
+    ROW(pause)                                                                                               \
+    ROW(reads)                                                                                               \
+    ROW(locked_read)                                                                                         \
+    ROW(large_writes)                                                                                        \
+    ROW(sentinel) /* before plain clients are sent away */                                                   \
+    ROW(plain_clients)                                                                                       \
+    ROW(idle_clients)                                                                                        \
+    ROW(remote_scripts)                                                                                      \
+    ROW(scripting)                                                                                           \
+    ROW(errands)                                                                                             \
+    ROW(doubts)                                                                                              \
+    ROW(audit)                                                                                               \
+    ROW(monitors)                                                                                            \
+    ROW(subscribers)                                                                                         \
+    ROW(output_limits)                                                                                       \
+    ROW(blocking) /* after all that end connections */
+
+struct key_change;
+struct replica;
+struct replica_client;
+
+/* Any field may be zero. */
+struct feature {
+    size_t node_bytes, client_bytes; /* of its two structs */
+    void (*start)(struct replica *replica);
+    void (*destroy)(struct replica *replica); /* all connections are closed */
+    void (*open)(struct replica *replica, struct replica_client *client);
+    /* Its connection is gone. Its state stays until nothing in flight refers to the client. */
+    void (*close)(struct replica *replica, struct replica_client *client);
+    void (*tick)(struct replica *replica);     /* before waiting requests begin; several times in a turn */
+    void (*end_turn)(struct replica *replica); /* before replies leave */
+    /* When one of these two has work. UINT64_MAX: only after something else has happened. */
+    uint64_t (*deadline_ms)(const struct replica *replica);
+    bool (*is_busy)(const struct replica *replica); /* it has more work at once */
+    /* While any feature counts itself in replica.key_listeners_count: a key has changed, in the middle
+     * of a command (key_events.h); an entry is applied. */
+    void (*note_change)(struct replica *replica, const struct key_change *change);
+    void (*end_entry)(struct replica *replica);
+    void (*note_snapshot)(struct replica *replica); /* any key may have changed */
+};
+/* Calls the function of this name, of each feature that has one, with the replica and the other arguments. */
+#define CALL_FEATURES(function, replica, ...)                                                                \
+    for (const struct feature *const *feature = (replica)->sessions->features; *feature != NULL;             \
+         feature++) {                                                                                        \
+        if ((*feature)->function != NULL) {                                                                  \
+            (*feature)->function(replica, ##__VA_ARGS__);                                                    \
+        }                                                                                                    \
+    }
+
+#endif

@@ -1,0 +1,10 @@
+/* arrival.h: a request has come. See arrival.c, whose other functions are in replica.h. */
+#ifndef ARRIVAL_H
+#define ARRIVAL_H
+
+#include "client.h"
+
+/* If the client's next request is one that comes again, it does. False: it has to wait. */
+bool arrival_repeat(struct replica *replica, struct replica_client *client);
+
+#endif

@@ -1,0 +1,197 @@
+/* script_job.c: a job from its beginning to its end: its client is answered, or the log gets what it did. */
+#include "scripting.h"
+#include "scripting_internal.h"
+
+#include "access.h"
+#include "acl.h"
+#include "batch.h"
+#include "monitors.h"
+#include "patience.h"
+#include "replica_state.h"
+#include "statistics.h"
+
+#include <endian.h>
+#include <stdlib.h>
+
+static void propose_seed(struct replica *replica, const struct scripting *scripting)
+{
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_SEED);
+    const uint64_t seed = htole64(scripting->round.draws.seed);
+    const struct argument arguments[] = {command_name_argument(command),
+                                         {.bytes = (const uint8_t *)&seed, .size = sizeof seed}};
+    batch_add_script(replica, (struct requester){0}, (struct script_origin){0},
+                     &(struct command_call){command, arguments, 2, 0}, scripting->round.clock_ms, false);
+}
+
+void script_job_propose(struct replica *replica, struct replica_client *client, uint64_t number,
+                        const struct command *command, struct argument reply,
+                        const struct script_output *output)
+{
+    const struct scripting *scripting = replica->sessions->scripting;
+    const bool is_for_other = client->kind == CLIENT_REMOTE;
+    const struct requester requester = {is_for_other ? NULL : client, is_for_other ? 0 : number};
+    struct argument *arguments =
+        transaction_arguments(command, reply, byte_buffer_front(&output->commands), output->count);
+    if (!is_for_other) {
+        patience_begin(replica, client_slot(client, number));
+    }
+    const struct command_call call = {command, arguments, output->count + TRANSACTION_FIRST_COMMAND,
+                                      client->info.selection.database};
+    const bool has_drawn = scripting->round.draws.of_writes > 0 && !scripting->was_stopped;
+    if (has_drawn && scripting->round.draws.are_counted) {
+        propose_seed(replica, scripting);
+    }
+    batch_add_script(replica, requester, client->origin, &call, scripting->round.clock_ms,
+                     has_drawn && !scripting->round.draws.are_counted);
+    if (is_for_other) {
+        client_finish_slot(replica, client, number);
+    } else {
+        client_note_proposed(replica, client, number);
+        client->scripting->round = scripting->round.number;
+        client->scripting->round_end = number + 1;
+    }
+    free(arguments);
+}
+
+void script_job_answer(struct replica *replica, struct replica_client *client, uint64_t number,
+                       const struct byte_buffer *answer)
+{
+    struct byte_buffer *out = client_reply_target(client, number);
+    if (out != NULL) {
+        byte_buffer_append(out, byte_buffer_front(answer), byte_buffer_size(answer));
+    }
+    client_finish_slot(replica, client, number);
+    client_maybe_free(replica, client); /* it may have gone while it ran */
+}
+
+/* The log must hold what it wrote, and its reply. An error keeps what was written, as in Redis. */
+static void limit_script(struct scripting *scripting, struct byte_buffer *answer, struct reply *reply)
+{
+    const size_t bytes = script_output_size(&scripting->writes) + byte_buffer_size(answer);
+    const char *error = NULL;
+    if (scripting->wait.waiter.has_missed && !scripting->was_stopped) { /* it has ended by itself since */
+        scripting->excess = scripting->job.is_killed ? "ERR Script killed by user with SCRIPT KILL..."
+                                                     : "ERR " SCRIPT_TIME_OVER;
+    }
+    if (scripting->excess != NULL) {
+        scripting->was_stopped = true;
+        error = scripting->excess;
+    } else if (bytes > SCRIPT_OUTPUT_BYTES_MAX) {
+        error = "ERR The script's reply is too large: 22 MiB are possible, with what it wrote. That is "
+                "carried out.";
+    }
+    if (error != NULL) {
+        byte_buffer_consume(answer, byte_buffer_size(answer));
+        reply_error(reply, error);
+    }
+}
+
+/* Gives a change of users to the log. */
+static void change_users(struct scripting *scripting, const struct argument_list *arguments,
+                         const struct byte_buffer *change)
+{
+    struct byte_buffer bytes = {0};
+    const bool replaces =
+        users_ahead_add(&scripting->users_ahead, scripting->client, arguments, change, &bytes);
+    const struct script_state_entry entry = {
+        .opcode = replaces ? COMMAND_OPCODE_REPLACE_USERS : COMMAND_OPCODE_ADD_USERS,
+        .bytes = {.bytes = byte_buffer_front(&bytes), .size = byte_buffer_size(&bytes)}};
+    script_calls_keep(scripting, &entry);
+    scripting->changes_users = true;
+    byte_buffer_deinit(&bytes);
+}
+
+static void run_command(struct scripting *scripting)
+{
+    struct replica *replica = scripting->replica;
+    struct script_job *job = &scripting->job;
+    const struct command_call call = {job->command, job->arguments.items, job->arguments.count,
+                                      scripting->selection.database};
+    if (!job->was_counted) {
+        monitors_tell(replica, scripting->client, &call);
+    }
+    struct command_context context = script_calls_context(scripting, &call, &job->reply);
+    struct byte_buffer change = {0};
+    context.run_acl = acl_run;
+    context.users_change = &change;
+    context.users = users_ahead_store(&scripting->users_ahead, replica);
+    script_run_counted(scripting, &context);
+    if (byte_buffer_size(&change) > 0) {
+        change_users(scripting, &job->arguments, &change);
+    }
+    byte_buffer_deinit(&change);
+    if (job->command->subcommands == NULL) {
+        limit_script(scripting, &job->answer, &job->reply);
+    }
+}
+
+void scripting_run_job(void *context)
+{
+    struct scripting *scripting = context;
+    struct script_job *job = &scripting->job;
+    (void)client_begin_run(scripting->client, job->number);
+    scripting->round.draws.seed = script_run_next_seed(scripting);
+    scripting->round.draws.of_writes = 0;
+    /* All is applied, so these are the newest users. */
+    const char *refusal = access_refuses(scripting->client, job->command, job->arguments.items,
+                                         job->arguments.count, RIGHTS_AT_COMMAND);
+    if (refusal != NULL) {
+        statistics_note_refusal(scripting->replica, job->command, refusal);
+        reply_error(&job->reply, refusal);
+    } else if (transaction_is(job->command)) {
+        job->is_exec = script_transactions_run(scripting, &job->arguments, &job->reply);
+    } else {
+        run_command(scripting);
+    }
+}
+
+/* Nothing of what it asked was done: it is run again, or forgotten if its client is gone. */
+static void give_back_request(struct replica *replica, struct replica_client *client, uint64_t number)
+{
+    if (client->open) {
+        client_requeue_slot(replica, client, number, NULL);
+    } else {
+        client_finish_slot(replica, client, number);
+        client_maybe_free(replica, client);
+    }
+}
+
+void scripting_end_job(struct scripting *scripting)
+{
+    struct replica *replica = scripting->replica;
+    struct replica_client *client = scripting->client;
+    struct script_job *job = &scripting->job;
+    const struct byte_buffer *answer = &job->answer;
+    const bool is_for_other = client->kind == CLIENT_REMOTE;
+    if (scripting->was_stopped) {
+        script_output_clear(&scripting->writes);
+    }
+    /* Another node hears of it by the log. What depends on a draft is told when that is committed. */
+    const bool is_proposed = !job->is_lost && (job->is_exec || job->saw_draft || is_for_other ||
+                                               (scripting->has_written && !scripting->was_stopped));
+    script_rounds_leave(replica, is_proposed);
+    client->scripting->scripts_write = is_proposed && scripting->has_written;
+    if (is_proposed) {
+        const struct argument reply = {.bytes = byte_buffer_front(answer), .size = byte_buffer_size(answer)};
+        script_job_propose(
+            replica, client, job->number,
+            command_by_opcode(job->is_exec ? COMMAND_OPCODE_TRANSACTION : COMMAND_OPCODE_EFFECTS),
+            job->is_exec ? (struct argument){0} : reply,
+            job->is_exec ? &scripting->transaction : &scripting->writes);
+        if (scripting->changes_users) {
+            batch_note_users_change(replica);
+        }
+    } else if (job->is_lost) {
+        give_back_request(replica, client, job->number);
+    } else if (job->is_unconfirmed && !scripting->was_stopped) {
+        client_slot(client, job->number)->was_counted = true;
+        give_back_request(replica, client, job->number);
+    } else {
+        script_job_answer(replica, client, job->number, answer);
+    }
+    script_output_clear(&scripting->writes);
+    script_output_clear(&scripting->transaction);
+    user_account_release(job->account);
+    argument_list_deinit(&job->arguments);
+    byte_buffer_deinit(&job->answer);
+}

@@ -1,0 +1,84 @@
+/* script_run.c: runs one EVAL, FCALL, SCRIPT or FUNCTION of the job, on the draft. */
+#include "scripting_internal.h"
+
+#include "command_text.h"
+#include "disk_space.h"
+#include "replica_state.h"
+#include "script_commands.h"
+#include "statistics.h"
+#include "storage_hash.h"
+
+#include <endian.h>
+
+uint64_t script_run_next_seed(struct scripting *scripting)
+{
+    const uint64_t number = htole64(++scripting->seeds_count);
+    return storage_hash_key(scripting->replica->process_id, (const uint8_t *)&number, sizeof number);
+}
+
+/* As in Redis, maxmemory does not hold for SCRIPT LOAD: clients need it for scripts that remove keys. */
+static const char *refuse_growth(const struct replica *replica, const struct argument *name)
+{
+    return disk_space_is_over_maxmemory(replica) && command_word_is(name, "function")
+               ? ERROR_MAXMEMORY
+               : disk_space_refuses_growth(replica);
+}
+
+void scripting_run_one(struct scripting *scripting, const struct argument *arguments, uint32_t count,
+                       struct reply *reply)
+{
+    script_output_clear(&scripting->writes);
+    scripting->call_error[0] = '\0';
+    scripting->script_selection = scripting->selection;
+    const struct script_host host = script_calls_host(scripting);
+    const struct script_commands commands = {
+        .engine = scripting->engine,
+        .store = &scripting->state.store,
+        .host = &host,
+        .growth_refusal = refuse_growth(scripting->replica, &arguments[0]),
+        .seed = script_run_next_seed(scripting),
+        .in_cluster = !scripting->client->info.is_plain,
+    };
+    const struct script_request request = {arguments, count, reply};
+    struct byte_buffer change = {0};
+    if (command_find(arguments[0].bytes, arguments[0].size)->subcommands == NULL) {
+        scripting->running = (struct running_script){arguments, count, scripting->replica->now_ms};
+        script_commands_run(&commands, &request);
+        scripting->running.count = 0;
+        return;
+    }
+    script_commands_manage(&commands, &request, &change);
+    if (byte_buffer_size(&change) > 0) {
+        const struct script_state_entry entry = script_state_change(&scripting->state, &change);
+        script_calls_keep(scripting, &entry);
+    }
+    byte_buffer_deinit(&change);
+}
+
+static void run_script(struct command_context *context)
+{
+    const struct replica_client *client = context->session;
+    scripting_run_one(client->replica->sessions->scripting, context->arguments, context->arguments_count,
+                      context->reply);
+}
+
+void script_run_counted(struct scripting *scripting, struct command_context *context)
+{
+    const struct replica_client *client = scripting->client;
+    context->run_script = run_script;
+    context->counted_error = scripting->call_error;
+    context->capitals = client->shown_capitals;
+    context->counts_elsewhere = client->kind == CLIENT_REMOTE;
+    if (scripting->job.was_counted) {
+        command_run(context);
+    } else {
+        statistics_run(scripting->replica, context, &client->info);
+    }
+}
+
+void scripting_run_inside(struct scripting *scripting, const struct transaction_walk *walk,
+                          struct reply *reply)
+{
+    struct command_context context = script_calls_context(scripting, &walk->call, reply);
+    script_run_counted(scripting, &context);
+}
