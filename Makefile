@@ -113,7 +113,7 @@ $(call folder,server/commands/types,server/commands)
 $(call folder,server/commands/keys,server/commands/types)
 $(call folder,server/commands/metrics,server/commands)
 $(call folder,server/commands/node,server/commands/types server/commands/metrics)
-$(call folder,server/commands/cost,server/commands/keys server/commands/transactions)
+$(call folder,server/commands/cost,server/commands/keys)
 $(call folder,server/commands/transactions,server/commands/cost)
 $(call folder,server/commands/table,server/commands/%)
 $(call folder,server/scripts/store,server/commands/table)
@@ -147,7 +147,6 @@ $(call folder,client,client/%)
 $(call folder,tests/world,server/replica)
 $(call folder,tests/sim,tests/world server/turn client)
 $(call folder,tests/bench,server/protocol)
-SEES_server/commands/cost += server/commands/transactions
 
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 # The command table and the commands know each other, so the linker looks at all libraries together.

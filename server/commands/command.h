@@ -52,6 +52,7 @@ enum {
     COMMAND_PATTERN_BYTES_MAX = 1024,             /* matching costs pattern * key at worst */
 };
 
+/* Bits of a uint64_t. */
 enum command_flag {
     COMMAND_WRITE = 1 << 0,
     COMMAND_READ = 1 << 1,
@@ -60,7 +61,7 @@ enum command_flag {
     COMMAND_GROWS = 1 << 4,       /* may need more space ("denyoom") */
     COMMAND_FAST = 1 << 5,        /* O(1) or O(log n) ("fast") */
     COMMAND_NEEDS_VIEW = 1 << 6,  /* local: context->node is filled */
-    COMMAND_CONTAINER = 1 << 7,   /* has subcommands */
+    COMMAND_CLEARS = 1 << 7,      /* removes all keys: FLUSHALL, FLUSHDB */
     COMMAND_TELLS_VALUE = 1 << 8, /* a write that answers what was there: counts as a look at the key */
     /* Only told by COMMAND, as of Redis' command of that name: its flags, and categories of its ACL. */
     COMMAND_ADMIN = 1 << 9,
@@ -78,24 +79,66 @@ enum command_flag {
     COMMAND_ALLOW_BUSY = 1 << 18, /* is not answered -BUSY; nor are those with COMMAND_NO_AUTH */
     /* a read that needs no bytes of what its keys hold: EXISTS, TTL, STRLEN */
     COMMAND_LOOKS = 1 << 19,
-    /* there may be a password among its arguments: see server/session/auth/hidden_request.h */
-    COMMAND_TAKES_PASSWORDS = 1 << 20,
+    COMMAND_ONLY_READS = 1 << 20, /* runs a script that must not write */
     /* other commands are inside, which transaction_walk.h finds: EXEC as it is run, what a script did */
     COMMAND_TRANSACTION = 1 << 21,
     /* The session runs it on the leader, and only what it did goes into the log: EVAL and its like, SCRIPT,
      * FUNCTION, and an EXEC or ACL that needs this */
     COMMAND_RUNS_SCRIPT = 1 << 22,
-    COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets or sorted sets (types/type_row.h) */
+    COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets or sorted sets */
     /* A write that may change many more elements than it names, if it has arguments behind its key. It is
      * applied over several turns: LTRIM, SPOP, SUNIONSTORE, COPY. */
     COMMAND_TAKES_TURNS = 1 << 24,
     /* A write that often changes nothing, and then needs no entry in the log: SADD, HDEL. */
     COMMAND_MAY_CHANGE_NOTHING = 1 << 25,
     COMMAND_BLOCKS = 1 << 26,     /* a pop that may wait for items: types/blocking_pop.h */
+    COMMAND_MAY_STORE = 1 << 27,  /* writes only if an option names a destination, its odd key: SORT */
     COMMAND_PUBSUB = 1 << 28,     /* is about channels (commands_pubsub.h) */
     COMMAND_SUBSCRIBES = 1 << 29, /* ... and changes what its connection listens to: also UNSUBSCRIBE */
     COMMAND_PUBLISHES = 1 << 30,  /* ... and sends a message */
+    COMMAND_READS_BY_PATTERN = 1ULL << 31, /* may read keys that no argument names: SORT */
+    COMMAND_RENEWS_KEY = 1ULL << 32,       /* its key counts as new, also if there was one: COPY, RESTORE */
+    COMMAND_CARRIES_DUMP = 1ULL << 33,     /* an argument may be the largest value, in the frame of DUMP */
+    COMMAND_ALLOW_MULTI = 1ULL << 34,      /* may stand in a transaction, though it has COMMAND_ADMIN */
+    /* Only told by COMMAND and COMMAND DOCS: */
+    COMMAND_NO_MULTI = 1ULL << 35,
+    COMMAND_NOT_WHILE_LOADING = 1ULL << 36,
+    COMMAND_SKIP_SLOWLOG = 1ULL << 37,
+    COMMAND_TAKES_FLOATS = 1ULL << 38, /* its `increment`, `min` and `max` need not be integers */
 };
+
+/* What a command does to a key, in the terms of Redis' key specifications. */
+enum command_key_use {
+    /* One of these: it is only read; read and changed; overwritten; removed; no key, but a shard channel. */
+    KEY_RO = 1 << 0,
+    KEY_RW = 1 << 1,
+    KEY_OW = 1 << 2,
+    KEY_RM = 1 << 3,
+    KEY_NOT_KEY = 1 << 4,
+    /* ACLs go by these. With none of them, the reply tells only that the key is there. */
+    KEY_ACCESS = 1 << 5, /* the reply tells of its value */
+    KEY_UPDATE = 1 << 6,
+    KEY_INSERT = 1 << 7,
+    KEY_DELETE = 1 << 8,
+    KEY_VARIES = 1 << 9, /* with the options */
+};
+
+/* What makes a command cost more, or less, than its flags say: see cost/command_cost.h. */
+enum command_cost_kind {
+    COST_PLAIN,
+    COST_APPEND,       /* adds its last argument to the value */
+    COST_PAIRS,        /* compares each byte of one value with each of another */
+    COST_DENSE,        /* may make a dense HyperLogLog of a few bytes */
+    COST_PAYLOAD,      /* packs or unpacks a whole value: DUMP, RESTORE */
+    COST_RENAME,       /* gives a value to another key, and copies nothing */
+    COST_MOVE,         /* moves an element of a list, of any size */
+    COST_FIELDS,       /* a write that answers the values of the fields that it names */
+    COST_ONCE,         /* all nodes make and keep the replies of the commands behind it */
+    COST_INTERSECTION, /* looks up what its smallest source has */
+};
+
+/* Which arguments may be passwords: see command_secrets.c. */
+enum command_secrets { SECRETS_NONE, SECRETS_OF_AUTH, SECRETS_OF_HELLO, SECRETS_OF_CONFIG, SECRETS_OF_ACL };
 
 /* What RAFT ADD and its like ask of the leader. They only say so: the replica does it, on the leader, and
  * answers. */
@@ -249,44 +292,60 @@ typedef uint32_t (*command_rules)(const struct argument *arguments, uint32_t cou
  * changed it. */
 typedef uint64_t (*command_value_bytes)(const struct argument *arguments, uint32_t count);
 
+/* Keys that follow a word, as COMMAND tells clients. The fields are Redis' startfrom, lastkey and limit. */
+struct command_key_word {
+    const char *word; /* NULL: the end of a list */
+    int16_t search_from, last_key, limit;
+};
+
+/* A row of the table: see command_row.h. */
 struct command {
     const char *name; /* lower case; "client|setname" forms are rows of `subcommands` */
-    uint16_t opcode;  /* on disk and between nodes: never change or reuse a number */
-    int16_t arity;    /* as Redis counts: the name included, negative: at least */
-    uint32_t flags;
-    int16_t first_key, last_key, key_step; /* as in COMMAND; 0: no keys */
-    command_function run;
-    command_check check; /* may be NULL */
-    const char *group;   /* "string", "generic", "connection", "server", "cluster" */
-    const char *since;   /* Redis version, or "kvd 0.1" */
-    const char *complexity;
-    const char *summary;
-    const char *syntax;    /* the arguments as the help shows them: "key value [NX | XX] [GET] ..." */
-    const char *key_flags; /* of its key specification, as in Redis: "RW access update"; NULL: no keys */
-    const char *tips;      /* of COMMAND, separated by blanks; NULL: none */
-    const struct command_subcommand *subcommands; /* containers: ends with a NULL name; else NULL */
-    /* Of the keys after the first, where these have a key specification of their own; else NULL. */
-    const char *other_key_flags;
+    uint16_t opcode;
+    int16_t arity; /* as Redis counts: the name included, negative: at least */
+    uint64_t flags;
+    command_function run;                         /* NULL: only its subcommands run */
+    uint8_t variant;                              /* tells a function that serves several rows what to do */
+    command_check check;                          /* may be NULL, as may all functions below */
+    const struct command_subcommand *subcommands; /* ends with a NULL name; NULL: it has none */
+    enum command_secrets secrets;
+
+    int16_t first_key, last_key, key_step; /* keys at even steps, as in COMMAND; 0: none */
     /* Where the number of keys is an argument: its position, right before these keys; else 0. `first_key`
      * is the first of them, or one more key that stands before their number: ZUNIONSTORE. */
     int16_t keys_count_at;
-    /* Where an option names one more key, behind the others: STORE. Its position, for any arguments that fit
-     * the arity; 0: there is none. The command must store nowhere else. May be NULL. */
-    uint32_t (*stored_at)(const struct argument *arguments, uint32_t count);
-    /* Where few bytes make a large value (SETRANGE, SETBIT); else NULL. */
-    command_value_bytes value_bytes;
+    /* Keys that only the words tell, as behind STORE or STREAMS: the position of the one after `before` (0:
+     * the first of these), for any arguments that fit the arity. 0: there is none. They come after the others. */
+    uint32_t (*next_odd_key)(const struct argument *arguments, uint32_t count, uint32_t before);
+    const struct command_key_word *key_words; /* where these are; NULL: clients have to ask COMMAND GETKEYS */
+    uint32_t key_use;                         /* bits of enum command_key_use; 0: it has no keys */
+    uint32_t other_key_use;                   /* of the keys after first_key; 0: the same */
+    /* Where options decide it. */
+    uint32_t (*key_use_of)(const struct argument *arguments, uint32_t count);
+
+    enum command_cost_kind cost;
+    command_value_bytes value_bytes; /* where few bytes make a large value: SETRANGE, SETBIT */
+
     /* Writes that older members do not know, which would have to apply them: */
     uint16_t rules;         /* the version that the command needs; 0: any */
-    command_rules rules_of; /* for options that are newer than the command; may be NULL */
+    command_rules rules_of; /* for options that are newer than the command */
     /* A local command that they do not know: the version that a transaction with it needs, in the log. */
     uint16_t rules_inside;
+
+    uint8_t group; /* enum command_group */
+    /* For people. Only COMMAND, HELP and the manual read these. */
+    const char *since; /* Redis version, or "kvd 0.1" */
+    const char *complexity;
+    const char *summary;
+    const char *syntax; /* the arguments as the help shows them: "key value [NX | XX] [GET] ..." */
+    const char *tips;   /* separated by blanks; NULL: none */
 };
 
 struct command_subcommand {
     const char *name; /* "setname" */
     int16_t arity;    /* the two names included */
     /* For COMMAND only, but COMMAND_LOCAL. COMMAND_READ: it has the keys of the command's row. */
-    uint32_t flags;
+    uint64_t flags;
     command_function run;
     const char *summary;
     const char *syntax;
@@ -296,6 +355,11 @@ struct command_subcommand {
 static inline bool command_runs_script(const struct command *command)
 {
     return (command->flags & COMMAND_RUNS_SCRIPT) != 0;
+}
+
+static inline bool command_has_keys(const struct command *command)
+{
+    return command->key_use != 0;
 }
 
 /* The table, without internal commands; for COMMAND and the documentation. */
@@ -340,14 +404,12 @@ uint32_t command_next_key(const struct command *command, const struct argument *
                           uint32_t before);
 /* A write that puts something in place of what its keys hold, or removes it, and looks at nothing of it. */
 bool command_only_replaces(const struct command *command, uint32_t arguments_count);
-/* FLUSHALL, FLUSHDB: a write that is about all keys. */
-bool command_clears(const struct command *command);
-/* A write that adds its last argument to the value. */
-bool command_lengthens(const struct command *command);
 /* Runs it; containers look their subcommand up. A wrong arity, also of a subcommand, is answered here; key
  * and value sizes are not looked at again (command_validate). HELLO and RESET change
  * context->client->protocol and context->reply->protocol: their reply already speaks the new one. */
 void command_run(struct command_context *context);
+/* The subcommand HELP of any command, from its rows. */
+void command_help(struct command_context *context);
 
 /* A number of its own for each command of the table, and each subcommand (or NULL). */
 enum { COMMAND_SUBCOMMANDS_MAX = 15, COMMAND_NUMBERS_MAX = 320 * (COMMAND_SUBCOMMANDS_MAX + 1) };
@@ -357,9 +419,6 @@ uint32_t command_number(const struct command *command, const struct command_subc
 void command_describe_client(struct byte_buffer *text, const struct client_info *client, uint64_t now_ms);
 
 enum { COMMAND_ERROR_BYTES_MAX = 512 }; /* room for the error texts above */
-
-/* The session fills in a view of its own for it, and keeps it out of transactions. */
-enum { COMMAND_OPCODE_SENTINEL = 330 };
 
 /* Internal: removes keys that are due: opcode of "kvd.purge", arguments: until_ms as 8 bytes little-endian.
  * Deletes at most COMMAND_PURGE_KEYS_MAX keys. */

@@ -1,10 +1,7 @@
 /* command_categories.c: see command_categories.h. They follow from the flags and the group of a row. */
 #include "command_categories.h"
 
-#include "command_key_use.h"
 #include "command_text.h"
-
-#include <string.h>
 
 static const char *const NAMES[COMMAND_CATEGORIES_COUNT] = {
     "keyspace", "read",   "write",       "set",       "sortedset",  "list",        "hash",
@@ -26,66 +23,55 @@ enum command_category command_category_find(const struct argument *name)
     return (enum command_category)i;
 }
 
-static bool is_of_group(const struct command *command, const char *group)
+#define GROUP(group, name, categories) [group] = {name, categories},
+static const struct {
+    const char *name;
+    uint32_t categories;
+} GROUPS[] = {COMMAND_GROUPS(GROUP)};
+
+const char *command_group_name(const struct command *command)
 {
-    return strcmp(command->group, group) == 0;
+    return GROUPS[command->group].name;
 }
 
-/* Groups that are categories, too; 0: the others. */
 static uint32_t type_category(const struct command *command)
 {
-    static const enum command_category TYPES[] = {COMMAND_CATEGORY_BITMAP, COMMAND_CATEGORY_HYPERLOGLOG,
-                                                  COMMAND_CATEGORY_STRING, COMMAND_CATEGORY_SCRIPTING,
-                                                  COMMAND_CATEGORY_HASH,   COMMAND_CATEGORY_LIST,
-                                                  COMMAND_CATEGORY_SET,    COMMAND_CATEGORY_GEO};
-    if (command_reads_keys_by_pattern(command)) {
-        return 1u << COMMAND_CATEGORY_LIST | 1u << COMMAND_CATEGORY_SET | 1u << COMMAND_CATEGORY_SORTEDSET;
-    }
-    if (is_of_group(command, "sorted-set")) {
-        return 1u << COMMAND_CATEGORY_SORTEDSET;
-    }
-    if (is_of_group(command, "transactions")) {
-        return 1u << COMMAND_CATEGORY_TRANSACTION;
-    }
-    for (size_t i = 0; i < sizeof TYPES / sizeof TYPES[0]; i++) {
-        if (is_of_group(command, NAMES[TYPES[i]])) {
-            return 1u << TYPES[i];
-        }
-    }
-    return 0;
+    return (command->flags & COMMAND_READS_BY_PATTERN) != 0
+               ? 1u << COMMAND_CATEGORY_LIST | 1u << COMMAND_CATEGORY_SET | 1u << COMMAND_CATEGORY_SORTEDSET
+               : GROUPS[command->group].categories;
 }
 
-static uint32_t own_flags(const struct command *command)
+static uint64_t own_flags(const struct command *command)
 {
     if (command->run == NULL) {
         return 0;
     }
-    if (is_of_group(command, "transactions")) {
-        return (command->flags & ~(uint32_t)COMMAND_READ) | COMMAND_LOADING | COMMAND_STALE;
+    if (command->group == GROUP_TRANSACTIONS) {
+        return (command->flags & ~(uint64_t)COMMAND_READ) | COMMAND_LOADING | COMMAND_STALE;
     }
-    if (is_of_group(command, "scripting")) {
-        const bool only_reads = strstr(command->name, "_ro") != NULL;
-        return (command->flags & ~(uint32_t)(only_reads ? 0 : COMMAND_READ)) | COMMAND_STALE;
+    if (command->group == GROUP_SCRIPTING) {
+        const bool only_reads = (command->flags & COMMAND_ONLY_READS) != 0;
+        return (command->flags & ~(uint64_t)(only_reads ? 0 : COMMAND_READ)) | COMMAND_STALE;
     }
     return command->flags;
 }
 
-uint32_t command_told_flags(const struct command *command, const struct command_subcommand *subcommand)
+uint64_t command_told_flags(const struct command *command, const struct command_subcommand *subcommand)
 {
     return subcommand == NULL ? own_flags(command) : subcommand->flags;
 }
 
 uint32_t command_categories(const struct command *command, const struct command_subcommand *subcommand)
 {
-    const uint32_t flags = command_told_flags(command, subcommand);
+    const uint64_t flags = command_told_flags(command, subcommand);
     const uint32_t type = flags == 0 ? 0 : type_category(command);
-    const bool is_server = is_of_group(command, "server");
-    const bool is_scripting = is_of_group(command, "scripting");
-    const bool is_generic = is_of_group(command, "generic") && flags != 0; /* OBJECT HELP, too */
+    const bool is_server = command->group == GROUP_SERVER;
+    const bool is_scripting = command->group == GROUP_SCRIPTING;
+    const bool is_generic = command->group == GROUP_GENERIC && flags != 0; /* OBJECT HELP, too */
     const bool has_data = (flags & (COMMAND_WRITE | COMMAND_READ)) != 0 ||
                           (is_generic && (flags & COMMAND_CONNECTION) == 0); /* WAIT */
     const bool is_admin = (flags & COMMAND_ADMIN) != 0;
-    const bool flushes = command->first_key == 0 && (flags & COMMAND_WRITE) != 0 && !is_scripting;
+    const bool flushes = !command_has_keys(command) && (flags & COMMAND_WRITE) != 0 && !is_scripting;
     const struct {
         enum command_category category;
         bool is_in;

@@ -1,5 +1,5 @@
 /* command_help.c: CLIENT HELP, CLUSTER HELP, ... in the form of Redis, from the rows of the subcommands. */
-#include "command_functions.h"
+#include "command.h"
 #include "command_text.h"
 
 #include <ctype.h>

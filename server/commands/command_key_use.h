@@ -20,18 +20,14 @@ enum command_key_access {
  * it where the row does not tell them. */
 const struct command *command_with_named_keys(const struct command *command, struct command *room);
 
-/* SORT reads keys that no argument names. */
-bool command_reads_keys_by_pattern(const struct command *command);
-/* GEORADIUS has a second word for its destination. */
-bool command_stores_distances(const struct command *command);
 /* How many key specifications COMMAND tells. */
 uint32_t command_key_specifications_count(const struct command *command);
 
-/* As Redis words them: "RW access update". `key` is a position that command_next_key() gave for `command`,
+/* Bits of enum command_key_use. `key` is a position that command_next_key() gave for `command`,
  * which command_with_named_keys() returned. */
-const char *command_key_flags(const struct command *command, const struct argument *arguments, uint32_t count,
-                              uint32_t key);
-/* The same as bits of enum command_key_access. */
+uint32_t command_key_use(const struct command *command, const struct argument *arguments, uint32_t count,
+                         uint32_t key);
+/* What an ACL has to allow for that: bits of enum command_key_access. */
 uint32_t command_key_access(const struct command *command, const struct argument *arguments, uint32_t count,
                             uint32_t key);
 

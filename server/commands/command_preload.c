@@ -18,14 +18,10 @@ static bool add_keys(struct map *map, const struct command_call *call)
 
 bool command_preload(struct map *map, const struct command_call *call)
 {
-    if (!transaction_is(call->command)) {
-        return add_keys(map, call);
+    FOR_EACH_COMMAND (walk, call) {
+        if (!add_keys(map, &walk.call)) {
+            return false;
+        }
     }
-    bool takes_more = true;
-    struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-    while (takes_more && transaction_walk_next(&walk)) {
-        takes_more = add_keys(map, &walk.call);
-    }
-    transaction_end_walk(&walk);
-    return takes_more;
+    return true;
 }

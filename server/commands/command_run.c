@@ -1,5 +1,5 @@
 /* command_run.c: what holds for every command: arity, sizes, subcommands, unknown names. */
-#include "command_functions.h"
+#include "command.h"
 #include "command_hints.h"
 #include "command_text.h"
 #include "dump_payload.h"
@@ -32,12 +32,12 @@ bool command_answers_as_before(const struct command_context *context, uint32_t r
     return context->keeps_reply && map_get_meta(context->map)->rules_version < rules;
 }
 
-/* The keys that stand at even steps: first, and one past the last; false when the command has no keys, or
+/* The keys that stand at even steps: first, and one past the last; false when the command has none, or
  * says a wrong number. */
 static inline bool key_range(const struct command *command, const struct argument *arguments, uint32_t count,
                              uint32_t *first, uint32_t *end)
 {
-    if (command->first_key == 0 || (uint32_t)command->first_key >= count) {
+    if ((uint32_t)command->first_key >= count) {
         return false;
     }
     if (command->keys_count_at != 0) {
@@ -62,12 +62,14 @@ static inline bool key_range(const struct command *command, const struct argumen
 static uint32_t find_long_key(const struct command *command, const struct argument *arguments, uint32_t count,
                               size_t bytes_max)
 {
-    uint32_t first, end;
-    if (!key_range(command, arguments, count, &first, &end)) {
-        return 0;
-    }
-    if (arguments[command->first_key].size > bytes_max) {
-        return (uint32_t)command->first_key;
+    uint32_t first = 0, end = 0;
+    if (command->first_key != 0) {
+        if (!key_range(command, arguments, count, &first, &end)) {
+            return 0;
+        }
+        if (arguments[command->first_key].size > bytes_max) {
+            return (uint32_t)command->first_key;
+        }
     }
     const uint32_t step = (uint32_t)command->key_step;
     for (uint32_t i = first; i < end; i += step) {
@@ -75,8 +77,13 @@ static uint32_t find_long_key(const struct command *command, const struct argume
             return i;
         }
     }
-    const uint32_t stored = command->stored_at == NULL ? 0 : command->stored_at(arguments, count);
-    return stored != 0 && arguments[stored].size > bytes_max ? stored : 0;
+    for (uint32_t i = 0;
+         command->next_odd_key != NULL && (i = command->next_odd_key(arguments, count, i)) != 0;) {
+        if (arguments[i].size > bytes_max) {
+            return i;
+        }
+    }
+    return 0;
 }
 
 uint32_t command_first_key(const struct command *command, const struct argument *arguments, uint32_t count)
@@ -87,11 +94,12 @@ uint32_t command_first_key(const struct command *command, const struct argument 
 uint32_t command_next_key(const struct command *command, const struct argument *arguments, uint32_t count,
                           uint32_t before)
 {
-    uint32_t first, end;
-    if (!command_arity_fits(command->arity, count) || !key_range(command, arguments, count, &first, &end)) {
+    uint32_t first = 0, end = 0;
+    if (!command_arity_fits(command->arity, count) ||
+        (command->first_key != 0 && !key_range(command, arguments, count, &first, &end))) {
         return 0;
     }
-    if (before == 0) {
+    if (before == 0 && command->first_key != 0) {
         return (uint32_t)command->first_key;
     }
     const uint32_t step = (uint32_t)command->key_step;
@@ -99,13 +107,14 @@ uint32_t command_next_key(const struct command *command, const struct argument *
     if (next < end) {
         return next;
     }
-    return command->stored_at != NULL && before < end ? command->stored_at(arguments, count) : 0;
+    return command->next_odd_key == NULL ? 0
+                                         : command->next_odd_key(arguments, count, before < end ? 0 : before);
 }
 
 /* What DUMP made of the largest value is longer than that. ONCE looks at the command inside by itself. */
 static int argument_bytes_max(const struct command *command)
 {
-    const bool takes_dumps = command->run == command_restore || command->run == command_once;
+    const bool takes_dumps = (command->flags & COMMAND_CARRIES_DUMP) != 0;
     return MAP_VALUE_BYTES_MAX + (takes_dumps ? DUMP_PAYLOAD_FRAME_BYTES : 0);
 }
 
@@ -261,25 +270,8 @@ void command_run(struct command_context *context)
     }
 }
 
-bool command_clears(const struct command *command)
-{
-    return command->run == command_flushall || command->run == command_flushdb;
-}
-
 bool command_only_replaces(const struct command *command, uint32_t arguments_count)
 {
-    enum { SET_WITHOUT_OPTIONS = 3 };
     return (command->flags & COMMAND_REPLACES) != 0 &&
-           (command->run != command_set || arguments_count == SET_WITHOUT_OPTIONS);
-}
-
-bool command_lengthens(const struct command *command)
-{
-    return command->run == command_append;
-}
-
-/* It changes nothing: whoever applies the entry looks at it. */
-void command_origin(struct command_context *context)
-{
-    (void)context;
+           (command->key_use_of == NULL || arguments_count == (uint32_t)-command->arity);
 }

@@ -39,17 +39,17 @@ static bool names_secret(const struct argument *name)
 bool command_argument_is_secret(const struct command *command, const struct argument *arguments,
                                 uint32_t place)
 {
-    if ((command->flags & COMMAND_TAKES_PASSWORDS) == 0) {
+    switch (command->secrets) {
+    case SECRETS_NONE:
         return false;
-    }
-    if (strcmp(command->name, "hello") == 0) {
-        return is_in_hello(arguments, place);
-    }
-    if (strcmp(command->name, "auth") == 0) {
+    case SECRETS_OF_AUTH:
         return place >= 1;
-    }
-    if (strcmp(command->name, "config") == 0) {
+    case SECRETS_OF_HELLO:
+        return is_in_hello(arguments, place);
+    case SECRETS_OF_CONFIG:
         return place >= 3 && !command_word_is(&arguments[1], "get") && names_secret(&arguments[place - 1]);
+    case SECRETS_OF_ACL:
+        break;
     }
     return place >= 2 && !command_word_is(&arguments[1], "cat") && !command_word_is(&arguments[1], "log") &&
            !command_word_is(&arguments[1], "genpass");

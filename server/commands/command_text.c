@@ -58,3 +58,11 @@ void command_text_append(struct byte_buffer *text, const char *format, ...)
         room = (size_t)written + 1;
     }
 }
+
+bool command_has_word(const struct argument *arguments, uint32_t first, uint32_t count, const char *word)
+{
+    while (first < count && !command_word_is(&arguments[first], word)) {
+        first++;
+    }
+    return first < count;
+}

@@ -26,6 +26,8 @@
 
 /* Equal to `lower` (lower case letters, digits, '-') in any case. */
 bool command_word_is(const struct argument *word, const char *lower);
+/* One of the arguments from `first` on is this word. */
+bool command_has_word(const struct argument *arguments, uint32_t first, uint32_t count, const char *word);
 
 /* Which letters of a command's name are capitals, as it was sent: bit n is for letter n. */
 uint32_t command_capitals(const struct argument *name);

@@ -2,7 +2,6 @@
 #include "key_access.h"
 
 #include "allocate.h"
-#include "command_functions.h"
 #include "command_text.h"
 #include "field_times.h"
 #include "glob.h"
@@ -177,12 +176,6 @@ bool key_matches(struct command_context *context, const struct argument *pattern
     return matches;
 }
 
-/* As in Redis, these make a new key, also if there was one. */
-static bool renews_keys(const struct command *command)
-{
-    return command->run == command_copy || command->run == command_restore;
-}
-
 bool key_store_value(struct command_context *context, const struct argument *key, struct map_value value)
 {
     if (is_past(context, value.expiry_ms, context->log_time_ms)) {
@@ -200,7 +193,8 @@ bool key_store_value(struct command_context *context, const struct argument *key
     if (context->refusal != NULL) {
         return false;
     }
-    if (key_events_are_on(context) && (!tell_if_expired(context, key) || renews_keys(context->command))) {
+    if (key_events_are_on(context) &&
+        (!tell_if_expired(context, key) || (context->command->flags & COMMAND_RENEWS_KEY) != 0)) {
         key_event(context, KEY_EVENTS_NEW, "new", key);
     }
     value.version = context->version;

@@ -31,6 +31,7 @@ static inline bool transaction_is(const struct command *command)
 struct transaction_walk {
     const struct argument *next;
     uint32_t left;
+    bool is_alone; /* `call` is no transaction, and comes next */
     struct command_call call;
     struct argument_list arguments; /* of the call */
 };
@@ -39,6 +40,13 @@ struct transaction_walk transaction_begin_walk(const struct argument *arguments,
 /* False: there are no more; the walk is over, and its memory is freed. */
 bool transaction_walk_next(struct transaction_walk *walk);
 void transaction_end_walk(struct transaction_walk *walk);
+struct transaction_walk transaction_walk_all(const struct command_call *call);
+
+/* `walk.call` is each command of a transaction, or else the one command. The loop may be left at any time. */
+#define FOR_EACH_COMMAND(walk, call)                                                                         \
+    for (struct transaction_walk walk                                                                        \
+         __attribute__((cleanup(transaction_end_walk))) = transaction_walk_all(call);                        \
+         transaction_walk_next(&walk);)
 
 /* All keys in context->watched are as they were. */
 bool transaction_is_unchanged(struct command_context *context);

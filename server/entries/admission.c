@@ -3,12 +3,11 @@
  */
 #include "admission.h"
 
-#include "copy_weight.h"
+#include "command_cost.h"
 #include "disk_space.h"
 #include "once.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
-#include "transaction_work.h"
 #include "versions.h"
 
 bool admission_grows(const struct command_call *call)
@@ -54,7 +53,7 @@ const char *admission_refuses(const struct replica *replica, const struct comman
     if (refusal != NULL || !transaction_is(call->command)) {
         return refusal;
     }
-    if (copy_weight_is_too_much(replica, call)) {
+    if (copy_weight_is_too_much(replica->map, replica->large_values, call)) {
         return "ERR the transaction changes too many large values: 64 MiB of them are possible";
     }
     return transaction_works_too_long(replica->map, call->arguments, call->count) ? ERROR_TRANSACTION_WORK

@@ -7,6 +7,7 @@
 
 #include "batch.h"
 #include "checkpoint.h"
+#include "command_cost.h"
 #include "command_preload.h"
 #include "disk_space.h"
 #include "fiber.h"
@@ -48,32 +49,6 @@ static uint64_t find_work_end(const struct replica *replica)
     const bool is_awaited = replica->batches->in_flight.first != NULL;
     return map_work_bytes(replica->map) +
            (is_awaited && work > APPLY_WORK_PER_ANSWERS ? APPLY_WORK_PER_ANSWERS : work);
-}
-
-static bool takes_turns_alone(const struct replica *replica, const struct command_call *call)
-{
-    enum { STEP_WORK_MAX = 16 * 1024 }; /* in map_work_bytes(): mostly it is much less */
-    return (uint64_t)call->count * STEP_WORK_MAX > turn_work(replica) ||
-           ((call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2);
-}
-
-static bool has_long_step(const struct replica *replica, const struct command_call *transaction)
-{
-    bool has_one = false;
-    struct transaction_walk walk = transaction_begin_walk(transaction->arguments, transaction->count);
-    while (transaction_walk_next(&walk)) {
-        const uint32_t kind = walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST);
-        has_one = has_one || kind == COMMAND_COLLECTION || takes_turns_alone(replica, &walk.call);
-    }
-    return has_one;
-}
-
-/* What a script did may be hundreds of thousands of commands, which take effect as one. One command may
- * change as many elements. */
-static bool takes_turns(const struct replica *replica, const struct command_call *call)
-{
-    return takes_turns_alone(replica, call) ||
-           (transaction_is(call->command) && has_long_step(replica, call));
 }
 
 static bool has_time(const struct replica *replica)
@@ -176,9 +151,9 @@ static void run_command(struct replica *replica, const struct command_call *call
         .has_changed_users = answer.has_changed_users,
         .session = answer.session,
         .encodings = replica->options.encodings,
-        .maybe_pause = takes_turns(replica, call)                 ? maybe_pause
-                       : transaction_is(call->command) && !is_pop ? maybe_pause_late
-                                                                  : NULL,
+        .maybe_pause = command_cost_takes_turns(call, turn_work(replica)) ? maybe_pause
+                       : transaction_is(call->command) && !is_pop         ? maybe_pause_late
+                                                                          : NULL,
         .pause_context = replica,
     };
     /* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE,

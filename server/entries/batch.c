@@ -24,8 +24,8 @@
 
 #include "allocate.h"
 #include "clocks.h"
+#include "command_cost.h"
 #include "commit_times.h"
-#include "copy_weight.h"
 #include "entry_codec.h"
 #include "proposal_pace.h"
 #include "replica_state.h"
@@ -108,7 +108,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     replica->batches->users_changes -= batch->changes_users;
     batch->changes_users = batch->may_fill = false;
     memset(&batch->origin, 0, sizeof batch->origin);
-    copy_weight_forget(replica, &batch->large_values);
+    copy_weight_forget(replica->large_values, &batch->large_values);
     batch->id = (struct raft_entry_id){0, 0};
     byte_buffer_consume(&batch->reads, byte_buffer_size(&batch->reads));
     byte_buffer_trim(&batch->reads, READS_KEEP_BYTES);
@@ -165,7 +165,7 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->commands_count++;
     batch->weight += weight;
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0;
-    copy_weight_note_command(replica, &batch->large_values, call, weight);
+    copy_weight_note_command(replica->map, replica->large_values, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     versions_note_command(replica, &batch->rules, call);
     add_waiter(replica, batch, (struct waiter){.requester = requester, .offset = offset});
@@ -188,7 +188,7 @@ bool batch_has_room(const struct replica *replica)
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
-    const uint64_t weight = copy_weight_of_command(replica, call);
+    const uint64_t weight = copy_weight_of_command(replica->map, replica->large_values, call);
     struct batch *batch = open_batch(replica, bytes, weight);
     add_command(replica, batch, requester, call, weight);
     batch->clients_bytes += bytes;
@@ -242,7 +242,8 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
         begin_origin(replica, list->first, origin.process_id, origin.number);
     }
     list->first->rules.has_old_draws |= has_old_draws;
-    add_command(replica, list->first, requester, call, copy_weight_of_command(replica, call));
+    add_command(replica, list->first, requester, call,
+                copy_weight_of_command(replica->map, replica->large_values, call));
     if (origin.process_id != 0) {
         add_to_origin(list->first);
     }
@@ -260,7 +261,7 @@ void batch_add_forwarded(struct replica *replica, uint64_t process_id, uint64_t 
                          const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
-    const uint64_t weight = copy_weight_of_command(replica, call);
+    const uint64_t weight = copy_weight_of_command(replica->map, replica->large_values, call);
     struct batch *batch = open_batch(replica, bytes, weight);
     if (batch->origin.end == 0 || batch->origin.end != batch->payload->size ||
         batch->origin.process_id != process_id || batch->origin.next != number) {

@@ -94,7 +94,7 @@ static bool answers_keys(const struct command_context *context)
 static bool may_be_slow(const struct replica *replica, const struct command_context *context)
 {
     const struct argument *last = &context->arguments[context->arguments_count - 1];
-    const uint32_t flags = context->command->flags;
+    const uint64_t flags = context->command->flags;
     bool walks = (flags & (COMMAND_FAST | COMMAND_REPLACES)) == 0;
     return walks || slow_commands_want_quick_ones(replica) || context->arguments_count > FEW_ARGUMENTS ||
            last->size > SHORT_ARGUMENT_BYTES || (replica->map != NULL && map_is_cold(replica->map));

@@ -5,7 +5,7 @@
 #include "command_text.h"
 #include "commands_pubsub.h"
 #include "once.h"
-#include "sort_commands.h"
+#include "sort_rows.h"
 
 #include <stdio.h>
 #include <string.h>

@@ -5,6 +5,7 @@
 #include "number_parse.h"
 #include "script_header.h"
 #include "script_limits.h"
+#include "transaction_rows.h"
 
 #include <assert.h>
 #include <ctype.h>
@@ -21,26 +22,12 @@ bool script_word_is(const struct argument *word, const char *text)
 
 /* ---- what to run ---- */
 
-enum kind { KIND_TEXT, KIND_SHA1, KIND_FUNCTION };
-
-struct runner {
-    const char *name;
-    enum kind kind;
-    bool read_only;
-};
-
-static const struct runner *find_runner(const struct script_request *request)
+/* The row of EVAL or its like. */
+static const struct command *find_runner(const struct script_request *request)
 {
-    static const struct runner RUNNERS[] = {
-        {"eval", KIND_TEXT, false},      {"eval_ro", KIND_TEXT, true},    {"evalsha", KIND_SHA1, false},
-        {"evalsha_ro", KIND_SHA1, true}, {"fcall", KIND_FUNCTION, false}, {"fcall_ro", KIND_FUNCTION, true},
-    };
-    size_t i = 0;
-    while (!script_word_is(&request->arguments[0], RUNNERS[i].name)) {
-        i++;
-        assert(i < sizeof RUNNERS / sizeof RUNNERS[0]);
-    }
-    return &RUNNERS[i];
+    const struct command *runner = command_find(request->arguments[0].bytes, request->arguments[0].size);
+    assert(runner != NULL && command_runs_script(runner));
+    return runner;
 }
 
 struct script_text *script_find_text(const struct script_commands *commands, const struct argument *sha1)
@@ -76,15 +63,15 @@ static const struct script *find_by_sha1(const struct script_commands *commands,
 
 /* EVAL text|sha1|function numkeys key... value... */
 static bool read_run(const struct script_commands *commands, const struct script_request *request,
-                     const struct runner *runner, struct script_run *run)
+                     const struct command *runner, struct script_run *run)
 {
     enum { FIRST_KEY = 3 };
     const struct argument *number = &request->arguments[FIRST_KEY - 1];
     int64_t keys;
     const char *error = NULL;
     if (!number_parse_int64(number->bytes, number->size, &keys)) {
-        error = runner->kind == KIND_FUNCTION ? "ERR Bad number of keys provided"
-                                              : "ERR value is not an integer or out of range";
+        error = runner->variant == SCRIPT_BY_FUNCTION ? "ERR Bad number of keys provided"
+                                                      : "ERR value is not an integer or out of range";
     } else if (keys > (int64_t)request->count - FIRST_KEY) {
         error = "ERR Number of keys can't be greater than number of args";
     } else if (keys < 0) {
@@ -100,13 +87,13 @@ static bool read_run(const struct script_commands *commands, const struct script
                                .keys_count = (uint32_t)keys,
                                .values_count = request->count - FIRST_KEY - (uint32_t)keys,
                                .seed = commands->seed,
-                               .read_only = runner->read_only,
+                               .read_only = (runner->flags & COMMAND_ONLY_READS) != 0,
                                .in_cluster = commands->in_cluster};
     return true;
 }
 
 static void run_function(const struct script_commands *commands, const struct script_request *request,
-                         const struct runner *runner)
+                         const struct command *runner)
 {
     const struct argument *name = &request->arguments[1];
     const struct script_store_function *function =
@@ -120,11 +107,11 @@ static void run_function(const struct script_commands *commands, const struct sc
 }
 
 static void run_script(const struct script_commands *commands, const struct script_request *request,
-                       const struct runner *runner)
+                       const struct command *runner)
 {
     struct script_run run;
     const struct argument *what = &request->arguments[1];
-    if (runner->kind == KIND_SHA1 && what->size != SHA1_HEX_BYTES) {
+    if (runner->variant == SCRIPT_BY_SHA1 && what->size != SHA1_HEX_BYTES) {
         reply_error(request->reply, ERROR_NO_SCRIPT);
         return;
     }
@@ -132,7 +119,7 @@ static void run_script(const struct script_commands *commands, const struct scri
         return;
     }
     const struct script *script =
-        runner->kind == KIND_SHA1
+        runner->variant == SCRIPT_BY_SHA1
             ? find_by_sha1(commands, what, request->reply)
             : script_engine_compile(commands->engine, what, commands->host, request->reply);
     if (script != NULL) {
@@ -142,11 +129,11 @@ static void run_script(const struct script_commands *commands, const struct scri
 
 void script_commands_run(const struct script_commands *commands, const struct script_request *request)
 {
-    const struct runner *runner = find_runner(request);
+    const struct command *runner = find_runner(request);
     script_engine_forget(commands->engine, commands->store->clears);
     if (request->count < 3) {
         reply_error_format(request->reply, "ERR wrong number of arguments for '%s' command", runner->name);
-    } else if (runner->kind == KIND_FUNCTION) {
+    } else if (runner->variant == SCRIPT_BY_FUNCTION) {
         run_function(commands, request, runner);
     } else {
         run_script(commands, request, runner);
@@ -161,18 +148,18 @@ static bool text_only_reads(const struct argument *text)
 
 bool script_commands_only_reads(const struct script_commands *commands, const struct script_request *request)
 {
-    const struct runner *runner = find_runner(request);
-    if (runner->read_only || request->count < 3) {
+    const struct command *runner = find_runner(request);
+    if ((runner->flags & COMMAND_ONLY_READS) != 0 || request->count < 3) {
         return true;
     }
     const struct argument *what = &request->arguments[1];
-    if (runner->kind == KIND_FUNCTION) {
+    if (runner->variant == SCRIPT_BY_FUNCTION) {
         const struct script_store_function *function =
             script_store_find_function(commands->store, what->bytes, what->size);
         return function == NULL ||
                (function->library->functions[function->position].flags & SCRIPT_NO_WRITES) != 0;
     }
-    if (runner->kind == KIND_TEXT) {
+    if (runner->variant == SCRIPT_BY_TEXT) {
         return text_only_reads(what);
     }
     const struct script *script = script_engine_find(commands->engine, what);

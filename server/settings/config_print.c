@@ -1,5 +1,6 @@
 /* config_print.c: the table of settings for people: help, Markdown, and the effective values as a file. */
 #include "command.h"
+#include "command_categories.h"
 #include "config_internal.h"
 
 #include <inttypes.h>
@@ -174,11 +175,11 @@ static void print_command_lines(const struct command *command, FILE *to)
 {
     const struct command_subcommand *subcommand = command->subcommands;
 
-    (void)fprintf(to, "command\t%s\t%s\t%s\t%s\n", command->group, command->name, command->syntax,
-                  command->summary);
+    (void)fprintf(to, "command\t%s\t%s\t%s\t%s\n", command_group_name(command), command->name,
+                  command->syntax, command->summary);
     for (; subcommand != NULL && subcommand->name != NULL; subcommand++) {
-        (void)fprintf(to, "command\t%s\t%s %s\t%s\t%s\n", command->group, command->name, subcommand->name,
-                      subcommand->syntax, subcommand->summary);
+        (void)fprintf(to, "command\t%s\t%s %s\t%s\t%s\n", command_group_name(command), command->name,
+                      subcommand->name, subcommand->syntax, subcommand->summary);
     }
 }
 

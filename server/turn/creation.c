@@ -10,7 +10,7 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
-#include "copy_weight.h"
+#include "command_cost.h"
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"

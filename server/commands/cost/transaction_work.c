@@ -10,10 +10,9 @@
  * The sizes of the values are kept in a hash table, as they are in the middle of the transaction. It has
  * twice as many places as the transaction has arguments, so it is never full.
  */
-#include "transaction_work.h"
+#include "command_cost.h"
 
 #include "allocate.h"
-#include "command_functions.h"
 #include "commands_databases.h"
 #include "map_copy_cost.h"
 #include "transaction_walk.h"
@@ -79,7 +78,7 @@ static uint64_t work_of_write(const struct sizes *sizes, const struct command_ca
     }
     for (uint32_t i = 0; !replaces && (i = command_next_key(command, arguments, count, i)) != 0;) {
         const uint64_t size = size_of(sizes, call->database, &arguments[i]);
-        const uint64_t bytes = command_lengthens(command) ? size + arguments[count - 1].size : size;
+        const uint64_t bytes = command->cost == COST_APPEND ? size + arguments[count - 1].size : size;
         largest = bytes > largest ? bytes : largest;
     }
     largest = largest < MAP_VALUE_BYTES_MAX ? largest : MAP_VALUE_BYTES_MAX;
@@ -99,7 +98,7 @@ static uint64_t work_of_read(const struct sizes *sizes, const struct command_cal
         bytes += size;
         pairs *= size;
     }
-    if (call->command->run == command_lcs) {
+    if (call->command->cost == COST_PAIRS) {
         pairs /= LCS_PAIRS_PER_BYTE;
         bytes += pairs < LCS_WORK_BYTES_MAX ? pairs : LCS_WORK_BYTES_MAX;
     }

@@ -1,4 +1,4 @@
-/* write_cost.c: see write_cost.h.
+/* write_cost.c: the most memory that a write may take when it is applied. See command_cost.h.
  *
  * A write takes its arguments, and a copy of what it changes: of a string all of it, of a collection some
  * leaves for each element. Most commands name their elements. Others may come to any number of them, as LTRIM
@@ -9,23 +9,16 @@
  * too low, the transaction's replies still have their limit. Those that ONCE keeps have none. So there it
  * counts as the largest value, as long as the map has so many bytes of large elements.
  */
-#include "write_cost.h"
 
 #include "blocking_pop.h"
-#include "command_functions.h"
+#include "command_cost.h"
 #include "commands_databases.h"
-#include "hash_commands.h"
 #include "item_limits.h"
 #include "map_copy_cost.h"
 #include "map_pages.h"
 #include "minimum.h"
-#include "once.h"
 #include "open_key.h"
-#include "sort_commands.h"
 #include "transaction_walk.h"
-#include "transaction_work.h"
-
-#include <string.h>
 
 enum {
     ARGUMENT_BYTES = 128,      /* beside its own: its place in a table, or in a leaf */
@@ -160,23 +153,11 @@ static uint64_t bytes_of_arguments(const struct command_call *call)
     return bytes;
 }
 
-bool write_cost_answers_fields(const struct command *command)
-{
-    return command->run == command_hgetdel || command->run == command_hgetex;
-}
-
-/* LMOVE and its like. */
-static bool moves_element(const struct command *command)
-{
-    return command->last_key == 2 && strcmp(command->group, "list") == 0;
-}
-
 /* Beyond its arguments, for a command that names its elements, or takes one. */
 static uint64_t cost_of_named(const struct guess *guess, const struct command_call *call)
 {
-    const bool moves = moves_element(call->command);
-    const uint64_t per_item =
-        write_cost_answers_fields(call->command) ? MAP_VALUE_BYTES_MAX : CHANGED_ITEM_BYTES;
+    const bool moves = call->command->cost == COST_MOVE;
+    const uint64_t per_item = call->command->cost == COST_FIELDS ? MAP_VALUE_BYTES_MAX : CHANGED_ITEM_BYTES;
     const uint64_t cost = moves ? MAP_VALUE_BYTES_MAX : (call->count - 1) * per_item;
     return guess->cost + cost <= guess->bytes_max / 4
                ? cost
@@ -196,12 +177,12 @@ static uint64_t cost_of_any_number(struct guess *guess, const struct command_cal
 {
     const bool copies = (call->command->flags & COMMAND_COPIES) != 0;
     const uint64_t from_others = guess->moved + (copies ? guess->added : 0);
-    if (call->command->run == command_restore) {
+    if (call->command->cost == COST_PAYLOAD) {
         guess->moved += cost_of_restore(call);
         return cost_of_restore(call);
     }
     uint64_t cost = cost_of_keys(guess, call);
-    if (call->command->run == command_sort) {
+    if ((call->command->flags & COMMAND_READS_BY_PATTERN) != 0) {
         cost = call->count > 4 ? ANY_COST : cost; /* BY and GET come to other keys */
     }
     const bool can_try =
@@ -217,8 +198,8 @@ static uint64_t cost_of_any_number(struct guess *guess, const struct command_cal
 static bool takes_item(const struct command *command)
 {
     return (command->flags & COMMAND_COLLECTION) != 0 &&
-           ((command->flags & (COMMAND_TAKES_TURNS | COMMAND_BLOCKS)) != 0 || moves_element(command) ||
-            write_cost_answers_fields(command));
+           ((command->flags & (COMMAND_TAKES_TURNS | COMMAND_BLOCKS)) != 0 || command->cost == COST_MOVE ||
+            command->cost == COST_FIELDS);
 }
 
 static void add_large_item(struct guess *guess, const struct command_call *call)
@@ -239,29 +220,29 @@ static uint64_t cost_of_kept_reply(const struct guess *guess, const struct comma
 
 static void add_command(struct guess *guess, const struct command_call *call)
 {
-    const uint32_t flags = call->command->flags;
+    const uint64_t flags = call->command->flags;
     const uint64_t own = bytes_of_arguments(call) + call->count * (uint64_t)ARGUMENT_BYTES / 2;
     uint8_t pair[2];
-    guess->is_once = guess->is_once || once_is(call->command);
+    guess->is_once = guess->is_once || call->command->cost == COST_ONCE;
     if ((flags & COMMAND_WRITE) == 0) {
         guess->cost += guess->is_once ? cost_of_kept_reply(guess, call) : 0;
         return;
     }
     guess->cost += own;
     add_large_item(guess, call);
-    if (strcmp(call->command->group, "hyperloglog") == 0) { /* a few bytes may become a dense one */
+    if (call->command->cost == COST_DENSE) {
         guess->cost += MADE_VALUE_BYTES;
         guess->moved = guess->moved < MADE_VALUE_BYTES ? MADE_VALUE_BYTES : guess->moved;
     } else if (command_swaps(call, pair)) {
         guess->moved = ANY_COST;
-    } else if ((flags & COMMAND_BLOCKS) != 0 && !moves_element(call->command)) {
+    } else if ((flags & COMMAND_BLOCKS) != 0 && call->command->cost != COST_MOVE) {
         guess->cost += cost_of_pop(guess, call);
-    } else if ((flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2) {
+    } else if (command_cost_has_any_items(call)) {
         guess->cost += cost_of_any_number(guess, call);
     } else if ((flags & COMMAND_COLLECTION) != 0) {
         guess->cost += own + cost_of_named(guess, call);
         guess->added += own * COPIES_OF_BYTES;
-    } else if (call->command->run == command_rename || call->command->run == command_renamenx) {
+    } else if (call->command->cost == COST_RENAME) {
         guess->moved += cost_of_keys(guess, call);
     } else if ((flags & COMMAND_COPIES) != 0) {
         guess->cost += min_u64(guess->moved, MAP_VALUE_BYTES_MAX);

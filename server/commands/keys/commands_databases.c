@@ -1,9 +1,9 @@
 /* commands_databases.c: SELECT, MOVE and SWAPDB, and how databases are named. */
 #include "commands_databases.h"
 
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "number_parse.h"
 #include "open_key.h"
 
@@ -139,6 +139,25 @@ void command_swapdb(struct command_context *context)
 }
 
 /* ---- where commands put their values ---- */
+
+const char *command_read_copy(const struct argument *arguments, uint32_t count, bool *replaces,
+                              uint8_t *database)
+{
+    *replaces = false;
+    for (uint32_t i = 3; i < count; i++) {
+        if (command_word_is(&arguments[i], "replace")) {
+            *replaces = true;
+        } else if (command_word_is(&arguments[i], "db") && i + 1 < count) {
+            const char *error = command_read_database(&arguments[++i], database);
+            if (error != NULL) {
+                return error;
+            }
+        } else {
+            return ERROR_SYNTAX;
+        }
+    }
+    return NULL;
+}
 
 uint8_t command_target(const struct command_call *call)
 {

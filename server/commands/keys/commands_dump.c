@@ -1,10 +1,10 @@
 /* commands_dump.c: DUMP and RESTORE: values that travel between servers, Redis or kvd. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "dump_payload.h"
 #include "field_times.h"
 #include "item_limits.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "number_parse.h"
 #include "open_key.h"
 #include "rdb_collection.h"

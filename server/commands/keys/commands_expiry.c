@@ -3,9 +3,9 @@
  * Setting: relative to log time, or a moment of the wall clock. Asking: what is left by the reader's clock,
  * which is never behind log time.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "number_parse.h"
 #include "purge.h"
 

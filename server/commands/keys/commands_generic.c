@@ -1,7 +1,7 @@
 /* commands_generic.c: DEL, EXISTS, TYPE, DBSIZE, FLUSHALL, and kvd's own purge. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "purge.h"
 
 #include <assert.h>

@@ -4,9 +4,9 @@
  * disks and nodes waiting. What stands in front of a pattern's first special character makes it cheap: only
  * keys that begin so are looked at.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "map_walk.h"
 #include "request_memory.h"
 

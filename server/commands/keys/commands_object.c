@@ -1,9 +1,9 @@
 /* commands_object.c: OBJECT, which tells how Redis would hold a value. Clients and tests ask for it; kvd
  * itself has one form for all strings, and its own forms for collections. */
-#include "command_functions.h"
 #include "encoding_settings.h"
 #include "item_limits.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "number_parse.h"
 #include "open_key.h"
 

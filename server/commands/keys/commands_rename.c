@@ -1,8 +1,8 @@
 /* commands_rename.c: RENAME, RENAMENX and COPY: a value, with its expiry, under another key. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "commands_databases.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "open_key.h"
 
 #include <string.h>
@@ -49,25 +49,6 @@ void command_renamenx(struct command_context *context)
 }
 
 /* ---- COPY ---- */
-
-const char *command_read_copy(const struct argument *arguments, uint32_t count, bool *replaces,
-                              uint8_t *database)
-{
-    *replaces = false;
-    for (uint32_t i = 3; i < count; i++) {
-        if (command_word_is(&arguments[i], "replace")) {
-            *replaces = true;
-        } else if (command_word_is(&arguments[i], "db") && i + 1 < count) {
-            const char *error = command_read_database(&arguments[++i], database);
-            if (error != NULL) {
-                return error;
-            }
-        } else {
-            return ERROR_SYNTAX;
-        }
-    }
-    return NULL;
-}
 
 /* Older members fail at the first other database, whatever follows it. */
 uint32_t command_copy_rules(const struct argument *arguments, uint32_t count)

@@ -11,9 +11,9 @@
  * A scan that has begun with new cursors gets no others, also from a node that has not heard yet that all
  * members know them.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "key_rows.h"
 #include "scan_options.h"
 
 /* ---- cursors ---- */

@@ -1,7 +1,7 @@
 /* commands_acl.c: ACL, as far as the table tells of it, and what it leaves in the log. The session runs it
  * (server/session/auth/acl.c).
  */
-#include "command_functions.h"
+#include "node_rows.h"
 
 enum {
     FOR_ALL = COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE,

@@ -3,8 +3,8 @@
  * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows; what it does not have
  * (tracking) says none.
  */
-#include "command_functions.h"
 #include "command_text.h"
+#include "node_rows.h"
 #include "number_parse.h"
 
 #include <assert.h>

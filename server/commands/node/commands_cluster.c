@@ -8,9 +8,9 @@
  * SLOTS has only replicas that can answer, for clients read from all that it names; SHARDS and NODES have
  * all, and say which those are.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_slot.h"
+#include "node_rows.h"
 #include "number_parse.h"
 
 #include <assert.h>

@@ -7,10 +7,10 @@
  * A SET of the cluster's settings (cluster_settings.h) is a write, with an opcode of its own.
  */
 #include "cluster_settings.h"
-#include "command_functions.h"
 #include "command_text.h"
 #include "glob.h"
 #include "key_events.h"
+#include "node_rows.h"
 #include "number_parse.h"
 #include "renamed_settings.h"
 

@@ -1,8 +1,8 @@
 /* commands_connection.c: PING, ECHO, HELLO, AUTH, QUIT, RESET, MONITOR, READONLY, READWRITE, ASKING:
  * they touch nothing but what is known of the connection. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
+#include "node_rows.h"
 #include "number_parse.h"
 
 #include <stdio.h>

@@ -7,10 +7,10 @@
  *
  * Numbers that are metrics come from their table (metric_rows.h).
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "memory_stats.h"
 #include "metrics.h"
+#include "node_rows.h"
 #include "queue_names.h"
 
 #include <stdio.h>

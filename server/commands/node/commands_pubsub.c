@@ -1,18 +1,12 @@
 /* commands_pubsub.c: see commands_pubsub.h. */
 #include "commands_pubsub.h"
 
-#include "command_functions.h"
 #include "command_text.h"
-
-#include <string.h>
+#include "pubsub_rows.h"
 
 enum channel_kind command_channel_kind(const struct command *command)
 {
-    const char *name = command->name;
-    if (strcmp(name, "publish") == 0 || strcmp(name, "subscribe") == 0 || name[0] == 'u') {
-        return CHANNEL_PLAIN;
-    }
-    return name[0] == 'p' ? CHANNEL_PATTERN : CHANNEL_SHARD;
+    return (enum channel_kind)command->variant;
 }
 
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count)

@@ -57,9 +57,9 @@
  * sorts its indexes and writes. bus_tls and bus_secret say how the connections with it are protected; empty:
  * there is none. INFO's section Raft has the same lines, with "raft_" before each key.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "metrics.h"
+#include "node_rows.h"
 #include "number_parse.h"
 
 #include <string.h>

@@ -1,6 +1,6 @@
 /* commands_replication.c: ROLE, WAIT and WAITAOF, by which clients of Redis ask about its replicas. */
-#include "command_functions.h"
 #include "command_text.h"
+#include "node_rows.h"
 #include "number_parse.h"
 
 static void reply_master(struct reply *reply, const struct node_view *node)

@@ -3,8 +3,8 @@
  * Every answered write is in the logs of a majority. What Redis calls saving is a checkpoint here, as in
  * INFO: the node that was asked writes its changes from memory to the data's file.
  */
-#include "command_functions.h"
 #include "command_text.h"
+#include "node_rows.h"
 
 /* The session has asked for the checkpoint, and has waited for it. If that was cut short, the log on this
  * node's disk is enough. */

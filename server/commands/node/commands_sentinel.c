@@ -4,8 +4,8 @@
  * Tables have the fields of Redis, in its order, and all values are texts: some clients read them by
  * position.
  */
-#include "command_functions.h"
 #include "command_text.h"
+#include "node_rows.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -1,9 +1,9 @@
 /* commands_server.c: MEMORY and TIME. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "map_record.h"
 #include "memory_stats.h"
+#include "node_rows.h"
 #include "number_parse.h"
 #include "open_key.h"
 

@@ -4,8 +4,8 @@
  * LATENCY knows one event, "command": one that took COMMAND_LATENCY_US. Its DOCTOR and GRAPH are not here.
  */
 #include "command_counts.h"
-#include "command_functions.h"
 #include "command_text.h"
+#include "node_rows.h"
 #include "number_parse.h"
 #include "request_memory.h"
 

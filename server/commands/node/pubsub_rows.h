@@ -1,33 +1,41 @@
-/* pubsub_rows.h: the rows of publish and subscribe, for command_rows.h. No include guard. */
+/* pubsub_rows.h: the commands of pub/sub; opcodes 451.. See command_row.h. */
+#ifndef PUBSUB_ROWS_H
+#define PUBSUB_ROWS_H
+#include "command_row.h"
 
-#define PUBSUB_ROW(name, opcode, arity, flags, run, since, complexity, summary, syntax)                      \
-    COMMAND_ROW(name, opcode, arity,                                                                         \
-                (flags) | COMMAND_LOCAL | COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE, 0, 0, 0, run,    \
-                NULL, "pubsub", since, complexity, summary, syntax, NULL, NULL, NULL)
+#define PUBSUB_ROW(name, opcode, run, flags, ...)                                                            \
+    COMMAND_ROW(name, opcode, run,                                                                           \
+                (flags) | COMMAND_LOCAL | COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE,                  \
+                .group = GROUP_PUBSUB, __VA_ARGS__)
+#endif
 
-PUBSUB_ROW(psubscribe, 451, -2, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, command_subscribe, "2.0.0",
-           "O(1) for each pattern", "Listens to all channels that match a pattern.", "pattern [pattern ...]")
-PUBSUB_ROW(publish, 452, 3, COMMAND_PUBLISHES | COMMAND_FAST, command_publish, "2.0.0",
-           "O(N+M) where N is the number of the channel's subscribers and M that of all patterns",
-           "Sends a message to the subscribers of a channel, at all nodes.", "channel message")
-COMMAND_ROW(pubsub, 453, -2, COMMAND_LOCAL | COMMAND_PUBSUB | COMMAND_CONTAINER, 0, 0, 0, NULL, NULL,
-            "pubsub", "2.8.0", "Depends on the subcommand.", "Tells who listens to what.", "", NULL, NULL,
-            COMMAND_PUBSUB_SUBCOMMANDS)
-PUBSUB_ROW(punsubscribe, 454, -1, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, command_unsubscribe, "2.0.0",
-           "O(1) for each pattern", "Stops listening to these patterns, or to all.",
-           "[pattern [pattern ...]]")
-PUBSUB_ROW(spublish, 455, 3, COMMAND_PUBLISHES | COMMAND_FAST, command_publish, "7.0.0",
-           "O(N) where N is the number of the shard channel's subscribers",
-           "Sends a message to the subscribers of a shard channel, at all nodes.", "shardchannel message")
-PUBSUB_ROW(ssubscribe, 456, -2, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, command_subscribe, "7.0.0",
-           "O(1) for each shard channel", "Listens to shard channels.", "shardchannel [shardchannel ...]")
-PUBSUB_ROW(subscribe, 457, -2, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, command_subscribe, "2.0.0",
-           "O(1) for each channel", "Listens to channels.", "channel [channel ...]")
-PUBSUB_ROW(sunsubscribe, 458, -1, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, command_unsubscribe, "7.0.0",
-           "O(1) for each shard channel", "Stops listening to these shard channels, or to all.",
-           "[shardchannel [shardchannel ...]]")
-PUBSUB_ROW(unsubscribe, 459, -1, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, command_unsubscribe, "2.0.0",
-           "O(1) for each channel", "Stops listening to these channels, or to all.",
-           "[channel [channel ...]]")
-
-#undef PUBSUB_ROW
+PUBSUB_ROW(psubscribe, 451, command_subscribe, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, .arity = -2,
+           .variant = CHANNEL_PATTERN, .since = "2.0.0", .complexity = "O(1) for each pattern",
+           .summary = "Listens to all channels that match a pattern.", .syntax = "pattern [pattern ...]")
+PUBSUB_ROW(
+    publish, 452, command_publish, COMMAND_PUBLISHES | COMMAND_FAST, .arity = 3, .since = "2.0.0",
+    .complexity = "O(N+M) where N is the number of the channel's subscribers and M that of all patterns",
+    .summary = "Sends a message to the subscribers of a channel, at all nodes.", .syntax = "channel message")
+CONTAINER_ROW(pubsub, 453, COMMAND_PUBSUB_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_PUBSUB, .group = GROUP_PUBSUB,
+              .since = "2.8.0", .summary = "Tells who listens to what.")
+PUBSUB_ROW(punsubscribe, 454, command_unsubscribe, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, .arity = -1,
+           .variant = CHANNEL_PATTERN, .since = "2.0.0", .complexity = "O(1) for each pattern",
+           .summary = "Stops listening to these patterns, or to all.", .syntax = "[pattern [pattern ...]]")
+PUBSUB_ROW(spublish, 455, command_publish, COMMAND_PUBLISHES | COMMAND_FAST, .arity = 3,
+           .variant = CHANNEL_SHARD, .since = "7.0.0",
+           .complexity = "O(N) where N is the number of the shard channel's subscribers",
+           .summary = "Sends a message to the subscribers of a shard channel, at all nodes.",
+           .syntax = "shardchannel message")
+PUBSUB_ROW(ssubscribe, 456, command_subscribe, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, .arity = -2,
+           .variant = CHANNEL_SHARD, .since = "7.0.0", .complexity = "O(1) for each shard channel",
+           .summary = "Listens to shard channels.", .syntax = "shardchannel [shardchannel ...]")
+PUBSUB_ROW(subscribe, 457, command_subscribe, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, .arity = -2,
+           .since = "2.0.0", .complexity = "O(1) for each channel", .summary = "Listens to channels.",
+           .syntax = "channel [channel ...]")
+PUBSUB_ROW(sunsubscribe, 458, command_unsubscribe, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, .arity = -1,
+           .variant = CHANNEL_SHARD, .since = "7.0.0", .complexity = "O(1) for each shard channel",
+           .summary = "Stops listening to these shard channels, or to all.",
+           .syntax = "[shardchannel [shardchannel ...]]")
+PUBSUB_ROW(unsubscribe, 459, command_unsubscribe, COMMAND_SUBSCRIBES | COMMAND_NOSCRIPT, .arity = -1,
+           .since = "2.0.0", .complexity = "O(1) for each channel",
+           .summary = "Stops listening to these channels, or to all.", .syntax = "[channel [channel ...]]")

@@ -5,10 +5,10 @@
  */
 #include "bit_offset.h"
 #include "bitfield.h"
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 
 #include <stdlib.h>
 
@@ -200,4 +200,11 @@ void command_bitfield(struct command_context *context)
         key_store_as(context, "setbit", key, copy, size, value.expiry_ms);
     }
     free(copy);
+}
+
+uint32_t command_bitfield_key_use(const struct argument *arguments, uint32_t count)
+{
+    const bool writes =
+        command_has_word(arguments, 2, count, "set") || command_has_word(arguments, 2, count, "incrby");
+    return writes ? KEY_RW | KEY_ACCESS | KEY_UPDATE : KEY_RO | KEY_ACCESS;
 }

@@ -6,10 +6,10 @@
 #include "allocate.h"
 #include "bit_offset.h"
 #include "bits.h"
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -1,8 +1,8 @@
 /* commands_compare.c: DIGEST, and what removes a key only if it has a certain value: DELEX of Redis 8.4,
  * DELIFEQ of Valkey 9. SET with such conditions is in commands_set.c. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
+#include "string_rows.h"
 #include "value_condition.h"
 
 #include <stdio.h>
@@ -72,4 +72,11 @@ void command_delex(struct command_context *context)
 void command_delifeq(struct command_context *context)
 {
     delete_if(context, &(struct value_condition){VALUE_CONDITION_IFEQ, &context->arguments[2]});
+}
+
+/* With a condition, the answer tells whether the value is the one given. */
+uint32_t command_delex_key_use(const struct argument *arguments, uint32_t count)
+{
+    (void)arguments;
+    return KEY_RW | KEY_DELETE | (count > 2 ? KEY_ACCESS : 0);
 }

@@ -1,10 +1,10 @@
 /* commands_counter.c: INCR, DECR, INCRBY, DECRBY: the value is an integer in Redis' strict decimal form; and
  * INCRBYFLOAT: it is any number. Its expiry stays. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "extended_float.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 
 static void counter_add(struct command_context *context, int64_t difference)
 {

@@ -5,11 +5,11 @@
  * estimate takes a few microseconds, and a write a commit on a majority of the nodes. One that came with the
  * value (from a Redis) is used until the value changes.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "hyperloglog.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 
 enum { SHOWN_BYTES_MAX = 128 }; /* of a client's word in an error text */
 

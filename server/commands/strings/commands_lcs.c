@@ -1,9 +1,9 @@
 /* commands_lcs.c: LCS, the longest common subsequence of two values. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "common_subsequence.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 
 #include <string.h>
 

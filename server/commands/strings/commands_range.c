@@ -1,8 +1,8 @@
 /* commands_range.c: GETRANGE and its old name SUBSTR, and SETRANGE: parts of a value. */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 
 #include <stdlib.h>
 #include <string.h>

@@ -4,10 +4,10 @@
  * A relative expiry is added to log time when the command is applied, so that every node gets the same sum.
  * An absolute one is kept as it was given, for it goes by the wall clock.
  */
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "string_rows.h"
 #include "value_condition.h"
 
 #include <assert.h>
@@ -354,4 +354,11 @@ void command_msetex(struct command_context *context)
               options.expiry != EXPIRY_NONE);
     }
     reply_integer(context->reply, 1);
+}
+
+uint32_t command_set_key_use(const struct argument *arguments, uint32_t count)
+{
+    const bool looks =
+        command_has_word(arguments, 3, count, "get") || command_set_rules(arguments, count) != 0;
+    return looks ? KEY_RW | KEY_ACCESS | KEY_UPDATE : KEY_OW | KEY_UPDATE;
 }

@@ -1,9 +1,9 @@
 /* commands_string.c: GET, MGET, STRLEN, APPEND, GETDEL, GETSET, MSET, MSETNX. SET is in commands_set.c. */
 #include "allocate.h"
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "request_memory.h"
+#include "string_rows.h"
 
 #include <stdio.h>
 #include <stdlib.h>

@@ -6,8 +6,8 @@
  * "GET pattern [GET pattern ...]"; other things are repeated themselves: "[GET offset ...]". [ ] may be left
  * out, < > may not. Lines come from our own table: a wrong one is caught by an assertion, in the unit test.
  */
-#include "command_functions.h"
 #include "command_key_use.h"
+#include "command_rows.h"
 #include "command_text.h"
 #include "request_memory.h"
 
@@ -252,11 +252,8 @@ static bool docs_is_double(const struct command *command, const char *name)
 {
     static const char *const DOUBLES[] = {"score",  "weight", "longitude", "latitude",
                                           "radius", "width",  "height"};
-    if (strcmp(name, "increment") == 0) {
-        return strstr(command->name, "float") != NULL || strcmp(command->group, "sorted-set") == 0;
-    }
-    if (strcmp(name, "min") == 0 || strcmp(name, "max") == 0) {
-        return strstr(command->name, "score") != NULL || strcmp(command->name, "zcount") == 0;
+    if (strcmp(name, "increment") == 0 || strcmp(name, "min") == 0 || strcmp(name, "max") == 0) {
+        return (command->flags & COMMAND_TAKES_FLOATS) != 0;
     }
     return docs_is_one_of(name, DOUBLES, sizeof DOUBLES / sizeof DOUBLES[0]);
 }
@@ -301,7 +298,7 @@ static const char *docs_type_name(const struct docs_tree *tree, const struct doc
 static int docs_next_specification(struct docs_tree *tree)
 {
     const int key = tree->keys_count++, last = tree->specifications_count - 1;
-    return key == 0 || (key < last && !command_reads_keys_by_pattern(tree->command)) ? key : last;
+    return key == 0 || (key < last && (tree->command->flags & COMMAND_READS_BY_PATTERN) == 0) ? key : last;
 }
 
 static void docs_reply_nodes(struct reply *reply, struct docs_tree *tree, int first)
@@ -382,7 +379,7 @@ static void docs_reply_entry(struct reply *reply, const struct command *command,
     reply_bulk_text(reply, "since");
     reply_bulk_text(reply, command->since);
     reply_bulk_text(reply, "group");
-    reply_bulk_text(reply, command->group);
+    reply_bulk_text(reply, command_group_name(command));
     reply_bulk_text(reply, "complexity");
     reply_bulk_text(reply,
                     subcommand == NULL ? command->complexity : "O(1), or O(N) where N is what is listed");

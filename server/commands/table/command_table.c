@@ -1,23 +1,20 @@
 /* command_table.c: the rows of command_rows.h as a table, found by name and by opcode.
  *
  * Both ways are taken for every command on every node. Each is one look into an array, or nearly so.
- *
- * COMMAND, INFO and LATENCY list this table, which has them as rows: so these files call each other in a
- * circle.
  */
-#include "blocking_pop.h"
-#include "command_functions.h"
+#include "command_rows.h"
 #include "command_text.h"
-#include "geo_commands.h"
-#include "hash_commands.h"
+#include "commands_pubsub.h"
 #include "item_draw.h"
-#include "list_commands.h"
-#include "set_commands.h"
-#include "sort_commands.h"
-#include "sorted_set_commands.h"
 
 #include <assert.h>
 #include <string.h>
+
+#undef COMMAND_ROW
+#undef CONTAINER_ROW
+#define CONTAINER_ROW(name_, opcode_, subcommands_, flags_, ...)                                             \
+    COMMAND_ROW(name_, opcode_, NULL, flags_, .arity = -2, .subcommands = subcommands_,                      \
+                .complexity = "Depends on the subcommand.", .syntax = "", __VA_ARGS__)
 
 enum command_row {
 #define COMMAND_ROW(name, ...) COMMAND_ROW_##name,
@@ -27,28 +24,8 @@ enum command_row {
 };
 
 static const struct command TABLE[] = {
-#define COMMAND_ROW(name_, opcode_, arity_, flags_, first_, last_, step_, run_, check_, group_, since_,      \
-                    complexity_, summary_, syntax_, key_flags_, tips_, subcommands_, ...)                    \
-    {                                                                                                        \
-        .name = #name_,                                                                                      \
-        .opcode = opcode_,                                                                                   \
-        .arity = arity_,                                                                                     \
-        .flags = flags_,                                                                                     \
-        .first_key = first_,                                                                                 \
-        .last_key = last_,                                                                                   \
-        .key_step = step_,                                                                                   \
-        .run = run_,                                                                                         \
-        .check = check_,                                                                                     \
-        .group = group_,                                                                                     \
-        .since = since_,                                                                                     \
-        .complexity = complexity_,                                                                           \
-        .summary = summary_,                                                                                 \
-        .syntax = syntax_,                                                                                   \
-        .key_flags = key_flags_,                                                                             \
-        .tips = tips_,                                                                                       \
-        .subcommands = subcommands_,                                                                         \
-        ##__VA_ARGS__,                                                                                       \
-    },
+#define COMMAND_ROW(name_, opcode_, run_, flags_, ...)                                                       \
+    {.name = #name_, .opcode = opcode_, .run = run_, .flags = flags_, __VA_ARGS__},
 #include "command_rows.h"
 #undef COMMAND_ROW
 };
@@ -62,7 +39,7 @@ static const struct command PURGE = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_purge,
     .check = command_check_purge,
-    .group = "generic",
+    .group = GROUP_GENERIC,
     .since = "kvd 0.1",
     .complexity = "O(N) where N is the number of keys that are removed",
     .summary = "Removes keys that have expired.",
@@ -76,7 +53,7 @@ static const struct command CLOCK = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_clock,
     .check = command_check_clock,
-    .group = "generic",
+    .group = GROUP_GENERIC,
     .since = "kvd 0.1.0",
     .complexity = "O(1)",
     .summary = "Tells how far the wall clock is ahead of log time.",
@@ -90,7 +67,7 @@ static const struct command TRANSACTION = {
     .arity = -2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
     .run = command_transaction,
-    .group = "transactions",
+    .group = GROUP_TRANSACTIONS,
     .rules = 5,
     .rules_of = command_rules_of_transaction,
 };
@@ -101,7 +78,7 @@ static const struct command READ_TRANSACTION = {
     .arity = -2,
     .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_TRANSACTION,
     .run = command_read_transaction,
-    .group = "transactions",
+    .group = GROUP_TRANSACTIONS,
     .rules_of = command_rules_of_transaction,
 };
 
@@ -111,7 +88,7 @@ static const struct command POP = {
     .arity = -2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
     .run = command_ticketed_pop,
-    .group = "transactions",
+    .group = GROUP_TRANSACTIONS,
     .rules = COMMAND_RULES_VERSION_OF_COLLECTIONS,
 };
 
@@ -121,9 +98,15 @@ static const struct command SEED = {
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = item_draw_take_seed,
-    .group = "generic",
+    .group = GROUP_GENERIC,
     .rules = COMMAND_RULES_VERSION_OF_DRAWS,
 };
+
+/* It changes nothing: whoever applies the entry looks at it. */
+static void command_origin(struct command_context *context)
+{
+    (void)context;
+}
 
 static const struct command ORIGIN = {
     .name = "kvd.origin",
@@ -131,7 +114,7 @@ static const struct command ORIGIN = {
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_origin,
-    .group = "generic",
+    .group = GROUP_GENERIC,
     .rules = 5,
 };
 
@@ -141,7 +124,7 @@ static const struct command EFFECTS = {
     .arity = -2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
     .run = command_effects,
-    .group = "scripting",
+    .group = GROUP_SCRIPTING,
     .rules = 5,
     .rules_of = command_rules_of_transaction,
 };
@@ -152,7 +135,7 @@ static const struct command ADD_SCRIPTS = {
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_add_scripts,
-    .group = "scripting",
+    .group = GROUP_SCRIPTING,
     .rules = 5,
 };
 
@@ -162,7 +145,7 @@ static const struct command REPLACE_SCRIPTS = {
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_replace_scripts,
-    .group = "scripting",
+    .group = GROUP_SCRIPTING,
     .rules = 5,
 };
 
@@ -173,7 +156,7 @@ static const struct command LED_TRANSACTION = {
     .arity = -2,
     .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT,
     .run = command_script_elsewhere,
-    .group = "transactions",
+    .group = GROUP_TRANSACTIONS,
     .rules = 5,
     .rules_of = command_rules_of_led_transaction,
 };
@@ -184,7 +167,7 @@ static const struct command ADD_USERS = {
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_add_users,
-    .group = "server",
+    .group = GROUP_SERVER,
     .rules = 6,
 };
 
@@ -194,7 +177,7 @@ static const struct command REPLACE_USERS = {
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_replace_users,
-    .group = "server",
+    .group = GROUP_SERVER,
     .rules = 6,
 };
 
@@ -203,8 +186,9 @@ static const struct command LED_ACL = {
     .name = "acl",
     .opcode = COMMAND_OPCODE_LED_ACL,
     .arity = -2,
-    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_ADMIN | COMMAND_TAKES_PASSWORDS | COMMAND_RUNS_SCRIPT,
-    .group = "server",
+    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_ADMIN | COMMAND_RUNS_SCRIPT,
+    .secrets = SECRETS_OF_ACL,
+    .group = GROUP_SERVER,
     .subcommands = COMMAND_ACL_SUBCOMMANDS,
     .rules = 6,
 };
@@ -215,7 +199,7 @@ static const struct command CLUSTER_CONFIG = {
     .opcode = COMMAND_OPCODE_CLUSTER_CONFIG,
     .arity = -4,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .group = "server",
+    .group = GROUP_SERVER,
     .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
     .rules = 8,
 };

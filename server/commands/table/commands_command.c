@@ -5,8 +5,8 @@
  * rows that the server itself works by.
  */
 #include "command_categories.h"
-#include "command_functions.h"
 #include "command_key_use.h"
+#include "command_rows.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
 #include "glob.h"
@@ -38,7 +38,7 @@ static void reply_word_set(struct reply *reply, const struct word_list *list)
     }
 }
 
-static void list_flags(uint32_t flags, struct word_list *list)
+static void list_flags(uint64_t flags, struct word_list *list)
 {
     add_word_if(list, (flags & COMMAND_WRITE) != 0, "write");
     add_word_if(list, (flags & COMMAND_READ) != 0, "readonly");
@@ -55,11 +55,6 @@ static void list_flags(uint32_t flags, struct word_list *list)
     add_word_if(list, (flags & (COMMAND_NO_AUTH | COMMAND_ALLOW_BUSY)) != 0, "allow_busy");
 }
 
-static bool is_of_group(const struct command *command, const char *group)
-{
-    return strcmp(command->group, group) == 0;
-}
-
 static void reply_categories(struct reply *reply, uint32_t categories)
 {
     reply_set(reply, (size_t)__builtin_popcount(categories));
@@ -72,8 +67,18 @@ static void reply_categories(struct reply *reply, uint32_t categories)
     }
 }
 
-/* Sends each blank-separated word of `text` with `send`, after a set's header. */
-static void reply_split_set(struct reply *reply, const char *text, bool as_bulk)
+static void reply_key_use(struct reply *reply, uint32_t use)
+{
+    static const char *const WORDS[] = {"RO",     "RW",     "OW",     "RM",     "not_key",
+                                        "access", "update", "insert", "delete", "variable_flags"};
+    struct word_list list = {0};
+    for (size_t bit = 0; bit < sizeof WORDS / sizeof WORDS[0]; bit++) {
+        add_word_if(&list, (use >> bit & 1) != 0, WORDS[bit]);
+    }
+    reply_word_set(reply, &list);
+}
+
+static void reply_tips(struct reply *reply, const char *text)
 {
     size_t count = text == NULL ? 0 : 1;
     for (const char *at = text; at != NULL && *at != '\0'; at++) {
@@ -81,14 +86,8 @@ static void reply_split_set(struct reply *reply, const char *text, bool as_bulk)
     }
     reply_set(reply, count);
     for (const char *at = text; count > 0; count--) {
-        char word[64];
-        size_t size = strcspn(at, " ");
-        snprintf(word, sizeof word, "%.*s", (int)size, at);
-        if (as_bulk) {
-            reply_bulk_text(reply, word);
-        } else {
-            reply_simple(reply, word);
-        }
+        const size_t size = strcspn(at, " ");
+        reply_bulk(reply, at, size);
         at += size + (at[size] == ' ' ? 1 : 0);
     }
 }
@@ -111,25 +110,25 @@ static void reply_field(struct reply *reply, const char *name, int value)
 }
 
 /* A specification, up to the fields that say where its keys begin. */
-static void reply_key_begin(struct reply *reply, const char *flags, const char *type, size_t fields_count)
+static void reply_key_begin(struct reply *reply, uint32_t flags, const char *type, size_t fields_count)
 {
     reply_map(reply, 3);
     reply_bulk_text(reply, "flags");
-    reply_split_set(reply, flags, false);
+    reply_key_use(reply, flags);
     reply_key_search(reply, "begin_search", type, fields_count);
 }
 
 /* `last` is counted from the first key, but from the end when negative. */
-static void reply_key_range(struct reply *reply, int last, int step)
+static void reply_key_range(struct reply *reply, int last, int step, int limit)
 {
     reply_key_search(reply, "find_keys", "range", 3);
     reply_field(reply, "lastkey", last);
     reply_field(reply, "keystep", step);
-    reply_field(reply, "limit", 0);
+    reply_field(reply, "limit", limit);
 }
 
 /* Their number is an argument. */
-static void reply_counted_keys(struct reply *reply, const char *flags, const struct command *command)
+static void reply_counted_keys(struct reply *reply, uint32_t flags, const struct command *command)
 {
     reply_key_begin(reply, flags, "index", 1);
     reply_field(reply, "index", command->keys_count_at);
@@ -140,24 +139,24 @@ static void reply_counted_keys(struct reply *reply, const char *flags, const str
 }
 
 /* Keys from `first` on; `last` as in the command's row. */
-static void reply_placed_keys(struct reply *reply, const char *flags, int first, int last, int step)
+static void reply_placed_keys(struct reply *reply, uint32_t flags, int first, int last, int step)
 {
     reply_key_begin(reply, flags, "index", 1);
     reply_field(reply, "index", first);
-    reply_key_range(reply, last < 0 ? last : last - first, step);
+    reply_key_range(reply, last < 0 ? last : last - first, step, 0);
 }
 
-static void reply_key_behind(struct reply *reply, const char *word, const struct command *command)
+static void reply_keys_behind(struct reply *reply, uint32_t flags, const struct command_key_word *word)
 {
-    reply_key_begin(reply, command->other_key_flags, "keyword", 2);
+    reply_key_begin(reply, flags, "keyword", 2);
     reply_bulk_text(reply, "keyword");
-    reply_bulk_text(reply, word);
-    reply_field(reply, "startfrom", -command->arity);
-    reply_key_range(reply, 0, 1);
+    reply_bulk_text(reply, word->word);
+    reply_field(reply, "startfrom", word->search_from);
+    reply_key_range(reply, word->last_key, 1, word->limit);
 }
 
 /* Clients have to ask COMMAND GETKEYS. */
-static void reply_unknown_keys(struct reply *reply, const char *flags)
+static void reply_unknown_keys(struct reply *reply, uint32_t flags)
 {
     reply_key_begin(reply, flags, "unknown", 0);
     reply_key_search(reply, "find_keys", "unknown", 0);
@@ -166,28 +165,28 @@ static void reply_unknown_keys(struct reply *reply, const char *flags)
 static void reply_key_specifications(struct reply *reply, const struct command *command)
 {
     const int first = command->first_key, last = command->last_key, step = command->key_step;
-    const char *other_flags = command->other_key_flags;
+    const uint32_t other_use = command->other_key_use != 0 ? command->other_key_use : command->key_use;
     reply_set(reply, command_key_specifications_count(command));
-    if (command->keys_count_at != 0 && command->keys_count_at < first) {
-        reply_counted_keys(reply, command->key_flags, command);
+    if (first > command->keys_count_at && command->keys_count_at != 0) {
+        reply_counted_keys(reply, command->key_use, command);
         return;
     }
-    reply_placed_keys(reply, command->key_flags, first, other_flags == NULL ? last : first, step);
-    if (command_reads_keys_by_pattern(command)) {
-        reply_unknown_keys(reply, "RO access");
+    if (first != 0) {
+        reply_placed_keys(reply, command->key_use, first, command->other_key_use == 0 ? last : first, step);
     }
-    if (other_flags == NULL) {
-        return;
+    if ((command->flags & COMMAND_READS_BY_PATTERN) != 0) {
+        reply_unknown_keys(reply, KEY_RO | KEY_ACCESS);
     }
-    if (command->keys_count_at != 0) {
-        reply_counted_keys(reply, other_flags, command);
-    } else if (command_stores_distances(command)) {
-        reply_key_behind(reply, "STORE", command);
-        reply_key_behind(reply, "STOREDIST", command);
-    } else if (command->stored_at != NULL) {
-        reply_unknown_keys(reply, other_flags);
-    } else {
-        reply_placed_keys(reply, other_flags, first + step, last, step);
+    if (command->key_words != NULL) {
+        for (const struct command_key_word *word = command->key_words; word->word != NULL; word++) {
+            reply_keys_behind(reply, other_use, word);
+        }
+    } else if (command->next_odd_key != NULL) {
+        reply_unknown_keys(reply, other_use);
+    } else if (command->keys_count_at != 0) {
+        reply_counted_keys(reply, other_use, command);
+    } else if (command->other_key_use != 0) {
+        reply_placed_keys(reply, other_use, first + step, last, step);
     }
 }
 
@@ -208,7 +207,7 @@ static const struct command *with_shard_channels(const struct command *command, 
     *room = *command;
     room->first_key = room->key_step = 1;
     room->last_key = command->arity < 0 ? -1 : 1;
-    room->key_flags = "not_key";
+    room->key_use = KEY_NOT_KEY;
     return room;
 }
 
@@ -220,27 +219,23 @@ static void reply_description(struct reply *reply, const struct command *row,
     const struct command *command = with_shard_channels(command_with_named_keys(row, &room), &room);
     char name[FULL_NAME_BYTES_MAX];
     struct word_list flags = {0};
-    uint32_t bits = command_told_flags(command, subcommand);
-    uint32_t runs_with = subcommand != NULL ? bits : command->run == NULL ? 0 : command->flags;
+    uint64_t bits = command_told_flags(command, subcommand);
+    uint64_t runs_with = subcommand != NULL ? bits : command->run == NULL ? 0 : command->flags;
     bool has_keys =
-        command->first_key != 0 && (runs_with & (COMMAND_READ | COMMAND_WRITE | COMMAND_PUBSUB)) != 0;
+        command_has_keys(command) && (runs_with & (COMMAND_READ | COMMAND_WRITE | COMMAND_PUBSUB)) != 0;
     write_full_name(name, command, subcommand);
     list_flags(bits, &flags);
     add_word_if(&flags,
-                command->keys_count_at != 0 || command->stored_at != NULL ||
-                    command_reads_keys_by_pattern(command),
+                command->keys_count_at != 0 || command->next_odd_key != NULL ||
+                    (command->flags & COMMAND_READS_BY_PATTERN) != 0,
                 "movablekeys");
     if (command_runs_script(command) && command->subcommands == NULL) {
         add_word_if(&flags, true, "no_mandatory_keys");
         add_word_if(&flags, true, "skip_monitor");
     }
-    add_word_if(&flags,
-                command->run == command_save || command->run == command_bgsave ||
-                    command->run == command_bgrewriteaof,
-                "no_async_loading");
-    add_word_if(&flags, command->run == command_save, "no_multi");
-    add_word_if(&flags, strcmp(command->name, "exec") == 0,
-                "skip_slowlog"); /* those inside show themselves */
+    add_word_if(&flags, (command->flags & COMMAND_NOT_WHILE_LOADING) != 0, "no_async_loading");
+    add_word_if(&flags, (command->flags & COMMAND_NO_MULTI) != 0, "no_multi");
+    add_word_if(&flags, (command->flags & COMMAND_SKIP_SLOWLOG) != 0, "skip_slowlog");
     bool has_range = has_keys && (command->keys_count_at == 0 || command->keys_count_at > command->first_key);
     reply_bulk_text(reply, name);
     reply_integer(reply, subcommand == NULL ? command->arity : subcommand->arity);
@@ -249,7 +244,7 @@ static void reply_description(struct reply *reply, const struct command *row,
     reply_integer(reply, has_range ? command->last_key : 0);
     reply_integer(reply, has_range ? command->key_step : 0);
     reply_categories(reply, command_categories(command, subcommand));
-    reply_split_set(reply, subcommand == NULL ? command->tips : subcommand->tips, true);
+    reply_tips(reply, subcommand == NULL ? command->tips : subcommand->tips);
     if (has_keys) {
         reply_key_specifications(reply, command);
     } else {
@@ -405,7 +400,7 @@ static void reply_keys(struct command_context *context, bool with_flags)
     }
     struct command room;
     const struct command *command = command_with_named_keys(row, &room);
-    if (command->first_key == 0) {
+    if (!command_has_keys(command)) {
         reply_error(context->reply, "ERR The command has no key arguments");
         return;
     }
@@ -417,7 +412,7 @@ static void reply_keys(struct command_context *context, bool with_flags)
     for (uint32_t i = 0; (i = command_next_key(command, arguments, count, i)) != 0;) {
         keys_count++;
     }
-    if (keys_count == 0 && !is_of_group(command, "scripting")) {
+    if (keys_count == 0 && command->group != GROUP_SCRIPTING) {
         reply_error(context->reply, command->keys_count_at != 0
                                         ? "ERR Invalid arguments specified for command"
                                         : "ERR The command has no key arguments");
@@ -430,7 +425,7 @@ static void reply_keys(struct command_context *context, bool with_flags)
         }
         reply_bulk(context->reply, arguments[i].bytes, arguments[i].size);
         if (with_flags) {
-            reply_split_set(context->reply, command_key_flags(command, arguments, count, i), false);
+            reply_key_use(context->reply, command_key_use(command, arguments, count, i));
         }
     }
 }

@@ -3,57 +3,16 @@
  */
 #include "transaction_walk.h"
 
-#include "allocate.h"
-#include "command_functions.h"
+#include "command_cost.h"
 #include "key_access.h"
 #include "once.h"
 #include "request_memory.h"
-#include "transaction_work.h"
+#include "transaction_rows.h"
 
 #include <endian.h>
 #include <string.h>
 
 /* ---- the commands inside ------------------------------------------------------------------------- */
-
-struct transaction_walk transaction_begin_walk(const struct argument *arguments, uint32_t count)
-{
-    return (struct transaction_walk){
-        .next = arguments + TRANSACTION_FIRST_COMMAND,
-        .left = count < TRANSACTION_FIRST_COMMAND ? 0 : count - TRANSACTION_FIRST_COMMAND,
-    };
-}
-
-bool transaction_walk_next(struct transaction_walk *walk)
-{
-    if (walk->left == 0 ||
-        command_call_read(walk->next->bytes, walk->next->size, &walk->arguments, &walk->call) == 0) {
-        transaction_end_walk(walk);
-        return false;
-    }
-    walk->next++;
-    walk->left--;
-    return true;
-}
-
-void transaction_end_walk(struct transaction_walk *walk)
-{
-    argument_list_deinit(&walk->arguments);
-}
-
-struct argument *transaction_arguments(const struct command *transaction, struct argument first,
-                                       const uint8_t *commands, uint32_t count)
-{
-    struct argument *arguments =
-        allocate_zeroed((size_t)count + TRANSACTION_FIRST_COMMAND, sizeof *arguments);
-    arguments[0] = command_name_argument(transaction);
-    arguments[1] = first;
-    for (uint32_t i = 0; i < count; i++) {
-        const size_t size = command_codec_whole_size(commands);
-        arguments[TRANSACTION_FIRST_COMMAND + i] = (struct argument){.bytes = commands, .size = size};
-        commands += size;
-    }
-    return arguments;
-}
 
 /* What of it members have to know. A SELECT inside only matters to who waits for it. But older members stop
  * reading at any command that has a database, or that they do not know. */
@@ -361,7 +320,7 @@ static bool takes_long(const struct command_call *call)
 {
     const struct command *command = call->command;
     return (command->flags & (COMMAND_READ | COMMAND_LOCAL)) != 0 && (command->flags & COMMAND_FAST) == 0 &&
-           (command->first_key == 0 || command_is_local(command, call->arguments, call->count));
+           (!command_has_keys(command) || command_is_local(command, call->arguments, call->count));
 }
 
 /* What the commands before have done. */
@@ -390,14 +349,14 @@ static void run_limited(struct command_context *context, const struct transactio
                         struct done *done)
 {
     enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 512 * 1024 * 1024 };
-    const uint32_t flags = walk->call.command->flags;
+    const uint64_t flags = walk->call.command->flags;
     if (takes_long(&walk->call)) {
         run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
     } else if ((flags & COMMAND_WRITE) != 0) {
         run_one(context, walk, &done->of_writes);
     } else if (context->keeps_reply) {
         run_one(context, walk, &done->of_kept_reads);
-    } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->run == command_dump) {
+    } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->cost == COST_PAYLOAD) {
         run_within(context, walk, &done->work_of_elements, WORK_OF_ELEMENTS_MAX);
     } else {
         run_one(context, walk, NULL);

@@ -11,10 +11,10 @@
  */
 #include "once.h"
 
-#include "command_functions.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "transaction_rows.h"
 
 #include <string.h>
 
@@ -49,7 +49,7 @@ const char *once_check_command(const struct command *command, const struct argum
 {
     /* What a script answers is in the log. */
     const bool walks =
-        (command->flags & COMMAND_READ) != 0 && command->first_key == 0 && !command_runs_script(command);
+        (command->flags & COMMAND_READ) != 0 && !command_has_keys(command) && !command_runs_script(command);
     if (once_is(command)) {
         return "ERR ONCE stands right behind MULTI, without a command, and covers the whole transaction";
     }

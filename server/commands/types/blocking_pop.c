@@ -1,13 +1,12 @@
 /* blocking_pop.c: see blocking_pop.h. */
 #include "blocking_pop.h"
 
+#include "blocking_rows.h"
 #include "double_text.h"
 #include "key_access.h"
 #include "list_ends.h"
 #include "open_key.h"
 #include "sorted_set_pop.h"
-
-#include <string.h>
 
 static const char *read_timeout(const struct argument *word, uint64_t *timeout_ms)
 {
@@ -60,16 +59,16 @@ static const char *read_many(struct blocking_pop *pop, const struct argument *wo
 const char *blocking_pop_read(struct blocking_pop *pop, const struct command *command,
                               const struct argument *arguments, uint32_t count)
 {
-    const bool takes_many = command->keys_count_at != 0, moves = command->other_key_flags != NULL;
+    const bool takes_many = (command->variant & POP_MANY) != 0, moves = (command->variant & POP_MOVES) != 0;
     *pop = (struct blocking_pop){
         .keys = &arguments[1],
         .keys_count = count - 2,
-        .type = strcmp(command->group, "list") == 0 ? MAP_VALUE_LIST : MAP_VALUE_SORTED_SET,
-        .takes_last = strcmp(command->name, "brpop") == 0 || strcmp(command->name, "bzpopmax") == 0,
+        .type = command->group == GROUP_LIST ? MAP_VALUE_LIST : MAP_VALUE_SORTED_SET,
+        .takes_last = (command->variant & POP_LAST) != 0,
         .count = 1,
     };
     const char *error = takes_many ? read_many(pop, &arguments[2], count - 2)
-                        : moves    ? read_move(pop, arguments, strcmp(command->name, "blmove") == 0)
+                        : moves    ? read_move(pop, arguments, (command->variant & POP_NAMES_ENDS) != 0)
                                    : NULL;
     return error != NULL ? error : read_timeout(&arguments[takes_many ? 1 : count - 1], &pop->timeout_ms);
 }

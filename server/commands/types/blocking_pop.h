@@ -35,6 +35,4 @@ const char *blocking_pop_read(struct blocking_pop *pop, const struct command *co
 uint64_t blocking_pop_items(struct map *map, uint8_t database, const struct argument *key,
                             enum map_value_type *type);
 
-void command_blocking_pop(struct command_context *context);
-
 #endif

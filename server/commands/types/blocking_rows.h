@@ -1,35 +1,56 @@
-/* blocking_rows.h: the rows of pops that may wait, sorted by name; opcodes 841.. See type_row.h. */
-#define BLOCKING_FLAGS (COMMAND_WRITE | COMMAND_BLOCKS)
-TYPE_ROW(blmove, 841, 6, BLOCKING_FLAGS | COMMAND_GROWS | COMMAND_NOSCRIPT, 1, 2, 1, command_blocking_pop,
-         "list", "6.2.0", "O(log N)", "As LMOVE, but waits while the source is empty.",
-         "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout", "RW access delete", NULL,
-         .other_key_flags = "RW insert")
-TYPE_ROW(blmpop, 842, -5, BLOCKING_FLAGS | COMMAND_TAKES_TURNS, 3, -1, 1, command_blocking_pop, "list",
-         "7.0.0", "O(K + M + log N) for K keys and M elements that are returned",
-         "As LMPOP, but waits while all these lists are empty.",
-         "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", "RW access delete", NULL,
-         .keys_count_at = 2)
-TYPE_ROW(blpop, 843, -3, BLOCKING_FLAGS | COMMAND_NOSCRIPT, 1, -2, 1, command_blocking_pop, "list", "2.0.0",
-         "O(K + log N) for K keys",
-         "Removes the first element of the first of these lists that has any. Waits while none has.",
-         "key [key ...] timeout", "RW access delete", NULL)
-TYPE_ROW(brpop, 844, -3, BLOCKING_FLAGS | COMMAND_NOSCRIPT, 1, -2, 1, command_blocking_pop, "list", "2.0.0",
-         "O(K + log N) for K keys",
-         "Removes the last element of the first of these lists that has any. Waits while none has.",
-         "key [key ...] timeout", "RW access delete", NULL)
-TYPE_ROW(brpoplpush, 845, 4, BLOCKING_FLAGS | COMMAND_GROWS | COMMAND_NOSCRIPT, 1, 2, 1, command_blocking_pop,
-         "list", "2.2.0", "O(log N)", "As RPOPLPUSH, but waits while the source is empty.",
-         "source destination timeout", "RW access delete", NULL, .other_key_flags = "RW insert")
-TYPE_ROW(bzmpop, 846, -5, BLOCKING_FLAGS | COMMAND_TAKES_TURNS, 3, -1, 1, command_blocking_pop, "sorted-set",
-         "7.0.0", "O(log N) for each member", "As ZMPOP, but waits while all these sorted sets are empty.",
-         "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]", "RW access delete", NULL,
-         .keys_count_at = 2)
-TYPE_ROW(bzpopmax, 847, -3, BLOCKING_FLAGS | COMMAND_FAST | COMMAND_NOSCRIPT, 1, -2, 1, command_blocking_pop,
-         "sorted-set", "5.0.0", "O(K + log N) for K keys",
-         "Removes the highest member of the first of these sorted sets that has any. Waits while none has.",
-         "key [key ...] timeout", "RW access delete", NULL)
-TYPE_ROW(bzpopmin, 848, -3, BLOCKING_FLAGS | COMMAND_FAST | COMMAND_NOSCRIPT, 1, -2, 1, command_blocking_pop,
-         "sorted-set", "5.0.0", "O(K + log N) for K keys",
-         "Removes the lowest member of the first of these sorted sets that has any. Waits while none has.",
-         "key [key ...] timeout", "RW access delete", NULL)
-#undef BLOCKING_FLAGS
+/* blocking_rows.h: the pops that may wait; opcodes 841.. See command_row.h. */
+#ifndef BLOCKING_ROWS_H
+#define BLOCKING_ROWS_H
+#include "command_row.h"
+
+enum { POP_LAST = 1, POP_MANY = 2, POP_MOVES = 4, POP_NAMES_ENDS = 8 }; /* bits of `variant` */
+#endif
+
+TYPE_ROW(blmove, 841, command_blocking_pop, COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_GROWS | COMMAND_NOSCRIPT,
+         .arity = 6, KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_RW | KEY_INSERT,
+         .cost = COST_MOVE, .variant = POP_MOVES | POP_NAMES_ENDS, .group = GROUP_LIST, .since = "6.2.0",
+         .complexity = "O(log N)", .summary = "As LMOVE, but waits while the source is empty.",
+         .syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT> timeout")
+TYPE_ROW(blmpop, 842, command_blocking_pop, COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_TAKES_TURNS, .arity = -5,
+         KEYS(3, -1, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .keys_count_at = 2, .variant = POP_MANY,
+         .group = GROUP_LIST, .since = "7.0.0",
+         .complexity = "O(K + M + log N) for K keys and M elements that are returned",
+         .summary = "As LMPOP, but waits while all these lists are empty.",
+         .syntax = "timeout numkeys key [key ...] <LEFT | RIGHT> [COUNT count]")
+TYPE_ROW(blpop, 843, command_blocking_pop, COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_NOSCRIPT, .arity = -3,
+         KEYS(1, -2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_LIST, .since = "2.0.0",
+         .complexity = "O(K + log N) for K keys",
+         .summary = "Removes the first element of the first of these lists that has any. Waits while none "
+                    "has.",
+         .syntax = "key [key ...] timeout")
+TYPE_ROW(brpop, 844, command_blocking_pop, COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_NOSCRIPT, .arity = -3,
+         KEYS(1, -2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .variant = POP_LAST, .group = GROUP_LIST,
+         .since = "2.0.0", .complexity = "O(K + log N) for K keys",
+         .summary = "Removes the last element of the first of these lists that has any. Waits while none "
+                    "has.",
+         .syntax = "key [key ...] timeout")
+TYPE_ROW(brpoplpush, 845, command_blocking_pop,
+         COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_GROWS | COMMAND_NOSCRIPT, .arity = 4,
+         KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_RW | KEY_INSERT,
+         .cost = COST_MOVE, .variant = POP_MOVES, .group = GROUP_LIST, .since = "2.2.0",
+         .complexity = "O(log N)", .summary = "As RPOPLPUSH, but waits while the source is empty.",
+         .syntax = "source destination timeout")
+TYPE_ROW(bzmpop, 846, command_blocking_pop, COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_TAKES_TURNS, .arity = -5,
+         KEYS(3, -1, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .keys_count_at = 2, .variant = POP_MANY,
+         .group = GROUP_SORTED_SET, .since = "7.0.0", .complexity = "O(log N) for each member",
+         .summary = "As ZMPOP, but waits while all these sorted sets are empty.",
+         .syntax = "timeout numkeys key [key ...] <MIN | MAX> [COUNT count]")
+TYPE_ROW(bzpopmax, 847, command_blocking_pop,
+         COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_FAST | COMMAND_NOSCRIPT, .arity = -3,
+         KEYS(1, -2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .variant = POP_LAST, .group = GROUP_SORTED_SET,
+         .since = "5.0.0", .complexity = "O(K + log N) for K keys",
+         .summary = "Removes the highest member of the first of these sorted sets that has any. Waits "
+                    "while none has.",
+         .syntax = "key [key ...] timeout")
+TYPE_ROW(bzpopmin, 848, command_blocking_pop,
+         COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_FAST | COMMAND_NOSCRIPT, .arity = -3,
+         KEYS(1, -2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "5.0.0",
+         .complexity = "O(K + log N) for K keys",
+         .summary = "Removes the lowest member of the first of these sorted sets that has any. Waits "
+                    "while none has.",
+         .syntax = "key [key ...] timeout")

@@ -1,5 +1,5 @@
 /* geo_commands.c: GEOADD, and the commands for places that they name. */
-#include "geo_commands.h"
+#include "geo_rows.h"
 
 #include "command_text.h"
 #include "geo_words.h"

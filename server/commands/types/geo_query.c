@@ -3,7 +3,7 @@
 
 #include "command_text.h"
 #include "double_text.h"
-#include "geo_commands.h"
+#include "geo_rows.h"
 #include "geo_words.h"
 #include "number_parse.h"
 
@@ -118,7 +118,7 @@ static bool read_search_option(struct reading *reading)
 static bool read_destination(struct reading *reading)
 {
     reading->query->stores_distances = take(reading, "storedist", 1);
-    if (reading->context->command->stored_at == NULL ||
+    if ((reading->context->command->flags & COMMAND_MAY_STORE) == 0 ||
         (!reading->query->stores_distances && !take(reading, "store", 1))) {
         return refuse(reading, ERROR_SYNTAX);
     }
@@ -229,12 +229,18 @@ static uint32_t find_destination(const struct argument *arguments, uint32_t firs
     return destination;
 }
 
-uint32_t command_georadius_stored_at(const struct argument *arguments, uint32_t count)
+uint32_t command_georadius_stored_at(const struct argument *arguments, uint32_t count, uint32_t before)
 {
-    return find_destination(arguments, RADIUS_OPTIONS_AT, count);
+    return before != 0 ? 0 : find_destination(arguments, RADIUS_OPTIONS_AT, count);
 }
 
-uint32_t command_georadiusbymember_stored_at(const struct argument *arguments, uint32_t count)
+uint32_t command_georadiusbymember_stored_at(const struct argument *arguments, uint32_t count,
+                                             uint32_t before)
 {
-    return find_destination(arguments, MEMBER_RADIUS_OPTIONS_AT, count);
+    return before != 0 ? 0 : find_destination(arguments, MEMBER_RADIUS_OPTIONS_AT, count);
 }
+
+const struct command_key_word GEORADIUS_KEY_WORDS[] = {
+    {"STORE", RADIUS_OPTIONS_AT, 0, 0}, {"STOREDIST", RADIUS_OPTIONS_AT, 0, 0}, {0}};
+const struct command_key_word GEORADIUSBYMEMBER_KEY_WORDS[] = {
+    {"STORE", MEMBER_RADIUS_OPTIONS_AT, 0, 0}, {"STOREDIST", MEMBER_RADIUS_OPTIONS_AT, 0, 0}, {0}};

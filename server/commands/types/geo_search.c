@@ -1,5 +1,5 @@
 /* geo_search.c: GEOSEARCH, GEORADIUS and their like: the places within an area. */
-#include "geo_commands.h"
+#include "geo_rows.h"
 
 #include "geo_query.h"
 #include "geo_words.h"

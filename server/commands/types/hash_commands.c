@@ -1,5 +1,5 @@
 /* hash_commands.c: hashes. An item is a field and its value. */
-#include "hash_commands.h"
+#include "hash_rows.h"
 
 #include "command_text.h"
 #include "extended_float.h"

@@ -1,5 +1,5 @@
 /* hash_times.c: the commands for fields that expire: HEXPIRE and its family, HGETDEL, HGETEX, HSETEX. */
-#include "hash_commands.h"
+#include "hash_rows.h"
 
 #include "command_text.h"
 #include "field_times.h"

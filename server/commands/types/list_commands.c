@@ -1,6 +1,6 @@
 /* list_commands.c: elements of a list by their positions, and searches for them. An item is an element alone.
  * What happens at the ends is in list_ends.c. */
-#include "list_commands.h"
+#include "list_rows.h"
 
 #include "command_text.h"
 #include "item_limits.h"

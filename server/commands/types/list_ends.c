@@ -4,7 +4,7 @@
 #include "command_text.h"
 #include "item_limits.h"
 #include "item_replies.h"
-#include "list_commands.h"
+#include "list_rows.h"
 #include "number_parse.h"
 
 static const char *const PUSH_EVENTS[] = {[LIST_LEFT] = "lpush", [LIST_RIGHT] = "rpush"};

@@ -1,54 +1,79 @@
-/* list_rows.h: the rows of lists, sorted by name; opcodes 651.. See type_row.h. */
-TYPE_ROW(lindex, 651, 3, COMMAND_READ, 1, 1, 1, command_lindex, "list", "1.0.0", "O(log N)",
-         "Returns the element at a position of a list.", "key index", "RO access", NULL)
-TYPE_ROW(linsert, 652, 5, COMMAND_WRITE | COMMAND_GROWS, 1, 1, 1, command_linsert, "list", "2.2.0",
-         "O(N) where N is the position of the pivot", "Inserts an element before or after another one.",
-         "key <BEFORE | AFTER> pivot element", "RW insert", NULL)
-TYPE_ROW(llen, 653, 2, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_llen, "list", "1.0.0", "O(1)",
-         "Counts the elements of a list.", "key", "RO", NULL)
-TYPE_ROW(lmove, 654, 5, COMMAND_WRITE | COMMAND_GROWS | COMMAND_MAY_CHANGE_NOTHING, 1, 2, 1, command_lmove,
-         "list", "6.2.0", "O(log N)",
-         "Moves an element from an end of one list to an end of another, and returns it.",
-         "source destination <LEFT | RIGHT> <LEFT | RIGHT>", "RW access delete", NULL,
-         .other_key_flags = "RW insert")
-TYPE_ROW(lmpop, 655, -4, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, 2, -1, 1,
-         command_lmpop, "list", "7.0.0", "O(K + M + log N) for K keys and M elements that are returned",
-         "Removes elements from the first of these lists that has any, and returns them.",
-         "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]", "RW access delete", NULL, .keys_count_at = 1)
-TYPE_ROW(lpop, 656, -2, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, 1, 1,
-         1, command_lpop, "list", "1.0.0", "O(M + log N) for M elements",
-         "Removes the first elements of a list, and returns them.", "key [count]", "RW access delete", NULL)
-TYPE_ROW(lpos, 657, -3, COMMAND_READ, 1, 1, 1, command_lpos, "list", "6.0.6",
-         "O(N) where N is the number of elements that are compared",
-         "Returns the positions of an element in a list.",
-         "key element [RANK rank] [COUNT num-matches] [MAXLEN len]", "RO access", NULL)
-TYPE_ROW(lpush, 658, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, 1, 1, 1, command_lpush, "list",
-         "1.0.0", "O(M + log N) for M elements", "Adds elements at the beginning of a list.",
-         "key element [element ...]", "RW insert", NULL)
-TYPE_ROW(lpushx, 659, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, 1, 1, 1,
-         command_lpushx, "list", "2.2.0", "O(M + log N) for M elements",
-         "Adds elements at the beginning of a list that exists.", "key element [element ...]", "RW insert",
-         NULL)
-TYPE_ROW(lrange, 660, 4, COMMAND_READ, 1, 1, 1, command_lrange, "list", "1.0.0",
-         "O(M + log N) for M elements", "Returns a range of a list.", "key start stop", "RO access", NULL)
-TYPE_ROW(lrem, 661, 4, COMMAND_WRITE | COMMAND_TAKES_TURNS, 1, 1, 1, command_lrem, "list", "1.0.0",
-         "O(1) for each element that is compared, and O(log N) for each that is removed",
-         "Removes the elements of a list that are equal to this one.", "key count element", "RW delete", NULL)
-TYPE_ROW(lset, 662, 4, COMMAND_WRITE | COMMAND_GROWS, 1, 1, 1, command_lset, "list", "1.0.0", "O(log N)",
-         "Replaces the element at a position of a list.", "key index element", "RW update", NULL)
-TYPE_ROW(ltrim, 663, 4, COMMAND_WRITE | COMMAND_TAKES_TURNS, 1, 1, 1, command_ltrim, "list", "1.0.0",
-         "O(M + log N) for M elements that are removed", "Keeps only a range of a list.", "key start stop",
-         "RW delete", NULL)
-TYPE_ROW(rpop, 664, -2, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, 1, 1,
-         1, command_rpop, "list", "1.0.0", "O(M + log N) for M elements",
-         "Removes the last elements of a list, and returns them.", "key [count]", "RW access delete", NULL)
-TYPE_ROW(rpoplpush, 665, 3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_MAY_CHANGE_NOTHING, 1, 2, 1,
-         command_rpoplpush, "list", "1.2.0", "O(log N)",
-         "Moves the last element of one list to the beginning of another, and returns it.",
-         "source destination", "RW access delete", NULL, .other_key_flags = "RW insert")
-TYPE_ROW(rpush, 666, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, 1, 1, 1, command_rpush, "list",
-         "1.0.0", "O(M + log N) for M elements", "Adds elements at the end of a list.",
-         "key element [element ...]", "RW insert", NULL)
-TYPE_ROW(rpushx, 667, -3, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, 1, 1, 1,
-         command_rpushx, "list", "2.2.0", "O(M + log N) for M elements",
-         "Adds elements at the end of a list that exists.", "key element [element ...]", "RW insert", NULL)
+/* list_rows.h: the commands of lists; opcodes 651.. See command_row.h. */
+#include "command_row.h"
+
+TYPE_ROW(lindex, 651, command_lindex, COMMAND_READ, .arity = 3, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(log N)",
+         .summary = "Returns the element at a position of a list.", .syntax = "key index")
+TYPE_ROW(linsert, 652, command_linsert, COMMAND_WRITE | COMMAND_GROWS, .arity = 5,
+         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
+         .complexity = "O(N) where N is the position of the pivot",
+         .summary = "Inserts an element before or after another one.",
+         .syntax = "key <BEFORE | AFTER> pivot element")
+TYPE_ROW(llen, 653, command_llen, COMMAND_READ | COMMAND_FAST, .arity = 2, ONE_KEY(KEY_RO),
+         .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(1)",
+         .summary = "Counts the elements of a list.", .syntax = "key")
+TYPE_ROW(lmove, 654, command_lmove, COMMAND_WRITE | COMMAND_GROWS | COMMAND_MAY_CHANGE_NOTHING, .arity = 5,
+         KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_RW | KEY_INSERT,
+         .cost = COST_MOVE, .group = GROUP_LIST, .since = "6.2.0", .complexity = "O(log N)",
+         .summary = "Moves an element from an end of one list to an end of another, and returns it.",
+         .syntax = "source destination <LEFT | RIGHT> <LEFT | RIGHT>")
+TYPE_ROW(lmpop, 655, command_lmpop, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING,
+         .arity = -4, KEYS(2, -1, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .keys_count_at = 1,
+         .group = GROUP_LIST, .since = "7.0.0",
+         .complexity = "O(K + M + log N) for K keys and M elements that are returned",
+         .summary = "Removes elements from the first of these lists that has any, and returns them.",
+         .syntax = "numkeys key [key ...] <LEFT | RIGHT> [COUNT count]")
+TYPE_ROW(lpop, 656, command_lpop,
+         COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, .arity = -2,
+         ONE_KEY(KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(M + log N) for M elements",
+         .summary = "Removes the first elements of a list, and returns them.", .syntax = "key [count]")
+TYPE_ROW(lpos, 657, command_lpos, COMMAND_READ, .arity = -3, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_LIST, .since = "6.0.6",
+         .complexity = "O(N) where N is the number of elements that are compared",
+         .summary = "Returns the positions of an element in a list.",
+         .syntax = "key element [RANK rank] [COUNT num-matches] [MAXLEN len]")
+TYPE_ROW(lpush, 658, command_lpush, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -3,
+         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(M + log N) for M elements", .summary = "Adds elements at the beginning of a list.",
+         .syntax = "key element [element ...]")
+TYPE_ROW(lpushx, 659, command_lpushx,
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, .arity = -3,
+         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
+         .complexity = "O(M + log N) for M elements",
+         .summary = "Adds elements at the beginning of a list that exists.",
+         .syntax = "key element [element ...]")
+TYPE_ROW(lrange, 660, command_lrange, COMMAND_READ, .arity = 4, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(M + log N) for M elements",
+         .summary = "Returns a range of a list.", .syntax = "key start stop")
+TYPE_ROW(lrem, 661, command_lrem, COMMAND_WRITE | COMMAND_TAKES_TURNS, .arity = 4,
+         ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(1) for each element that is compared, and O(log N) for each that is removed",
+         .summary = "Removes the elements of a list that are equal to this one.",
+         .syntax = "key count element")
+TYPE_ROW(lset, 662, command_lset, COMMAND_WRITE | COMMAND_GROWS, .arity = 4, ONE_KEY(KEY_RW | KEY_UPDATE),
+         .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(log N)",
+         .summary = "Replaces the element at a position of a list.", .syntax = "key index element")
+TYPE_ROW(ltrim, 663, command_ltrim, COMMAND_WRITE | COMMAND_TAKES_TURNS, .arity = 4,
+         ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(M + log N) for M elements that are removed",
+         .summary = "Keeps only a range of a list.", .syntax = "key start stop")
+TYPE_ROW(rpop, 664, command_rpop,
+         COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, .arity = -2,
+         ONE_KEY(KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(M + log N) for M elements",
+         .summary = "Removes the last elements of a list, and returns them.", .syntax = "key [count]")
+TYPE_ROW(rpoplpush, 665, command_rpoplpush, COMMAND_WRITE | COMMAND_GROWS | COMMAND_MAY_CHANGE_NOTHING,
+         .arity = 3, KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_RW | KEY_INSERT,
+         .cost = COST_MOVE, .group = GROUP_LIST, .since = "1.2.0", .complexity = "O(log N)",
+         .summary = "Moves the last element of one list to the beginning of another, and returns it.",
+         .syntax = "source destination")
+TYPE_ROW(rpush, 666, command_rpush, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -3,
+         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(M + log N) for M elements", .summary = "Adds elements at the end of a list.",
+         .syntax = "key element [element ...]")
+TYPE_ROW(rpushx, 667, command_rpushx,
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, .arity = -3,
+         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
+         .complexity = "O(M + log N) for M elements",
+         .summary = "Adds elements at the end of a list that exists.", .syntax = "key element [element ...]")

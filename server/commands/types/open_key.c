@@ -399,9 +399,9 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
 /* SORT and GEORADIUS store by an option. */
 static const char *store_event(const struct command *command, enum collection_type type)
 {
-    return command->stored_at == NULL ? command->name
-           : type == COLLECTION_LIST  ? "sortstore"
-                                      : "georadiusstore";
+    return (command->flags & COMMAND_MAY_STORE) == 0 ? command->name
+           : type == COLLECTION_LIST                 ? "sortstore"
+                                                     : "georadiusstore";
 }
 
 bool open_key_replace(struct command_context *context, const struct argument *key, enum collection_type type,

@@ -3,7 +3,7 @@
  * The members of one set are copied, and then held against one set after the other. So one key is open at a
  * time, however many the command names.
  */
-#include "set_commands.h"
+#include "set_rows.h"
 
 #include "command_text.h"
 #include "item_limits.h"

@@ -1,5 +1,5 @@
 /* set_commands.c: the commands for one set, and SMOVE. An item is a member alone. */
-#include "set_commands.h"
+#include "set_rows.h"
 
 #include "command_text.h"
 #include "item_draw.h"

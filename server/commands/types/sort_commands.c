@@ -3,7 +3,7 @@
  * The order is total, so it does not depend on how qsort() works: equal numbers go by the elements' bytes,
  * and what is equal still stays as it was in the collection.
  */
-#include "sort_commands.h"
+#include "sort_rows.h"
 
 #include "allocate.h"
 #include "command_text.h"
@@ -326,19 +326,19 @@ void command_sort_ro(struct command_context *context)
 
 /* ---- its keys ---- */
 
-uint32_t command_sort_stored_at(const struct argument *arguments, uint32_t count)
+uint32_t command_sort_stored_at(const struct argument *arguments, uint32_t count, uint32_t before)
 {
     struct sort_options options;
     (void)sort_options_parse(arguments, count, true, &options, NULL);
-    return options.store;
+    return before == 0 ? options.store : 0;
 }
 
 uint32_t command_reads_unnamed_keys(const struct command *command, const struct argument *arguments,
                                     uint32_t count)
 {
     struct sort_options options = {0};
-    if (command->run == command_sort || command->run == command_sort_ro) {
-        (void)sort_options_parse(arguments, count, command->run == command_sort, &options, NULL);
+    if ((command->flags & COMMAND_READS_BY_PATTERN) != 0) {
+        (void)sort_options_parse(arguments, count, (command->flags & COMMAND_MAY_STORE) != 0, &options, NULL);
     }
     return options.first_reader;
 }

@@ -6,7 +6,7 @@
 
 #include "command_text.h"
 #include "double_text.h"
-#include "sorted_set_commands.h"
+#include "sorted_set_rows.h"
 
 #include <math.h>
 

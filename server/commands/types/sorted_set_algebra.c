@@ -4,7 +4,7 @@
  * Members are copied, so that one key is open at a time. Scores are added up from the smallest input to the
  * largest, as in Redis: another order may round to another sum.
  */
-#include "sorted_set_commands.h"
+#include "sorted_set_rows.h"
 
 #include "allocate.h"
 #include "command_text.h"

@@ -1,5 +1,5 @@
 /* sorted_set_commands.c: the commands for single members of a sorted set. */
-#include "sorted_set_commands.h"
+#include "sorted_set_rows.h"
 
 #include "command_text.h"
 #include "item_draw.h"

@@ -5,7 +5,7 @@
 #include "item_limits.h"
 #include "item_replies.h"
 #include "number_parse.h"
-#include "sorted_set_commands.h"
+#include "sorted_set_rows.h"
 
 static bool reply_popped(struct open_key *open, const struct sorted_set_pop *pop, uint64_t count)
 {

@@ -1,5 +1,5 @@
 /* sorted_set_ranges.c: the commands that answer, store, count or remove a range of a sorted set. */
-#include "sorted_set_commands.h"
+#include "sorted_set_rows.h"
 
 #include "command_text.h"
 #include "item_limits.h"

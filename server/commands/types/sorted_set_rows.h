@@ -1,115 +1,157 @@
-/* sorted_set_rows.h: the rows of sorted sets, sorted by name; opcodes 751... See type_row.h. */
-TYPE_ROW(zadd, 751, -4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, 1, 1, 1, command_zadd, "sorted-set",
-         "1.2.0", "O(log N) for each member", "Adds members to a sorted set, or changes their scores.",
-         "key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]", "RW update", NULL)
-TYPE_ROW(zcard, 752, 2, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zcard, "sorted-set", "1.2.0", "O(1)",
-         "Counts the members of a sorted set.", "key", "RO", NULL)
-TYPE_ROW(zcount, 753, 4, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zcount, "sorted-set", "2.0.0",
-         "O(log N)", "Counts the members between two scores.", "key min max", "RO access", NULL)
-TYPE_ROW(zdiff, 754, -3, COMMAND_READ, 2, -1, 1, command_zdiff, "sorted-set", "6.2.0",
-         "O(N log N) where N is the number of members of all sets",
-         "Returns the members of the first sorted set that are in none of the others.",
-         "numkeys key [key ...] [WITHSCORES]", "RO access", NULL, .keys_count_at = 1)
-TYPE_ROW(zdiffstore, 755, -4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, 1, 1, 1,
-         command_zdiffstore, "sorted-set", "6.2.0", "O(N log N) where N is the number of members of all sets",
-         "Stores what ZDIFF returns.", "destination numkeys key [key ...]", "OW update", NULL,
-         .other_key_flags = "RO access", .keys_count_at = 2)
-TYPE_ROW(zincrby, 756, 4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, 1, 1, 1, command_zincrby,
-         "sorted-set", "1.2.0", "O(log N)", "Adds to the score of a member.", "key increment member",
-         "RW access update", NULL)
-TYPE_ROW(zinter, 757, -3, COMMAND_READ, 2, -1, 1, command_zinter, "sorted-set", "6.2.0",
-         "O(M log N) for each set, where M is the size of the smallest",
-         "Returns the members that all sorted sets have.",
-         "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]",
-         "RO access", NULL, .keys_count_at = 1)
-TYPE_ROW(zintercard, 758, -3, COMMAND_READ, 2, -1, 1, command_zintercard, "sorted-set", "7.0.0",
-         "O(M log N) for each set, where M is the size of the smallest",
-         "Counts the members that all sorted sets have.", "numkeys key [key ...] [LIMIT limit]", "RO access",
-         NULL, .keys_count_at = 1)
-TYPE_ROW(zinterstore, 759, -4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, 1, 1, 1,
-         command_zinterstore, "sorted-set", "2.0.0",
-         "O(M log N) for each set, where M is the size of the smallest", "Stores what ZINTER returns.",
-         "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>]",
-         "OW update", NULL, .other_key_flags = "RO access", .keys_count_at = 2)
-TYPE_ROW(zlexcount, 760, 4, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zlexcount, "sorted-set", "2.8.9",
-         "O(log N)", "Counts the members between two strings.", "key min max", "RO access", NULL)
-TYPE_ROW(zmpop, 761, -4, COMMAND_WRITE | COMMAND_TAKES_TURNS, 2, -1, 1, command_zmpop, "sorted-set", "7.0.0",
-         "O(log N) for each member",
-         "Removes the lowest or highest members from the first sorted set that has any, and returns them.",
-         "numkeys key [key ...] <MIN | MAX> [COUNT count]", "RW access delete", NULL, .keys_count_at = 1)
-TYPE_ROW(zmscore, 762, -3, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zmscore, "sorted-set", "6.2.0",
-         "O(log N) for each member", "Returns the scores of members.", "key member [member ...]", "RO access",
-         NULL)
-TYPE_ROW(zpopmax, 763, -2, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS, 1, 1, 1, command_zpopmax,
-         "sorted-set", "5.0.0", "O(log N) for each member",
-         "Removes the members with the highest scores, and returns them.", "key [count]", "RW access delete",
-         NULL)
-TYPE_ROW(zpopmin, 764, -2, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS, 1, 1, 1, command_zpopmin,
-         "sorted-set", "5.0.0", "O(log N) for each member",
-         "Removes the members with the lowest scores, and returns them.", "key [count]", "RW access delete",
-         NULL)
-TYPE_ROW(zrandmember, 765, -2, COMMAND_READ, 1, 1, 1, command_zrandmember, "sorted-set", "6.2.0",
-         "O(log N) for each member", "Returns random members of a sorted set.", "key [count [WITHSCORES]]",
-         "RO access", "nondeterministic_output")
-TYPE_ROW(zrange, 766, -4, COMMAND_READ, 1, 1, 1, command_zrange, "sorted-set", "1.2.0",
-         "O(log N + M) where M is the number of members returned",
-         "Returns the members between two ranks, scores or strings.",
-         "key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]", "RO access", NULL)
-TYPE_ROW(zrangebylex, 767, -4, COMMAND_READ, 1, 1, 1, command_zrangebylex, "sorted-set", "2.8.9",
-         "O(log N + M) where M is the number of members returned", "Returns the members between two strings.",
-         "key min max [LIMIT offset count]", "RO access", NULL)
-TYPE_ROW(zrangebyscore, 768, -4, COMMAND_READ, 1, 1, 1, command_zrangebyscore, "sorted-set", "1.0.5",
-         "O(log N + M) where M is the number of members returned", "Returns the members between two scores.",
-         "key min max [WITHSCORES] [LIMIT offset count]", "RO access", NULL)
-TYPE_ROW(zrangestore, 769, -5, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, 1, 2, 1,
-         command_zrangestore, "sorted-set", "6.2.0", "O(M log N) where M is the number of members stored",
-         "Stores what ZRANGE returns.",
-         "destination source min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]", "OW update", NULL,
-         .other_key_flags = "RO access")
-TYPE_ROW(zrank, 770, -3, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zrank, "sorted-set", "2.0.0",
-         "O(log N)", "Returns the rank of a member, from the lowest score on.", "key member [WITHSCORE]",
-         "RO access", NULL)
-TYPE_ROW(zrem, 771, -3, COMMAND_WRITE | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, 1, 1, 1, command_zrem,
-         "sorted-set", "1.2.0", "O(log N) for each member", "Removes members from a sorted set.",
-         "key member [member ...]", "RW delete", NULL)
-TYPE_ROW(zremrangebylex, 772, 4, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, 1, 1, 1,
-         command_zremrangebylex, "sorted-set", "2.8.9", "O(M log N) where M is the number of members removed",
-         "Removes the members between two strings.", "key min max", "RW delete", NULL)
-TYPE_ROW(zremrangebyrank, 773, 4, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, 1, 1, 1,
-         command_zremrangebyrank, "sorted-set", "2.0.0",
-         "O(M log N) where M is the number of members removed", "Removes the members between two ranks.",
-         "key start stop", "RW delete", NULL)
-TYPE_ROW(zremrangebyscore, 774, 4, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, 1, 1, 1,
-         command_zremrangebyscore, "sorted-set", "1.2.0",
-         "O(M log N) where M is the number of members removed", "Removes the members between two scores.",
-         "key min max", "RW delete", NULL)
-TYPE_ROW(zrevrange, 775, -4, COMMAND_READ, 1, 1, 1, command_zrevrange, "sorted-set", "1.2.0",
-         "O(log N + M) where M is the number of members returned",
-         "Returns the members between two ranks, from the highest score on.", "key start stop [WITHSCORES]",
-         "RO access", NULL)
-TYPE_ROW(zrevrangebylex, 776, -4, COMMAND_READ, 1, 1, 1, command_zrevrangebylex, "sorted-set", "2.8.9",
-         "O(log N + M) where M is the number of members returned",
-         "Returns the members between two strings, the last one first.", "key max min [LIMIT offset count]",
-         "RO access", NULL)
-TYPE_ROW(zrevrangebyscore, 777, -4, COMMAND_READ, 1, 1, 1, command_zrevrangebyscore, "sorted-set", "2.2.0",
-         "O(log N + M) where M is the number of members returned",
-         "Returns the members between two scores, the highest first.",
-         "key max min [WITHSCORES] [LIMIT offset count]", "RO access", NULL)
-TYPE_ROW(zrevrank, 778, -3, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zrevrank, "sorted-set", "2.0.0",
-         "O(log N)", "Returns the rank of a member, from the highest score on.", "key member [WITHSCORE]",
-         "RO access", NULL)
-TYPE_ROW(zscan, 779, -3, COMMAND_READ, 1, 1, 1, command_zscan, "sorted-set", "2.8.0",
-         "O(log N) for each call, and O(1) for each member", "Walks through the members of a sorted set.",
-         "key cursor [MATCH pattern] [COUNT count]", "RO access", "nondeterministic_output")
-TYPE_ROW(zscore, 780, 3, COMMAND_READ | COMMAND_FAST, 1, 1, 1, command_zscore, "sorted-set", "1.2.0",
-         "O(log N)", "Returns the score of a member.", "key member", "RO access", NULL)
-TYPE_ROW(zunion, 781, -3, COMMAND_READ, 2, -1, 1, command_zunion, "sorted-set", "6.2.0",
-         "O(N log N) where N is the number of members of all sets",
-         "Returns the members that any of the sorted sets has.",
-         "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] [WITHSCORES]",
-         "RO access", NULL, .keys_count_at = 1)
-TYPE_ROW(zunionstore, 782, -4, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, 1, 1, 1,
-         command_zunionstore, "sorted-set", "2.0.0",
-         "O(N log N) where N is the number of members of all sets", "Stores what ZUNION returns.",
-         "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>]",
-         "OW update", NULL, .other_key_flags = "RO access", .keys_count_at = 2)
+/* sorted_set_rows.h: the commands of sorted sets; opcodes 751.. See command_row.h. */
+#include "command_row.h"
+
+TYPE_ROW(zadd, 751, command_zadd, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -4,
+         ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_SORTED_SET, .since = "1.2.0",
+         .complexity = "O(log N) for each member",
+         .summary = "Adds members to a sorted set, or changes their scores.",
+         .syntax = "key [NX | XX] [GT | LT] [CH] [INCR] score member [score member ...]")
+TYPE_ROW(zcard, 752, command_zcard, COMMAND_READ | COMMAND_FAST, .arity = 2, ONE_KEY(KEY_RO),
+         .group = GROUP_SORTED_SET, .since = "1.2.0", .complexity = "O(1)",
+         .summary = "Counts the members of a sorted set.", .syntax = "key")
+TYPE_ROW(zcount, 753, command_zcount, COMMAND_READ | COMMAND_FAST | COMMAND_TAKES_FLOATS, .arity = 4,
+         ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_SORTED_SET, .since = "2.0.0", .complexity = "O(log N)",
+         .summary = "Counts the members between two scores.", .syntax = "key min max")
+TYPE_ROW(zdiff, 754, command_zdiff, COMMAND_READ, .arity = -3, KEYS(2, -1, 1, KEY_RO | KEY_ACCESS),
+         .keys_count_at = 1, .group = GROUP_SORTED_SET, .since = "6.2.0",
+         .complexity = "O(N log N) where N is the number of members of all sets",
+         .summary = "Returns the members of the first sorted set that are in none of the others.",
+         .syntax = "numkeys key [key ...] [WITHSCORES]")
+TYPE_ROW(zdiffstore, 755, command_zdiffstore,
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, .arity = -4,
+         ONE_KEY(KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS, .keys_count_at = 2,
+         .group = GROUP_SORTED_SET, .since = "6.2.0",
+         .complexity = "O(N log N) where N is the number of members of all sets",
+         .summary = "Stores what ZDIFF returns.", .syntax = "destination numkeys key [key ...]")
+TYPE_ROW(zincrby, 756, command_zincrby, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_FLOATS,
+         .arity = 4, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .group = GROUP_SORTED_SET, .since = "1.2.0",
+         .complexity = "O(log N)", .summary = "Adds to the score of a member.",
+         .syntax = "key increment member")
+TYPE_ROW(zinter, 757, command_zinter, COMMAND_READ, .arity = -3, KEYS(2, -1, 1, KEY_RO | KEY_ACCESS),
+         .keys_count_at = 1, .group = GROUP_SORTED_SET, .since = "6.2.0",
+         .complexity = "O(M log N) for each set, where M is the size of the smallest",
+         .summary = "Returns the members that all sorted sets have.",
+         .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] "
+                   "[WITHSCORES]")
+TYPE_ROW(zintercard, 758, command_zintercard, COMMAND_READ, .arity = -3, KEYS(2, -1, 1, KEY_RO | KEY_ACCESS),
+         .keys_count_at = 1, .group = GROUP_SORTED_SET, .since = "7.0.0",
+         .complexity = "O(M log N) for each set, where M is the size of the smallest",
+         .summary = "Counts the members that all sorted sets have.",
+         .syntax = "numkeys key [key ...] [LIMIT limit]")
+TYPE_ROW(zinterstore, 759, command_zinterstore,
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, .arity = -4,
+         ONE_KEY(KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS, .keys_count_at = 2,
+         .cost = COST_INTERSECTION, .group = GROUP_SORTED_SET, .since = "2.0.0",
+         .complexity = "O(M log N) for each set, where M is the size of the smallest",
+         .summary = "Stores what ZINTER returns.",
+         .syntax = "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | "
+                   "MIN | MAX>]")
+TYPE_ROW(zlexcount, 760, command_zlexcount, COMMAND_READ | COMMAND_FAST, .arity = 4,
+         ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_SORTED_SET, .since = "2.8.9", .complexity = "O(log N)",
+         .summary = "Counts the members between two strings.", .syntax = "key min max")
+TYPE_ROW(zmpop, 761, command_zmpop, COMMAND_WRITE | COMMAND_TAKES_TURNS, .arity = -4,
+         KEYS(2, -1, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .keys_count_at = 1, .group = GROUP_SORTED_SET,
+         .since = "7.0.0", .complexity = "O(log N) for each member",
+         .summary = "Removes the lowest or highest members from the first sorted set that has any, and "
+                    "returns them.",
+         .syntax = "numkeys key [key ...] <MIN | MAX> [COUNT count]")
+TYPE_ROW(zmscore, 762, command_zmscore, COMMAND_READ | COMMAND_FAST, .arity = -3,
+         ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_SORTED_SET, .since = "6.2.0",
+         .complexity = "O(log N) for each member", .summary = "Returns the scores of members.",
+         .syntax = "key member [member ...]")
+TYPE_ROW(zpopmax, 763, command_zpopmax, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS, .arity = -2,
+         ONE_KEY(KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "5.0.0",
+         .complexity = "O(log N) for each member",
+         .summary = "Removes the members with the highest scores, and returns them.", .syntax = "key [count]")
+TYPE_ROW(zpopmin, 764, command_zpopmin, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS, .arity = -2,
+         ONE_KEY(KEY_RW | KEY_ACCESS | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "5.0.0",
+         .complexity = "O(log N) for each member",
+         .summary = "Removes the members with the lowest scores, and returns them.", .syntax = "key [count]")
+TYPE_ROW(zrandmember, 765, command_zrandmember, COMMAND_READ, .arity = -2, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "6.2.0", .complexity = "O(log N) for each member",
+         .summary = "Returns random members of a sorted set.", .syntax = "key [count [WITHSCORES]]",
+         .tips = "nondeterministic_output")
+TYPE_ROW(zrange, 766, command_zrange, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "1.2.0",
+         .complexity = "O(log N + M) where M is the number of members returned",
+         .summary = "Returns the members between two ranks, scores or strings.",
+         .syntax = "key start stop [BYSCORE | BYLEX] [REV] [LIMIT offset count] [WITHSCORES]")
+TYPE_ROW(zrangebylex, 767, command_zrangebylex, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "2.8.9",
+         .complexity = "O(log N + M) where M is the number of members returned",
+         .summary = "Returns the members between two strings.", .syntax = "key min max [LIMIT offset count]")
+TYPE_ROW(zrangebyscore, 768, command_zrangebyscore, COMMAND_READ | COMMAND_TAKES_FLOATS, .arity = -4,
+         ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_SORTED_SET, .since = "1.0.5",
+         .complexity = "O(log N + M) where M is the number of members returned",
+         .summary = "Returns the members between two scores.",
+         .syntax = "key min max [WITHSCORES] [LIMIT offset count]")
+TYPE_ROW(zrangestore, 769, command_zrangestore,
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, .arity = -5,
+         KEYS(1, 2, 1, KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS, .group = GROUP_SORTED_SET,
+         .since = "6.2.0", .complexity = "O(M log N) where M is the number of members stored",
+         .summary = "Stores what ZRANGE returns.",
+         .syntax = "destination source min max [BYSCORE | BYLEX] [REV] [LIMIT offset count]")
+TYPE_ROW(zrank, 770, command_zrank, COMMAND_READ | COMMAND_FAST, .arity = -3, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "2.0.0", .complexity = "O(log N)",
+         .summary = "Returns the rank of a member, from the lowest score on.",
+         .syntax = "key member [WITHSCORE]")
+TYPE_ROW(zrem, 771, command_zrem, COMMAND_WRITE | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, .arity = -3,
+         ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "1.2.0",
+         .complexity = "O(log N) for each member", .summary = "Removes members from a sorted set.",
+         .syntax = "key member [member ...]")
+TYPE_ROW(zremrangebylex, 772, command_zremrangebylex,
+         COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, .arity = 4,
+         ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "2.8.9",
+         .complexity = "O(M log N) where M is the number of members removed",
+         .summary = "Removes the members between two strings.", .syntax = "key min max")
+TYPE_ROW(zremrangebyrank, 773, command_zremrangebyrank,
+         COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING, .arity = 4,
+         ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "2.0.0",
+         .complexity = "O(M log N) where M is the number of members removed",
+         .summary = "Removes the members between two ranks.", .syntax = "key start stop")
+TYPE_ROW(zremrangebyscore, 774, command_zremrangebyscore,
+         COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_FLOATS, .arity = 4,
+         ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_SORTED_SET, .since = "1.2.0",
+         .complexity = "O(M log N) where M is the number of members removed",
+         .summary = "Removes the members between two scores.", .syntax = "key min max")
+TYPE_ROW(zrevrange, 775, command_zrevrange, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "1.2.0",
+         .complexity = "O(log N + M) where M is the number of members returned",
+         .summary = "Returns the members between two ranks, from the highest score on.",
+         .syntax = "key start stop [WITHSCORES]")
+TYPE_ROW(zrevrangebylex, 776, command_zrevrangebylex, COMMAND_READ, .arity = -4, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "2.8.9",
+         .complexity = "O(log N + M) where M is the number of members returned",
+         .summary = "Returns the members between two strings, the last one first.",
+         .syntax = "key max min [LIMIT offset count]")
+TYPE_ROW(zrevrangebyscore, 777, command_zrevrangebyscore, COMMAND_READ | COMMAND_TAKES_FLOATS, .arity = -4,
+         ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_SORTED_SET, .since = "2.2.0",
+         .complexity = "O(log N + M) where M is the number of members returned",
+         .summary = "Returns the members between two scores, the highest first.",
+         .syntax = "key max min [WITHSCORES] [LIMIT offset count]")
+TYPE_ROW(zrevrank, 778, command_zrevrank, COMMAND_READ | COMMAND_FAST, .arity = -3,
+         ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_SORTED_SET, .since = "2.0.0", .complexity = "O(log N)",
+         .summary = "Returns the rank of a member, from the highest score on.",
+         .syntax = "key member [WITHSCORE]")
+TYPE_ROW(zscan, 779, command_zscan, COMMAND_READ, .arity = -3, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "2.8.0",
+         .complexity = "O(log N) for each call, and O(1) for each member",
+         .summary = "Walks through the members of a sorted set.",
+         .syntax = "key cursor [MATCH pattern] [COUNT count]", .tips = "nondeterministic_output")
+TYPE_ROW(zscore, 780, command_zscore, COMMAND_READ | COMMAND_FAST, .arity = 3, ONE_KEY(KEY_RO | KEY_ACCESS),
+         .group = GROUP_SORTED_SET, .since = "1.2.0", .complexity = "O(log N)",
+         .summary = "Returns the score of a member.", .syntax = "key member")
+TYPE_ROW(zunion, 781, command_zunion, COMMAND_READ, .arity = -3, KEYS(2, -1, 1, KEY_RO | KEY_ACCESS),
+         .keys_count_at = 1, .group = GROUP_SORTED_SET, .since = "6.2.0",
+         .complexity = "O(N log N) where N is the number of members of all sets",
+         .summary = "Returns the members that any of the sorted sets has.",
+         .syntax = "numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | MIN | MAX>] "
+                   "[WITHSCORES]")
+TYPE_ROW(zunionstore, 782, command_zunionstore,
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS, .arity = -4,
+         ONE_KEY(KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS, .keys_count_at = 2,
+         .group = GROUP_SORTED_SET, .since = "2.0.0",
+         .complexity = "O(N log N) where N is the number of members of all sets",
+         .summary = "Stores what ZUNION returns.",
+         .syntax = "destination numkeys key [key ...] [WEIGHTS weight [weight ...]] [AGGREGATE <SUM | "
+                   "MIN | MAX>]")

@@ -9,7 +9,7 @@
 
 struct called {
     const struct command *command;
-    uint32_t flags;
+    uint64_t flags;
     int arity;
 };
 
@@ -46,7 +46,7 @@ static const char *explain_unknown(const struct argument *words, uint32_t count,
 }
 
 /* LASTSAVE, which is fast, is only in the category of those for administrators. */
-static bool is_forbidden(uint32_t flags)
+static bool is_forbidden(uint64_t flags)
 {
     return (flags & (COMMAND_NOSCRIPT | COMMAND_NO_AUTH)) != 0 ||
            (flags & (COMMAND_ADMIN | COMMAND_FAST)) == COMMAND_ADMIN;

@@ -180,26 +180,17 @@ static void log_denial(struct replica_client *client, const struct rights_denial
     access_log(client, event);
 }
 
-/* One that has waited since MULTI; false: `denial` says what. */
-static bool may_run_all(const struct user *user, const struct argument *arguments, uint32_t count,
-                        struct rights_denial *denial)
-{
-    struct transaction_walk walk = transaction_begin_walk(arguments, count);
-    bool may = true;
-    uint64_t steps = 0;
-    while (may && transaction_walk_next(&walk)) {
-        may = rights_check(user, walk.call.command, walk.call.arguments, walk.call.count, &steps, denial);
-    }
-    transaction_end_walk(&walk);
-    return may;
-}
-
+/* False: `denial` says what. */
 static bool may_run(const struct user *user, const struct command *command, const struct argument *arguments,
                     uint32_t count, struct rights_denial *denial)
 {
     uint64_t steps = 0;
-    return transaction_is(command) ? may_run_all(user, arguments, count, denial)
-                                   : rights_check(user, command, arguments, count, &steps, denial);
+    FOR_EACH_COMMAND (walk, (&(struct command_call){command, arguments, count, 0})) {
+        if (!rights_check(user, walk.call.command, walk.call.arguments, walk.call.count, &steps, denial)) {
+            return false;
+        }
+    }
+    return true;
 }
 
 const char *access_refuses(struct replica_client *client, const struct command *command,

@@ -19,7 +19,7 @@ struct audit {
 /* Of ACL SETUSER: the hash of a password. */
 static bool is_hash(const struct command *command, const struct argument *word)
 {
-    return (command->flags & COMMAND_TAKES_PASSWORDS) != 0 && word->size > 0 &&
+    return command->secrets != SECRETS_NONE && word->size > 0 &&
            (word->bytes[0] == '#' || word->bytes[0] == '!');
 }
 
@@ -48,7 +48,7 @@ void audit_order(struct replica *replica, const struct client_info *client, cons
     }
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     while (transaction_walk_next(&walk)) {
-        if (command_clears(walk.call.command)) {
+        if ((walk.call.command->flags & COMMAND_CLEARS) != 0) {
             tell_order(replica, client, walk.call.command, walk.call.arguments, walk.call.count);
         }
     }

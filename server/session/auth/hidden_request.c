@@ -67,27 +67,23 @@ static void hide_in_config(struct hidden_request *hidden)
 
 bool hidden_request_make(struct hidden_request *hidden, const struct argument *arguments, uint32_t count)
 {
-    static const struct {
-        const char *command;
-        void (*hide)(struct hidden_request *hidden);
-    } WAYS[] = {{"auth", hide_in_auth}, {"hello", hide_in_hello}, {"config", hide_in_config}};
-    enum { WAYS_COUNT = sizeof WAYS / sizeof WAYS[0] };
+    static void (*const WAYS[SECRETS_OF_ACL + 1])(struct hidden_request *
+                                                  hidden) = {[SECRETS_OF_AUTH] = hide_in_auth,
+                                                             [SECRETS_OF_HELLO] = hide_in_hello,
+                                                             [SECRETS_OF_CONFIG] = hide_in_config};
     *hidden = (struct hidden_request){.count = count};
     if (passwords_hide(arguments, count, &hidden->users)) {
         hidden->arguments = hidden->users.arguments;
         hidden->count = hidden->users.count;
         return true;
     }
-    size_t way = 0;
-    while (way < WAYS_COUNT && !command_word_is(&arguments[0], WAYS[way].command)) {
-        way++;
-    }
-    if (way == WAYS_COUNT || count < 2) {
+    const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
+    if (command == NULL || WAYS[command->secrets] == NULL || count < 2) {
         return false;
     }
     hidden->arguments = allocate_zeroed(count, sizeof *arguments);
     memcpy(hidden->arguments, arguments, count * sizeof *arguments);
-    WAYS[way].hide(hidden);
+    WAYS[command->secrets](hidden);
     if (hidden->hashes_count == 0) {
         free(hidden->arguments);
     }

@@ -11,7 +11,7 @@
 #include "held_logins.h"
 #include "replica_state.h"
 
-#include "command_text.h"
+#include "command_rows.h"
 
 #include <string.h>
 
@@ -29,7 +29,7 @@ static struct user_account *find_account(const struct replica *replica, const st
 
 static void log_failure(const struct command_context *context, const struct argument *name)
 {
-    const char *object = command_word_is(&context->arguments[0], "auth") ? "AUTH" : "HELLO";
+    const char *object = context->command->opcode == OPCODE_auth ? "AUTH" : "HELLO";
     const struct acl_log_event event = {
         .reason = ACL_LOG_AUTH,
         .object = argument_of_text(object),

@@ -18,6 +18,7 @@
 #include "replica_state.h"
 
 #include "command_text.h"
+#include "node_rows.h"
 
 enum {
     OLD_MS_MAX = 5000,
@@ -53,12 +54,11 @@ bool old_rights_count(const struct replica_client *client)
     return count;
 }
 
-bool old_rights_may_mislead(const struct replica_client *client, const struct argument *arguments,
-                            uint32_t count)
+bool old_rights_may_mislead(const struct replica_client *client, const struct command_call *call)
 {
     const struct replica *replica = client->replica;
-    return replica->sessions->freshness.known_ms == 0 && replica->raft != NULL && count > 1 &&
-           command_word_is(&arguments[0], "config") && command_word_is(&arguments[1], "set") &&
+    return replica->sessions->freshness.known_ms == 0 && replica->raft != NULL && call->count > 1 &&
+           call->command->opcode == OPCODE_config && command_word_is(&call->arguments[1], "set") &&
            !access_is_administrator(client);
 }
 

@@ -2,7 +2,7 @@
 #ifndef OLD_RIGHTS_H
 #define OLD_RIGHTS_H
 
-#include "resp_parser.h"
+#include "command_call.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -16,8 +16,7 @@ bool old_rights_count(const struct replica_client *client);
 
 /* After a start, the log may have changes of users that this node has not applied. True: whom they keep out
  * could change settings meanwhile, so this command waits for a read index. */
-bool old_rights_may_mislead(const struct replica_client *client, const struct argument *arguments,
-                            uint32_t count);
+bool old_rights_may_mislead(const struct replica_client *client, const struct command_call *call);
 
 /* This node does not let the client do something, but the client may have been given more rights by then than
  * it knows of. It asks, and waiting requests are looked at when it knows. */

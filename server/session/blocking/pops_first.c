@@ -13,7 +13,7 @@ bool pops_go_first(struct replica *replica, const struct replica_client *client,
         return false;
     }
     *reads_ms = *reads_ms == 0 ? ends_ms : min_u64(*reads_ms, ends_ms);
-    if (transaction_is(read->command) || read->command->first_key == 0) {
+    if (transaction_is(read->command) || !command_has_keys(read->command)) {
         return read->ends_watch && known_index >= replica->sessions->blocking->turns_index;
     }
     const struct argument_list *sent = client_decode(replica, read->command, read->encoded);

@@ -16,6 +16,7 @@
 #include "client.h"
 #include "replica_state.h"
 
+#include "command_rows.h"
 #include "command_secrets.h"
 #include "command_text.h"
 #include "commands_databases.h"
@@ -106,8 +107,8 @@ static void tell(struct replica *replica, const char *who, const struct argument
     const uint32_t count = call->count;
     const struct command_subcommand *subcommand =
         command->subcommands == NULL || count < 2 ? NULL : command_find_subcommand(command, &arguments[1]);
-    const uint32_t flags = subcommand == NULL ? command->flags : subcommand->flags;
-    if ((flags & COMMAND_ADMIN) != 0 || strcmp(command->name, "quit") == 0) {
+    const uint64_t flags = subcommand == NULL ? command->flags : subcommand->flags;
+    if ((flags & COMMAND_ADMIN) != 0 || command->opcode == OPCODE_quit) {
         return;
     }
     struct selection selection = {.database = call->database};
@@ -160,8 +161,7 @@ void monitors_tell_word(struct replica *replica, const struct replica_client *cl
 /* EXEC, also one that was refused, and DISCARD. */
 static bool ends_transaction(const struct command *command)
 {
-    return transaction_is(command) || strcmp(command->name, "exec") == 0 ||
-           strcmp(command->name, "discard") == 0;
+    return transaction_is(command) || command->opcode == OPCODE_exec || command->opcode == OPCODE_discard;
 }
 
 void monitors_tell(struct replica *replica, const struct replica_client *client,

@@ -7,6 +7,7 @@
 #include "subscribers.h"
 
 #include "channels.h"
+#include "command_rows.h"
 #include "rights_check.h"
 #include "transaction_walk.h"
 
@@ -122,8 +123,8 @@ const char *subscribers_refuse(const struct replica_client *client, const struct
     const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
     if (subscribes ? !client->transaction.is_open
                    : client->info.protocol != 2 || !client_info_is_subscriber(&client->info) ||
-                         strcmp(command->name, "ping") == 0 || strcmp(command->name, "quit") == 0 ||
-                         strcmp(command->name, "reset") == 0) {
+                         command->opcode == OPCODE_ping || command->opcode == OPCODE_quit ||
+                         command->opcode == OPCODE_reset) {
         return NULL;
     }
     const char *error = command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);

@@ -14,7 +14,7 @@
 #include "client.h"
 #include "replica_state.h"
 
-#include "command_functions.h"
+#include "command_rows.h"
 #include "commands_databases.h"
 #include "transaction_walk.h"
 
@@ -51,15 +51,14 @@ void databases_choose(struct replica_client *client, struct slot *slot)
 
 bool databases_refuse(const struct selection *selection, const struct command_call *call)
 {
-    if (!transaction_is(call->command)) {
-        return selection->was_refused && call->command->run == command_flushdb;
-    }
     struct selection inside = *selection;
-    bool refuses = false;
-    struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-    while (transaction_walk_next(&walk)) {
-        refuses = refuses || databases_refuse(&inside, &walk.call);
-        (void)command_selects(&walk.call, &inside);
+    if (selection->was_refused) {
+        FOR_EACH_COMMAND (walk, call) {
+            if (inside.was_refused && walk.call.command->opcode == OPCODE_flushdb) {
+                return true;
+            }
+            (void)command_selects(&walk.call, &inside);
+        }
     }
-    return refuses;
+    return false;
 }

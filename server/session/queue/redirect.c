@@ -13,30 +13,20 @@
 
 /* ---- the slot ------------------------------------------------------------------------------------ */
 
-static unsigned slot_in_transaction(const struct argument *arguments, uint32_t count)
-{
-    struct transaction_walk walk = transaction_begin_walk(arguments, count);
-    while (transaction_walk_next(&walk)) {
-        const uint32_t key = command_first_key(walk.call.command, walk.call.arguments, walk.call.count);
-        if (key != 0) {
-            const unsigned slot = key_slot(walk.call.arguments[key].bytes, walk.call.arguments[key].size);
-            transaction_end_walk(&walk);
-            return slot;
-        }
-    }
-    return 0;
-}
-
 /* Of a transaction, the first key in any of its commands. 0: it has none. */
 static unsigned find_slot(const struct command *command, const struct argument *arguments, uint32_t count)
 {
-    if (transaction_is(command)) {
-        return slot_in_transaction(arguments, count);
+    if (command_runs_script(command) && !transaction_is(command) && command->subcommands == NULL &&
+        count > 3 && !(arguments[2].size == 1 && arguments[2].bytes[0] == '0')) {
+        return key_slot(arguments[3].bytes, arguments[3].size);
     }
-    const bool is_script_with_keys = command_runs_script(command) && command->subcommands == NULL &&
-                                     count > 3 && !(arguments[2].size == 1 && arguments[2].bytes[0] == '0');
-    const uint32_t key = is_script_with_keys ? 3 : command_first_key(command, arguments, count);
-    return key == 0 ? 0 : key_slot(arguments[key].bytes, arguments[key].size);
+    FOR_EACH_COMMAND (walk, (&(struct command_call){command, arguments, count, 0})) {
+        const uint32_t key = command_first_key(walk.call.command, walk.call.arguments, walk.call.count);
+        if (key != 0) {
+            return key_slot(walk.call.arguments[key].bytes, walk.call.arguments[key].size);
+        }
+    }
+    return 0;
 }
 
 /* ---- the error ----------------------------------------------------------------------------------- */

@@ -6,20 +6,13 @@
 #include "transaction.h"
 
 #include "command_codec.h"
+#include "command_rows.h"
 #include "command_text.h"
 #include "commands_databases.h"
 #include "once.h"
 #include "transaction_walk.h"
 
-#include <string.h>
-
 enum { COMMANDS_MAX = 100 * 1000 }; /* they are applied without a pause */
-
-/* Every request is asked this several times. Mostly the first letter tells. */
-static bool is(const struct command *command, const char *name)
-{
-    return command->name[0] == name[0] && strcmp(command->name, name) == 0;
-}
 
 void transaction_reset(struct transaction *transaction)
 {
@@ -40,17 +33,8 @@ static const char *abort_with(struct transaction *transaction, const char *error
 /* Who the client is changes between its requests only. */
 static bool logs_in(const struct command *command, const struct argument *arguments, uint32_t count)
 {
-    uint32_t i = 2;
-    while (is(command, "hello") && i < count && !command_word_is(&arguments[i], "auth")) {
-        i++;
-    }
-    return is(command, "auth") || (is(command, "hello") && i < count);
-}
-
-static bool must_stand_alone(const struct command *command)
-{
-    return (command->flags & COMMAND_ADMIN) != 0 && !is(command, "bgsave") && !is(command, "bgrewriteaof") &&
-           !is(command, "lastsave");
+    return command->opcode == OPCODE_auth ||
+           (command->opcode == OPCODE_hello && command_has_word(arguments, 2, count, "auth"));
 }
 
 static const char *add(struct transaction *transaction, const struct command *command,
@@ -58,8 +42,8 @@ static const char *add(struct transaction *transaction, const struct command *co
 {
     struct byte_buffer *commands = &transaction->commands;
     const size_t size = command_codec_size(arguments + 1, count - 1);
-    if (must_stand_alone(command) || command->opcode == COMMAND_OPCODE_SENTINEL ||
-        ((command->flags & COMMAND_NO_AUTH) != 0 && logs_in(command, arguments, count))) {
+    if ((command->flags & (COMMAND_ADMIN | COMMAND_ALLOW_MULTI)) == COMMAND_ADMIN ||
+        command->opcode == OPCODE_sentinel || logs_in(command, arguments, count)) {
         return abort_with(transaction, "ERR Command not allowed inside a transaction");
     }
     if (byte_buffer_size(commands) + size > COMMAND_REQUEST_BYTES_MAX || transaction->count == COMMANDS_MAX) {
@@ -70,8 +54,8 @@ static const char *add(struct transaction *transaction, const struct command *co
     byte_buffer_commit(commands, size);
     transaction->has_write = transaction->has_write || (command->flags & COMMAND_WRITE) != 0;
     transaction->has_script = transaction->has_script || command_runs_script(command);
-    transaction->has_clear = transaction->has_clear || command_clears(command);
-    transaction->has_select = transaction->has_select || is(command, "select");
+    transaction->has_clear = transaction->has_clear || (command->flags & COMMAND_CLEARS) != 0;
+    transaction->has_select = transaction->has_select || command->opcode == OPCODE_select;
     transaction->count++;
     return "+QUEUED";
 }
@@ -99,16 +83,17 @@ static const char *take_outside(struct transaction *transaction, const struct co
     if (once_is(command)) {
         return take_once(transaction, arguments, count);
     }
-    if (is(command, "multi")) {
+    if (command->opcode == OPCODE_multi) {
         transaction->is_open = true;
         return "+OK";
     }
-    transaction->has_watched = is(command, "watch") ||
-                               (transaction->has_watched && !is(command, "unwatch") && !is(command, "reset"));
-    if (is(command, "exec")) {
+    transaction->has_watched =
+        command->opcode == OPCODE_watch ||
+        (transaction->has_watched && command->opcode != OPCODE_unwatch && command->opcode != OPCODE_reset);
+    if (command->opcode == OPCODE_exec) {
         return "ERR EXEC without MULTI";
     }
-    return is(command, "discard") ? "ERR DISCARD without MULTI" : NULL;
+    return command->opcode == OPCODE_discard ? "ERR DISCARD without MULTI" : NULL;
 }
 
 /* MULTI, ONCE token seconds: what follows is covered. */
@@ -129,16 +114,17 @@ const char *transaction_take(struct transaction *transaction, const struct comma
     if (!transaction->is_open) {
         return take_outside(transaction, command, arguments, count);
     }
-    if (is(command, "multi")) {
+    if (command->opcode == OPCODE_multi) {
         return "ERR MULTI calls can not be nested";
     }
-    if (is(command, "watch")) {
+    if (command->opcode == OPCODE_watch) {
         return "ERR WATCH inside MULTI is not allowed";
     }
-    if (is(command, "exec")) {
+    if (command->opcode == OPCODE_exec) {
         return NULL;
     }
-    if (is(command, "discard") || is(command, "reset") || is(command, "quit")) {
+    if (command->opcode == OPCODE_discard || command->opcode == OPCODE_reset ||
+        command->opcode == OPCODE_quit) {
         transaction_reset(transaction);
         return NULL;
     }

@@ -6,6 +6,7 @@
 #include "access.h"
 #include "acl_commands.h"
 #include "cluster_settings.h"
+#include "command_rows.h"
 #include "command_text.h"
 #include "disk_space.h"
 #include "hidden_request.h"
@@ -128,7 +129,7 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
         return error;
     }
     const bool is_local = (command->flags & COMMAND_LOCAL) != 0; /* those of this group are */
-    return is_local && client->info.is_plain && strcmp(command->group, "cluster") == 0
+    return is_local && client->info.is_plain && command->group == GROUP_CLUSTER
                ? "ERR This instance has cluster support disabled"
                : NULL;
 }
@@ -164,9 +165,8 @@ static const char *judge(struct replica *replica, struct replica_client *client,
     }
     if (error != NULL) {
         client->transaction.is_aborted = client->transaction.is_open;
-        return command != NULL && strcmp(command->name, "exec") == 0
-                   ? refuse_exec(replica, client, error, buffer)
-                   : error;
+        return command != NULL && command->opcode == OPCODE_exec ? refuse_exec(replica, client, error, buffer)
+                                                                 : error;
     }
     if (client->transaction.is_open &&
         replica->sessions->gathered_bytes > replica->options.pending_bytes_max) {
@@ -228,7 +228,7 @@ static void arrive(struct replica *replica, struct replica_client *client, const
     client->is_silent = silence_covers(&client->silence, answer == NULL ? arguments : NULL, count);
     note_command(&client->info, command, arguments, count);
     if (answer != NULL) {
-        if (answer[0] == '+' && command != NULL && strcmp(command->name, "multi") == 0) {
+        if (answer[0] == '+' && command != NULL && command->opcode == OPCODE_multi) {
             statistics_note_done(replica, command);
         }
         answer_at_arrival(replica, client, answer);
@@ -293,10 +293,10 @@ static bool sets_for_cluster(const struct replica *replica, const struct argumen
 static const struct command *find_led(const struct replica *replica, const struct command *command,
                                       const struct argument *arguments, uint32_t count)
 {
-    if (strcmp(command->name, "config") == 0 && sets_for_cluster(replica, arguments, count)) {
+    if (command->opcode == OPCODE_config && sets_for_cluster(replica, arguments, count)) {
         return command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG);
     }
-    const bool is_led = strcmp(command->name, "acl") == 0 && acl_commands_changes(arguments, count);
+    const bool is_led = command->opcode == OPCODE_acl && acl_commands_changes(arguments, count);
     return is_led ? command_by_opcode(COMMAND_OPCODE_LED_ACL) : command;
 }
 
@@ -318,7 +318,7 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     if (command != NULL && command->subcommands != NULL) {
         sentinel_access_note(client, command, arguments, count);
     }
-    if (command == NULL || (command->flags & (COMMAND_TAKES_PASSWORDS | COMMAND_NO_AUTH)) == 0) {
+    if (command == NULL || (command->secrets == SECRETS_NONE && (command->flags & COMMAND_NO_AUTH) == 0)) {
         arrive(replica, client, command, arguments, count, USERS_OF_NOW);
         return false;
     }

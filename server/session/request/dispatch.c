@@ -20,7 +20,8 @@
 #include "blocking.h"
 #include "client.h"
 #include "client_description.h"
-#include "command_functions.h"
+#include "command_cost.h"
+#include "command_rows.h"
 #include "databases.h"
 #include "disk_space.h"
 #include "disk_waits.h"
@@ -43,7 +44,6 @@
 #include "statistics.h"
 #include "subscribers.h"
 #include "transaction_walk.h"
-#include "transaction_work.h"
 #include "trials.h"
 #include "versions.h"
 
@@ -142,7 +142,7 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     if (disk_waits_hold(replica, client, &request->call)) {
         return WAIT_ORDER;
     }
-    if (old_rights_may_mislead(client, request->call.arguments, request->call.count)) {
+    if (old_rights_may_mislead(client, &request->call)) {
         return await_read_index(replica, request);
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -493,8 +493,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
             return BEGUN;
         }
     }
-    if (pause_holds(replica, request->client, request->call.command, request->call.arguments,
-                    request->call.count)) {
+    if (pause_holds(replica, request->client, &request->call)) {
         return WAIT_ORDER;
     }
     if (request->client->subscribers->uses_channels &&

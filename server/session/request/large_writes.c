@@ -8,10 +8,10 @@
 #include "large_writes.h"
 
 #include "client.h"
+#include "command_cost.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "transaction_walk.h"
-#include "write_cost.h"
 
 #include <stdlib.h>
 #include <string.h>

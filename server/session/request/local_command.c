@@ -5,6 +5,7 @@
 #include "apply.h"
 #include "checkpoint.h"
 #include "client.h"
+#include "command_rows.h"
 #include "copies.h"
 #include "disk_waits.h"
 #include "login.h"
@@ -67,7 +68,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
             sentinel_fill_view(replica, &client->info, &view->sentinel);
         }
         context->node = view;
-    } else if (context->command->opcode == COMMAND_OPCODE_SENTINEL) { /* the whole view walks all clients */
+    } else if (context->command->opcode == OPCODE_sentinel) { /* the whole view walks all clients */
         sentinel_fill_view(replica, &client->info, &replica->sessions->view.sentinel);
         context->node = &replica->sessions->view;
     }

@@ -20,37 +20,31 @@ static const uint64_t LONGEST_MS = UINT64_C(365) * 24 * 3600 * 1000;
 
 /* ---- which requests ------------------------------------------------------------------------------ */
 
-static bool writes(struct replica *replica, const struct command *command, const struct argument *arguments,
-                   uint32_t count)
+static bool writes(struct replica *replica, const struct command_call *call)
 {
+    const struct command *command = call->command;
     if (command->subcommands != NULL) {
         const struct command_subcommand *subcommand =
-            count < 2 ? NULL : command_find_subcommand(command, &arguments[1]);
+            call->count < 2 ? NULL : command_find_subcommand(command, &call->arguments[1]);
         return subcommand != NULL && (subcommand->flags & COMMAND_WRITE) != 0;
     }
     return (command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0 ||
-           (command_runs_script(command) && !scripting_only_reads(replica, arguments, count));
+           (command_runs_script(command) && !scripting_only_reads(replica, call->arguments, call->count));
 }
 
-static bool may_write(struct replica *replica, const struct command *command,
-                      const struct argument *arguments, uint32_t count)
+static bool may_write(struct replica *replica, const struct command_call *call)
 {
-    if (!transaction_is(command)) {
-        return writes(replica, command, arguments, count);
+    FOR_EACH_COMMAND (walk, call) {
+        if (writes(replica, &walk.call)) {
+            return true;
+        }
     }
-    struct transaction_walk walk = transaction_begin_walk(arguments, count);
-    bool may = false;
-    while (!may && transaction_walk_next(&walk)) {
-        may = writes(replica, walk.call.command, walk.call.arguments, walk.call.count);
-    }
-    transaction_end_walk(&walk);
-    return may;
+    return false;
 }
 
 /* ---- clients ------------------------------------------------------------------------------------- */
 
-bool pause_holds(struct replica *replica, struct replica_client *client, const struct command *command,
-                 const struct argument *arguments, uint32_t count)
+bool pause_holds(struct replica *replica, struct replica_client *client, const struct command_call *call)
 {
     struct pause *pause = replica->sessions->pause;
     if (pause->until_ms == 0 && !client->is_paused) {
@@ -60,9 +54,8 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
                           !client->info.is_administrator && !replica->shutting_down;
     /* A follower sends clients that know the cluster to the leader. */
     const bool runs_here =
-        client->info.is_plain || replica_leads(replica) || (command->flags & COMMAND_PUBLISHES) != 0;
-    const bool holds =
-        is_meant && (pause->is_for_all || (runs_here && may_write(replica, command, arguments, count)));
+        client->info.is_plain || replica_leads(replica) || (call->command->flags & COMMAND_PUBLISHES) != 0;
+    const bool holds = is_meant && (pause->is_for_all || (runs_here && may_write(replica, call)));
     if (!holds && client->is_paused) {
         client_give_new_time(replica, client);
     }

@@ -2,7 +2,7 @@
 #ifndef PAUSE_H
 #define PAUSE_H
 
-#include "command.h"
+#include "command_call.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,7 +20,6 @@ struct pause {
 void pause_begin(struct replica *replica, uint64_t ms, bool is_for_all);
 void pause_end(struct replica *replica);
 /* The client's next request has to wait. Call it each time before that begins. */
-bool pause_holds(struct replica *replica, struct replica_client *client, const struct command *command,
-                 const struct argument *arguments, uint32_t count);
+bool pause_holds(struct replica *replica, struct replica_client *client, const struct command_call *call);
 
 #endif

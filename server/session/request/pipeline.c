@@ -39,7 +39,8 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     slot->arrived_ns = answer_times_begin(replica);
     replica->returning_clients->arrived++;
     slot->ends_watch = transaction_is(command) && client->transaction.has_watched;
-    slot->has_order = command_clears(command) || command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
+    slot->has_order = (command->flags & COMMAND_CLEARS) != 0 ||
+                      command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
                       (transaction_is(command) && client->transaction.has_clear);
     slot->selects = transaction_is(command) && client->transaction.has_select;
     client->blocking->pops_end =

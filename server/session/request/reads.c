@@ -214,7 +214,7 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
 static bool is_slow(const struct slot *slot)
 {
     enum { QUICK_REQUEST_BYTES_MAX = 16 * 1024 };
-    const uint32_t flags = slot->command->flags;
+    const uint64_t flags = slot->command->flags;
     return (flags & (COMMAND_READ | COMMAND_FAST)) == COMMAND_READ || (flags & COMMAND_COPIES) != 0 ||
            ((flags & COMMAND_COLLECTION) != 0 && slot->bytes > QUICK_REQUEST_BYTES_MAX);
 }

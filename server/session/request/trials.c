@@ -26,8 +26,8 @@ bool trials_are_worth_it(struct replica_client *client, uint64_t number, const s
         replica->is_within_command || map_is_cold(replica->map)) {
         return false;
     }
-    if (call->command->stored_at != NULL) {
-        return call->command->stored_at(call->arguments, call->count) == 0;
+    if ((call->command->flags & COMMAND_MAY_STORE) != 0) {
+        return call->command->next_odd_key(call->arguments, call->count, 0) == 0;
     }
     struct reply nobody = {.protocol = 2};
     struct command_context context = {

@@ -10,6 +10,7 @@
 
 #include "replica_state.h"
 
+#include "command_rows.h"
 #include "command_text.h"
 #include "script_commands.h"
 
@@ -24,8 +25,7 @@ static const struct command_subcommand *find_subcommand(const struct command *co
 
 static bool is_function(const struct running_script *running)
 {
-    return running->count > 0 && (command_word_is(&running->arguments[0], "fcall") ||
-                                  command_word_is(&running->arguments[0], "fcall_ro"));
+    return running->count > 0 && running->command->variant == SCRIPT_BY_FUNCTION;
 }
 
 bool running_script_is_asked_for(struct replica *replica, const struct slot *slot)
@@ -64,8 +64,8 @@ static bool is_allowed(const struct running_script *running, const struct comman
     if (subcommand == NULL) {
         return (command->flags & (COMMAND_ALLOW_BUSY | COMMAND_NO_AUTH)) != 0;
     }
-    const bool kills_other_kind = strcmp(subcommand->name, "kill") == 0 &&
-                                  (strcmp(command->name, "function") == 0) != is_function(running);
+    const bool kills_other_kind =
+        strcmp(subcommand->name, "kill") == 0 && (command->opcode == OPCODE_function) != is_function(running);
     return (subcommand->flags & COMMAND_ALLOW_BUSY) != 0 && !kills_other_kind;
 }
 

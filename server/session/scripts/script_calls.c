@@ -12,7 +12,7 @@
 #include "statistics.h"
 #include "versions.h"
 
-#include "command_functions.h"
+#include "command_rows.h"
 #include "command_text.h"
 #include "map_copy_cost.h"
 #include "script_call.h"
@@ -108,7 +108,7 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct replica *replica = scripting->replica;
-    const uint32_t flags = call->command->flags;
+    const uint64_t flags = call->command->flags;
     if (scripting->excess != NULL) {
         return scripting->excess;
     }
@@ -253,7 +253,7 @@ static void run_call(void *context, const struct script_call *asked)
         }
         scripting->has_written = true;
     }
-    if (command_clears(command)) {
+    if ((command->flags & COMMAND_CLEARS) != 0) {
         audit_order(scripting->replica, &scripting->client->info, command, call.arguments, call.count);
     }
 }

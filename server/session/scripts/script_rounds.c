@@ -10,7 +10,7 @@
 
 #include "batch.h"
 #include "clocks.h"
-#include "copy_weight.h"
+#include "command_cost.h"
 #include "replica_state.h"
 #include "versions.h"
 

@@ -41,8 +41,9 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
     };
     const struct script_request request = {arguments, count, reply};
     struct byte_buffer change = {0};
-    if (command_find(arguments[0].bytes, arguments[0].size)->subcommands == NULL) {
-        scripting->running = (struct running_script){arguments, count, scripting->replica->now_ms};
+    const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
+    if (command->subcommands == NULL) {
+        scripting->running = (struct running_script){command, arguments, count, scripting->replica->now_ms};
         script_commands_run(&commands, &request);
         scripting->running.count = 0;
         return;

@@ -15,10 +15,10 @@
 #include "disk_space.h"
 #include "monitors.h"
 
+#include "command_cost.h"
 #include "commands_databases.h"
 #include "once.h"
 #include "transaction_walk.h"
-#include "transaction_work.h"
 
 #include <stdlib.h>
 

@@ -62,6 +62,7 @@ struct script_job {
 
 /* The EVAL, FCALL or their like that the job is in. */
 struct running_script {
+    const struct command *command;
     const struct argument *arguments; /* name first */
     uint32_t count;                   /* 0: it is in none */
     uint64_t begun_ms;

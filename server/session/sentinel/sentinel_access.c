@@ -14,6 +14,7 @@
  */
 #include "sentinel_access.h"
 
+#include "command_rows.h"
 #include "command_text.h"
 #include "replica_state.h"
 #include "sentinel.h"
@@ -27,22 +28,22 @@ enum freedom {
 };
 
 static const struct row {
-    const char *name;
+    uint16_t opcode;
     enum freedom freedom;
 } ROWS[] = {
-    {"sentinel", IF_OPEN},        {"ping", IF_OPEN},
-    {"hello", IF_OPEN},           {"role", IF_OPEN},
-    {"subscribe", IF_LOGGED_IN},  {"unsubscribe", IF_LOGGED_IN},
-    {"psubscribe", IF_LOGGED_IN}, {"punsubscribe", IF_LOGGED_IN},
-    {"auth", BY_RIGHTS},          {"quit", BY_RIGHTS},
-    {"reset", BY_RIGHTS},         {"client", BY_RIGHTS},
-    {"command", BY_RIGHTS},       {"info", BY_RIGHTS},
+    {OPCODE_sentinel, IF_OPEN},        {OPCODE_ping, IF_OPEN},
+    {OPCODE_hello, IF_OPEN},           {OPCODE_role, IF_OPEN},
+    {OPCODE_subscribe, IF_LOGGED_IN},  {OPCODE_unsubscribe, IF_LOGGED_IN},
+    {OPCODE_psubscribe, IF_LOGGED_IN}, {OPCODE_punsubscribe, IF_LOGGED_IN},
+    {OPCODE_auth, BY_RIGHTS},          {OPCODE_quit, BY_RIGHTS},
+    {OPCODE_reset, BY_RIGHTS},         {OPCODE_client, BY_RIGHTS},
+    {OPCODE_command, BY_RIGHTS},       {OPCODE_info, BY_RIGHTS},
 };
 
 static const struct row *find_row(const struct command *command)
 {
     for (size_t i = 0; i < sizeof ROWS / sizeof ROWS[0]; i++) {
-        if (strcmp(ROWS[i].name, command->name) == 0) {
+        if (ROWS[i].opcode == command->opcode) {
             return &ROWS[i];
         }
     }
@@ -62,7 +63,7 @@ bool sentinel_access_may_listen(const struct replica_client *client)
 /* Libraries do so when they connect. */
 static bool names_itself(const struct command *command, const struct argument *arguments, uint32_t count)
 {
-    return strcmp(command->name, "client") == 0 && count > 1 &&
+    return command->opcode == OPCODE_client && count > 1 &&
            (command_word_is(&arguments[1], "setname") || command_word_is(&arguments[1], "setinfo"));
 }
 
@@ -71,7 +72,7 @@ bool sentinel_access_is_free(const struct replica_client *client, const struct c
 {
     const bool is_open = client->replica->options.sentinel_is_open;
     if (!client->info.is_sentinel) {
-        return is_open && command->opcode == COMMAND_OPCODE_SENTINEL;
+        return is_open && command->opcode == OPCODE_sentinel;
     }
     const struct row *row = find_row(command);
     const enum freedom freedom = names_itself(command, arguments, count) ? IF_OPEN
@@ -90,7 +91,7 @@ static bool names_stackexchange(const struct argument *name)
 void sentinel_access_note(struct replica_client *client, const struct command *command,
                           const struct argument *arguments, uint32_t count)
 {
-    const bool asks_for_databases = count == 3 && strcmp(command->name, "config") == 0 &&
+    const bool asks_for_databases = count == 3 && command->opcode == OPCODE_config &&
                                     command_word_is(&arguments[1], "get") &&
                                     command_word_is(&arguments[2], "databases");
     const bool names_library = count == 4 && names_itself(command, arguments, count) &&
@@ -104,7 +105,7 @@ void sentinel_access_note(struct replica_client *client, const struct command *c
 const char *sentinel_access_refuses(const struct replica_client *client, const struct command *command,
                                     const struct argument *arguments, uint32_t count)
 {
-    return client->sentinel->wants_none && command->opcode == COMMAND_OPCODE_SENTINEL && count == 2 &&
+    return client->sentinel->wants_none && command->opcode == OPCODE_sentinel && count == 2 &&
                    command_word_is(&arguments[1], "masters")
                ? "ERR this connection uses the node as a server, not as a Sentinel: ask SENTINEL MASTERS on "
                  "a "

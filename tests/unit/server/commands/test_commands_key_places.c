@@ -8,14 +8,14 @@ static const struct command COUNTED = {.name = "counted",
                                        .first_key = 1,
                                        .last_key = 1,
                                        .key_step = 1,
-                                       .key_flags = "OW update",
-                                       .other_key_flags = "RO access",
+                                       .key_use = KEY_OW | KEY_UPDATE,
+                                       .other_key_use = KEY_RO | KEY_ACCESS,
                                        .keys_count_at = 2};
 
-static uint32_t behind_third(const struct argument *arguments, uint32_t count)
+static uint32_t behind_third(const struct argument *arguments, uint32_t count, uint32_t before)
 {
     (void)arguments;
-    return count > 3 ? 3 : 0;
+    return count > 3 && before == 0 ? 3 : 0;
 }
 
 static const struct command STORING = {.name = "storing",
@@ -24,9 +24,23 @@ static const struct command STORING = {.name = "storing",
                                        .first_key = 1,
                                        .last_key = 1,
                                        .key_step = 1,
-                                       .key_flags = "RO access",
-                                       .other_key_flags = "OW update",
-                                       .stored_at = behind_third};
+                                       .key_use = KEY_RO | KEY_ACCESS,
+                                       .other_key_use = KEY_OW | KEY_UPDATE,
+                                       .next_odd_key = behind_third};
+
+/* As XREAD: the first half of what follows the third word. */
+static uint32_t first_half(const struct argument *arguments, uint32_t count, uint32_t before)
+{
+    (void)arguments;
+    const uint32_t next = before == 0 ? 3 : before + 1;
+    return next < 3 + (count - 3) / 2 ? next : 0;
+}
+
+static const struct command ONLY_ODD = {.name = "odd",
+                                        .arity = -3,
+                                        .flags = COMMAND_READ,
+                                        .key_use = KEY_RO | KEY_ACCESS,
+                                        .next_odd_key = first_half};
 
 /* Each key's position, and whether it is read or written. */
 static void expect_keys(const struct command *command, const char *number, uint32_t count,
@@ -59,6 +73,19 @@ static void a_destination_stands_behind_a_word(void **state)
     expect_keys(&STORING, "store", 8, "1r3w");
 }
 
+static void a_function_alone_may_name_all_keys(void **state)
+{
+    (void)state;
+    expect_keys(&ONLY_ODD, "streams", 3, "");
+    expect_keys(&ONLY_ODD, "streams", 5, "3r");
+    expect_keys(&ONLY_ODD, "streams", 7, "3r4r");
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const struct argument words[7] = {[4] = {.size = COMMAND_KEY_BYTES_MAX + 1}};
+    assert_non_null(command_validate(&ONLY_ODD, words, 7, buffer, sizeof buffer));
+    assert_null(command_validate(&ONLY_ODD, words, 5, buffer, sizeof buffer));
+    assert_true(command_has_keys(&ONLY_ODD));
+}
+
 static void sizes_and_rules_are_for_keys_at_both_places(void **state)
 {
     (void)state;
@@ -81,6 +108,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_destination_stands_before_counted_keys),
         cmocka_unit_test(a_destination_stands_behind_a_word),
+        cmocka_unit_test(a_function_alone_may_name_all_keys),
         cmocka_unit_test(sizes_and_rules_are_for_keys_at_both_places),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

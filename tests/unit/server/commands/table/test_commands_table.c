@@ -1,5 +1,5 @@
 /* test_commands_table.c: the table, and what holds for every command (command_table.c, command_run.c). */
-#include "command_functions.h"
+#include "command_rows.h"
 #include "command_text.h"
 #include "commands_testing.h"
 
@@ -272,27 +272,24 @@ static void opcodes_are_for_ever(void **state)
     assert_null(command_by_opcode(65535));
 }
 
-static void rows_are_whole_and_sorted(void **state)
+static void rows_are_whole(void **state)
 {
     (void)state;
     uint32_t count;
     const struct command *table = command_table(&count);
     for (uint32_t i = 0; i < count; i++) {
         const struct command *row = &table[i];
-        unsigned kinds = row->flags & (COMMAND_WRITE | COMMAND_READ | COMMAND_LOCAL);
-        const bool begins_file = i == 0 || ((row->flags & (COMMAND_COLLECTION | COMMAND_PUBSUB)) != 0 &&
-                                            strcmp(table[i - 1].group, row->group) != 0);
-        assert_true(begins_file || strcmp(table[i - 1].name, row->name) < 0);
+        uint64_t kinds = row->flags & (COMMAND_WRITE | COMMAND_READ | COMMAND_LOCAL);
         assert_true(kinds == COMMAND_WRITE || kinds == COMMAND_READ || kinds == COMMAND_LOCAL);
-        assert_true(((row->flags & COMMAND_CONTAINER) != 0) == (row->subcommands != NULL));
         assert_true(row->run != NULL || row->subcommands != NULL);
         assert_true(row->run != NULL ||
                     row->arity == -2); /* a container without a subcommand is an arity error */
         assert_true(row->arity != 0 && strlen(row->name) < COMMAND_SPELLED_BYTES_MAX);
-        assert_true((row->first_key == 0) == (row->key_flags == NULL));
+        assert_true(command_has_keys(row) == (row->first_key != 0 || row->next_odd_key != NULL));
         assert_true((row->first_key == 0) == (row->key_step == 0));
         assert_true((row->flags & COMMAND_NEEDS_VIEW) == 0 || kinds == COMMAND_LOCAL);
-        assert_non_null(row->group);
+        assert_true(((row->flags & COMMAND_MAY_STORE) == 0 && row->key_words == NULL) ||
+                    row->next_odd_key != NULL);
         assert_non_null(row->since);
         assert_non_null(row->complexity);
         assert_non_null(row->summary);
@@ -584,7 +581,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(opcodes_are_for_ever),
-        cmocka_unit_test(rows_are_whole_and_sorted),
+        cmocka_unit_test(rows_are_whole),
         cmocka_unit_test(those_that_run_scripts_say_so),
         cmocka_unit_test(every_command_is_found_by_its_name),
         cmocka_unit_test(names_are_compared_wholly_and_in_any_case),

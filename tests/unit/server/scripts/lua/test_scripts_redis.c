@@ -1,5 +1,5 @@
 /* test_scripts_redis.c: the table `redis`, and what each run is given. */
-#include "command_functions.h"
+#include "command_rows.h"
 #include "script_libraries.h"
 #include "scripts_testing.h"
 

@@ -13,13 +13,13 @@
  *
  * The loop never waits for the disk here. A value that is not in memory counts as one of middle size.
  */
-#include "copy_weight.h"
-
-#include "replica_state.h"
+#include "command_cost.h"
 
 #include "map_copy_cost.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
+
+#include <assert.h>
 
 enum {
     SMALL_VALUE_BYTES = 2048, /* larger ones have pages of their own */
@@ -48,106 +48,105 @@ static bool makes_values(const struct command *command)
     return command->value_bytes != NULL || (command->flags & (COMMAND_COPIES | COMMAND_COLLECTION)) != 0;
 }
 
-static void note_one(struct replica *replica, struct byte_buffer *counted, const struct command_call *call,
-                     uint64_t weight)
+static void note_one(struct large_values *coming, struct byte_buffer *counted,
+                     const struct command_call *call, uint64_t weight)
 {
     const struct argument *arguments = call->arguments;
     uint64_t largest = makes_values(call->command) ? weight : 0;
     for (uint32_t i = 1; i < call->count; i++) {
         largest = arguments[i].size > largest ? arguments[i].size : largest;
     }
-    if (call->command->first_key == 0 || largest <= SMALL_VALUE_BYTES) {
+    if (!command_has_keys(call->command) || largest <= SMALL_VALUE_BYTES) {
         return;
     }
     for (uint32_t i = 0; (i = command_next_key(call->command, arguments, call->count, i)) != 0;) {
         const uint8_t place[] = {size_of(largest), place_of(&arguments[i])};
-        replica->large_values->counts[place[0]][place[1]]++;
+        coming->counts[place[0]][place[1]]++;
         byte_buffer_append(counted, place, sizeof place);
     }
 }
 
-void copy_weight_forget(struct replica *replica, struct byte_buffer *counted)
+void copy_weight_forget(struct large_values *coming, struct byte_buffer *counted)
 {
     const uint8_t *places = byte_buffer_front(counted);
     for (size_t i = 0; i < byte_buffer_size(counted); i += 2) {
-        assert(replica->large_values->counts[places[i]][places[i + 1]] > 0);
-        replica->large_values->counts[places[i]][places[i + 1]]--;
+        assert(coming->counts[places[i]][places[i + 1]] > 0);
+        coming->counts[places[i]][places[i + 1]]--;
     }
     byte_buffer_deinit(counted);
 }
 
 /* The largest value that the key may have by the time when the command is applied. */
-static uint64_t largest_on_its_way(const struct replica *replica, const struct argument *key)
+static uint64_t largest_on_its_way(const struct large_values *coming, const struct argument *key)
 {
     uint8_t place = place_of(key), n = WEIGHT_SIZES - 1;
-    while (UINT64_C(1) << n > SMALL_VALUE_BYTES && replica->large_values->counts[n][place] == 0) {
+    while (UINT64_C(1) << n > SMALL_VALUE_BYTES && coming->counts[n][place] == 0) {
         n--;
     }
     return UINT64_C(1) << n;
 }
 
 /* `unknown`: here and below, the size of a value that only the disk has. */
-static uint64_t present_size(const struct replica *replica, uint8_t database, const struct argument *key,
-                             uint64_t unknown)
+static uint64_t present_size(struct map *map, uint8_t database, const struct argument *key, uint64_t unknown)
 {
     uint64_t bytes = 0;
-    if (replica->map != NULL && !map_value_size(replica->map, database, key->bytes, key->size, &bytes)) {
+    if (map != NULL && !map_value_size(map, database, key->bytes, key->size, &bytes)) {
         return unknown;
     }
     return bytes;
 }
 
 /* The largest value that one of the keys has, or may have by then. */
-static uint64_t largest_of_keys(const struct replica *replica, const struct command_call *call,
-                                uint64_t unknown)
+static uint64_t largest_of_keys(struct map *map, const struct large_values *coming,
+                                const struct command_call *call, uint64_t unknown)
 {
     uint64_t largest = 0;
     for (uint32_t i = 0; (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
-        const uint64_t coming = largest_on_its_way(replica, &call->arguments[i]);
-        const uint64_t present = present_size(replica, call->database, &call->arguments[i], unknown);
-        const uint64_t bytes = present > coming ? present : coming;
+        const uint64_t on_way = largest_on_its_way(coming, &call->arguments[i]);
+        const uint64_t present = present_size(map, call->database, &call->arguments[i], unknown);
+        const uint64_t bytes = present > on_way ? present : on_way;
         largest = bytes > largest ? bytes : largest;
     }
     return largest;
 }
 
-static uint64_t weigh_one(const struct replica *replica, const struct command_call *call, uint64_t unknown)
+static uint64_t weigh_one(struct map *map, const struct large_values *coming, const struct command_call *call,
+                          uint64_t unknown)
 {
     const struct command *command = call->command;
     const bool is_write = (command->flags & COMMAND_WRITE) != 0; /* a transaction has reads, too */
-    if (!is_write || command->first_key == 0 || command_only_replaces(command, call->count)) {
+    if (!is_write || !command_has_keys(command) || command_only_replaces(command, call->count)) {
         return 0;
     }
     if ((command->flags & COMMAND_COPIES) != 0) {
-        return largest_of_keys(replica, call, unknown);
+        return largest_of_keys(map, coming, call, unknown);
     }
     if ((command->flags & COMMAND_COLLECTION) != 0) {
         return (uint64_t)(call->count - 2) * ARGUMENT_OF_COLLECTION_BYTES;
     }
     const struct argument *key = &call->arguments[command->first_key];
-    uint64_t largest = largest_on_its_way(replica, key), bytes;
+    uint64_t largest = largest_on_its_way(coming, key), bytes;
     if (command->value_bytes != NULL) {
         bytes = command->value_bytes(call->arguments, call->count);
         largest =
-            bytes > largest && bytes > present_size(replica, call->database, key, unknown) ? bytes : largest;
+            bytes > largest && bytes > present_size(map, call->database, key, unknown) ? bytes : largest;
     }
-    if (replica->map == NULL || map_large_values_bytes(replica->map) <= WEIGHT_OF_ENTRY_MAX) {
+    if (map == NULL || map_large_values_bytes(map) <= WEIGHT_OF_ENTRY_MAX) {
         return largest;
     }
-    if (!map_copy_cost(replica->map, call->database, key->bytes, key->size, &bytes)) {
+    if (!map_copy_cost(map, call->database, key->bytes, key->size, &bytes)) {
         bytes = unknown;
     }
     return bytes > largest ? bytes : largest;
 }
 
 /* A transaction weighs what its writes do to large values. It may have many commands for small ones. */
-static uint64_t weigh_transaction(const struct replica *replica, const struct command_call *call,
-                                  uint64_t unknown)
+static uint64_t weigh_transaction(struct map *map, const struct large_values *coming,
+                                  const struct command_call *call, uint64_t unknown)
 {
     uint64_t weight = 0, of_collections = 0;
-    struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-    while (transaction_walk_next(&walk)) {
-        const uint64_t of_one = weigh_one(replica, &walk.call, unknown);
+    FOR_EACH_COMMAND (walk, call) {
+        const uint64_t of_one = weigh_one(map, coming, &walk.call, unknown);
         if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
             of_collections += of_one;
         } else if (of_one > SMALL_VALUE_BYTES) {
@@ -159,27 +158,28 @@ static uint64_t weigh_transaction(const struct replica *replica, const struct co
     return weight > of_collections ? weight : of_collections;
 }
 
-uint64_t copy_weight_of_command(const struct replica *replica, const struct command_call *call)
+uint64_t copy_weight_of_command(struct map *map, const struct large_values *coming,
+                                const struct command_call *call)
 {
-    return transaction_is(call->command) ? weigh_transaction(replica, call, UNKNOWN_VALUE_BYTES)
-                                         : weigh_one(replica, call, UNKNOWN_VALUE_BYTES);
+    return transaction_is(call->command) ? weigh_transaction(map, coming, call, UNKNOWN_VALUE_BYTES)
+                                         : weigh_one(map, coming, call, UNKNOWN_VALUE_BYTES);
 }
 
-bool copy_weight_is_too_much(const struct replica *replica, const struct command_call *transaction)
+bool copy_weight_is_too_much(struct map *map, const struct large_values *coming,
+                             const struct command_call *transaction)
 {
-    return weigh_transaction(replica, transaction, 0) > COMMAND_SOURCES_BYTES_MAX;
+    return weigh_transaction(map, coming, transaction, 0) > COMMAND_SOURCES_BYTES_MAX;
 }
 
-void copy_weight_note_command(struct replica *replica, struct byte_buffer *counted,
+void copy_weight_note_command(struct map *map, struct large_values *coming, struct byte_buffer *counted,
                               const struct command_call *call, uint64_t weight)
 {
     if (!transaction_is(call->command)) {
-        note_one(replica, counted, call, weight);
+        note_one(coming, counted, call, weight);
         return;
     }
-    struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-    while (transaction_walk_next(&walk)) {
-        const uint64_t of_one = weigh_one(replica, &walk.call, UNKNOWN_VALUE_BYTES);
-        note_one(replica, counted, &walk.call, of_one);
+    FOR_EACH_COMMAND (walk, call) {
+        const uint64_t of_one = weigh_one(map, coming, &walk.call, UNKNOWN_VALUE_BYTES);
+        note_one(coming, counted, &walk.call, of_one);
     }
 }

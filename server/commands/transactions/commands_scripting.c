@@ -1,7 +1,7 @@
 /* commands_scripting.c: SCRIPT and FUNCTION, as far as the table tells of them, and what they leave in the
  * log. The session runs them, and EVAL and its like (server/session/scripts/scripting.c).
  */
-#include "command_functions.h"
+#include "transaction_rows.h"
 
 void command_add_scripts(struct command_context *context)
 {

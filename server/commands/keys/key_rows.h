@@ -1,0 +1,151 @@
+/* key_rows.h: the commands about keys and databases; most opcodes are 201.. See command_row.h. */
+#ifndef KEY_ROWS_H
+#define KEY_ROWS_H
+#include "command_row.h"
+
+void command_clock(struct command_context *context);
+COMMAND_CHECK(command_check_clock);
+COMMAND_CHECK(command_check_expire);
+void command_purge(struct command_context *context);
+COMMAND_CHECK(command_check_flush);
+COMMAND_CHECK(command_check_purge);
+const char *command_type_name(enum map_value_type type);
+COMMAND_CHECK(command_check_copy);
+COMMAND_CHECK(command_check_move);
+COMMAND_CHECK(command_check_swapdb);
+uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count);
+uint32_t command_restore_rules(const struct argument *arguments, uint32_t count);
+COMMAND_CHECK(command_check_restore);
+COMMAND_CHECK(command_check_keys);
+COMMAND_CHECK(command_check_scan);
+uint32_t command_select_rules(const struct argument *arguments, uint32_t count);
+uint32_t command_copy_rules(const struct argument *arguments, uint32_t count);
+#endif
+
+COMMAND_ROW(copy, 219, command_copy,
+            COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS | COMMAND_RENEWS_KEY,
+            .arity = -3, KEYS(1, 2, 1, KEY_RO | KEY_ACCESS), .other_key_use = KEY_OW | KEY_UPDATE,
+            .check = command_check_copy, .rules = 5, .rules_of = command_copy_rules, .group = GROUP_GENERIC,
+            .since = "6.2.0", .complexity = "O(1); kvd copies the value",
+            .summary = "Stores a key's value under another key as well.",
+            .syntax = "source destination [DB destination-db] [REPLACE]")
+COMMAND_ROW(dbsize, 301, command_dbsize, COMMAND_READ | COMMAND_FAST, .arity = 1, .group = GROUP_SERVER,
+            .since = "1.0.0", .complexity = "O(1)", .summary = "Counts the keys of the database.",
+            .syntax = "", .tips = "request_policy:all_shards response_policy:agg_sum")
+COMMAND_ROW(del, 201, command_del, COMMAND_WRITE | COMMAND_REPLACES, .arity = -2,
+            KEYS(1, -1, 1, KEY_RM | KEY_DELETE), .group = GROUP_GENERIC, .since = "1.0.0",
+            .complexity = "O(N) where N is the number of keys", .summary = "Removes keys.",
+            .syntax = "key [key ...]", .tips = "request_policy:multi_shard response_policy:agg_sum")
+COMMAND_ROW(dump, 224, command_dump, COMMAND_READ, .arity = 2, ONE_KEY(KEY_RO | KEY_ACCESS),
+            .cost = COST_PAYLOAD, .group = GROUP_GENERIC, .since = "2.6.0",
+            .complexity = "O(N) where N is the size of the value",
+            .summary = "Returns a value in the form that RESTORE takes.", .syntax = "key",
+            .tips = "nondeterministic_output")
+COMMAND_ROW(exists, 202, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = -2,
+            KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "1.0.0",
+            .complexity = "O(N) where N is the number of keys",
+            .summary = "Counts how many of the keys exist.", .syntax = "key [key ...]",
+            .tips = "request_policy:multi_shard response_policy:agg_sum")
+COMMAND_ROW(expire, 203, command_expire, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
+            ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
+            .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Sets when a key expires, in seconds from now.",
+            .syntax = "key seconds [NX | XX | GT | LT]")
+COMMAND_ROW(expireat, 209, command_expireat, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
+            ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
+            .since = "1.2.0", .complexity = "O(1)",
+            .summary = "Sets when a key expires, as a Unix time in seconds.",
+            .syntax = "key unix-time-seconds [NX | XX | GT | LT]")
+COMMAND_ROW(expiretime, 211, command_expiretime, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
+            ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "7.0.0", .complexity = "O(1)",
+            .summary = "Tells when a key expires, as a Unix time in seconds.", .syntax = "key")
+COMMAND_ROW(flushall, 302, command_flushall, COMMAND_WRITE | COMMAND_CLEARS, .arity = -1,
+            .check = command_check_flush, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Removes all keys of all databases.", .syntax = "[ASYNC | SYNC]",
+            .tips = "request_policy:all_shards response_policy:all_succeeded")
+COMMAND_ROW(flushdb, 303, command_flushdb, COMMAND_WRITE | COMMAND_CLEARS, .arity = -1,
+            .check = command_check_flush, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Removes all keys of the database.", .syntax = "[ASYNC | SYNC]",
+            .tips = "request_policy:all_shards response_policy:all_succeeded")
+COMMAND_ROW(keys, 216, command_keys, COMMAND_READ | COMMAND_DANGEROUS, .arity = 2,
+            .check = command_check_keys, .group = GROUP_GENERIC, .since = "1.0.0",
+            .complexity = "O(N) where N is the number of keys that begin as the pattern does",
+            .summary = "Returns all keys that match a pattern.", .syntax = "pattern",
+            .tips = "request_policy:all_shards nondeterministic_output_order")
+COMMAND_ROW(move, 226, command_move, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST,
+            .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_move, .rules = 7,
+            .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1); kvd copies the value",
+            .summary = "Moves a key to another database, if it is not there.", .syntax = "key db")
+CONTAINER_ROW(object, 221, COMMAND_OBJECT_SUBCOMMANDS, COMMAND_READ | COMMAND_LOOKS, KEYS(2, 2, 1, KEY_RO),
+              .group = GROUP_GENERIC, .since = "2.2.3", .summary = "About the form that values have.")
+COMMAND_ROW(persist, 207, command_persist, COMMAND_WRITE | COMMAND_FAST, .arity = 2,
+            ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_GENERIC, .since = "2.2.0", .complexity = "O(1)",
+            .summary = "Removes a key's expiry.", .syntax = "key")
+COMMAND_ROW(pexpire, 204, command_pexpire, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
+            ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
+            .since = "2.6.0", .complexity = "O(1)",
+            .summary = "Sets when a key expires, in milliseconds from now.",
+            .syntax = "key milliseconds [NX | XX | GT | LT]")
+COMMAND_ROW(pexpireat, 210, command_pexpireat, COMMAND_WRITE | COMMAND_FAST, .arity = -3,
+            ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_expire, .group = GROUP_GENERIC,
+            .since = "2.6.0", .complexity = "O(1)",
+            .summary = "Sets when a key expires, as a Unix time in milliseconds.",
+            .syntax = "key unix-time-milliseconds [NX | XX | GT | LT]")
+COMMAND_ROW(pexpiretime, 212, command_pexpiretime, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
+            ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "7.0.0", .complexity = "O(1)",
+            .summary = "Tells when a key expires, as a Unix time in milliseconds.", .syntax = "key")
+COMMAND_ROW(pttl, 206, command_pttl, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
+            ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "2.6.0", .complexity = "O(1)",
+            .summary = "Tells how many milliseconds a key still lives.", .syntax = "key",
+            .tips = "nondeterministic_output")
+COMMAND_ROW(randomkey, 220, command_randomkey, COMMAND_READ, .arity = 1, .group = GROUP_GENERIC,
+            .since = "1.0.0", .complexity = "O(1)", .summary = "Returns any of the keys.", .syntax = "",
+            .tips = "request_policy:all_shards nondeterministic_output")
+COMMAND_ROW(rename, 217, command_rename, COMMAND_WRITE | COMMAND_COPIES, .arity = 3,
+            KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_UPDATE,
+            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0",
+            .complexity = "O(1); kvd copies the value", .summary = "Gives a value another key.",
+            .syntax = "key newkey")
+COMMAND_ROW(renamenx, 218, command_renamenx, COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST, .arity = 3,
+            KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_INSERT,
+            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0",
+            .complexity = "O(1); kvd copies the value",
+            .summary = "Gives a value another key, if that is not there.", .syntax = "key newkey")
+COMMAND_ROW(restore, 225, command_restore,
+            COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
+                COMMAND_CARRIES_DUMP,
+            .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
+            .value_bytes = command_restore_bytes, .rules = 5, .rules_of = command_restore_rules,
+            .group = GROUP_GENERIC, .since = "2.6.0", .complexity = "O(N) where N is the size of the value",
+            .summary = "Creates a key from what DUMP returned, here or in Redis.",
+            .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
+COMMAND_ROW(scan, 208, command_scan, COMMAND_READ, .arity = -2, .check = command_check_scan,
+            .group = GROUP_GENERIC, .since = "2.8.0", .complexity = "O(1) for a call, O(N) for all keys",
+            .summary = "Walks through the keys.",
+            .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
+            .tips = "nondeterministic_output request_policy:special")
+COMMAND_ROW(select, 405, command_select,
+            COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST | COMMAND_CONNECTION, .arity = 2,
+            .rules_of = command_select_rules, .group = GROUP_CONNECTION, .since = "1.0.0",
+            .complexity = "O(1)", .summary = "Selects the database of the connection: 0 to 255.",
+            .syntax = "index")
+COMMAND_ROW(swapdb, 315, command_swapdb, COMMAND_WRITE | COMMAND_FAST | COMMAND_DANGEROUS, .arity = 3,
+            .check = command_check_swapdb, .rules = 7, .group = GROUP_SERVER, .since = "4.0.0",
+            .complexity = "O(1)", .summary = "Exchanges the keys of two databases.",
+            .syntax = "index1 index2")
+COMMAND_ROW(touch, 215, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = -2,
+            KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "3.2.1",
+            .complexity = "O(N) where N is the number of keys",
+            .summary = "Counts how many of the keys exist.", .syntax = "key [key ...]",
+            .tips = "request_policy:multi_shard response_policy:agg_sum")
+COMMAND_ROW(ttl, 205, command_ttl, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
+            ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Tells how many seconds a key still lives.", .syntax = "key",
+            .tips = "nondeterministic_output")
+COMMAND_ROW(type, 213, command_type, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2, ONE_KEY(KEY_RO),
+            .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Tells what kind of value a key has.", .syntax = "key")
+COMMAND_ROW(unlink, 214, command_del, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_FAST, .arity = -2,
+            KEYS(1, -1, 1, KEY_RM | KEY_DELETE), .group = GROUP_GENERIC, .since = "4.0.0",
+            .complexity = "O(N) where N is the number of keys", .summary = "Removes keys, as DEL does.",
+            .syntax = "key [key ...]", .tips = "request_policy:multi_shard response_policy:agg_sum")

@@ -1,0 +1,86 @@
+/* transaction_rows.h: transactions, ONCE and scripts; most opcodes are 410.. and 591.. See command_row.h. */
+#ifndef TRANSACTION_ROWS_H
+#define TRANSACTION_ROWS_H
+#include "command_row.h"
+
+enum { SCRIPT_BY_TEXT, SCRIPT_BY_SHA1, SCRIPT_BY_FUNCTION }; /* `variant` of EVAL and its like */
+
+void command_transaction(struct command_context *context);
+void command_ticketed_pop(struct command_context *context);
+void command_read_transaction(struct command_context *context);
+void command_effects(struct command_context *context);
+uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t count);
+uint32_t command_rules_of_led_transaction(const struct argument *arguments, uint32_t count);
+COMMAND_CHECK(command_check_once);
+void command_add_scripts(struct command_context *context);
+void command_replace_scripts(struct command_context *context);
+#endif
+
+COMMAND_ROW(discard, 410, command_unwatch,
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
+            .arity = 1, .group = GROUP_TRANSACTIONS, .since = "2.0.0",
+            .complexity = "O(N) where N is the number of queued commands",
+            .summary = "Forgets the commands since MULTI.", .syntax = "")
+COMMAND_ROW(eval, 591, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
+            .arity = -3, .variant = SCRIPT_BY_TEXT, .rules = 5, .group = GROUP_SCRIPTING, .since = "2.6.0",
+            .complexity = "Depends on the script", .summary = "Runs a script.",
+            .syntax = "script numkeys [key [key ...]] [arg [arg ...]]")
+COMMAND_ROW(eval_ro, 592, command_script_elsewhere,
+            COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
+            .variant = SCRIPT_BY_TEXT, .rules = 5, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .complexity = "Depends on the script", .summary = "Runs a script that writes nothing.",
+            .syntax = "script numkeys [key [key ...]] [arg [arg ...]]")
+COMMAND_ROW(evalsha, 593, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
+            .arity = -3, .variant = SCRIPT_BY_SHA1, .rules = 5, .group = GROUP_SCRIPTING, .since = "2.6.0",
+            .complexity = "Depends on the script", .summary = "Runs a script that is known, by its SHA-1.",
+            .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]")
+COMMAND_ROW(evalsha_ro, 594, command_script_elsewhere,
+            COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
+            .variant = SCRIPT_BY_SHA1, .rules = 5, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .complexity = "Depends on the script",
+            .summary = "Runs a script that is known and writes nothing, by its SHA-1.",
+            .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]")
+COMMAND_ROW(exec, 411, command_exec,
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_SKIP_SLOWLOG,
+            .arity = 1, .group = GROUP_TRANSACTIONS, .since = "1.2.0",
+            .complexity = "Depends on the commands in the transaction",
+            .summary = "Carries out the commands since MULTI: all or none.", .syntax = "")
+COMMAND_ROW(fcall, 597, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
+            .arity = -3, .variant = SCRIPT_BY_FUNCTION, .rules = 5, .group = GROUP_SCRIPTING,
+            .since = "7.0.0", .complexity = "Depends on the function", .summary = "Calls a function.",
+            .syntax = "function numkeys [key [key ...]] [arg [arg ...]]")
+COMMAND_ROW(fcall_ro, 598, command_script_elsewhere,
+            COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
+            .variant = SCRIPT_BY_FUNCTION, .rules = 5, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .complexity = "Depends on the function", .summary = "Calls a function that writes nothing.",
+            .syntax = "function numkeys [key [key ...]] [arg [arg ...]]")
+CONTAINER_ROW(function, 596, COMMAND_FUNCTION_SUBCOMMANDS,
+              COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT, .rules = 5, .group = GROUP_SCRIPTING,
+              .since = "7.0.0", .summary = "Keeps libraries of functions.")
+COMMAND_ROW(multi, 412, command_unwatch,
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
+            .arity = 1, .group = GROUP_TRANSACTIONS, .since = "1.2.0", .complexity = "O(1)",
+            .summary = "Begins a transaction: the commands that follow wait for EXEC.", .syntax = "")
+COMMAND_ROW(once, 222, command_once, COMMAND_WRITE | COMMAND_GROWS | COMMAND_NOSCRIPT | COMMAND_CARRIES_DUMP,
+            .arity = -3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_INSERT), .check = command_check_once,
+            .cost = COST_ONCE, .rules = 5, .group = GROUP_GENERIC, .since = "kvd 0.1.0",
+            .complexity = "That of the command",
+            .summary = "Carries out a write, or a transaction, unless that was done before with this token. "
+                       "Answers the same each time.",
+            .syntax = "token seconds [command [arg [arg ...]]]")
+CONTAINER_ROW(script, 595, COMMAND_SCRIPT_SUBCOMMANDS, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
+              .rules = 5, .group = GROUP_SCRIPTING, .since = "2.6.0",
+              .summary = "Keeps scripts, and forgets them.")
+COMMAND_ROW(unwatch, 413, command_unwatch,
+            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
+            .arity = 1, .group = GROUP_TRANSACTIONS, .since = "2.2.0", .complexity = "O(1)",
+            .summary = "Forgets all watched keys.", .syntax = "")
+COMMAND_ROW(watch, 414, command_watch,
+            COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST | COMMAND_ALLOW_BUSY, .arity = -2,
+            KEYS(1, -1, 1, KEY_RO), .group = GROUP_TRANSACTIONS, .since = "2.2.0",
+            .complexity = "O(1) for every key",
+            .summary = "The next EXEC does nothing if one of the keys has changed by then.",
+            .syntax = "key [key ...]")
