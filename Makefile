@@ -173,7 +173,7 @@ $(B)/lib%.a:
 
 INCLUDES = $(addprefix -I,$(SEES_$(<D)))
 $(B)/objects/%.o: %.c
-	@mkdir -p $(@D)
+	$(if $(wildcard $(@D)),,@mkdir -p $(@D))
 	$(call say,CC,$<)
 	$(Q)$(CC) $(CFLAGS) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
 # The page is a part of the program, as one file.
@@ -257,16 +257,19 @@ UNIT_INCLUDES := $(addprefix -I,$(FOLDERS) $(sort $(dir $(shell find tests/unit 
 UNIT_MAINS := $(foreach source,$(UNIT_SOURCES),$(if $(filter test_%,$(notdir $(source))),$(source)))
 UNIT_TESTS := $(addprefix $(B)/tests/,$(basename $(notdir $(UNIT_MAINS))))
 $(B)/objects/tests/unit/%.o: INCLUDES = $(UNIT_INCLUDES)
+# The time of a test is spent in the product, so its own code is not worth optimising.
+$(call objects,$(UNIT_MAINS)): CFLAGS += $(if $(filter release,$(V)),-O1,-O0)
 $(foreach main,$(UNIT_MAINS),$(eval $(B)/tests/$(basename $(notdir $(main))): $(call objects,$(main))))
 $(B)/libhelpers.a: $(call objects,$(filter-out $(UNIT_MAINS),$(UNIT_SOURCES)))
 
-# Some hundred programs: gold links them in half the time.
+# Some hundred programs: gold links them in half the time, and without what a debugger needs in half again. UNIT_DEBUG=1 keeps that.
 GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),-fuse-ld=gold)
+STRIP := $(if $(UNIT_DEBUG)$(filter-out release,$(V)),,-Xlinker --strip-debug)
 
 $(UNIT_TESTS): $(B)/libhelpers.a $(call libraries,$(FOLDERS))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
-	$(Q)$(link) $(GOLD) -Wl,--as-needed -lcmocka $(CLIENT_LINK) $(SERVER_LINK)
+	$(Q)$(link) $(GOLD) $(STRIP) -Wl,--as-needed -lcmocka $(CLIENT_LINK) $(SERVER_LINK)
 
 unit-programs: $(UNIT_TESTS)
 unit-objects: $(call objects,$(UNIT_SOURCES))
@@ -281,8 +284,9 @@ clean:
 FUZZ_SECONDS ?= 60
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
-$(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -I,$(SEES_server/turn))
-$(FUZZERS:%=$(B)/fuzz/%): $(B)/fuzz/%: $(B)/objects/tests/fuzz/%.o $(call libraries,$(SEES_server/turn))
+FUZZED := $(sort $(SEES_server/scripts) $(SEES_server/rights) $(SEES_server/messages))
+$(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -I,$(FUZZED))
+$(FUZZERS:%=$(B)/fuzz/%): $(B)/fuzz/%: $(B)/objects/tests/fuzz/%.o $(call libraries,$(FUZZED))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(link) -fsanitize=fuzzer $(NODE_LINK)

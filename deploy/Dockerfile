@@ -17,7 +17,7 @@ COPY storage storage
 COPY server server
 COPY client client
 ARG BUILD_NAME=unknown
-RUN make -j"$(nproc)" BUILD_NAME="${BUILD_NAME}" programs && strip build/kvd build/kvcli
+RUN make -j"$(nproc)" BUILD_NAME="${BUILD_NAME}" DEBUG= programs && strip build/kvd build/kvcli
 
 FROM ${BASE_IMAGE}
 RUN apt-get update \

@@ -400,6 +400,9 @@ static void a_walk_goes_on_after_what_it_found_and_later_passes_find_it_again(vo
 int main(void)
 {
     temp_directory_prefer_memory();
+#ifdef __SANITIZE_ADDRESS__ /* in these a crash counts as found, and so would a sanitizer's report */
+    cmocka_set_skip_filter("*any_bit_that_flips*");
+#endif
     const struct CMUnitTest tests[] = {
         testing_in_directory(a_sound_map_is_walked_to_its_end_in_slices),
         testing_in_directory(pitfall_27_changes_between_slices_are_not_taken_for_damage),
