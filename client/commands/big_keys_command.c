@@ -79,18 +79,18 @@ static bool survey_measure(struct survey *survey, const struct answer *keys, con
 {
     struct questions sizes = questions_create(keys->count);
     for (size_t i = 0; i < keys->count; i++) {
-        const struct key_type *type = key_sizes_find_type(&types[i]);
-        if (type != NULL && survey->sizes.is_memory) {
+        const enum map_value_type type = key_sizes_find_type(&types[i]);
+        if (type != 0 && survey->sizes.is_memory) {
             questions_add(&sizes, "MEMORY", "USAGE", &keys->elements[i]);
-        } else if (type != NULL) {
-            questions_add(&sizes, type->command, NULL, &keys->elements[i]);
+        } else if (type != 0) {
+            questions_add(&sizes, VALUE_TYPES[type].length_command, NULL, &keys->elements[i]);
         }
     }
     const bool answered = survey_ask(survey, &sizes);
     const struct answer *next = sizes.answers;
     for (size_t i = 0; answered && i < keys->count; i++) {
-        const struct key_type *type = key_sizes_find_type(&types[i]);
-        const struct answer *size = type != NULL ? next++ : NULL;
+        const enum map_value_type type = key_sizes_find_type(&types[i]);
+        const struct answer *size = type != 0 ? next++ : NULL;
         if (size != NULL && size->type == ANSWER_INTEGER && size->integer >= 0) {
             key_sizes_add(&survey->sizes, type, &keys->elements[i], (uint64_t)size->integer);
         }

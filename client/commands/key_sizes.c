@@ -13,25 +13,19 @@
 
 enum { SIZE_TEXT_BYTES_MAX = 40, NAME_SHOWN_BYTES_MAX = 200 };
 
-static const struct key_type KEY_TYPES[KEY_TYPES_COUNT] = {
-    {"string", "STRLEN", "byte"}, {"hash", "HLEN", "field"},   {"list", "LLEN", "element"},
-    {"set", "SCARD", "member"},   {"zset", "ZCARD", "member"},
-};
-
-const struct key_type *key_sizes_find_type(const struct answer *name)
+enum map_value_type key_sizes_find_type(const struct answer *name)
 {
-    for (size_t i = 0; i < KEY_TYPES_COUNT; i++) {
-        if (answer_is(name, KEY_TYPES[i].name)) {
-            return &KEY_TYPES[i];
+    for (size_t i = 0; i < MAP_VALUE_TYPES_END; i++) {
+        if (VALUE_TYPES[i].length_command != NULL && answer_is(name, VALUE_TYPES[i].name)) {
+            return (enum map_value_type)i;
         }
     }
-    return NULL;
+    return 0;
 }
 
-void key_sizes_add(struct key_sizes *sizes, const struct key_type *type, const struct answer *key,
-                   uint64_t size)
+void key_sizes_add(struct key_sizes *sizes, enum map_value_type type, const struct answer *key, uint64_t size)
 {
-    struct type_sizes *its = &sizes->types[type - KEY_TYPES];
+    struct type_sizes *its = &sizes->types[type];
     sizes->keys_count++;
     its->keys_count++;
     its->total += size;
@@ -52,7 +46,7 @@ void key_sizes_add(struct key_sizes *sizes, const struct key_type *type, const s
 
 void key_sizes_deinit(struct key_sizes *sizes)
 {
-    for (size_t type = 0; type < KEY_TYPES_COUNT; type++) {
+    for (size_t type = 0; type < MAP_VALUE_TYPES_END; type++) {
         for (size_t i = 0; i < sizes->types[type].largest_count; i++) {
             free(sizes->types[type].largest[i].name);
         }
@@ -62,7 +56,7 @@ void key_sizes_deinit(struct key_sizes *sizes)
 
 static const char *unit_of(const struct key_sizes *sizes, size_t type)
 {
-    return sizes->is_memory ? "byte" : KEY_TYPES[type].unit;
+    return sizes->is_memory ? "byte" : VALUE_TYPES[type].unit;
 }
 
 static const char *format_size(uint64_t size, const char *unit, char text[SIZE_TEXT_BYTES_MAX])
@@ -80,7 +74,7 @@ static void append_largest(struct byte_buffer *text, const struct key_sizes *siz
     for (size_t i = 0; i < sizes->types[type].largest_count; i++) {
         const struct large_key *key = &sizes->types[type].largest[i];
         const bool is_cut = key->name_size > NAME_SHOWN_BYTES_MAX;
-        text_append_format(text, "%-6s  %18s  ", KEY_TYPES[type].name,
+        text_append_format(text, "%-6s  %18s  ", VALUE_TYPES[type].name,
                            format_size(key->size, unit_of(sizes, type), size));
         text_append_escaped(text, key->name, is_cut ? NAME_SHOWN_BYTES_MAX : key->name_size, true);
         text_append(text, is_cut ? "...\n" : "\n");
@@ -95,15 +89,15 @@ void key_sizes_append_table(struct byte_buffer *text, const struct key_sizes *si
         return;
     }
     text_append_format(text, "%-6s  %18s  %s\n", "TYPE", "SIZE", "KEY");
-    for (size_t type = 0; type < KEY_TYPES_COUNT; type++) {
+    for (size_t type = 0; type < MAP_VALUE_TYPES_END; type++) {
         append_largest(text, sizes, type);
     }
     text_append_format(text, "\n%-6s  %18s  %18s  %10s\n", "TYPE", "TOTAL", "AVERAGE", "KEYS");
-    for (size_t type = 0; type < KEY_TYPES_COUNT; type++) {
+    for (size_t type = 0; type < MAP_VALUE_TYPES_END; type++) {
         const struct type_sizes *its = &sizes->types[type];
         if (its->keys_count > 0) {
             const uint64_t mean = (its->total + its->keys_count / 2) / its->keys_count;
-            text_append_format(text, "%-6s  %18s  %18s  %10" PRIu64 "\n", KEY_TYPES[type].name,
+            text_append_format(text, "%-6s  %18s  %18s  %10" PRIu64 "\n", VALUE_TYPES[type].name,
                                format_size(its->total, unit_of(sizes, type), total),
                                format_size(mean, unit_of(sizes, type), average), its->keys_count);
         }
@@ -131,7 +125,7 @@ void key_sizes_add_json(cJSON *object, const struct key_sizes *sizes)
     cJSON *types = cJSON_CreateObject();
     json_add_number(object, "keys", sizes->keys_count, true);
     json_add(object, "types", types);
-    for (size_t type = 0; type < KEY_TYPES_COUNT; type++) {
-        json_add(types, KEY_TYPES[type].name, type_as_json(&sizes->types[type], unit_of(sizes, type)));
+    for (size_t type = 0; type < MAP_VALUE_TYPES_END; type++) {
+        json_add(types, VALUE_TYPES[type].name, type_as_json(&sizes->types[type], unit_of(sizes, type)));
     }
 }

@@ -5,14 +5,9 @@
 
 #include "answer.h"
 #include "byte_buffer.h"
+#include "value_types.h"
 
-enum { KEY_TYPES_COUNT = 5, KEY_SIZES_LARGEST_MAX = 5 };
-
-struct key_type {
-    const char *name;    /* as TYPE answers */
-    const char *command; /* that tells its length */
-    const char *unit;    /* of that length */
-};
+enum { KEY_SIZES_LARGEST_MAX = 5 };
 
 struct large_key {
     char *name; /* owned */
@@ -30,14 +25,14 @@ struct type_sizes {
 struct key_sizes {
     bool is_memory; /* sizes are bytes by MEMORY USAGE, not lengths */
     uint64_t keys_count;
-    struct type_sizes types[KEY_TYPES_COUNT];
+    struct type_sizes types[MAP_VALUE_TYPES_END];
 };
 
 struct cJSON;
 
-/* By the answer to TYPE. NULL: the key is gone, or has a type that is not known here. */
-const struct key_type *key_sizes_find_type(const struct answer *name);
-void key_sizes_add(struct key_sizes *sizes, const struct key_type *type, const struct answer *key,
+/* By the answer to TYPE. 0: the key is gone, or has a type that is not known here. */
+enum map_value_type key_sizes_find_type(const struct answer *name);
+void key_sizes_add(struct key_sizes *sizes, enum map_value_type type, const struct answer *key,
                    uint64_t size);
 void key_sizes_deinit(struct key_sizes *sizes);
 void key_sizes_append_table(struct byte_buffer *text, const struct key_sizes *sizes);

@@ -22,13 +22,6 @@ const struct tree_sizes COLLECTION_SIZES = {
     .inner_max = 1400, /* with its places it shares a page of LMDB, as the others do */
 };
 
-static const enum tree_order ORDERS[] = {
-    [COLLECTION_HASH] = TREE_BY_HASH,
-    [COLLECTION_LIST] = TREE_BY_POSITION,
-    [COLLECTION_SET] = TREE_BY_HASH,
-    [COLLECTION_SORTED_SET] = TREE_BY_BYTES,
-};
-
 /* ---- from and to the key's record ---- */
 
 void collection_reset(struct collection *it)
@@ -86,7 +79,7 @@ void collection_open(struct collection *it, const struct tree_home *home, enum c
     *it = (struct collection){
         .type = type,
         .nodes = {.home = home},
-        .items = {.nodes = &it->nodes, .order = ORDERS[type]},
+        .items = {.nodes = &it->nodes, .order = VALUE_TYPES[type].order},
     };
     collection_reset(it);
     if (value == NULL) {

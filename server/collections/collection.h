@@ -21,14 +21,7 @@
 #include "score.h"
 #include "tree.h"
 #include "tree_walk.h"
-
-/* The types that their keys have in the map. */
-enum collection_type {
-    COLLECTION_HASH = 3,
-    COLLECTION_LIST = 4,
-    COLLECTION_SET = 5,
-    COLLECTION_SORTED_SET = 6,
-};
+#include "value_types.h"
 
 enum { COLLECTION_ROOT_BYTES = 64, COLLECTION_ROOT_WITH_TIMES_BYTES = 96, COLLECTION_SMALL_BYTES_MAX = 1900 };
 

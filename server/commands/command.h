@@ -192,93 +192,112 @@ struct pubsub_functions;
 struct request_memory;
 struct user_store;
 
+/* What a command is given. All parts but the first are zeros unless the caller has to do with them. "Out" is
+ * what the command tells the caller. */
 struct command_context {
+    /* ---- any command ---- */
     const struct command *command;
     const struct argument *arguments; /* [0] is the command's name */
     uint32_t arguments_count;
+    uint8_t database; /* that it is run on */
     struct reply *reply;
-    uint8_t database;            /* that it is run on */
-    struct selection *selection; /* out: SELECT and RESET change it */
-    /* reads and writes */
-    struct map *map;
-    uint64_t log_time_ms; /* decides what has expired: a key with 0 < expiry_ms <= log_time_ms is absent */
-    /* reads: now, never below log_time_ms, for what is left of a TTL; writes: == log_time_ms */
-    uint64_t clock_ms;
-    struct map_version version;  /* writes: what a changed value gets */
-    struct command_draws *draws; /* writes: of their entry; NULL: they are not counted */
-    struct key_events *events;   /* writes: see key_events.h; NULL: nobody hears of them */
-    /* reads: the caller can wait until log time has caught up with clock_ms. Else log time alone decides what
-     * is there, and clock_ms only tells what is left */
-    bool can_wait;
-    /* reads: a number for their draws, which each draw increases. A read that runs again begins with the
-     * same one, and so needs the same pages. NULL: the map's work is taken */
-    uint64_t *read_draws;
-    /* out, reads that can wait: a key past its expiry by clock_ms but not by log_time_ms was met. The reply
-     * is thrown away, and the read waits */
-    bool met_due_key;
-    /* out: a key was met that has expired by log_time_ms, and not by the map's log time */
-    bool is_ahead_of_map;
-    /* out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
+    /* Out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
      * changes nothing from there on. A key of another type is one cause, a limit another. */
     const char *refusal;
-    struct command_items items;
     struct request_memory *memory; /* NULL: it has no limit */
-    bool replies_alone; /* a transaction of one command, whose client has sent no MULTI: no array around it */
-    /* A write with COMMAND_MAY_CHANGE_NOTHING that is run as a read. Out: it would have changed something,
-     * and its reply is thrown away. */
-    bool is_trial, would_change;
-    bool counts_change; /* a trial that has to count in `items` what it would change: write_cost.c */
-    /* A command with COMMAND_BLOCKS whose client can wait. Out: it has found nothing, and runs again. */
-    bool may_block, blocks;
-    /* The reply becomes a part of the map: it must be what earlier versions of kvd answer, to the byte. */
-    bool keeps_reply;
+    struct map *map;
+    uint64_t log_time_ms; /* decides what has expired: a key with 0 < expiry_ms <= log_time_ms is absent */
+    uint64_t clock_ms; /* reads: now, never below log_time_ms, for what is left of a TTL; writes: the same */
+    struct command_items items;
     const struct encoding_settings *encodings; /* of this node; NULL: the defaults */
-    /* Called between the steps of a long write: others have their turn. NULL: they have not */
-    void (*maybe_pause)(void *pause_context);
-    void *pause_context;
-    /* True after a pause: the draft that it wrote to is gone. It ends, and changes nothing more. May be
-     * NULL */
-    const bool *is_abandoned;
-    /* out, what a script did: nothing was done, and whoever sent the request tries again */
-    bool runs_again;
-    /* out, for INFO */
-    const struct command_subcommand *subcommand; /* that was run; NULL: none */
-    uint32_t keys_found, keys_missed;            /* that were looked up */
-    uint32_t keys_expired;                       /* that were removed because they are due */
-    /* What the client sent, if it is not this command (NULL: it is), and how: see command_spell(). */
-    const struct command *sent;
-    uint32_t capitals;
-    /* An error that is counted: if the reply is the same, it does not count again. A script writes it. */
-    const char *counted_error;
-    bool counts_elsewhere; /* on the node whose client gets the reply */
-    /* local commands */
-    struct client_info *client;
-    struct command_copies copies; /* WAIT, WAITAOF, SAVE */
-    const struct node_view *node; /* COMMAND_NEEDS_VIEW */
-    struct byte_buffer
-        *watched; /* WATCH and its like: the connection's keys, as transaction_walk.h writes them */
-    /* For a transaction, on the node that answers: runs a command that is inside, and counts it. */
-    void (*run_inside)(struct command_context *context);
-    const struct pubsub_functions *pubsub;               /* NULL: there are no channels here */
-    void (*run_script)(struct command_context *context); /* EVAL and its like; NULL: they cannot run here */
-    void (*run_acl)(struct command_context *context);    /* ACL; the same */
-    struct byte_buffer *users_change; /* out: what the log is to change for it; only the leader has a place */
-    const struct user_store *users;   /* ... and these are the users that it changes */
-    /* AUTH, HELLO and RESET: makes the connection this user's (NULL: the default one's). `password` is its
-     * hash (server/rights/password.h); NULL: the connection is as a new one. */
-    enum command_login (*log_in)(struct command_context *context, const struct argument *user,
-                                 const struct argument *password);
-    void (*begin_checkpoint)(void *session); /* BGSAVE */
-    void (*release_memory)(void *session);   /* MEMORY PURGE */
-    bool knows_all_users; /* as of when the command arrived: what is unknown now is wrong */
-    bool asks_for_users;  /* out: it has to know that, and runs again when it does */
-    bool is_held;         /* ... or later: too many wrong passwords have come from there */
-    void *session;        /* for these functions */
-    /* Set when users were changed for the client that gets the answer. NULL: nobody does. */
-    bool *has_changed_users;
-    bool close_client;            /* out: QUIT: close after the reply */
-    struct command_change change; /* out: to be done instead of a reply, which was not written */
-    bool wants_backup;            /* out: RAFT BACKUP: to be streamed instead of a reply */
+
+    /* Whoever applies an entry, or runs a script. */
+    struct {
+        struct map_version version;  /* what a changed value gets */
+        struct command_draws *draws; /* of its entry; NULL: they are not counted */
+        struct key_events *events;   /* see key_events.h; NULL: nobody hears of them */
+        bool may_block, blocks; /* a pop whose client can wait. Out: it has found nothing, and runs again */
+        bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
+        bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
+    } write;
+
+    /* Whoever runs a read outside the log. */
+    struct {
+        /* A number for its draws, which each draw increases. A read that runs again begins with the same one,
+         * and so needs the same pages. NULL: the map's work is taken. */
+        uint64_t *draws;
+        bool
+            can_wait; /* until log time has caught up with clock_ms. Else log time alone decides what is there */
+        /* Out, with can_wait: it met a key that has expired by clock_ms but not by log_time_ms. The reply is
+         * thrown away, and the read waits. */
+        bool met_due_key;
+        bool is_ahead_of_map; /* out: it met one that has by log_time_ms, and not by the map's log time */
+    } read;
+
+    /* Whoever runs a write as a read, to see whether it changes anything. */
+    struct {
+        bool is_on;
+        bool would_change;  /* out: then its reply is thrown away */
+        bool counts_change; /* in `items`: see write_cost.c */
+    } trial;
+
+    /* Whoever runs it on a fiber. */
+    struct {
+        void (*maybe)(void *context); /* called between the steps of a long write: others have their turn */
+        void *context;
+        const bool *is_abandoned; /* true after a pause: its draft is gone, so it ends, and changes nothing */
+    } pause;
+
+    /* statistics.c, for INFO and SLOWLOG. */
+    struct {
+        const struct command_subcommand *subcommand; /* out: that was run; NULL: none */
+        uint32_t keys_found, keys_missed;            /* out: that were looked up */
+        uint32_t keys_expired;                       /* out: that were removed because they are due */
+        uint32_t capitals;                           /* in its name as it was sent: see command_spell() */
+        const struct command *sent;                  /* by the client; NULL: this command */
+        const char *counted_error; /* of a script's command: if the reply is the same, it counts once */
+        bool are_elsewhere;        /* it counts on the node whose client gets the reply */
+    } counts;
+
+    /* The node whose client gets the reply. */
+    struct {
+        void *handle; /* for the functions of this part and those below */
+        struct client_info *client;
+        struct selection *selection; /* out: SELECT and RESET change it */
+        struct byte_buffer *watched; /* the connection's keys, as transaction_walk.h writes them */
+        bool *has_changed_users;     /* out */
+        bool replies_alone; /* a transaction of one command, sent without MULTI: no array around it */
+        void (*run_inside)(
+            struct command_context *context); /* runs a command of a transaction, and counts it */
+        void (*run_script)(
+            struct command_context *context); /* EVAL and its like; NULL: they cannot run here */
+    } session;
+
+    /* Commands with COMMAND_LOCAL. */
+    struct {
+        const struct node_view *node;           /* with COMMAND_NEEDS_VIEW */
+        struct command_copies copies;           /* WAIT, WAITAOF, SAVE */
+        const struct pubsub_functions *pubsub;  /* NULL: there are no channels here */
+        void (*begin_checkpoint)(void *handle); /* BGSAVE */
+        void (*release_memory)(void *handle);   /* MEMORY PURGE */
+        struct command_change change; /* out: to be done instead of a reply, which was not written */
+        bool wants_backup;            /* out: RAFT BACKUP: to be streamed instead of a reply */
+        bool close_client;            /* out: QUIT: close after the reply */
+    } local;
+
+    /* AUTH, HELLO, RESET and ACL. */
+    struct {
+        /* Makes the connection this user's (NULL: the default one's). `password` is its hash (password.h);
+         * NULL: the connection is as a new one. */
+        enum command_login (*log_in)(struct command_context *context, const struct argument *user,
+                                     const struct argument *password);
+        void (*run_acl)(struct command_context *context); /* NULL: it cannot run here */
+        struct byte_buffer *change; /* out: what the log is to change; only the leader has a place for it */
+        const struct user_store *store; /* ... and these are the users that it changes */
+        bool are_all_known;             /* as of when the command arrived: what is unknown now is wrong */
+        bool are_asked_for;             /* out: it has to know that, and runs again when it does */
+        bool is_held;                   /* ... or later: too many wrong passwords have come from there */
+    } users;
 };
 
 typedef void (*command_function)(struct command_context *context);

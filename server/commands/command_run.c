@@ -29,7 +29,7 @@ bool command_is_local(const struct command *command, const struct argument *argu
 
 bool command_answers_as_before(const struct command_context *context, uint32_t rules)
 {
-    return context->keeps_reply && map_get_meta(context->map)->rules_version < rules;
+    return context->write.keeps_reply && map_get_meta(context->map)->rules_version < rules;
 }
 
 /* The keys that stand at even steps: first, and one past the last; false when the command has none, or
@@ -237,7 +237,7 @@ static void run_subcommand(struct command_context *context)
     const struct command_subcommand *subcommand;
     const char *error = find_subcommand(context->command, context->arguments, context->arguments_count,
                                         &subcommand, buffer, sizeof buffer);
-    context->subcommand = subcommand;
+    context->counts.subcommand = subcommand;
     if (error != NULL) {
         reply_error(context->reply, error);
     } else {

@@ -56,15 +56,15 @@ bool key_is_visible(struct command_context *context, const struct map_value *val
 {
     if (is_past(context, value->expiry_ms, context->log_time_ms) &&
         !is_past(context, value->expiry_ms, map_get_meta(context->map)->log_time_ms)) {
-        context->is_ahead_of_map = true;
+        context->read.is_ahead_of_map = true;
     }
     if (is_past(context, end_of(value), context->log_time_ms)) {
         return false;
     }
-    if (context->can_wait && is_past(context, value->expiry_ms, context->clock_ms)) {
+    if (context->read.can_wait && is_past(context, value->expiry_ms, context->clock_ms)) {
         assert((context->command->flags & COMMAND_WRITE) == 0 ||
-               context->is_trial); /* else the times are one */
-        context->met_due_key = true;
+               context->trial.is_on); /* else the times are one */
+        context->read.met_due_key = true;
         return false;
     }
     return true;
@@ -76,7 +76,7 @@ static bool find(struct command_context *context, const struct argument *key, bo
     const bool is_there = only_looks ? map_look(context->map, context->database, key->bytes, key->size, value)
                                      : map_get(context->map, context->database, key->bytes, key->size, value);
     const bool found = is_there && key_is_visible(context, value);
-    *(found ? &context->keys_found : &context->keys_missed) += 1;
+    *(found ? &context->counts.keys_found : &context->counts.keys_missed) += 1;
     if (found) {
         value->expiry_ms = key_own_expiry(value);
     }
@@ -109,8 +109,8 @@ struct map_value key_read(struct command_context *context, const struct argument
 
 uint64_t key_draw_for_read(const struct command_context *context)
 {
-    const uint64_t number = context->read_draws != NULL
-                                ? (*context->read_draws)++
+    const uint64_t number = context->read.draws != NULL
+                                ? (*context->read.draws)++
                                 : map_work_bytes(context->map) ^ context->clock_ms << 32;
     return map_hash_key(context->map, (const uint8_t *)&number, sizeof number);
 }
@@ -197,7 +197,7 @@ bool key_store_value(struct command_context *context, const struct argument *key
         (!tell_if_expired(context, key) || (context->command->flags & COMMAND_RENEWS_KEY) != 0)) {
         key_event(context, KEY_EVENTS_NEW, "new", key);
     }
-    value.version = context->version;
+    value.version = context->write.version;
     map_put(context->map, context->database, key->bytes, key->size, &value);
     key_changed(context, KEY_STORED, context->database, key);
     return true;
@@ -222,7 +222,8 @@ void key_store_expiry(struct command_context *context, const struct argument *ke
         found.expiry_ms = expiry_ms;
         key_store_value(context, key, found);
     } else if (context->refusal == NULL) {
-        map_put_expiry(context->map, context->database, key->bytes, key->size, context->version, expiry_ms);
+        map_put_expiry(context->map, context->database, key->bytes, key->size, context->write.version,
+                       expiry_ms);
         key_changed(context, KEY_STORED, context->database, key);
     }
     key_event(context, KEY_EVENTS_GENERIC, expiry_ms == 0 ? "persist" : "expire", key);

@@ -8,6 +8,11 @@ _Static_assert(sizeof LETTERS <= KEY_EVENT_CLASSES_TEXT_BYTES_MAX, "room for all
 
 enum { ALL = KEY_EVENTS_NEW - 1 }; /* what A stands for */
 
+enum key_event_class key_event_class_of(char letter)
+{
+    return (enum key_event_class)(1 << (strchr(LETTERS, letter) - LETTERS));
+}
+
 const char *key_event_classes_read(const struct argument *text, uint64_t *classes)
 {
     *classes = 0;

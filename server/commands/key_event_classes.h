@@ -22,6 +22,7 @@ enum key_event_class {
 
 enum { KEY_EVENT_CLASSES_TEXT_BYTES_MAX = 16 }; /* with the zero byte at its end */
 
+enum key_event_class key_event_class_of(char letter);
 /* NULL, or what is wrong with the text. */
 const char *key_event_classes_read(const struct argument *text, uint64_t *classes);
 void key_event_classes_write(char *text, uint64_t classes);

@@ -17,7 +17,7 @@ void key_events_follow(struct key_events *events, const struct map *map)
 void key_events_add(struct command_context *context, enum key_event_class class, const char *name,
                     const struct argument *key)
 {
-    struct key_events *events = context->events;
+    struct key_events *events = context->write.events;
     if ((events->classes & class) == 0 || context->refusal != NULL) {
         return;
     }

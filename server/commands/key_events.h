@@ -48,8 +48,9 @@ struct key_event {
 static inline void key_changed(struct command_context *context, enum key_change_kind kind, uint8_t database,
                                const struct argument *key)
 {
-    if (context->events != NULL && context->events->note_change != NULL) {
-        context->events->note_change(context->events->listener, &(struct key_change){kind, database, key});
+    if (context->write.events != NULL && context->write.events->note_change != NULL) {
+        context->write.events->note_change(context->write.events->listener,
+                                           &(struct key_change){kind, database, key});
     }
 }
 
@@ -59,7 +60,7 @@ void key_events_follow(struct key_events *events, const struct map *map);
 /* Notifications are wanted. */
 static inline bool key_events_are_on(const struct command_context *context)
 {
-    return context->events != NULL && context->events->classes != 0;
+    return context->write.events != NULL && context->write.events->classes != 0;
 }
 
 /* Only while they are on. Nothing is told of a command that is refused. */

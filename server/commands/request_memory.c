@@ -10,7 +10,7 @@ static bool has_limit(const struct command_context *context)
 {
     return context->memory != NULL &&
            (!context->memory->is_in_log ||
-            ((context->command->flags & COMMAND_WRITE) == 0 && !context->keeps_reply));
+            ((context->command->flags & COMMAND_WRITE) == 0 && !context->write.keeps_reply));
 }
 
 static uint64_t taken_bytes(const struct command_context *context)

@@ -48,7 +48,7 @@ struct transaction_walk transaction_walk_all(const struct command_call *call);
          __attribute__((cleanup(transaction_end_walk))) = transaction_walk_all(call);                        \
          transaction_walk_next(&walk);)
 
-/* All keys in context->watched are as they were. */
+/* All keys in context->session.watched are as they were. */
 bool transaction_is_unchanged(struct command_context *context);
 /* True: it begins with ONCE and was carried out before, and the reply is the answer from then. */
 bool transaction_answer_again(struct command_context *context);

@@ -137,24 +137,24 @@ static void run_command(struct replica *replica, const struct command_call *call
         .map = replica->map,
         .log_time_ms = application->log_time_ms,
         .clock_ms = application->log_time_ms,
-        .version = {.index = application->entry.id.index, .command = number},
-        .draws = &application->draws,
-        .events = &application->events,
-        .watched = answer.watched,
-        .selection = answer.selection,
-        .run_inside = answer.run_inside,
-        .sent = answer.sent,
-        .subcommand = answer.subcommand,
-        .capitals = answer.capitals,
+        .write.version = {.index = application->entry.id.index, .command = number},
+        .write.draws = &application->draws,
+        .write.events = &application->events,
+        .session.watched = answer.watched,
+        .session.selection = answer.selection,
+        .session.run_inside = answer.run_inside,
+        .counts.sent = answer.sent,
+        .counts.subcommand = answer.subcommand,
+        .counts.capitals = answer.capitals,
         .memory = &memory,
-        .replies_alone = answer.replies_alone,
-        .has_changed_users = answer.has_changed_users,
-        .session = answer.session,
+        .session.replies_alone = answer.replies_alone,
+        .session.has_changed_users = answer.has_changed_users,
+        .session.handle = answer.session,
         .encodings = replica->options.encodings,
-        .maybe_pause = command_cost_takes_turns(call, turn_work(replica)) ? maybe_pause
+        .pause.maybe = command_cost_takes_turns(call, turn_work(replica)) ? maybe_pause
                        : transaction_is(call->command) && !is_pop         ? maybe_pause_late
                                                                           : NULL,
-        .pause_context = replica,
+        .pause.context = replica,
     };
     /* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE,
      * where it is answered. */
@@ -166,13 +166,13 @@ static void run_command(struct replica *replica, const struct command_call *call
         replica->key_listeners_count > 0 ? replica->requesters->note_change : NULL;
     run_on_map(replica, &context, answer.info, !was_counted);
     if (is_pop) {
-        const bool has_reply = !context.blocks && !application->wait.gives_up;
+        const bool has_reply = !context.write.blocks && !application->wait.gives_up;
         replica->requesters->end_pop(replica, requester, call, has_reply ? &application->reply : NULL);
     } else if (requester.client != NULL) {
         if (application->parts_count != parts_count) { /* after a pause it may belong elsewhere */
             out = replica->requesters->begin_answer(replica, requester).reply.out;
         }
-        end_request(replica, requester, call, out, context.runs_again);
+        end_request(replica, requester, call, out, context.write.runs_again);
     }
     byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
     byte_buffer_trim(&application->reply, REPLY_KEEP_BYTES);

@@ -324,7 +324,7 @@ static bool may_seal(const struct replica *replica, const struct batch *next)
     if (next->script_clock_ms == 0 && !users_are_settled(replica)) {
         return false; /* scripts were judged when all was applied */
     }
-    uint32_t limit = replica->options.entries_in_flight_max;
+    uint64_t limit = replica->options.entries_in_flight_max;
     uint64_t commit = raft_get_commit(replica->raft);
     uint64_t bytes = 0;
     uint32_t count = 0;

@@ -28,7 +28,7 @@ struct batch {
     struct waiter *waiters;   /* in order: one for each command, and the riding reads between them */
     uint32_t waiters_count, waiters_capacity;
     uint32_t commands_count;
-    uint64_t weight;        /* of its commands, see copy_weight.h */
+    uint64_t weight;        /* of its commands, see command_cost.h */
     uint64_t clients_bytes; /* of those of this node's clients */
     /* The last kvd.origin in it: where its count stands, and what would continue it. */
     struct {

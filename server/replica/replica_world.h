@@ -107,6 +107,7 @@ struct replica_io {
     void (*map_replaced)(void *context);
 };
 
+/* A row of config_table.c may name any uint64_t here. Of a choice, it gets the number: 0 or 1. */
 struct replica_options {
     uint64_t node_id;
     enum replica_id_source id_source;
@@ -147,19 +148,19 @@ struct replica_options {
     uint32_t election_timeout_ms;
     uint32_t heartbeat_interval_ms;
     uint32_t unreachable_delay_ms;
-    uint32_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
-    uint32_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
-    uint32_t script_timeout_ms;     /* how long a script may run, or an EXEC with some. 0: kvd's own */
+    uint64_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
+    uint64_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
+    uint64_t script_timeout_ms;     /* how long a script may run, or an EXEC with some. 0: kvd's own */
     uint64_t busy_reply_ms;         /* a script that runs longer makes others get -BUSY. 0: never */
-    uint32_t entries_in_flight_max; /* proposed by this leader and not committed yet */
+    uint64_t entries_in_flight_max; /* proposed by this leader and not committed yet */
     /* After an entry was answered, the next one waits for the commands of those clients until so many turns
      * in a row have brought none (returning_clients.c). 0: it does not wait, and small entries leave at
      * once. */
     uint32_t gather_idle_turns;
     /* An entry takes no further commands when it has this many bytes. */
-    uint32_t entry_bytes_max;
+    uint64_t entry_bytes_max;
     uint64_t checkpoint_log_bytes; /* a checkpoint starts after this many bytes of applied log */
-    uint32_t checkpoint_idle_ms;   /* ... or after so long without writes */
+    uint64_t checkpoint_idle_ms;   /* ... or after so long without writes */
     uint64_t log_tail_bytes;       /* kept in the log for slow followers, though the map on disk has it */
     uint64_t data_bytes_max;       /* maxmemory; 0: no limit */
     /* Requests and replies of one client in flight, before nothing more is read from it. */
@@ -168,15 +169,15 @@ struct replica_options {
     /* Memory that one request may take: for its reply, or for what it changes. 0: kvd's own. */
     uint64_t request_bytes_max;
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
-    bool follower_reads_stale;
-    bool outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
-    bool puts_doubts_back; /* pops-in-doubt: see server/session/blocking/doubts.h */
+    uint64_t follower_reads_stale;
+    uint64_t outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
+    uint64_t puts_doubts_back; /* pops-in-doubt: see server/session/blocking/doubts.h */
     /* The SHA-256 of the password that this node wants of the default user, as hexadecimal digits; "": none.
      */
     char default_password[65];
-    uint32_t acl_log_entries_max; /* kept for ACL LOG */
+    uint64_t acl_log_entries_max; /* kept for ACL LOG */
     uint64_t slow_command_us;     /* SLOWLOG keeps commands that take so long; UINT64_MAX: none */
-    uint32_t slow_commands_max;   /* ... the last ones of them */
+    uint64_t slow_commands_max;   /* ... the last ones of them */
     uint64_t latency_event_us;    /* LATENCY tells of commands that take so long; 0: of none */
     uint64_t idle_timeout_ms;     /* clients that do nothing for longer are closed; 0: never */
     /* Limits of the Raft core (struct raft_config). 0: kvd's own. */

@@ -33,9 +33,9 @@ static void keep_transaction(struct reply *reply, const struct command_context *
 static void keep_arguments(struct byte_buffer *to, const struct command_context *context)
 {
     struct reply reply = {.out = to, .protocol = 2};
-    const struct command *command = context->sent == NULL ? context->command : context->sent;
+    const struct command *command = context->counts.sent == NULL ? context->command : context->counts.sent;
     char spelled[COMMAND_SPELLED_BYTES_MAX];
-    const struct argument name = command_spell(command->name, context->capitals, spelled);
+    const struct argument name = command_spell(command->name, context->counts.capitals, spelled);
     if (transaction_is(context->command)) {
         keep_transaction(&reply, context, &name);
         return;
@@ -88,7 +88,7 @@ static void keep(const struct replica *replica, struct command_slow_log *log,
                  uint64_t microseconds)
 {
     if (log->room != replica->options.slow_commands_max) {
-        resize(log, replica->options.slow_commands_max);
+        resize(log, (uint32_t)replica->options.slow_commands_max);
     }
     if (log->room == 0) {
         return;

@@ -111,7 +111,7 @@ static void note_time(struct replica *replica, const struct command_context *con
 /* Many a script answers with the error of a command that it has called. */
 static bool is_counted_error(const struct command_context *context, const char *text)
 {
-    const char *counted = context->counted_error;
+    const char *counted = context->counts.counted_error;
     return counted != NULL && counted[0] != '\0' && strncmp(text, counted, strlen(counted)) == 0;
 }
 
@@ -125,8 +125,8 @@ static void note_answer(struct statistics *statistics, const struct command_cont
         }
     }
     if (answers_keys(context)) {
-        statistics->counts.keys_found_total += context->keys_found;
-        statistics->counts.keys_missed_total += context->keys_missed;
+        statistics->counts.keys_found_total += context->counts.keys_found;
+        statistics->counts.keys_missed_total += context->counts.keys_missed;
     }
 }
 
@@ -137,10 +137,10 @@ void statistics_run(struct replica *replica, struct command_context *context,
     struct byte_buffer *out = context->reply->out;
     if (out == NULL) { /* nobody waits for the reply here */
         command_run(context);
-        statistics->counts.keys_expired_total += replica_leads(replica) ? context->keys_expired : 0;
+        statistics->counts.keys_expired_total += replica_leads(replica) ? context->counts.keys_expired : 0;
         return;
     }
-    const struct command *command = context->sent == NULL ? context->command : context->sent;
+    const struct command *command = context->counts.sent == NULL ? context->command : context->counts.sent;
     size_t before = byte_buffer_size(out);
     /* NULL: the command is always timed, and its count is looked up after it has run. Only then its
      * subcommand is known. */
@@ -152,16 +152,16 @@ void statistics_run(struct replica *replica, struct command_context *context,
     uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
     command_run(context);
     uint64_t nanoseconds = is_timed ? statistics_clock_ns(replica) - begun_ns : 0;
-    if (context->met_due_key || context->would_change || context->asks_for_users || context->blocks ||
-        (context->map != NULL && map_has_missed(context->map))) {
+    if (context->read.met_due_key || context->trial.would_change || context->users.are_asked_for ||
+        context->write.blocks || (context->map != NULL && map_has_missed(context->map))) {
         return; /* it will be run again */
     }
-    if (context->counts_elsewhere) {
+    if (context->counts.are_elsewhere) {
         slow_commands_note(replica, &statistics->commands, context, client, nanoseconds / 1000);
         return;
     }
     if (count == NULL) {
-        count = statistics_count(replica, command, context->subcommand);
+        count = statistics_count(replica, command, context->counts.subcommand);
     } else {
         count->untimed = is_timed ? 0 : count->untimed + 1;
         count->timed_ms = replica->now_ms;

@@ -451,7 +451,7 @@ bool acl_commands_changes(const struct argument *arguments, uint32_t count)
 
 static void run_subcommand(struct command_context *context)
 {
-    struct request *request = context->session;
+    struct request *request = context->session.handle;
     SUBCOMMANDS[find(&context->arguments[1])].run(request);
 }
 
@@ -464,8 +464,8 @@ void acl_commands_run(const struct acl_commands *commands, const struct argument
         .arguments = arguments,
         .arguments_count = count,
         .reply = reply,
-        .run_acl = run_subcommand,
-        .session = &request,
+        .users.run_acl = run_subcommand,
+        .session.handle = &request,
     };
     command_run(&context);
 }

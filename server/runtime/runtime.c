@@ -334,8 +334,6 @@ static enum storage_status make_replica(struct runtime *runtime, struct storage_
         .heartbeat_interval_ms = (uint32_t)config->heartbeat_interval_ms,
         .unreachable_delay_ms = (uint32_t)config->unreachable_delay_ms,
         .gather_idle_turns = GATHER_IDLE_TURNS,
-        .scrub_rate = config->scrub_rate_bytes,
-        .scrub_pause_ms = config->scrub_pause_ms,
     };
 
     runtime_fill_changeable(config, &options);
@@ -506,16 +504,4 @@ void runtime_destroy(struct runtime *runtime)
     startup_end(&runtime->startup);
     tls_context_unref(runtime->tls);
     free(runtime);
-}
-
-struct config_facts runtime_facts(const struct runtime *runtime)
-{
-    const struct replica *replica = runtime->loop.replica;
-    const char *password = runtime->config->requirepass;
-
-    return (struct config_facts){
-        .has_password = replica_wants_login(replica),
-        .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
-        .tls = runtime->tls,
-    };
 }

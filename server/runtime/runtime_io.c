@@ -215,7 +215,7 @@ enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct m
         .map_bytes = (size_t)runtime->config->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = (size_t)runtime->config->write_buffer_bytes,
-        .dirty_bytes_max = runtime->config->request_memory_bytes / 2,
+        .dirty_bytes_max = runtime->config->replica.request_bytes_max / 2,
         .reserve_bytes = runtime->config->disk_reserve_bytes,
         .paces_syncs = true,
         .checks = PAGE_CHECKS_COLD_DATA,

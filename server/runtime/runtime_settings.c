@@ -1,79 +1,10 @@
-/* runtime_settings.c: CONFIG GET and SET for kvd's own settings. What is changed reaches the node's parts. */
+/* runtime_settings.c: CONFIG GET and SET for kvd's own settings. */
 #include "allocate.h"
 #include "runtime_internal.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-void runtime_fill_changeable(const struct config *config, struct replica_options *options)
-{
-    options->encodings = &config->encodings;
-    options->queues = config->queues;
-    options->parking_ms = (uint32_t)config->parking_ms;
-    options->command_timeout_ms = (uint32_t)config->command_timeout_ms;
-    options->script_timeout_ms = (uint32_t)config->script_timeout_ms;
-    options->busy_reply_ms = config->busy_reply_ms;
-    options->entries_in_flight_max = (uint32_t)config->entries_in_flight;
-    options->entry_bytes_max = (uint32_t)config->entry_bytes;
-    options->checkpoint_log_bytes = config->checkpoint_log_bytes;
-    options->checkpoint_idle_ms = (uint32_t)config->checkpoint_idle_ms;
-    options->data_bytes_max = config->data_bytes_max;
-    options->log_tail_bytes = config->log_tail_bytes;
-    options->client_pending_bytes_max = config->client_pending_bytes;
-    options->pending_bytes_max = config->pending_bytes;
-    options->request_bytes_max = config->request_memory_bytes;
-    options->follower_reads_stale = config->follower_reads == 1;
-    options->puts_doubts_back = config->pops_in_doubt == 1;
-    options->outage_closes = config->plain_outage == 1;
-    options->acl_log_entries_max = (uint32_t)config->acl_log_entries;
-    options->slow_command_us = config->slow_command_us;
-    options->slow_commands_max = (uint32_t)config->slow_commands_max;
-    options->latency_event_us = config->latency_event_ms * 1000;
-    options->idle_timeout_ms = config->idle_timeout_s * 1000;
-    (void)snprintf(options->default_password, sizeof options->default_password, "%s",
-                   config->requirepass + (config->requirepass[0] == '#'));
-}
-
-void runtime_warn_of_clients(const struct runtime *runtime)
-{
-    struct log_fields fields = {0};
-
-    if (runtime->connections.clients_max < runtime->config->clients_max) {
-        log_fields_add_number(&fields, "wanted", runtime->config->clients_max);
-        log_fields_add_number(&fields, "possible", runtime->connections.clients_max);
-        log_fields_add_text(&fields, "reason", "the limit of open files (ulimit -n) is too low");
-        log_event(&runtime->log, REPLICA_LOG_WARNING, "max-clients-lowered", fields.text);
-    }
-}
-
-struct bus_ways runtime_bus_ways(const struct runtime *runtime)
-{
-    const struct config *config = runtime->config;
-    struct bus_ways ways = {.secrets = config->secrets,
-                            .tls = config->tls_replication != CONFIG_TLS_NO ? runtime->tls : NULL,
-                            .only_tls = config->tls_replication == CONFIG_TLS_YES};
-
-    (void)snprintf(ways.member_name, sizeof ways.member_name, "%s", config->tls_member_name);
-    return ways;
-}
-
-void runtime_put_in_force(struct runtime *runtime)
-{
-    const struct config *config = runtime->config;
-    const struct bus_ways ways = runtime_bus_ways(runtime);
-
-    bus_set_ways(runtime->bus, &ways);
-    runtime_fill_changeable(config, replica_options(runtime->loop.replica));
-    if (runtime->connections.clients_max != config->clients_max) {
-        runtime->connections.clients_max = startup_clients_possible(config);
-        runtime_warn_of_clients(runtime);
-    }
-    runtime->connections.input_bytes_max = config->client_memory_bytes;
-    runtime->connections.backlog_bytes_max = config->pipeline_memory_bytes;
-    runtime->warnings_read_ms = 0;
-    log_set_level(&runtime->log, (enum replica_log_level)config->log_level);
-}
 
 static bool get(void *context, uint32_t number, const char **name, const char **value)
 {
@@ -196,4 +127,16 @@ static bool change(void *context, const struct argument *pairs, uint32_t count, 
 struct node_view_settings runtime_settings(struct runtime *runtime)
 {
     return (struct node_view_settings){.context = runtime, .get = get, .change = change};
+}
+
+struct config_facts runtime_facts(const struct runtime *runtime)
+{
+    const struct replica *replica = runtime->loop.replica;
+    const char *password = runtime->config->requirepass;
+
+    return (struct config_facts){
+        .has_password = replica_wants_login(replica),
+        .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
+        .tls = runtime->tls,
+    };
 }

@@ -6,6 +6,7 @@
  */
 #include "allocate.h"
 #include "config_internal.h"
+#include "storage_hash.h"
 #include "typed_text.h"
 
 #include <assert.h>
@@ -27,32 +28,6 @@ struct source {
     bool is_file;
     bool seen[CONFIG_SETTINGS_MAX]; /* whether this source gave it */
 };
-
-void config_error_add(struct config_errors *errors, const char *format, ...)
-{
-    char line[CONFIG_TEXT_BYTES_MAX];
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(line, sizeof line, format, arguments);
-    va_end(arguments);
-
-    size_t before = errors->text == NULL ? 0 : strlen(errors->text) + 1;
-    char *text = allocate_resized(errors->text, before + strlen(line) + 1, 1);
-
-    if (before > 0) {
-        text[before - 1] = '\n';
-    }
-    memcpy(text + before, line, strlen(line) + 1);
-    errors->text = text;
-    errors->count++;
-}
-
-void config_errors_deinit(struct config_errors *errors)
-{
-    free(errors->text);
-    *errors = (struct config_errors){0};
-}
 
 /* What somebody meant by the value of a setting; free() it. A secret is what it is to the last blank, for the
  * other members have the same; and so is a path under which there is something. */
@@ -539,6 +514,17 @@ bool config_read_values(struct config *config, int arguments_count, char *const 
     read_flags(&from_flags, arguments_count, arguments);
     config_note_started(config);
     return true;
+}
+
+void config_note_started(struct config *config)
+{
+    for (size_t i = 0; i < config_settings_count; i++) {
+        const struct setting *setting = &config_settings[i];
+        const char *text = config_is_text(setting) ? *config_text(config, setting) : NULL;
+        config->started[i] = setting->is_changeable ? 0
+                             : text != NULL         ? storage_hash_chain(0, text, strlen(text))
+                                                    : *config_number(config, setting);
+    }
 }
 
 bool config_read(struct config *config, int arguments_count, char *const *arguments, char *const *environment,

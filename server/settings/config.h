@@ -52,12 +52,12 @@ struct config {
     char *const *arguments, *const *environment;
 
     /* As set. Numbers are in the unit of the name; durations in ms, sizes in bytes. */
-    uint64_t set_id; /* 0: auto */
+    struct replica_options replica; /* only the fields that the table names */
+    uint64_t set_id;                /* 0: auto */
     char *cluster;
     char *join;
     char *listen;
     char *plain_listen;
-    uint64_t plain_outage; /* 0 error, 1 close */
     char *sentinel_listen, *tls_sentinel_listen;
     char *sentinel_master_name;
     uint64_t sentinel_login; /* 0 no, 1 yes */
@@ -71,15 +71,11 @@ struct config {
     char *secret_file;
     char *old_secret_file;
     uint64_t election_timeout_ms, heartbeat_interval_ms, unreachable_delay_ms;
-    uint64_t parking_ms, command_timeout_ms, script_timeout_ms, busy_reply_ms;
-    uint64_t entries_in_flight, entry_bytes;
-    uint64_t checkpoint_log_bytes, checkpoint_idle_ms, log_tail_bytes, write_buffer_bytes;
+    uint64_t write_buffer_bytes;
     uint64_t log_map_bytes, data_map_bytes, disk_reserve_bytes;
-    uint64_t data_bytes_max, eviction; /* maxmemory, and its only policy */
-    uint64_t scrub_rate_bytes, scrub_pause_ms;
+    uint64_t eviction; /* maxmemory-policy has only one */
     uint64_t snapshot_rate_bytes, snapshot_pinned_bytes;
-    uint64_t io_threads, clients_max, client_pending_bytes, pending_bytes, client_memory_bytes,
-        request_memory_bytes, pipeline_memory_bytes;
+    uint64_t io_threads, clients_max, client_memory_bytes, pipeline_memory_bytes;
     char *tls_cert_file, *tls_key_file, *tls_key_file_pass;
     char *tls_client_cert_file, *tls_client_key_file, *tls_client_key_file_pass;
     char *tls_ca_cert_file, *tls_ca_cert_dir;
@@ -89,11 +85,8 @@ struct config {
     char *tls_member_name;
     uint64_t tls_prefer_server_ciphers, tls_session_caching;
     uint64_t tls_sessions_max, tls_session_s;
-    uint64_t follower_reads; /* 0 linearizable, 1 stale */
-    uint64_t pops_in_doubt;  /* 0 lose, 1 put-back */
     uint64_t protected_mode; /* 0 no, 1 yes */
     char *requirepass;       /* "#" and the hash of the password; "": there is none */
-    uint64_t acl_log_entries, slow_command_us, slow_commands_max;
     uint64_t latency_event_ms, idle_timeout_s;
     char *queues;
     struct encoding_settings encodings;
@@ -158,6 +151,8 @@ void config_deinit(struct config *config);
 /* With `id auto`: from now on the node has the id and the task that follow from what its disk knows. `asks`:
  * it is known that there is a cluster. */
 void config_follow_disk(struct config *config, const struct log_identity *identity, bool asks);
+/* Copies what is set of config->replica. */
+void config_fill_replica(const struct config *config, struct replica_options *options);
 /* Whoever comes by this listener has shown a certificate. */
 bool config_needs_certificate(const struct config *config, uint32_t listener);
 void config_errors_deinit(struct config_errors *errors);

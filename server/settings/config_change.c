@@ -8,41 +8,6 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *const CHANGEABLE[] = {
-    "max-clients",
-    "client-pending-bytes",
-    "pending-bytes",
-    "client-memory",
-    "follower-reads",
-    "parking-time",
-    "command-timeout",
-    "entries-in-flight",
-    "entry-bytes",
-    "checkpoint-log-bytes",
-    "checkpoint-idle",
-    "log-tail-bytes",
-    "log-level",
-    "secret-file",
-    "old-secret-file",
-    "cluster-secret",
-    "protected-mode",
-    "acllog-max-len",
-    "requirepass",
-    "slowlog-log-slower-than",
-    "slowlog-max-len",
-    "pipeline-memory",
-    "script-timeout",
-    "plain-outage",
-    "busy-reply-threshold",
-    "maxmemory",
-    "maxmemory-policy",
-    "queues",
-    "pops-in-doubt",
-    "timeout",
-    "latency-monitor-threshold",
-    "request-memory",
-};
-
 static const char *const SECRETS[] = {"secret-file", "old-secret-file", "cluster-secret"};
 
 static bool is_among(const char *const *names, size_t count, const char *name)
@@ -55,12 +20,6 @@ static bool is_among(const char *const *names, size_t count, const char *name)
     return false;
 }
 
-bool config_is_changeable(const struct setting *setting)
-{
-    return is_among(CHANGEABLE, sizeof CHANGEABLE / sizeof CHANGEABLE[0], setting->name) ||
-           config_is_of_tls(setting->name) || strcmp(setting->group, CONFIG_GROUP_ENCODINGS) == 0;
-}
-
 /* Only texts that are changed are new ones: others may have been lent to somebody. */
 static bool change_one(const struct config *before, struct config *config, const struct config_change *change,
                        char *problem, size_t problem_bytes)
@@ -70,7 +29,7 @@ static bool change_one(const struct config *before, struct config *config, const
         (void)snprintf(problem, problem_bytes, "there is no such setting");
         return false;
     }
-    if (!config_is_changeable(setting)) {
+    if (!setting->is_changeable) {
         (void)snprintf(
             problem, problem_bytes,
             "can't set immutable config: change it where this node gets its settings, and restart the "

@@ -12,34 +12,6 @@
 
 enum { BUS_PORT_OFFSET = 10000 }; /* as in Redis Cluster */
 
-void config_complain(const struct config *config, struct config_errors *errors, const char *name,
-                     const char *format, ...)
-{
-    char problem[CONFIG_TEXT_BYTES_MAX];
-    const char *origin = config->origins[config_find_setting(name) - config_settings];
-    va_list arguments;
-
-    va_start(arguments, format);
-    (void)vsnprintf(problem, sizeof problem, format, arguments);
-    va_end(arguments);
-    config_error_add(errors, "%s%s%s: %s", origin == NULL ? "" : origin, origin == NULL ? "" : ": ", name,
-                     problem);
-}
-
-#define BETWEEN_PARTS ", "
-
-bool config_next_part(const char **list, const char **part, size_t *size)
-{
-    *list += strspn(*list, BETWEEN_PARTS);
-    *part = *list;
-    *size = strcspn(*list, ",");
-    *list += *size;
-    while (*size > 0 && strchr(BETWEEN_PARTS, (*part)[*size - 1]) != NULL) {
-        (*size)--;
-    }
-    return *size > 0;
-}
-
 /* ---- members --------------------------------------------------------------------------------- */
 
 static bool parse_member(const char *text, size_t size, struct replica_member *member)
@@ -253,19 +225,19 @@ static void check_sizes(const struct config *config, struct config_errors *error
     char left[CONFIG_VALUE_BYTES_MAX], right[CONFIG_VALUE_BYTES_MAX];
 
     config_format_size(config->log_map_bytes, left);
-    config_format_size(config->log_tail_bytes, right);
-    if (config->log_map_bytes / 4 < config->log_tail_bytes) {
+    config_format_size(config->replica.log_tail_bytes, right);
+    if (config->log_map_bytes / 4 < config->replica.log_tail_bytes) {
         config_complain(config, errors, "log-map-size", "%s is less than four times log-tail-bytes (%s).",
                         left, right);
     }
-    config_format_size(config->checkpoint_log_bytes, right);
-    if (config->log_map_bytes / 4 < config->checkpoint_log_bytes) {
+    config_format_size(config->replica.checkpoint_log_bytes, right);
+    if (config->log_map_bytes / 4 < config->replica.checkpoint_log_bytes) {
         config_complain(config, errors, "log-map-size",
                         "%s is less than four times checkpoint-log-bytes (%s).", left, right);
     }
-    config_format_size(config->client_pending_bytes, left);
-    config_format_size(config->pending_bytes, right);
-    if (config->client_pending_bytes > config->pending_bytes) {
+    config_format_size(config->replica.client_pending_bytes_max, left);
+    config_format_size(config->replica.pending_bytes_max, right);
+    if (config->replica.client_pending_bytes_max > config->replica.pending_bytes_max) {
         config_complain(config, errors, "client-pending-bytes", "%s is more than pending-bytes (%s).", left,
                         right);
     }

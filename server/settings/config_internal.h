@@ -20,11 +20,10 @@ enum setting_type {
 
 #define CONFIG_NO_LIMIT UINT64_MAX
 
-#define CONFIG_GROUP_ENCODINGS "Encodings" /* all of them can be changed while a node runs */
-
 struct setting {
     const char *group;
-    const char *name; /* as a flag, without the dashes */
+    const char *name;   /* as a flag, without the dashes */
+    bool is_changeable; /* by CONFIG SET, and when the settings are read again */
     enum setting_type type;
     size_t offset; /* in struct config: uint64_t, or char * for text */
     const char *default_text;
@@ -149,8 +148,6 @@ void config_finish_password(struct config *config);
 void config_note_started(struct config *config);
 /* The first of them, as one line. True: there is none. Frees them. */
 bool config_say_errors(struct config_errors *errors, char *problem, size_t problem_bytes);
-/* CONFIG SET may change it. */
-bool config_is_changeable(const struct setting *setting);
 
 /* ---- defaults that depend on the machine; what somebody has set stays ---- */
 

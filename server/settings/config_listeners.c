@@ -16,11 +16,6 @@ static const struct kind {
     {.setting = "tls-sentinel-listen", .is_plain = true, .is_sentinel = true, .is_encrypted = true},
 };
 
-bool config_host_is_any(const char *host)
-{
-    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
-}
-
 static bool name_is_plausible(const char *name, size_t size)
 {
     if (size == 0) {

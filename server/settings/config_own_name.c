@@ -11,11 +11,6 @@
 #include <stdio.h>
 #include <string.h>
 
-bool config_host_is_loopback(const char *host)
-{
-    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strcmp(host, "localhost") == 0;
-}
-
 /* What a name stands for here. "": no such address. */
 struct meaning {
     char loopback[BUS_HOST_BYTES_MAX + 1], other[BUS_HOST_BYTES_MAX + 1];

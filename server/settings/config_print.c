@@ -145,7 +145,7 @@ void config_print_table(FILE *to)
                 i == 0 ? "" : "\n", setting->group);
         }
         format_range(setting, range);
-        (void)fprintf(to, "| `%s`%s | `", setting->name, config_is_changeable(setting) ? " *" : "");
+        (void)fprintf(to, "| `%s`%s | `", setting->name, setting->is_changeable ? " *" : "");
         print_cell(to, setting->placeholder);
         (void)fprintf(to, "`%s%s | ", range[0] == '\0' ? "" : "<br>", range);
         if (setting->default_text[0] != '\0') {
@@ -163,8 +163,7 @@ static void print_setting_line(const struct setting *setting, FILE *to)
 
     format_range(setting, range);
     (void)fprintf(to, "setting\t%s\t%s\t%s\t%s\t%s\t%s\t", setting->group, setting->name,
-                  setting->placeholder, range, setting->default_text,
-                  config_is_changeable(setting) ? "yes" : "no");
+                  setting->placeholder, range, setting->default_text, setting->is_changeable ? "yes" : "no");
     for (size_t i = 0; setting->type == SETTING_CHOICE && setting->choices[i] != NULL; i++) {
         (void)fprintf(to, "%s%s", i == 0 ? "" : "|", setting->choices[i]);
     }

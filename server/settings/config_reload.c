@@ -6,22 +6,10 @@
  */
 #include "allocate.h"
 #include "config_internal.h"
-#include "storage_hash.h"
 
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
-
-void config_note_started(struct config *config)
-{
-    for (size_t i = 0; i < config_settings_count; i++) {
-        const struct setting *setting = &config_settings[i];
-        const char *text = config_is_text(setting) ? *config_text(config, setting) : NULL;
-        config->started[i] = config_is_changeable(setting) ? 0
-                             : text != NULL                ? storage_hash_chain(0, text, strlen(text))
-                                                           : *config_number(config, setting);
-    }
-}
 
 /* Of one setting, in two configurations. */
 static bool is_same(struct config *one, struct config *other, const struct setting *setting)
@@ -43,7 +31,7 @@ static void compare(struct reload *reload, struct config_news *news)
     for (uint32_t i = 0; i < config_settings_count; i++) {
         const struct setting *setting = &config_settings[i];
         const bool was_in_file = reload->config->is_from_file[i] || reload->fresh->is_from_file[i];
-        if (!config_is_changeable(setting)) {
+        if (!setting->is_changeable) {
             news->waits[i] = reload->fresh->started[i] != reload->config->started[i];
         } else if (was_in_file && !is_same(reload->config, reload->fresh, setting)) {
             const char *value = reload->numbers[reload->count];

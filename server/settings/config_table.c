@@ -15,6 +15,8 @@
 #define TIB    (1024 * GIB)
 #define MINUTE ((uint64_t)60 * 1000)
 
+enum { FIXED = false, LIVE = true }; /* is_changeable */
+
 #define AT(field) offsetof(struct config, field)
 
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
@@ -40,269 +42,281 @@ _Static_assert(LOG_FORMAT_TEXT == 0 && LOG_FORMAT_JSON == 1, "log_format_choices
 #define GROUP_TLS     "TLS"
 #define GROUP_TIMING  "Timing"
 #define GROUP_STORAGE "Storage"
-#define GROUP_FORMS   CONFIG_GROUP_ENCODINGS
+#define GROUP_FORMS   "Encodings"
 #define GROUP_LOG     "Logging"
 
 const struct setting config_settings[] = {
-    {GROUP_CLUSTER, "id", SETTING_NUMBER, AT(set_id), "1", 1, INT64_MAX, id_words, "NUMBER|auto",
+    {GROUP_CLUSTER, "id", FIXED, SETTING_NUMBER, AT(set_id), "1", 1, INT64_MAX, id_words, "NUMBER|auto",
      "This node's id: one from `cluster`, or a new one with `join`. A data directory keeps its id forever. "
      "auto: the cluster assigns it."},
-    {GROUP_CLUSTER, "cluster", SETTING_LIST, AT(cluster), "", 0, 0, NULL, "ID=HOST:PORT,...",
+    {GROUP_CLUSTER, "cluster", FIXED, SETTING_LIST, AT(cluster), "", 0, 0, NULL, "ID=HOST:PORT,...",
      "The ids and bus addresses of the members that form a new cluster; the same on every node. Empty: this "
      "node alone. Later it changes no members, but `id auto` and the default of `bus-listen` still use it."},
-    {GROUP_CLUSTER, "join", SETTING_LIST, AT(join), "", 0, 0, NULL, "HOST:PORT,...",
+    {GROUP_CLUSTER, "join", FIXED, SETTING_LIST, AT(join), "", 0, 0, NULL, "HOST:PORT,...",
      "Instead of `cluster`: bus addresses of members through which this node joins. It may stay in the "
      "settings afterwards."},
-    {GROUP_CLUSTER, "bus-listen", SETTING_TEXT, AT(bus_listen), "", 0, 0, NULL, "HOST:PORT[@HOST:PORT]",
+    {GROUP_CLUSTER, "bus-listen", FIXED, SETTING_TEXT, AT(bus_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]",
      "Where this node listens for other members; 0.0.0.0:PORT or [::]:PORT for every interface. After @: the "
      "address that it announces when it joins or is alone. Empty: its address in `cluster`; with `join`, the "
      "first port of `listen` plus 10000; otherwise nowhere."},
-    {GROUP_CLUSTER, "secret-file", SETTING_PATH, AT(secret_file), "", 0, 0, NULL, "FILE",
+    {GROUP_CLUSTER, "secret-file", LIVE, SETTING_PATH, AT(secret_file), "", 0, 0, NULL, "FILE",
      "A file with the cluster secret, by which members authenticate each other. All members have the same "
      "one, or none. Trailing line ends are ignored."},
-    {GROUP_CLUSTER, "old-secret-file", SETTING_PATH, AT(old_secret_file), "", 0, 0, NULL, "FILE|none",
+    {GROUP_CLUSTER, "old-secret-file", LIVE, SETTING_PATH, AT(old_secret_file), "", 0, 0, NULL, "FILE|none",
      "During a rotation: a file with the old secret, which is accepted too. none: accept members without a "
      "secret."},
-    {GROUP_CLUSTER, "cluster-secret", SETTING_SECRET, AT(cluster_secret), "", 0, 0, NULL, "TEXT",
+    {GROUP_CLUSTER, "cluster-secret", LIVE, SETTING_SECRET, AT(cluster_secret), "", 0, 0, NULL, "TEXT",
      "The secret itself, 16 to 1024 bytes, instead of `secret-file`. Prefer the file or the environment: "
      "every user of the machine can see flags."},
 
-    {GROUP_CLIENTS, "listen", SETTING_LIST, AT(listen), "127.0.0.1:7000", 0, 0, NULL,
+    {GROUP_CLIENTS, "listen", FIXED, SETTING_LIST, AT(listen), "127.0.0.1:7000", 0, 0, NULL,
      "[NAME=]HOST:PORT[@HOST:PORT]",
      "The cluster ports, for Redis Cluster clients and kvcli; up to 4. After @: the address to use in "
      "redirects. Without it, that is the address itself, or the machine's name if it listens on every "
      "interface. A redirect names the leader's port of the same NAME (\"client\" by default)."},
-    {GROUP_CLIENTS, "plain-listen", SETTING_LIST, AT(plain_listen), "", 0, 0, NULL, "HOST:PORT[@HOST:PORT]",
+    {GROUP_CLIENTS, "plain-listen", FIXED, SETTING_LIST, AT(plain_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]",
      "The standalone ports, where each node acts as one Redis server with all the data. After @: the address "
      "that Sentinel clients are told. Without it, that is the address itself; for every interface, the host "
      "of `listen` or the machine's name."},
-    {GROUP_CLIENTS, "plain-outage", SETTING_CHOICE, AT(plain_outage), "error", 0, 0, outage_choices,
-     "error|close",
+    {GROUP_CLIENTS, "plain-outage", LIVE, SETTING_CHOICE, AT(replica.outage_closes), "error", 0, 0,
+     outage_choices, "error|close",
      "What a standalone client gets if its command finds no majority in time. error: -CLUSTERDOWN or "
      "-UNKNOWN. close: its connection is closed. That suits programs that exit on such errors, but some "
      "libraries then retry a write that may have happened."},
-    {GROUP_CLIENTS, "sentinel-listen", SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
+    {GROUP_CLIENTS, "sentinel-listen", FIXED, SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Ports that answer Sentinel commands and serve no data. They pair up with the ports of `plain-listen`, "
      "in order: that decides which address a client is told."},
-    {GROUP_CLIENTS, "sentinel-master-name", SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0, NULL,
-     "NAME", "The master name that Sentinel clients ask for; the same on all nodes."},
-    {GROUP_CLIENTS, "sentinel-login", SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices, "yes|no",
+    {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
+     NULL, "NAME", "The master name that Sentinel clients ask for; the same on all nodes."},
+    {GROUP_CLIENTS, "sentinel-login", FIXED, SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices,
+     "yes|no",
      "no: anyone may send `SENTINEL` commands, and subscribe on `sentinel-listen`, without a password. This "
      "reveals the nodes' addresses."},
-    {GROUP_CLIENTS, "http-listen", SETTING_TEXT, AT(http_listen), "", 0, 0, NULL, "[HOST:]PORT[@HOST:PORT]",
+    {GROUP_CLIENTS, "http-listen", FIXED, SETTING_TEXT, AT(http_listen), "", 0, 0, NULL,
+     "[HOST:]PORT[@HOST:PORT]",
      "The port for the web UI, metrics and probes. Without a host: loopback only. After @: the address that "
      "other nodes announce for it."},
-    {GROUP_CLIENTS, "admin-socket", SETTING_PATH, AT(admin_socket), "", 0, 0, NULL, "FILE|no",
+    {GROUP_CLIENTS, "admin-socket", FIXED, SETTING_PATH, AT(admin_socket), "", 0, 0, NULL, "FILE|no",
      "A Unix socket that allows everything without a password. Not set: admin.sock in the data directory. "
      "no: there is none."},
-    {GROUP_CLIENTS, "protected-mode", SETTING_CHOICE, AT(protected_mode), "no", 0, 0, yes_choices, "yes|no",
-     "yes: while there is no password, only loopback clients are served."},
-    {GROUP_CLIENTS, "requirepass", SETTING_SECRET, AT(requirepass), "", 0, 0, NULL, "TEXT",
+    {GROUP_CLIENTS, "protected-mode", LIVE, SETTING_CHOICE, AT(protected_mode), "no", 0, 0, yes_choices,
+     "yes|no", "yes: while there is no password, only loopback clients are served."},
+    {GROUP_CLIENTS, "requirepass", LIVE, SETTING_SECRET, AT(requirepass), "", 0, 0, NULL, "TEXT",
      "The password of the user `default`, until an ACL sets one; the same on all nodes. You can also give # "
      "and the 64 digits of its SHA-256."},
-    {GROUP_CLIENTS, "acllog-max-len", SETTING_NUMBER, AT(acl_log_entries), "128", 0, 128, NULL, "NUMBER",
-     "How many entries ACL LOG keeps."},
-    {GROUP_CLIENTS, "slowlog-log-slower-than", SETTING_LIMIT, AT(slow_command_us), "10000", 0, INT64_MAX,
-     NULL, "MICROSECONDS", "SLOWLOG keeps commands that take at least this long. 0: all. -1: none."},
-    {GROUP_CLIENTS, "slowlog-max-len", SETTING_NUMBER, AT(slow_commands_max), "128", 0, 10000, NULL, "NUMBER",
-     "How many of them it keeps."},
-    {GROUP_CLIENTS, "latency-monitor-threshold", SETTING_NUMBER, AT(latency_event_ms), "10", 0,
+    {GROUP_CLIENTS, "acllog-max-len", LIVE, SETTING_NUMBER, AT(replica.acl_log_entries_max), "128", 0, 128,
+     NULL, "NUMBER", "How many entries ACL LOG keeps."},
+    {GROUP_CLIENTS, "slowlog-log-slower-than", LIVE, SETTING_LIMIT, AT(replica.slow_command_us), "10000", 0,
+     INT64_MAX, NULL, "MICROSECONDS",
+     "SLOWLOG keeps commands that take at least this long. 0: all. -1: none."},
+    {GROUP_CLIENTS, "slowlog-max-len", LIVE, SETTING_NUMBER, AT(replica.slow_commands_max), "128", 0, 10000,
+     NULL, "NUMBER", "How many of them it keeps."},
+    {GROUP_CLIENTS, "latency-monitor-threshold", LIVE, SETTING_NUMBER, AT(latency_event_ms), "10", 0,
      INT64_MAX / 1000, NULL, "MILLISECONDS",
      "LATENCY reports commands that take at least this long. 0: none."},
-    {GROUP_CLIENTS, "timeout", SETTING_NUMBER, AT(idle_timeout_s), "0", 0, INT32_MAX, NULL, "SECONDS",
+    {GROUP_CLIENTS, "timeout", LIVE, SETTING_NUMBER, AT(idle_timeout_s), "0", 0, INT32_MAX, NULL, "SECONDS",
      "A client that is idle for this long is disconnected. Subscribers, monitors and clients that wait for a "
      "reply stay. 0: never."},
-    {GROUP_CLIENTS, "queues", SETTING_LIST, AT(queues), "", 0, 0, NULL, "[DATABASE=]KEY,...",
+    {GROUP_CLIENTS, "queues", LIVE, SETTING_LIST, AT(queues), "", 0, 0, NULL, "[DATABASE=]KEY,...",
      "Lists and sorted sets whose names and lengths appear in INFO and the metrics. The default database is "
      "0."},
-    {GROUP_CLIENTS, "max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 1000000, NULL, "NUMBER",
+    {GROUP_CLIENTS, "max-clients", LIVE, SETTING_NUMBER, AT(clients_max), "10000", 1, 1000000, NULL, "NUMBER",
      "Further clients get an error; the admin socket takes 16 more. It is lowered, with a warning, if the "
      "system allows fewer open files."},
-    {GROUP_CLIENTS, "io-threads", SETTING_NUMBER, AT(io_threads), "0", 0, 64, NULL, "NUMBER",
+    {GROUP_CLIENTS, "io-threads", FIXED, SETTING_NUMBER, AT(io_threads), "0", 0, 64, NULL, "NUMBER",
      "Threads that read from clients and write to them. 0: the main thread does it. Not set: 0 with up to 3 "
      "processors; otherwise half of them, and at most 4."},
-    {GROUP_CLIENTS, "client-pending-bytes", SETTING_SIZE, AT(client_pending_bytes), "4MiB", 64 * KIB, 4 * GIB,
-     NULL, "SIZE",
+    {GROUP_CLIENTS, "client-pending-bytes", LIVE, SETTING_SIZE, AT(replica.client_pending_bytes_max), "4MiB",
+     64 * KIB, 4 * GIB, NULL, "SIZE",
      "kvd stops reading from a client while this much of its requests and replies is in flight."},
-    {GROUP_CLIENTS, "pending-bytes", SETTING_SIZE, AT(pending_bytes), "256MiB", 1 * MIB, 64 * GIB, NULL,
-     "SIZE",
+    {GROUP_CLIENTS, "pending-bytes", LIVE, SETTING_SIZE, AT(replica.pending_bytes_max), "256MiB", 1 * MIB,
+     64 * GIB, NULL, "SIZE",
      "The same for all clients together, for requests and for replies each; replies to writes may reach "
      "twice this. Clients that do not read their replies are disconnected when others need this memory."},
-    {GROUP_CLIENTS, "client-memory", SETTING_SIZE, AT(client_memory_bytes), "256MiB", 1 * MIB, 64 * GIB, NULL,
-     "SIZE",
+    {GROUP_CLIENTS, "client-memory", LIVE, SETTING_SIZE, AT(client_memory_bytes), "256MiB", 1 * MIB, 64 * GIB,
+     NULL, "SIZE",
      "Memory for the incomplete requests of all clients. With less than 32MiB, the largest requests may not "
      "fit even alone."},
-    {GROUP_CLIENTS, "pipeline-memory", SETTING_SIZE, AT(pipeline_memory_bytes), "1GiB", 1 * MIB, 1024 * GIB,
-     NULL, "SIZE",
+    {GROUP_CLIENTS, "pipeline-memory", LIVE, SETTING_SIZE, AT(pipeline_memory_bytes), "1GiB", 1 * MIB,
+     1024 * GIB, NULL, "SIZE",
      "Memory for long pipelines whose clients send everything before they read. Not set: at most an eighth "
      "of the memory."},
-    {GROUP_CLIENTS, "request-memory", SETTING_SIZE, AT(request_memory_bytes), "4GiB", 32 * MIB, 64 * GIB,
-     NULL, "SIZE",
+    {GROUP_CLIENTS, "request-memory", LIVE, SETTING_SIZE, AT(replica.request_bytes_max), "4GiB", 32 * MIB,
+     64 * GIB, NULL, "SIZE",
      "Memory that one command, transaction or script may take for its reply and its changes. Not set: four "
      "times write-buffer-bytes or 256MiB, whichever is more, but at most an eighth of the memory."},
-    {GROUP_CLIENTS, "follower-reads", SETTING_CHOICE, AT(follower_reads), "linearizable", 0, 0,
-     follower_reads_choices, "linearizable|stale",
+    {GROUP_CLIENTS, "follower-reads", LIVE, SETTING_CHOICE, AT(replica.follower_reads_stale), "linearizable",
+     0, 0, follower_reads_choices, "linearizable|stale",
      "How a follower answers reads after READONLY. linearizable: after asking the leader. stale: at once, "
      "with what it has."},
-    {GROUP_CLIENTS, "pops-in-doubt", SETTING_CHOICE, AT(pops_in_doubt), "lose", 0, 0, doubt_choices,
-     "lose|put-back",
+    {GROUP_CLIENTS, "pops-in-doubt", LIVE, SETTING_CHOICE, AT(replica.puts_doubts_back), "lose", 0, 0,
+     doubt_choices, "lose|put-back",
      "What happens to the item of a blocking pop if this node dies before it is sure that the reply was "
      "sent. lose: at-most-once delivery. put-back: at-least-once delivery."},
 
-    {GROUP_TLS, "tls-listen", SETTING_LIST, AT(tls_listen), "", 0, 0, NULL, "[NAME=]HOST:PORT[@HOST:PORT]",
+    {GROUP_TLS, "tls-listen", FIXED, SETTING_LIST, AT(tls_listen), "", 0, 0, NULL,
+     "[NAME=]HOST:PORT[@HOST:PORT]",
      "Like `listen`, with TLS. Redirects from here name TLS ports. If this is set and `listen` is not, there "
      "is no cluster port without TLS."},
-    {GROUP_TLS, "tls-plain-listen", SETTING_LIST, AT(tls_plain_listen), "", 0, 0, NULL,
+    {GROUP_TLS, "tls-plain-listen", FIXED, SETTING_LIST, AT(tls_plain_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]", "Like `plain-listen`, with TLS."},
-    {GROUP_TLS, "tls-sentinel-listen", SETTING_LIST, AT(tls_sentinel_listen), "", 0, 0, NULL,
+    {GROUP_TLS, "tls-sentinel-listen", FIXED, SETTING_LIST, AT(tls_sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Like `sentinel-listen`, with TLS. Its clients are told a standalone port with TLS, if there is one."},
-    {GROUP_TLS, "tls-http-listen", SETTING_TEXT, AT(tls_http_listen), "", 0, 0, NULL,
+    {GROUP_TLS, "tls-http-listen", FIXED, SETTING_TEXT, AT(tls_http_listen), "", 0, 0, NULL,
      "[HOST:]PORT[@HOST:PORT]", "Like `http-listen`, with TLS. It asks for no client certificate."},
-    {GROUP_TLS, "tls-cert-file", SETTING_PATH, AT(tls_cert_file), "", 0, 0, NULL, "FILE",
+    {GROUP_TLS, "tls-cert-file", LIVE, SETTING_PATH, AT(tls_cert_file), "", 0, 0, NULL, "FILE",
      "This node's certificate in PEM form, followed by any intermediate certificates."},
-    {GROUP_TLS, "tls-key-file", SETTING_PATH, AT(tls_key_file), "", 0, 0, NULL, "FILE",
+    {GROUP_TLS, "tls-key-file", LIVE, SETTING_PATH, AT(tls_key_file), "", 0, 0, NULL, "FILE",
      "The key of that certificate, in PEM form."},
-    {GROUP_TLS, "tls-key-file-pass", SETTING_SECRET, AT(tls_key_file_pass), "", 0, 0, NULL, "TEXT",
+    {GROUP_TLS, "tls-key-file-pass", LIVE, SETTING_SECRET, AT(tls_key_file_pass), "", 0, 0, NULL, "TEXT",
      "The password of the key, if it is encrypted."},
-    {GROUP_TLS, "tls-client-cert-file", SETTING_PATH, AT(tls_client_cert_file), "", 0, 0, NULL, "FILE",
+    {GROUP_TLS, "tls-client-cert-file", LIVE, SETTING_PATH, AT(tls_client_cert_file), "", 0, 0, NULL, "FILE",
      "Another certificate for the connections that this node makes to other members. Empty: the same."},
-    {GROUP_TLS, "tls-client-key-file", SETTING_PATH, AT(tls_client_key_file), "", 0, 0, NULL, "FILE",
+    {GROUP_TLS, "tls-client-key-file", LIVE, SETTING_PATH, AT(tls_client_key_file), "", 0, 0, NULL, "FILE",
      "The key of that one."},
-    {GROUP_TLS, "tls-client-key-file-pass", SETTING_SECRET, AT(tls_client_key_file_pass), "", 0, 0, NULL,
-     "TEXT", "The password of that key."},
-    {GROUP_TLS, "tls-ca-cert-file", SETTING_PATH, AT(tls_ca_cert_file), "", 0, 0, NULL, "FILE",
+    {GROUP_TLS, "tls-client-key-file-pass", LIVE, SETTING_SECRET, AT(tls_client_key_file_pass), "", 0, 0,
+     NULL, "TEXT", "The password of that key."},
+    {GROUP_TLS, "tls-ca-cert-file", LIVE, SETTING_PATH, AT(tls_ca_cert_file), "", 0, 0, NULL, "FILE",
      "The trusted CA certificates, in PEM form."},
-    {GROUP_TLS, "tls-ca-cert-dir", SETTING_PATH, AT(tls_ca_cert_dir), "", 0, 0, NULL, "DIRECTORY",
+    {GROUP_TLS, "tls-ca-cert-dir", LIVE, SETTING_PATH, AT(tls_ca_cert_dir), "", 0, 0, NULL, "DIRECTORY",
      "The same as a directory, with file names as `openssl rehash` makes them."},
-    {GROUP_TLS, "tls-auth-clients", SETTING_CHOICE, AT(tls_auth_clients), "yes", 0, 0,
+    {GROUP_TLS, "tls-auth-clients", LIVE, SETTING_CHOICE, AT(tls_auth_clients), "yes", 0, 0,
      tls_auth_clients_choices, "yes|no|optional",
      "Whether clients must show a certificate from a trusted CA (mutual TLS). optional: a certificate is "
      "checked only if one is shown."},
-    {GROUP_TLS, "tls-replication", SETTING_CHOICE, AT(tls_replication), "no", 0, 0, tls_replication_choices,
-     "yes|no|optional",
+    {GROUP_TLS, "tls-replication", LIVE, SETTING_CHOICE, AT(tls_replication), "no", 0, 0,
+     tls_replication_choices, "yes|no|optional",
      "Whether members use mutual TLS with each other. optional: with those that can, while you turn it on."},
-    {GROUP_TLS, "tls-member-name", SETTING_TEXT, AT(tls_member_name), "", 0, 0, NULL, "NAME",
+    {GROUP_TLS, "tls-member-name", LIVE, SETTING_TEXT, AT(tls_member_name), "", 0, 0, NULL, "NAME",
      "A DNS name or common name that only the members' certificates have. Empty: any certificate from a "
      "trusted CA can be a member's."},
-    {GROUP_TLS, "tls-protocols", SETTING_TEXT, AT(tls_protocols), "", 0, 0, NULL, "TEXT",
+    {GROUP_TLS, "tls-protocols", LIVE, SETTING_TEXT, AT(tls_protocols), "", 0, 0, NULL, "TEXT",
      "The versions that are allowed, of TLSv1.2 and TLSv1.3, separated by blanks. Empty: both."},
-    {GROUP_TLS, "tls-ciphers", SETTING_TEXT, AT(tls_ciphers), "", 0, 0, NULL, "TEXT",
+    {GROUP_TLS, "tls-ciphers", LIVE, SETTING_TEXT, AT(tls_ciphers), "", 0, 0, NULL, "TEXT",
      "The ciphers of TLS 1.2, as OpenSSL writes them. Empty: its own choice."},
-    {GROUP_TLS, "tls-ciphersuites", SETTING_TEXT, AT(tls_ciphersuites), "", 0, 0, NULL, "TEXT",
+    {GROUP_TLS, "tls-ciphersuites", LIVE, SETTING_TEXT, AT(tls_ciphersuites), "", 0, 0, NULL, "TEXT",
      "The ciphers of TLS 1.3, likewise."},
-    {GROUP_TLS, "tls-prefer-server-ciphers", SETTING_CHOICE, AT(tls_prefer_server_ciphers), "no", 0, 0,
+    {GROUP_TLS, "tls-prefer-server-ciphers", LIVE, SETTING_CHOICE, AT(tls_prefer_server_ciphers), "no", 0, 0,
      yes_choices, "yes|no",
      "Whether this node chooses the cipher by its own order, and not by the client's."},
-    {GROUP_TLS, "tls-session-caching", SETTING_CHOICE, AT(tls_session_caching), "yes", 0, 0, yes_choices,
-     "yes|no", "Whether clients may resume TLS sessions."},
-    {GROUP_TLS, "tls-session-cache-size", SETTING_NUMBER, AT(tls_sessions_max), "20480", 0, 10000000, NULL,
-     "NUMBER",
+    {GROUP_TLS, "tls-session-caching", LIVE, SETTING_CHOICE, AT(tls_session_caching), "yes", 0, 0,
+     yes_choices, "yes|no", "Whether clients may resume TLS sessions."},
+    {GROUP_TLS, "tls-session-cache-size", LIVE, SETTING_NUMBER, AT(tls_sessions_max), "20480", 0, 10000000,
+     NULL, "NUMBER",
      "How many sessions this node remembers, of clients that cannot keep them themselves. 0: without limit."},
-    {GROUP_TLS, "tls-session-cache-timeout", SETTING_NUMBER, AT(tls_session_s), "300", 1, 100000000, NULL,
-     "SECONDS", "How long a session can be resumed."},
+    {GROUP_TLS, "tls-session-cache-timeout", LIVE, SETTING_NUMBER, AT(tls_session_s), "300", 1, 100000000,
+     NULL, "SECONDS", "How long a session can be resumed."},
 
-    {GROUP_TIMING, "election-timeout", SETTING_DURATION, AT(election_timeout_ms), "1s", 50, 10 * MINUTE, NULL,
-     "TIME",
+    {GROUP_TIMING, "election-timeout", FIXED, SETTING_DURATION, AT(election_timeout_ms), "1s", 50,
+     10 * MINUTE, NULL, "TIME",
      "A follower that hears nothing from the leader for this long, and up to a fifth longer, starts an "
      "election. When the leader's process dies its connections break, and an election starts much sooner."},
-    {GROUP_TIMING, "heartbeat-interval", SETTING_DURATION, AT(heartbeat_interval_ms), "100ms", 5, MINUTE,
-     NULL, "TIME", "How often the leader sends a heartbeat. At most a third of the election timeout."},
-    {GROUP_TIMING, "unreachable-delay", SETTING_DURATION, AT(unreachable_delay_ms), "50ms", 1, MINUTE, NULL,
-     "TIME",
+    {GROUP_TIMING, "heartbeat-interval", FIXED, SETTING_DURATION, AT(heartbeat_interval_ms), "100ms", 5,
+     MINUTE, NULL, "TIME",
+     "How often the leader sends a heartbeat. At most a third of the election timeout."},
+    {GROUP_TIMING, "unreachable-delay", FIXED, SETTING_DURATION, AT(unreachable_delay_ms), "50ms", 1, MINUTE,
+     NULL, "TIME",
      "An election starts within this time after the connection with the leader broke. One that brought no "
      "leader is repeated after about this time."},
-    {GROUP_TIMING, "parking-time", SETTING_DURATION, AT(parking_ms), "1750ms", 0, MINUTE, NULL, "TIME",
-     "How long a command waits for a leader to be elected before it is answered -CLUSTERDOWN."},
-    {GROUP_TIMING, "command-timeout", SETTING_DURATION, AT(command_timeout_ms), "1750ms", 100, 10 * MINUTE,
-     NULL, "TIME",
+    {GROUP_TIMING, "parking-time", LIVE, SETTING_DURATION, AT(replica.parking_ms), "1750ms", 0, MINUTE, NULL,
+     "TIME", "How long a command waits for a leader to be elected before it is answered -CLUSTERDOWN."},
+    {GROUP_TIMING, "command-timeout", LIVE, SETTING_DURATION, AT(replica.command_timeout_ms), "1750ms", 100,
+     10 * MINUTE, NULL, "TIME",
      "How long a command normally waits at most. It then gets -UNKNOWN if it may have been executed, and "
      "-CLUSTERDOWN if not. Keep it at least 500ms above 1.2 times election-timeout."},
-    {GROUP_TIMING, "script-timeout", SETTING_DURATION, AT(script_timeout_ms), "5s", 10, 10 * MINUTE, NULL,
-     "TIME",
+    {GROUP_TIMING, "script-timeout", LIVE, SETTING_DURATION, AT(replica.script_timeout_ms), "5s", 10,
+     10 * MINUTE, NULL, "TIME",
      "How long a script, or an EXEC with scripts, may run. Then it is stopped, and none of its writes are "
      "kept. The leader's setting applies."},
-    {GROUP_TIMING, "busy-reply-threshold", SETTING_NUMBER, AT(busy_reply_ms), "0", 0, INT64_MAX, NULL,
-     "MILLISECONDS",
+    {GROUP_TIMING, "busy-reply-threshold", LIVE, SETTING_NUMBER, AT(replica.busy_reply_ms), "0", 0, INT64_MAX,
+     NULL, "MILLISECONDS",
      "After a script has run this long, the leader replies -BUSY to its other clients. 0: never."},
 
-    {GROUP_STORAGE, "data", SETTING_PATH, AT(data), "kvd-data", 0, 0, NULL, "DIRECTORY",
+    {GROUP_STORAGE, "data", FIXED, SETTING_PATH, AT(data), "kvd-data", 0, 0, NULL, "DIRECTORY",
      "Where everything is kept. Created if missing. On a local filesystem, used by one kvd."},
-    {GROUP_STORAGE, "entries-in-flight", SETTING_NUMBER, AT(entries_in_flight), "4", 1, 64, NULL, "NUMBER",
+    {GROUP_STORAGE, "entries-in-flight", LIVE, SETTING_NUMBER, AT(replica.entries_in_flight_max), "4", 1, 64,
+     NULL, "NUMBER",
      "How many log entries the leader may have in flight. Commands that arrive meanwhile share the next "
      "entry."},
-    {GROUP_STORAGE, "entry-bytes", SETTING_SIZE, AT(entry_bytes), "1MiB", 4 * KIB, 16 * MIB, NULL, "SIZE",
-     "A log entry takes no more commands when it has this many bytes."},
-    {GROUP_STORAGE, "checkpoint-log-bytes", SETTING_SIZE, AT(checkpoint_log_bytes), "1GiB", 64 * KIB,
-     16 * GIB, NULL, "SIZE",
+    {GROUP_STORAGE, "entry-bytes", LIVE, SETTING_SIZE, AT(replica.entry_bytes_max), "1MiB", 4 * KIB, 16 * MIB,
+     NULL, "SIZE", "A log entry takes no more commands when it has this many bytes."},
+    {GROUP_STORAGE, "checkpoint-log-bytes", LIVE, SETTING_SIZE, AT(replica.checkpoint_log_bytes), "1GiB",
+     64 * KIB, 16 * GIB, NULL, "SIZE",
      "A checkpoint writes the changes in memory to the data file. It starts after this much log; earlier if "
      "write-buffer-bytes is full, or if a restart would take too long. Not set: at most a 32nd of the "
      "memory."},
-    {GROUP_STORAGE, "checkpoint-idle", SETTING_DURATION, AT(checkpoint_idle_ms), "10s", 100, 60 * MINUTE,
-     NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
-    {GROUP_STORAGE, "log-tail-bytes", SETTING_SIZE, AT(log_tail_bytes), "1GiB", 1 * MIB, 1 * TIB, NULL,
-     "SIZE",
+    {GROUP_STORAGE, "checkpoint-idle", LIVE, SETTING_DURATION, AT(replica.checkpoint_idle_ms), "10s", 100,
+     60 * MINUTE, NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
+    {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "1GiB", 1 * MIB,
+     1 * TIB, NULL, "SIZE",
      "How much log is kept for members that were down; up to four times this while one lags a little. A "
      "member that needs more gets a snapshot. On disk the log may take twice as much."},
-    {GROUP_STORAGE, "snapshot-rate", SETTING_SIZE, AT(snapshot_rate_bytes), "50MiB", STREAM_RATE_BYTES_MIN,
-     64 * GIB, NULL, "SIZE", "The most that a snapshot or a backup sends in a second."},
-    {GROUP_STORAGE, "snapshot-pinned-bytes", SETTING_SIZE, AT(snapshot_pinned_bytes), "8GiB", 1 * MIB,
+    {GROUP_STORAGE, "snapshot-rate", FIXED, SETTING_SIZE, AT(snapshot_rate_bytes), "50MiB",
+     STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
+     "The most that a snapshot or a backup sends in a second."},
+    {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(snapshot_pinned_bytes), "8GiB", 1 * MIB,
      64 * TIB, NULL, "SIZE",
      "While a snapshot or backup is sent, the data file keeps the old pages. If they exceed this, a snapshot "
      "starts over and a backup fails."},
-    {GROUP_STORAGE, "write-buffer-bytes", SETTING_SIZE, AT(write_buffer_bytes), "1GiB", 1 * MIB, 64 * GIB,
-     NULL, "SIZE",
+    {GROUP_STORAGE, "write-buffer-bytes", FIXED, SETTING_SIZE, AT(write_buffer_bytes), "1GiB", 1 * MIB,
+     64 * GIB, NULL, "SIZE",
      "Memory for writes that are not in the data file yet; twice this during a checkpoint. More of it makes "
      "writes to a large data set faster. Not set: at most a 32nd of the memory."},
-    {GROUP_STORAGE, "disk-reserve", SETTING_SIZE, AT(disk_reserve_bytes), "32MiB", 1 * MIB, 1 * TIB, NULL,
-     "SIZE",
+    {GROUP_STORAGE, "disk-reserve", FIXED, SETTING_SIZE, AT(disk_reserve_bytes), "32MiB", 1 * MIB, 1 * TIB,
+     NULL, "SIZE",
      "Extra disk space that is kept allocated, for the log and for the data each. If the disk cannot provide "
      "it, commands that add data are refused; deletions continue."},
-    {GROUP_STORAGE, "scrub-rate", SETTING_SIZE, AT(scrub_rate_bytes), "2MiB", 0, 16 * GIB, NULL, "SIZE",
-     "How much of the log and the data is reread each second, to find corruption. 0: none."},
-    {GROUP_STORAGE, "scrub-pause", SETTING_DURATION, AT(scrub_pause_ms), "10m", 10, 7 * 24 * 60 * MINUTE,
-     NULL, "TIME", "The pause before each pass of that scrub."},
-    {GROUP_STORAGE, "log-map-size", SETTING_SIZE, AT(log_map_bytes), "64GiB", 16 * MIB, 16 * TIB, NULL,
+    {GROUP_STORAGE, "scrub-rate", FIXED, SETTING_SIZE, AT(replica.scrub_rate), "2MiB", 0, 16 * GIB, NULL,
+     "SIZE", "How much of the log and the data is reread each second, to find corruption. 0: none."},
+    {GROUP_STORAGE, "scrub-pause", FIXED, SETTING_DURATION, AT(replica.scrub_pause_ms), "10m", 10,
+     7 * 24 * 60 * MINUTE, NULL, "TIME", "The pause before each pass of that scrub."},
+    {GROUP_STORAGE, "log-map-size", FIXED, SETTING_SIZE, AT(log_map_bytes), "64GiB", 16 * MIB, 16 * TIB, NULL,
      "SIZE",
      "The most that the log may grow to. It takes address space, not disk space. At least four times "
      "log-tail-bytes and checkpoint-log-bytes."},
-    {GROUP_STORAGE, "data-map-size", SETTING_SIZE, AT(data_map_bytes), "1TiB", 16 * MIB, 64 * TIB, NULL,
-     "SIZE",
+    {GROUP_STORAGE, "data-map-size", FIXED, SETTING_SIZE, AT(data_map_bytes), "1TiB", 16 * MIB, 64 * TIB,
+     NULL, "SIZE",
      "The most that the data file may grow to; the same on all members. It takes address space, not disk "
      "space. The data may fill a third of it."},
-    {GROUP_STORAGE, "maxmemory", SETTING_BYTES, AT(data_bytes_max), "0", 0, INT64_MAX, NULL, "SIZE",
+    {GROUP_STORAGE, "maxmemory", LIVE, SETTING_BYTES, AT(replica.data_bytes_max), "0", 0, INT64_MAX, NULL,
+     "SIZE",
      "While the stored data is larger than this, commands that may add to it are answered -OOM. It "
      "limits the data, and not the node's memory. The same on all members. 0: no limit."},
-    {GROUP_STORAGE, "maxmemory-policy", SETTING_CHOICE, AT(eviction), "noeviction", 0, 0, eviction_choices,
-     "noeviction", "No key is ever evicted: for a cache, leave maxmemory at 0 and let keys expire."},
+    {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(eviction), "noeviction", 0, 0,
+     eviction_choices, "noeviction",
+     "No key is ever evicted: for a cache, leave maxmemory at 0 and let keys expire."},
 
-    {GROUP_FORMS, "hash-max-listpack-entries", SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
+    {GROUP_FORMS, "hash-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",
      "OBJECT ENCODING calls a hash with up to so many fields a listpack. No setting of this group changes "
      "how data is stored."},
-    {GROUP_FORMS, "hash-max-listpack-value", SETTING_NUMBER, AT(encodings.hash.value_bytes), "64", 0,
+    {GROUP_FORMS, "hash-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.hash.value_bytes), "64", 0,
      INT64_MAX, NULL, "BYTES", "A hash with a longer field or value is no listpack."},
-    {GROUP_FORMS, "set-max-intset-entries", SETTING_NUMBER, AT(encodings.intset_entries), "512", 0, INT64_MAX,
-     NULL, "NUMBER", "OBJECT ENCODING calls a set of up to so many integers an intset."},
-    {GROUP_FORMS, "set-max-listpack-entries", SETTING_NUMBER, AT(encodings.set.entries), "0", 0, INT64_MAX,
-     NULL, "NUMBER",
+    {GROUP_FORMS, "set-max-intset-entries", LIVE, SETTING_NUMBER, AT(encodings.intset_entries), "512", 0,
+     INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a set of up to so many integers an intset."},
+    {GROUP_FORMS, "set-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.set.entries), "0", 0,
+     INT64_MAX, NULL, "NUMBER",
      "OBJECT ENCODING calls another set with up to so many members a listpack. Redis 7.0 has no such sets."},
-    {GROUP_FORMS, "set-max-listpack-value", SETTING_NUMBER, AT(encodings.set.value_bytes), "64", 0, INT64_MAX,
-     NULL, "BYTES", "A set with a longer member is no listpack."},
-    {GROUP_FORMS, "zset-max-listpack-entries", SETTING_NUMBER, AT(encodings.sorted_set.entries), "128", 0,
-     INT64_MAX, NULL, "NUMBER", "OBJECT ENCODING calls a sorted set with up to so many members a listpack."},
-    {GROUP_FORMS, "zset-max-listpack-value", SETTING_NUMBER, AT(encodings.sorted_set.value_bytes), "64", 0,
-     INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is no listpack."},
-    {GROUP_FORMS, "list-max-listpack-size", SETTING_SIGNED, AT(list_listpack_size), "-2", 0, INT32_MAX, NULL,
-     "NUMBER", "Has no effect: OBJECT ENCODING calls every list a quicklist, as Redis 7.0 does."},
-    {GROUP_FORMS, "list-compress-depth", SETTING_NUMBER, AT(list_compress_depth), "0", 0, INT32_MAX, NULL,
-     "NUMBER", "Has no effect."},
+    {GROUP_FORMS, "set-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.set.value_bytes), "64", 0,
+     INT64_MAX, NULL, "BYTES", "A set with a longer member is no listpack."},
+    {GROUP_FORMS, "zset-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.entries), "128",
+     0, INT64_MAX, NULL, "NUMBER",
+     "OBJECT ENCODING calls a sorted set with up to so many members a listpack."},
+    {GROUP_FORMS, "zset-max-listpack-value", LIVE, SETTING_NUMBER, AT(encodings.sorted_set.value_bytes), "64",
+     0, INT64_MAX, NULL, "BYTES", "A sorted set with a longer member is no listpack."},
+    {GROUP_FORMS, "list-max-listpack-size", LIVE, SETTING_SIGNED, AT(list_listpack_size), "-2", 0, INT32_MAX,
+     NULL, "NUMBER", "Has no effect: OBJECT ENCODING calls every list a quicklist, as Redis 7.0 does."},
+    {GROUP_FORMS, "list-compress-depth", LIVE, SETTING_NUMBER, AT(list_compress_depth), "0", 0, INT32_MAX,
+     NULL, "NUMBER", "Has no effect."},
 
-    {GROUP_LOG, "log-level", SETTING_CHOICE, AT(log_level), "info", 0, 0, log_level_choices,
+    {GROUP_LOG, "log-level", LIVE, SETTING_CHOICE, AT(log_level), "info", 0, 0, log_level_choices,
      "debug|info|warning|error", "The least important messages that are written to standard error."},
-    {GROUP_LOG, "log-format", SETTING_CHOICE, AT(log_format), "text", 0, 0, log_format_choices, "text|json",
-     "One event is one line: key=value, or a JSON object."},
+    {GROUP_LOG, "log-format", FIXED, SETTING_CHOICE, AT(log_format), "text", 0, 0, log_format_choices,
+     "text|json", "One event is one line: key=value, or a JSON object."},
 };
 
 const size_t config_settings_count = sizeof config_settings / sizeof *config_settings;
@@ -375,5 +389,15 @@ void config_environment_name(const struct setting *setting, char *to, size_t to_
 
     for (size_t i = 0; i < length && i < to_bytes; i++) {
         to[i] = to[i] == '-' ? '_' : (char)toupper((unsigned char)to[i]);
+    }
+}
+
+void config_fill_replica(const struct config *config, struct replica_options *options)
+{
+    for (size_t i = 0; i < config_settings_count; i++) {
+        const size_t at = config_settings[i].offset - AT(replica); /* huge if it is before */
+        if (at < sizeof *options) {
+            memcpy((char *)options + at, (const char *)&config->replica + at, sizeof(uint64_t));
+        }
     }
 }

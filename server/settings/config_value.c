@@ -354,3 +354,27 @@ bool config_parse_address(const char *text, size_t size, char *host, uint16_t *p
     *port = (uint16_t)number;
     return true;
 }
+
+#define BETWEEN_PARTS ", "
+
+bool config_next_part(const char **list, const char **part, size_t *size)
+{
+    *list += strspn(*list, BETWEEN_PARTS);
+    *part = *list;
+    *size = strcspn(*list, ",");
+    *list += *size;
+    while (*size > 0 && strchr(BETWEEN_PARTS, (*part)[*size - 1]) != NULL) {
+        (*size)--;
+    }
+    return *size > 0;
+}
+
+bool config_host_is_any(const char *host)
+{
+    return host[0] == '\0' || strcmp(host, "0.0.0.0") == 0 || strcmp(host, "::") == 0;
+}
+
+bool config_host_is_loopback(const char *host)
+{
+    return strncmp(host, "127.", 4) == 0 || strcmp(host, "::1") == 0 || strcmp(host, "localhost") == 0;
+}

@@ -27,7 +27,7 @@ void replica_begin_shutdown(struct replica *replica)
     replica->shutting_down = true;
     shutdown->code = REPLICA_EXIT_OK;
     (void)snprintf(shutdown->reason, sizeof shutdown->reason, "asked to stop");
-    const uint32_t limit_ms = replica->options.command_timeout_ms;
+    const uint64_t limit_ms = replica->options.command_timeout_ms;
     shutdown->deadline_ms = replica->now_ms + (limit_ms > SHUTDOWN_MS_MIN ? limit_ms : SHUTDOWN_MS_MIN);
     promises_store_soon(replica);
     replica_wake(replica, WAKE_STOPPING);

@@ -30,8 +30,7 @@ struct map_version {
     uint32_t command;
 };
 
-/* On-disk numbers. A new type also has its place in map_record_decode(), which refuses what it does not know;
- * in server/commands/, the check of types in key_access.h and the name in commands_generic.c; and a rules
+/* On-disk numbers. A new type comes last, and has a row in server/collections/value_types.h. It needs a rules
  * version (server/members/rules.h), for older members would not understand it. */
 enum map_value_type {
     MAP_VALUE_STRING = 1,
@@ -40,11 +39,12 @@ enum map_value_type {
     MAP_VALUE_LIST = 4,
     MAP_VALUE_SET = 5,
     MAP_VALUE_SORTED_SET = 6,
+    MAP_VALUE_TYPES_END,
 };
 
 static inline bool map_type_is_collection(enum map_value_type type)
 {
-    return type >= MAP_VALUE_HASH && type <= MAP_VALUE_SORTED_SET;
+    return type >= MAP_VALUE_HASH && type < MAP_VALUE_TYPES_END;
 }
 
 struct map_value {

@@ -52,3 +52,15 @@ must_find 'one.c: includes ../parts/two.h'
 sound
 echo | plant server/parts/four.c
 must_find 'four.c: the README of its folder does not name it'
+sound
+printf 'int g(void)\n{\n    return f();\n}\n' | plant server/parts/one.c
+printf 'int f(void)\n{\n    return 1; /* not g() */\n}\n' | plant server/parts/three.c
+"$check" "$tree"
+printf 'int f(void)\n{\n    return g();\n}\n' | plant server/parts/three.c
+must_find 'a circle: .*one.c calls f(), .*three.c calls g()'
+sound
+for number in $(seq 29); do
+    echo "file$number" >>"$tree/server/parts/README.md"
+    echo | plant "server/parts/file$number.c"
+done
+must_find 'parts: 31 .c files'

@@ -111,8 +111,8 @@ static uint64_t cost_by_trial(const struct guess *guess, const struct command_ca
         .map = guess->map,
         .log_time_ms = map_get_meta(guess->map)->log_time_ms,
         .items = begin,
-        .is_trial = true,
-        .counts_change = true,
+        .trial.is_on = true,
+        .trial.counts_change = true,
     };
     struct page_waiter nobody_waits = {0};
     struct page_waiter *before = map_set_waiter(guess->map, &nobody_waits);

@@ -63,7 +63,7 @@ void command_select(struct command_context *context)
         reply_error(context->reply, error);
         return;
     }
-    *context->selection = (struct selection){.database = database};
+    *context->session.selection = (struct selection){.database = database};
     reply_simple(context->reply, "OK");
 }
 

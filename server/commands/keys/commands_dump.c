@@ -73,8 +73,8 @@ void command_dump(struct command_context *context)
         open_key_end(&open);
     } else if (value.type == MAP_VALUE_STRING) {
         dump_payload_write(&payload, value.bytes, value.size,
-                           context->keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7
-                                                : DUMP_PAYLOAD_VERSION_OLDEST);
+                           context->write.keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7
+                                                      : DUMP_PAYLOAD_VERSION_OLDEST);
     } else {
         context->refusal = ERROR_WRONG_TYPE;
     }

@@ -3,6 +3,7 @@
 #include "key_access.h"
 #include "key_rows.h"
 #include "purge.h"
+#include "value_types.h"
 
 #include <assert.h>
 #include <string.h>
@@ -34,38 +35,19 @@ void command_exists(struct command_context *context)
     reply_integer(context->reply, found);
 }
 
-const char *command_type_name(enum map_value_type type)
-{
-    switch (type) {
-    case MAP_VALUE_STRING:
-        return "string";
-    case MAP_VALUE_ANSWER:
-        return "answer";
-    case MAP_VALUE_HASH:
-        return "hash";
-    case MAP_VALUE_LIST:
-        return "list";
-    case MAP_VALUE_SET:
-        return "set";
-    case MAP_VALUE_SORTED_SET:
-        return "zset";
-    }
-    return "unknown";
-}
-
 void command_type(struct command_context *context)
 {
     struct map_value value;
     bool found = key_find(context, &context->arguments[1], &value);
-    reply_simple(context->reply, found ? command_type_name(value.type) : "none");
+    reply_simple(context->reply, found ? VALUE_TYPES[value.type].name : "none");
 }
 
 /* Keys that are due are counted until they are removed. */
 void command_dbsize(struct command_context *context)
 {
     uint64_t due_ms;
-    context->met_due_key =
-        context->can_wait && map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms;
+    context->read.met_due_key =
+        context->read.can_wait && map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms;
     reply_integer(context->reply, (int64_t)map_keys(context->map, context->database));
 }
 
@@ -140,5 +122,5 @@ void command_purge(struct command_context *context)
         until_ms = context->log_time_ms;
     }
     (void)purge_until(context, until_ms);
-    reply_integer(context->reply, context->keys_expired);
+    reply_integer(context->reply, context->counts.keys_expired);
 }

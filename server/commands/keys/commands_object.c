@@ -67,7 +67,7 @@ static const char *name_encoding(struct open_key *open, const struct encoding_se
 static void reply_encoding_of_collection(struct command_context *context)
 {
     const struct argument *key = &context->arguments[2];
-    const bool is_own = context->encodings != NULL && !context->keeps_reply;
+    const bool is_own = context->encodings != NULL && !context->write.keeps_reply;
     const struct encoding_settings settings = is_own ? *context->encodings : ENCODING_SETTINGS_DEFAULT;
     struct map_value value;
     struct open_key open;

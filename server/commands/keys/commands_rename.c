@@ -25,7 +25,7 @@ static void rename_run(struct command_context *context, bool only_new)
     if (renames) {
         key_tell_renewal(context, to);
         (void)map_rename(context->map, context->database, from->bytes, from->size, to->bytes, to->size,
-                         context->version);
+                         context->write.version);
         key_changed(context, KEY_REMOVED, context->database, from);
         key_changed(context, KEY_STORED, context->database, to);
         key_event(context, KEY_EVENTS_GENERIC, "rename_from", from);

@@ -15,6 +15,7 @@
 #include "key_access.h"
 #include "key_rows.h"
 #include "scan_options.h"
+#include "value_types.h"
 
 /* ---- cursors ---- */
 
@@ -72,7 +73,7 @@ static void scan_visit(void *walk_pointer, const uint8_t *key, size_t key_size, 
     if (options->pattern != NULL && !key_matches(walk->context, options->pattern, key, key_size)) {
         return;
     }
-    if (options->type != NULL && !command_word_is(options->type, command_type_name(value->type))) {
+    if (options->type != NULL && !command_word_is(options->type, VALUE_TYPES[value->type].name)) {
         return;
     }
     if (!key_is_visible(walk->context, value)) {

@@ -9,7 +9,6 @@ COMMAND_CHECK(command_check_expire);
 void command_purge(struct command_context *context);
 COMMAND_CHECK(command_check_flush);
 COMMAND_CHECK(command_check_purge);
-const char *command_type_name(enum map_value_type type);
 COMMAND_CHECK(command_check_copy);
 COMMAND_CHECK(command_check_move);
 COMMAND_CHECK(command_check_swapdb);

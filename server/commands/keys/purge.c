@@ -73,6 +73,6 @@ bool purge_until(struct command_context *context, uint64_t until_ms)
 {
     struct purge purge = {context, 0};
     const size_t steps = map_purge(context->map, until_ms, COMMAND_PURGE_KEYS_MAX, on_due_key, &purge);
-    context->keys_expired += (uint32_t)steps - purge.spared;
+    context->counts.keys_expired += (uint32_t)steps - purge.spared;
     return steps < COMMAND_PURGE_KEYS_MAX;
 }

@@ -10,8 +10,8 @@ enum {
 
 static void command_acl_elsewhere(struct command_context *context)
 {
-    if (context->run_acl != NULL) {
-        context->run_acl(context);
+    if (context->users.run_acl != NULL) {
+        context->users.run_acl(context);
     } else {
         reply_error(context->reply, "ERR users cannot be looked at here");
     }
@@ -19,8 +19,8 @@ static void command_acl_elsewhere(struct command_context *context)
 
 static void note_client(const struct command_context *context)
 {
-    if (context->has_changed_users != NULL) {
-        *context->has_changed_users = true;
+    if (context->session.has_changed_users != NULL) {
+        *context->session.has_changed_users = true;
     }
 }
 

@@ -49,7 +49,7 @@ bool command_check_client_name(struct command_context *context, const struct arg
 
 void command_set_client_name(struct command_context *context, const struct argument *name)
 {
-    copy_word(context->client->name, name);
+    copy_word(context->session.client->name, name);
 }
 
 static void client_setname(struct command_context *context)
@@ -62,16 +62,16 @@ static void client_setname(struct command_context *context)
 
 static void client_getname(struct command_context *context)
 {
-    if (context->client->name[0] == '\0') {
+    if (context->session.client->name[0] == '\0') {
         reply_null(context->reply);
     } else {
-        reply_bulk_text(context->reply, context->client->name);
+        reply_bulk_text(context->reply, context->session.client->name);
     }
 }
 
 static void client_id(struct command_context *context)
 {
-    reply_integer(context->reply, (int64_t)context->client->id);
+    reply_integer(context->reply, (int64_t)context->session.client->id);
 }
 
 static void client_setinfo(struct command_context *context)
@@ -92,7 +92,8 @@ static void client_setinfo(struct command_context *context)
         reply_error_format(context->reply, "ERR %s cannot be longer than %d bytes.", shown,
                            CLIENT_NAME_BYTES_MAX - 1);
     } else {
-        copy_word(is_name ? context->client->library_name : context->client->library_version, value);
+        copy_word(is_name ? context->session.client->library_name : context->session.client->library_version,
+                  value);
         reply_simple(context->reply, "OK");
     }
 }
@@ -111,13 +112,13 @@ static void switch_flag(struct command_context *context, bool *flag)
 /* kvd removes no client for the memory it uses, so the wish is always granted. */
 static void client_no_evict(struct command_context *context)
 {
-    switch_flag(context, &context->client->no_evict);
+    switch_flag(context, &context->session.client->no_evict);
 }
 
 /* Nor does it note when keys are read. */
 static void client_no_touch(struct command_context *context)
 {
-    switch_flag(context, &context->client->no_touch);
+    switch_flag(context, &context->session.client->no_touch);
 }
 
 /* Whether this answer and those that follow are sent at all is decided as they arrive: session/queue/silence.c. */
@@ -160,7 +161,7 @@ static void client_pause(struct command_context *context)
         reply_error(context->reply, "ERR timeout is negative");
     } else {
         if (ms > 0) { /* none shortens one that is under way */
-            context->node->pause_clients(context->node->clients, (uint64_t)ms, is_for_all);
+            context->local.node->pause_clients(context->local.node->clients, (uint64_t)ms, is_for_all);
         }
         reply_simple(context->reply, "OK");
     }
@@ -168,7 +169,7 @@ static void client_pause(struct command_context *context)
 
 static void client_unpause(struct command_context *context)
 {
-    context->node->pause_clients(context->node->clients, 0, false);
+    context->local.node->pause_clients(context->local.node->clients, 0, false);
     reply_simple(context->reply, "OK");
 }
 
@@ -185,8 +186,8 @@ static void client_unblock(struct command_context *context)
     } else if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &id)) {
         reply_error(context->reply, ERROR_NOT_AN_INTEGER);
     } else {
-        reply_integer(context->reply,
-                      context->node->unblock_client(context->node->clients, (uint64_t)id, with_error));
+        reply_integer(context->reply, context->local.node->unblock_client(context->local.node->clients,
+                                                                          (uint64_t)id, with_error));
     }
 }
 
@@ -282,7 +283,7 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
 static void client_info_command(struct command_context *context)
 {
     struct byte_buffer text = {0};
-    command_describe_client(&text, context->client, context->node->now_ms);
+    command_describe_client(&text, context->session.client, context->local.node->now_ms);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
 }
@@ -321,7 +322,7 @@ static void client_list(struct command_context *context)
 {
     uint32_t count = context->arguments_count;
     const struct argument *arguments = context->arguments;
-    struct client_listing listing = {.types = TYPE_ANY, .now_ms = context->node->now_ms};
+    struct client_listing listing = {.types = TYPE_ANY, .now_ms = context->local.node->now_ms};
     if (count == 4 && command_word_is(&arguments[2], "type")) {
         if (!list_parse_type(context, &arguments[3], &listing.types)) {
             return;
@@ -344,7 +345,7 @@ static void client_list(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    context->node->for_each_client(context->node->clients, list_visit, &listing);
+    context->local.node->for_each_client(context->local.node->clients, list_visit, &listing);
     if (byte_buffer_size(&listing.text) == 0) {
         reply_verbatim_text(context->reply, "", 0);
     } else {
@@ -377,20 +378,20 @@ static void kill_visit(void *killing_pointer, const struct client_info *client)
 {
     struct client_killing *killing = killing_pointer;
     const struct command_context *context = killing->context;
-    bool is_self = client->id == context->client->id;
+    bool is_self = client->id == context->session.client->id;
     if (!is_of_type(client, killing->types) || (killing->id != 0 && killing->id != client->id) ||
         (killing->address != NULL && !is_text(killing->address, client->address)) ||
         (killing->local_address != NULL && !is_text(killing->local_address, client->local_address)) ||
         (killing->user != NULL && !is_text(killing->user, user_name(client))) ||
-        seconds_since(context->node->now_ms, client->created_ms) < killing->age_min_s ||
+        seconds_since(context->local.node->now_ms, client->created_ms) < killing->age_min_s ||
         (is_self && killing->spares_self)) {
         return;
     }
     killing->count++;
     if (is_self) {
-        killing->context->close_client = true; /* after this reply */
+        killing->context->local.close_client = true; /* after this reply */
     } else {
-        context->node->close_client(context->node->clients, client);
+        context->local.node->close_client(context->local.node->clients, client);
     }
 }
 
@@ -424,7 +425,7 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
             return false;
         }
     } else if (command_word_is(word, "user")) {
-        if (!killing->context->node->has_user(killing->context->node->clients, value)) {
+        if (!killing->context->local.node->has_user(killing->context->local.node->clients, value)) {
             reply_error_format(reply, "ERR No such user '%.*s'", value->size > 128 ? 128 : (int)value->size,
                                (const char *)value->bytes);
             return false;
@@ -458,7 +459,7 @@ static void client_kill(struct command_context *context)
             return;
         }
     }
-    context->node->for_each_client(context->node->clients, kill_visit, &killing);
+    context->local.node->for_each_client(context->local.node->clients, kill_visit, &killing);
     if (!is_old_form) {
         reply_integer(context->reply, (int64_t)killing.count);
     } else if (killing.count > 0) {

@@ -67,7 +67,7 @@ _Static_assert((int)NUMBER_TEXT_BYTES_MAX < CLUSTER_SETTING_TEXT_BYTES_MAX, "roo
 
 static void find_value(const struct command_context *context, size_t row, struct config_answer *answer)
 {
-    const struct node_view *node = context->node;
+    const struct node_view *node = context->local.node;
     const char *name = answer->name = ANSWERS[row].name;
     const enum cluster_setting setting =
         cluster_setting_find(&(struct argument){(const uint8_t *)name, strlen(name)});
@@ -106,7 +106,7 @@ static bool find_renamed(const struct node_view_settings *own, const struct rena
 /* False: none has this number. The answer lives until the next call. */
 static bool find_answer(const struct command_context *context, size_t number, struct config_answer *answer)
 {
-    const struct node_view_settings *own = &context->node->settings;
+    const struct node_view_settings *own = &context->local.node->settings;
     if (number < ANSWERS_COUNT) {
         find_value(context, number, answer);
         return true;
@@ -263,7 +263,7 @@ static void set_for_node(struct command_context *context)
 {
     const struct argument *pairs = context->arguments + 2;
     const uint32_t count = context->arguments_count - 2;
-    const struct node_view_settings *settings = &context->node->settings;
+    const struct node_view_settings *settings = &context->local.node->settings;
     struct argument own[2 * ANSWERS_MAX];
     uint32_t own_count = 0, wrong = 0;
     char problem[COMMAND_ERROR_BYTES_MAX];
@@ -338,8 +338,8 @@ static void set_for_cluster(struct command_context *context)
             cluster_setting_change(context->map, setting, value);
         }
     }
-    if (context->events != NULL) {
-        key_events_follow(context->events, context->map);
+    if (context->write.events != NULL) {
+        key_events_follow(context->write.events, context->map);
     }
     reply_simple(context->reply, "OK");
 }
@@ -353,7 +353,7 @@ static void config_set(struct command_context *context)
 
 static void config_resetstat(struct command_context *context)
 {
-    context->node->reset(context->node->clients, NODE_VIEW_RESET_COUNTS);
+    context->local.node->reset(context->local.node->clients, NODE_VIEW_RESET_COUNTS);
     reply_simple(context->reply, "OK");
 }
 

@@ -29,8 +29,10 @@ const char *command_check_ping(const struct command *command, const struct argum
 
 void command_ping(struct command_context *context)
 {
-    const bool listens = context->client != NULL && client_info_is_subscriber(context->client);
-    if (listens && context->client->protocol == 2 && context->arguments_count <= 2) { /* as a message */
+    const bool listens =
+        context->session.client != NULL && client_info_is_subscriber(context->session.client);
+    if (listens && context->session.client->protocol == 2 &&
+        context->arguments_count <= 2) { /* as a message */
         const struct argument text =
             context->arguments_count == 2 ? context->arguments[1] : (struct argument){(const uint8_t *)"", 0};
         reply_array(context->reply, 2);
@@ -56,7 +58,7 @@ void command_echo(struct command_context *context)
 static bool log_in(struct command_context *context, const struct argument *user,
                    const struct argument *password)
 {
-    switch (context->log_in(context, user, password)) {
+    switch (context->users.log_in(context, user, password)) {
     case COMMAND_LOGIN_DONE:
         return true;
     case COMMAND_LOGIN_WRONG:
@@ -85,9 +87,10 @@ void command_auth(struct command_context *context)
 static void reply_hello(struct command_context *context)
 {
     struct reply *reply = context->reply;
-    bool leads = context->client->is_plain ||
-                 (context->node->leader_id != 0 && context->node->leader_id == context->node->node_id);
-    const bool is_sentinel = context->client->is_sentinel; /* which has no role */
+    bool leads =
+        context->session.client->is_plain || (context->local.node->leader_id != 0 &&
+                                              context->local.node->leader_id == context->local.node->node_id);
+    const bool is_sentinel = context->session.client->is_sentinel; /* which has no role */
     reply_map(reply, is_sentinel ? 6 : 7);
     reply_bulk_text(reply, "server");
     reply_bulk_text(reply, "redis");
@@ -96,9 +99,11 @@ static void reply_hello(struct command_context *context)
     reply_bulk_text(reply, "proto");
     reply_integer(reply, reply->protocol);
     reply_bulk_text(reply, "id");
-    reply_integer(reply, (int64_t)context->client->id);
+    reply_integer(reply, (int64_t)context->session.client->id);
     reply_bulk_text(reply, "mode");
-    reply_bulk_text(reply, is_sentinel ? "sentinel" : context->client->is_plain ? "standalone" : "cluster");
+    reply_bulk_text(reply, is_sentinel                         ? "sentinel"
+                           : context->session.client->is_plain ? "standalone"
+                                                               : "cluster");
     if (!is_sentinel) {
         reply_bulk_text(reply, "role");
         reply_bulk_text(reply, leads ? "master" : "replica");
@@ -144,7 +149,7 @@ void command_hello(struct command_context *context)
     if (user != NULL && !log_in(context, user, user + 1)) {
         return;
     }
-    if (context->client->is_stranger && !context->node->sentinel.is_open) {
+    if (context->session.client->is_stranger && !context->local.node->sentinel.is_open) {
         reply_error(context->reply, ERROR_HELLO_NEEDS_LOGIN);
         return;
     }
@@ -152,7 +157,7 @@ void command_hello(struct command_context *context)
         command_set_client_name(context, name);
     }
     if (version != 0) {
-        context->client->protocol = (int)version;
+        context->session.client->protocol = (int)version;
         context->reply->protocol = (int)version;
     }
     reply_hello(context);
@@ -163,52 +168,52 @@ void command_hello(struct command_context *context)
 void command_quit(struct command_context *context)
 {
     reply_simple(context->reply, "OK");
-    context->close_client = true;
+    context->local.close_client = true;
 }
 
 void command_reset(struct command_context *context)
 {
-    if (context->watched != NULL) {
-        byte_buffer_deinit(context->watched);
+    if (context->session.watched != NULL) {
+        byte_buffer_deinit(context->session.watched);
     }
-    if (context->pubsub != NULL) {
-        context->pubsub->reset(context);
+    if (context->local.pubsub != NULL) {
+        context->local.pubsub->reset(context);
     }
-    struct client_info *client = context->client;
+    struct client_info *client = context->session.client;
     client->name[0] = '\0';
     client->protocol = 2;
     client->readonly = false;
     client->asking = client->no_evict = client->no_touch = false;
     client->is_monitor = false;
-    *context->selection = (struct selection){0};
+    *context->session.selection = (struct selection){0};
     context->reply->protocol = 2;
-    (void)context->log_in(context, NULL, NULL);
+    (void)context->users.log_in(context, NULL, NULL);
     reply_simple(context->reply, "RESET");
 }
 
 /* The session does it. Once more gets no answer, as in Redis. */
 void command_monitor(struct command_context *context)
 {
-    if (!context->client->is_monitor) {
-        context->client->is_monitor = true;
+    if (!context->session.client->is_monitor) {
+        context->session.client->is_monitor = true;
         reply_simple(context->reply, "OK");
     }
 }
 
 void command_readonly(struct command_context *context)
 {
-    context->client->readonly = true;
+    context->session.client->readonly = true;
     reply_simple(context->reply, "OK");
 }
 
 void command_readwrite(struct command_context *context)
 {
-    context->client->readonly = false;
+    context->session.client->readonly = false;
     reply_simple(context->reply, "OK");
 }
 
 void command_asking(struct command_context *context)
 {
-    context->client->asking = true;
+    context->session.client->asking = true;
     reply_simple(context->reply, "OK");
 }

@@ -437,12 +437,12 @@ void command_info(struct command_context *context)
     choose_sections(context, wanted);
     struct byte_buffer text = {0};
     for (size_t row = 0; row < SECTIONS_COUNT; row++) {
-        if (!wanted[row] || !has_section(context->node, row)) {
+        if (!wanted[row] || !has_section(context->local.node, row)) {
             continue;
         }
         command_text_append(&text, "%s# %s\r\n", byte_buffer_size(&text) > 0 ? "\r\n" : "",
                             SECTIONS[row].title);
-        SECTIONS[row].write(&text, context->node);
+        SECTIONS[row].write(&text, context->local.node);
     }
     byte_buffer_append(&text, "", 1);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text) - 1);

@@ -38,20 +38,20 @@ void command_subscribe(struct command_context *context)
 {
     const enum channel_kind kind = command_channel_kind(context->command);
     if (check_names(context, kind)) {
-        context->pubsub->subscribe(context, kind);
+        context->local.pubsub->subscribe(context, kind);
     }
 }
 
 void command_unsubscribe(struct command_context *context)
 {
-    context->pubsub->unsubscribe(context, command_channel_kind(context->command));
+    context->local.pubsub->unsubscribe(context, command_channel_kind(context->command));
 }
 
 void command_publish(struct command_context *context)
 {
     const enum channel_kind kind = command_channel_kind(context->command);
     if (check_names(context, kind)) {
-        context->pubsub->publish(context, kind);
+        context->local.pubsub->publish(context, kind);
     }
 }
 
@@ -66,7 +66,7 @@ static void list_channels(struct command_context *context, enum channel_kind kin
     } else if (context->arguments_count == 3 && context->arguments[2].size > COMMAND_PATTERN_BYTES_MAX) {
         reply_error(context->reply, ERROR_PATTERN_TOO_LONG);
     } else {
-        context->pubsub->list_channels(context, kind);
+        context->local.pubsub->list_channels(context, kind);
     }
 }
 
@@ -82,17 +82,17 @@ static void pubsub_shardchannels(struct command_context *context)
 
 static void pubsub_numpat(struct command_context *context)
 {
-    context->pubsub->count_channels(context, CHANNEL_PATTERN);
+    context->local.pubsub->count_channels(context, CHANNEL_PATTERN);
 }
 
 static void pubsub_numsub(struct command_context *context)
 {
-    context->pubsub->count_subscribers(context, CHANNEL_PLAIN);
+    context->local.pubsub->count_subscribers(context, CHANNEL_PLAIN);
 }
 
 static void pubsub_shardnumsub(struct command_context *context)
 {
-    context->pubsub->count_subscribers(context, CHANNEL_SHARD);
+    context->local.pubsub->count_subscribers(context, CHANNEL_SHARD);
 }
 
 enum { ASKS = COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE };

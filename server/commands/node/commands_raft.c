@@ -263,7 +263,7 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
 static void raft_status(struct command_context *context)
 {
     struct byte_buffer text = {0};
-    command_write_raft_status(&text, context->node, "", "\n");
+    command_write_raft_status(&text, context->local.node, "", "\n");
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
 }
@@ -301,7 +301,7 @@ static void raft_add(struct command_context *context)
     if (take_id(context, 2, &change.node_id)) {
         change.address = context->arguments[3];
         change.stays_learner = context->arguments_count == 5 && is_word(&context->arguments[4], "learner");
-        context->change = change;
+        context->local.change = change;
     }
 }
 
@@ -309,7 +309,7 @@ static void raft_promote(struct command_context *context)
 {
     struct command_change change = {.kind = COMMAND_CHANGE_PROMOTE};
     if (take_id(context, 2, &change.node_id)) {
-        context->change = change;
+        context->local.change = change;
     }
 }
 
@@ -317,7 +317,7 @@ static void raft_remove(struct command_context *context)
 {
     struct command_change change = {.kind = COMMAND_CHANGE_REMOVE};
     if (take_id(context, 2, &change.node_id)) {
-        context->change = change;
+        context->local.change = change;
     }
 }
 
@@ -326,7 +326,7 @@ static void raft_replace(struct command_context *context)
     struct command_change change = {.kind = COMMAND_CHANGE_REPLACE};
     if (take_id(context, 2, &change.node_id) && take_id(context, 3, &change.other_id)) {
         change.address = context->arguments[4];
-        context->change = change;
+        context->local.change = change;
     }
 }
 
@@ -335,7 +335,7 @@ static void raft_address(struct command_context *context)
     struct command_change change = {.kind = COMMAND_CHANGE_ADDRESS};
     if (take_id(context, 2, &change.node_id)) {
         change.address = context->arguments[3];
-        context->change = change;
+        context->local.change = change;
     }
 }
 
@@ -346,7 +346,7 @@ static void raft_transfer(struct command_context *context)
     if (context->arguments_count > 3) {
         reply_error(context->reply, "ERR syntax error");
     } else if (context->arguments_count == 2 || take_id(context, 2, &change.node_id)) {
-        context->change = change;
+        context->local.change = change;
     }
 }
 
@@ -354,7 +354,7 @@ static void raft_transfer(struct command_context *context)
  * any more (docs/internals/design.md, "Backups"). */
 static void raft_backup(struct command_context *context)
 {
-    context->wants_backup = true;
+    context->local.wants_backup = true;
 }
 
 const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {

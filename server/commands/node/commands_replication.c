@@ -24,7 +24,7 @@ static void reply_master(struct reply *reply, const struct node_view *node)
 void command_role(struct command_context *context)
 {
     static const struct node_view_member nobody = {.host = ""};
-    const struct node_view *node = context->node;
+    const struct node_view *node = context->local.node;
     const struct node_view_member *leader = &nobody;
     for (uint32_t i = 0; i < node->members_count; i++) {
         leader = node->members[i].is_leader ? &node->members[i] : leader;
@@ -90,12 +90,12 @@ void command_wait(struct command_context *context)
     struct command_copies wanted;
     int64_t timeout_ms;
     context->refusal = command_read_wait(context->arguments, context->arguments_count, &wanted, &timeout_ms);
-    reply_integer(context->reply, context->copies.others);
+    reply_integer(context->reply, context->local.copies.others);
 }
 
 void command_waitaof(struct command_context *context)
 {
     reply_array(context->reply, 2);
-    reply_integer(context->reply, context->copies.is_local ? 1 : 0);
+    reply_integer(context->reply, context->local.copies.is_local ? 1 : 0);
     command_wait(context);
 }

@@ -10,10 +10,10 @@
  * node's disk is enough. */
 void command_save(struct command_context *context)
 {
-    if (context->node->checkpoint_lacks_space) {
+    if (context->local.node->checkpoint_lacks_space) {
         reply_error(context->reply,
                     "ERR this node's disk has no room for a checkpoint. Answered writes are in the log");
-    } else if (!context->copies.is_local) {
+    } else if (!context->local.copies.is_local) {
         reply_error(context->reply,
                     "ERR SAVE was ended before this node had all writes on its disk. A majority has them");
     } else {
@@ -29,16 +29,16 @@ void command_bgsave(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    const bool is_in_transaction = context->run_inside != NULL;
-    context->begin_checkpoint(context->session);
+    const bool is_in_transaction = context->session.run_inside != NULL;
+    context->local.begin_checkpoint(context->session.handle);
     reply_simple(context->reply,
                  is_in_transaction ? "Background saving scheduled" : "Background saving started");
 }
 
 void command_bgrewriteaof(struct command_context *context)
 {
-    const bool is_in_transaction = context->run_inside != NULL;
-    context->begin_checkpoint(context->session);
+    const bool is_in_transaction = context->session.run_inside != NULL;
+    context->local.begin_checkpoint(context->session.handle);
     reply_simple(context->reply, is_in_transaction ? "Background append only file rewriting scheduled"
                                                    : "Background append only file rewriting started");
 }
@@ -46,5 +46,6 @@ void command_bgrewriteaof(struct command_context *context)
 void command_lastsave(struct command_context *context)
 {
     reply_integer(context->reply,
-                  (int64_t)(context->node->wall_clock_ms - context->node->checkpoint_age_ms) / 1000);
+                  (int64_t)(context->local.node->wall_clock_ms - context->local.node->checkpoint_age_ms) /
+                      1000);
 }

@@ -72,12 +72,12 @@ static void reply_sentinel(struct reply *reply, const struct sentinel_view *view
 /* NULL: the error was sent. */
 static const struct sentinel_view *find_view(struct command_context *context)
 {
-    if (context->node->sentinel.name == NULL) {
+    if (context->local.node->sentinel.name == NULL) {
         reply_error(context->reply,
                     "ERR SENTINEL is answered at the ports of plain-listen and sentinel-listen");
         return NULL;
     }
-    return &context->node->sentinel;
+    return &context->local.node->sentinel;
 }
 
 static bool is_named(const struct command_context *context, const struct sentinel_view *view)

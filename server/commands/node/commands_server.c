@@ -56,7 +56,7 @@ static void memory_usage(struct command_context *context)
 
 static void memory_purge(struct command_context *context)
 {
-    context->release_memory(context->session);
+    context->local.release_memory(context->session.handle);
     reply_simple(context->reply, "OK");
 }
 
@@ -76,7 +76,7 @@ const struct command_subcommand COMMAND_MEMORY_SUBCOMMANDS[] = {
 void command_time(struct command_context *context)
 {
     struct byte_buffer text = {0};
-    uint64_t now_us = context->node->wall_clock_us;
+    uint64_t now_us = context->local.node->wall_clock_us;
     reply_array(context->reply, 2);
     command_text_append(&text, "%llu", (unsigned long long)(now_us / 1000000));
     reply_bulk(context->reply, byte_buffer_front(&text), byte_buffer_size(&text));

@@ -71,7 +71,7 @@ void command_write_latencies(struct byte_buffer *text, const struct node_view *n
 
 static void slowlog_get(struct command_context *context)
 {
-    const struct command_slow_log *log = &context->node->statistics->slow_log;
+    const struct command_slow_log *log = &context->local.node->statistics->slow_log;
     int64_t wanted = SLOW_SHOWN_DEFAULT;
     if (context->arguments_count > 3) {
         reply_error_format(
@@ -106,13 +106,13 @@ static void slowlog_get(struct command_context *context)
 
 static void slowlog_len(struct command_context *context)
 {
-    const struct command_slow_log *log = &context->node->statistics->slow_log;
+    const struct command_slow_log *log = &context->local.node->statistics->slow_log;
     reply_integer(context->reply, (int64_t)(log->end - log->begin));
 }
 
 static void slowlog_reset(struct command_context *context)
 {
-    context->node->reset(context->node->clients, NODE_VIEW_RESET_SLOW_LOG);
+    context->local.node->reset(context->local.node->clients, NODE_VIEW_RESET_SLOW_LOG);
     reply_simple(context->reply, "OK");
 }
 
@@ -145,7 +145,7 @@ static const struct command_latency *find_event(const struct command_statistics 
 
 static void latency_latest(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->node->statistics;
+    const struct command_statistics *statistics = context->local.node->statistics;
     bool any = first_event(statistics) < statistics->latency_end;
     reply_array(context->reply, any ? 1 : 0);
     if (any) {
@@ -160,7 +160,7 @@ static void latency_latest(struct command_context *context)
 
 static void latency_history(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->node->statistics;
+    const struct command_statistics *statistics = context->local.node->statistics;
     uint64_t begin = first_event(statistics);
     if (!command_word_is(&context->arguments[2], EVENT)) {
         begin = statistics->latency_end;
@@ -176,14 +176,14 @@ static void latency_history(struct command_context *context)
 
 static void latency_reset(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->node->statistics;
+    const struct command_statistics *statistics = context->local.node->statistics;
     bool is_meant = context->arguments_count == 2;
     for (uint32_t i = 2; i < context->arguments_count; i++) {
         is_meant = is_meant || command_word_is(&context->arguments[i], EVENT);
     }
     bool had_any = first_event(statistics) < statistics->latency_end;
     if (is_meant) {
-        context->node->reset(context->node->clients, NODE_VIEW_RESET_LATENCY);
+        context->local.node->reset(context->local.node->clients, NODE_VIEW_RESET_LATENCY);
     }
     reply_integer(context->reply, is_meant && had_any ? 1 : 0);
 }
@@ -232,7 +232,7 @@ static void write_histogram(void *histograms_pointer, const char *name, const st
 
 static void latency_histogram(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->node->statistics;
+    const struct command_statistics *statistics = context->local.node->statistics;
     struct byte_buffer text = {0};
     struct histograms histograms = {.reply = {.out = &text, .protocol = context->reply->protocol}};
     if (context->arguments_count == 2) {

@@ -70,7 +70,7 @@ static void add_allocator(struct fields *fields, uint64_t used)
 
 void memory_stats_command(struct command_context *context)
 {
-    const struct node_view *node = context->node;
+    const struct node_view *node = context->local.node;
     const struct memory_stats stats = memory_stats_of(node);
     const uint64_t since_start = stats.used > stats.at_start ? stats.used - stats.at_start : 0;
     struct byte_buffer bytes = {0};

@@ -149,8 +149,8 @@ static void append_watched(struct byte_buffer *list, const struct watched_key *w
 static void watch_database(struct command_context *context)
 {
     const bool has_others = map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_DATABASES;
-    if (has_others && !is_watched(context->watched, NULL, context->database)) {
-        append_watched(context->watched,
+    if (has_others && !is_watched(context->session.watched, NULL, context->database)) {
+        append_watched(context->session.watched,
                        &(struct watched_key){
                            .key = {.bytes = (const uint8_t *)""},
                            .database = context->database,
@@ -178,13 +178,13 @@ void command_watch(struct command_context *context)
 {
     uint64_t filter[FILTER_WORDS] = {0};
     struct watched_key known;
-    for (size_t at = 0; read_watched(context->watched, &at, &known);) {
+    for (size_t at = 0; read_watched(context->session.watched, &at, &known);) {
         (void)add_to_filter(context->map, filter, &known.key);
     }
-    struct byte_buffer *watched = context->watched;
+    struct byte_buffer *watched = context->session.watched;
     const size_t before = byte_buffer_size(watched);
     watch_database(context);
-    for (uint32_t i = 1; i < context->arguments_count && !context->met_due_key &&
+    for (uint32_t i = 1; i < context->arguments_count && !context->read.met_due_key &&
                          byte_buffer_size(watched) <= TRANSACTION_WATCHED_BYTES_MAX;
          i++) {
         const struct argument *key = &context->arguments[i];
@@ -193,7 +193,7 @@ void command_watch(struct command_context *context)
         }
         append_watched(watched, &(struct watched_key){*key, context->database, version_now(context, key)});
     }
-    if (context->met_due_key) {
+    if (context->read.met_due_key) {
         watched->end = watched->start + before; /* it will be run again */
     } else if (byte_buffer_size(watched) > TRANSACTION_WATCHED_BYTES_MAX) {
         watched->end = watched->start + before;
@@ -210,14 +210,14 @@ bool transaction_watches(const struct command *command)
 
 void command_unwatch(struct command_context *context)
 {
-    byte_buffer_deinit(context->watched);
+    byte_buffer_deinit(context->session.watched);
     reply_simple(context->reply, "OK");
 }
 
 /* Behind a command that was refused. */
 void command_exec(struct command_context *context)
 {
-    byte_buffer_deinit(context->watched);
+    byte_buffer_deinit(context->session.watched);
     reply_error(context->reply, "EXECABORT Transaction discarded because of previous errors.");
 }
 
@@ -241,14 +241,14 @@ bool transaction_is_unchanged(struct command_context *context)
     struct watched_key watched;
     size_t at = 0;
     bool all_are = true, is_early = true;
-    while (all_are && read_watched(context->watched, &at, &watched)) {
+    while (all_are && read_watched(context->session.watched, &at, &watched)) {
         /* Keys in front of all databases were watched before the first SWAPDB: see watch_database(). */
         is_early = is_early && watched.version.command != IS_DATABASE;
         all_are = is_unchanged(context, &watched) &&
                   !(is_early && map_was_swapped_since(context->map, watched.database, 0));
     }
     context->database = database;
-    return all_are && at == byte_buffer_size(context->watched);
+    return all_are && at == byte_buffer_size(context->session.watched);
 }
 
 bool transaction_can_compare(const struct map *map, const struct byte_buffer *list)
@@ -295,10 +295,10 @@ static void run_one(struct command_context *context, const struct transaction_wa
     inner.arguments = walk->call.arguments;
     inner.arguments_count = walk->call.count;
     inner.database = walk->call.database;
-    inner.keys_found = inner.keys_missed = inner.keys_expired = 0;
+    inner.counts.keys_found = inner.counts.keys_missed = inner.counts.keys_expired = 0;
     inner.items = items != NULL ? *items : (struct command_items){0};
-    if (context->run_inside != NULL) {
-        context->run_inside(&inner);
+    if (context->session.run_inside != NULL) {
+        context->session.run_inside(&inner);
     } else if ((walk->call.command->flags & COMMAND_LOCAL) ==
                0) { /* such a one only matters to who waits for it */
         command_run(&inner);
@@ -306,13 +306,13 @@ static void run_one(struct command_context *context, const struct transaction_wa
     if (items != NULL) {
         *items = inner.items;
     }
-    context->met_due_key = inner.met_due_key;
-    context->blocks = inner.blocks;
-    context->keys_found += inner.keys_found;
-    context->keys_missed += inner.keys_missed;
-    context->keys_expired += inner.keys_expired;
-    if (context->maybe_pause != NULL) {
-        context->maybe_pause(context->pause_context);
+    context->read.met_due_key = inner.read.met_due_key;
+    context->write.blocks = inner.write.blocks;
+    context->counts.keys_found += inner.counts.keys_found;
+    context->counts.keys_missed += inner.counts.keys_missed;
+    context->counts.keys_expired += inner.counts.keys_expired;
+    if (context->pause.maybe != NULL) {
+        context->pause.maybe(context->pause.context);
     }
 }
 
@@ -354,7 +354,7 @@ static void run_limited(struct command_context *context, const struct transactio
         run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
     } else if ((flags & COMMAND_WRITE) != 0) {
         run_one(context, walk, &done->of_writes);
-    } else if (context->keeps_reply) {
+    } else if (context->write.keeps_reply) {
         run_one(context, walk, &done->of_kept_reads);
     } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->cost == COST_PAYLOAD) {
         run_within(context, walk, &done->work_of_elements, WORK_OF_ELEMENTS_MAX);
@@ -369,19 +369,19 @@ static void carry_out(struct command_context *context)
     const size_t begin = out == NULL ? 0 : byte_buffer_size(out);
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
     struct done done = {0};
-    const bool is_limited = context->memory != NULL && !context->keeps_reply &&
+    const bool is_limited = context->memory != NULL && !context->write.keeps_reply &&
                             context->memory->bytes_max < COMMAND_REPLY_BYTES_MAX;
     const uint64_t bytes_max = is_limited ? context->memory->bytes_max : COMMAND_REPLY_BYTES_MAX;
-    if (!context->replies_alone) {
+    if (!context->session.replies_alone) {
         reply_array(context->reply, walk.left);
     }
     while (transaction_walk_next(&walk)) {
         run_limited(context, &walk, &done);
-        if (context->met_due_key) {
+        if (context->read.met_due_key) {
             transaction_end_walk(&walk);
             break;
         }
-        if (out != NULL && context->reply->out != NULL && !context->replies_alone &&
+        if (out != NULL && context->reply->out != NULL && !context->session.replies_alone &&
             byte_buffer_size(out) - begin > bytes_max) {
             context->reply->out = NULL; /* the rest is done, and not told */
         }
@@ -402,10 +402,10 @@ static void carry_out_once(struct command_context *context, const struct once *o
     struct byte_buffer answer = {0};
     struct reply kept = {.out = &answer, .protocol = REPLY_PROTOCOL_KEPT}, *reply = context->reply;
     context->reply = &kept;
-    context->keeps_reply = true;
+    context->write.keeps_reply = true;
     carry_out(context);
     context->reply = reply;
-    if (!context->blocks) {
+    if (!context->write.blocks) {
         once_keep(context, once, &answer, map_digest(context->map) != digest);
     }
     byte_buffer_deinit(&answer);
@@ -439,7 +439,7 @@ void command_transaction(struct command_context *context)
 void command_ticketed_pop(struct command_context *context)
 {
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
-    context->may_block = true;
+    context->write.may_block = true;
     if (walk.left > 1) {
         command_transaction(context);
     } else if (transaction_walk_next(&walk)) {
@@ -459,7 +459,7 @@ bool transaction_answer_again(struct command_context *context)
 void command_read_transaction(struct command_context *context)
 {
     if (!transaction_is_unchanged(context)) {
-        if (!context->met_due_key) {
+        if (!context->read.met_due_key) {
             reply_null_array(context->reply);
         }
     } else if (transaction_works_too_long(context->map, context->arguments, context->arguments_count)) {
@@ -481,7 +481,7 @@ void command_effects(struct command_context *context)
         run_one(context, &walk, NULL);
     }
     context->reply->out = out;
-    context->runs_again = context->arguments[1].size == 0;
+    context->write.runs_again = context->arguments[1].size == 0;
     if (out != NULL) {
         byte_buffer_append(out, context->arguments[1].bytes, context->arguments[1].size);
     }
@@ -490,8 +490,8 @@ void command_effects(struct command_context *context)
 /* Scripts are run by the session (server/session/scripts/scripting.c). */
 void command_script_elsewhere(struct command_context *context)
 {
-    if (context->run_script != NULL) {
-        context->run_script(context);
+    if (context->session.run_script != NULL) {
+        context->session.run_script(context);
     } else {
         reply_error(context->reply, "ERR scripts cannot be run here");
     }

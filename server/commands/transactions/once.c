@@ -111,7 +111,7 @@ void once_keep(struct command_context *context, const struct once *once, const s
     const size_t skipped = once->is_alone && has_array ? strlen(BEFORE_ONLY_REPLY) : 0;
     const uint8_t *bytes = byte_buffer_front(answer) + skipped;
     const size_t size = byte_buffer_size(answer) - skipped;
-    const bool is_too_large = size > (context->may_block ? MAP_VALUE_BYTES_MAX : ONCE_ANSWER_BYTES_MAX);
+    const bool is_too_large = size > (context->write.may_block ? MAP_VALUE_BYTES_MAX : ONCE_ANSWER_BYTES_MAX);
     if (bytes[0] != '-' || has_changed) {
         key_store_value(context, &once->token,
                         (struct map_value){

@@ -100,7 +100,7 @@ void command_blocking_pop(struct command_context *context)
     context->refusal =
         blocking_pop_read(&pop, context->command, context->arguments, context->arguments_count);
     if (context->refusal == NULL && !take(context, &pop)) {
-        context->blocks = context->may_block;
+        context->write.blocks = context->write.may_block;
         (pop.destination != NULL ? reply_null : reply_null_array)(context->reply);
     }
 }

@@ -163,8 +163,8 @@ static bool refuse_by_name(const struct reading *reading, const char *choice)
 {
     const struct command_context *context = reading->context;
     char spelled[COMMAND_SPELLED_BYTES_MAX];
-    const struct argument name =
-        command_spell(context->command->name, context->keeps_reply ? 0 : context->capitals, spelled);
+    const struct argument name = command_spell(
+        context->command->name, context->write.keeps_reply ? 0 : context->counts.capitals, spelled);
     reply_error_format(context->reply, "ERR exactly one of %s can be specified for %.*s", choice,
                        (int)name.size, (const char *)name.bytes);
     return false;

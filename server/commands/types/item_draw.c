@@ -20,7 +20,7 @@ struct draw {
 /* Reads that ONCE keeps are counted apart, because the draft of a transaction does not run them. */
 static uint64_t count_draw(const struct command_context *context)
 {
-    struct command_draws *draws = context->draws;
+    struct command_draws *draws = context->write.draws;
     if (draws == NULL) {
         return 0;
     }
@@ -32,7 +32,7 @@ static uint64_t count_draw(const struct command_context *context)
 static struct draw begin_draw(const struct open_key *open)
 {
     const struct command_context *context = open->context;
-    const bool is_own = (context->command->flags & COMMAND_WRITE) == 0 && !context->keeps_reply;
+    const bool is_own = (context->command->flags & COMMAND_WRITE) == 0 && !context->write.keeps_reply;
     if (is_own) {
         return (struct draw){.seed = key_draw_for_read(context)};
     }
@@ -201,6 +201,6 @@ void item_draw_take_seed(struct command_context *context)
     uint64_t seed;
     if (context->arguments[1].size == sizeof seed) {
         memcpy(&seed, context->arguments[1].bytes, sizeof seed);
-        *context->draws = (struct command_draws){.are_counted = true, .seed = le64toh(seed)};
+        *context->write.draws = (struct command_draws){.are_counted = true, .seed = le64toh(seed)};
     }
 }

@@ -49,7 +49,7 @@ static uint64_t scan_leaves(struct open_key *open, const struct scan_options *op
         collection_scan_ahead(&open->it, hash,
                               scan->visited < options->count ? options->count - scan->visited : 0);
         hash = collection_scan(&open->it, hash, 0, visit, scan);
-        is_enough = scan->visited >= options->count || context->keeps_reply ||
+        is_enough = scan->visited >= options->count || context->write.keeps_reply ||
                     map_work_bytes(context->map) >= work_end;
     } while (hash != 0 && (!is_enough || hash >> CURSOR_SHIFT == begin >> CURSOR_SHIFT));
     return hash >> CURSOR_SHIFT;

@@ -13,10 +13,6 @@
 
 #include <stdlib.h>
 
-_Static_assert((int)COLLECTION_HASH == MAP_VALUE_HASH && (int)COLLECTION_LIST == MAP_VALUE_LIST &&
-                   (int)COLLECTION_SET == MAP_VALUE_SET && (int)COLLECTION_SORTED_SET == MAP_VALUE_SORTED_SET,
-               "one number for a type");
-
 enum {
     PIECE_ITEMS = 4096,           /* between two pauses */
     PIECE_BYTES = 4 << 20,        /* ... of a range that is removed */
@@ -39,7 +35,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .hash_seed = map_get_meta(context->map)->hash_seed,
         .sizes = collection_sizes(map_node_bytes(context->map)),
         .now_ms = context->log_time_ms,
-        .is_read_only = context->is_trial,
+        .is_read_only = context->trial.is_on,
         .large_node_bytes = &context->items.large_node_bytes,
     };
     map_begin_lookups(context->map);
@@ -97,8 +93,8 @@ static void follow_tree(struct open_key *open)
 void open_key_save(struct open_key *open)
 {
     struct command_context *context = open->context;
-    context->would_change = context->is_trial;
-    if (context->is_trial || collection_is_damaged(&open->it)) {
+    context->trial.would_change = context->trial.is_on;
+    if (context->trial.is_on || collection_is_damaged(&open->it)) {
         return;
     }
     assert(context->refusal == NULL && context->database == open->home.database);
@@ -119,27 +115,24 @@ void open_key_save(struct open_key *open)
 
 void open_key_save_as(struct open_key *open, const char *event)
 {
-    static const enum key_event_class CLASSES[] = {
-        [COLLECTION_HASH] = KEY_EVENTS_HASH,
-        [COLLECTION_LIST] = KEY_EVENTS_LIST,
-        [COLLECTION_SET] = KEY_EVENTS_SET,
-        [COLLECTION_SORTED_SET] = KEY_EVENTS_SORTED_SET,
-    };
     if (!key_events_are_on(open->context)) {
         open_key_save(open);
     } else if (open_key_count(open) == 0) {
-        key_events_add(open->context, CLASSES[open->it.type], event, open->key);
+        key_events_add(open->context, key_event_class_of(VALUE_TYPES[open->it.type].event_letter), event,
+                       open->key);
         open_key_save(open);
     } else {
         open_key_save(open); /* `new` comes first */
-        key_events_add(open->context, CLASSES[open->it.type], event, open->key);
+        key_events_add(open->context, key_event_class_of(VALUE_TYPES[open->it.type].event_letter), event,
+                       open->key);
     }
 }
 
 void open_key_end(struct open_key *open)
 {
-    if (open->context->is_trial) {
-        open->context->would_change = open->context->would_change || collection_is_damaged(&open->it);
+    if (open->context->trial.is_on) {
+        open->context->trial.would_change =
+            open->context->trial.would_change || collection_is_damaged(&open->it);
     } else if (collection_is_damaged(&open->it)) {
         map_report_damage(open->home.map, open->home.database, open->key->bytes, open->key->size);
     } else {
@@ -154,10 +147,10 @@ void open_key_end(struct open_key *open)
 static void stop_if_abandoned(struct open_key *open)
 {
     struct command_context *context = open->context;
-    const bool is_abandoned = context->is_abandoned != NULL && *context->is_abandoned;
+    const bool is_abandoned = context->pause.is_abandoned != NULL && *context->pause.is_abandoned;
     if (is_abandoned || (context->memory != NULL && map_draft_is_on(context->map) &&
                          context->refusal == NULL && !request_memory_take(context, 0))) {
-        context->is_trial = true;
+        context->trial.is_on = true;
         context->refusal = is_abandoned ? ERROR_ABANDONED : context->refusal;
         (void)tree_nodes_damaged(&open->it.nodes);
     }
@@ -166,9 +159,9 @@ static void stop_if_abandoned(struct open_key *open)
 void open_key_maybe_pause(struct open_key *open)
 {
     follow_tree(open);
-    if (open->context->maybe_pause != NULL) {
+    if (open->context->pause.maybe != NULL) {
         map_add_work(open->home.map, open->it.nodes.small.size); /* the map sees only the work with nodes */
-        open->context->maybe_pause(open->context->pause_context);
+        open->context->pause.maybe(open->context->pause.context);
         stop_if_abandoned(open);
     }
 }

@@ -50,11 +50,11 @@ static bool count_members(struct sets *sets)
 static void open_again(struct open_key *open, const struct sets *sets, uint32_t i)
 {
     struct command_context *context = sets->context;
-    const uint32_t found = context->keys_found, missed = context->keys_missed;
+    const uint32_t found = context->counts.keys_found, missed = context->counts.keys_missed;
     const bool is_open = open_key_begin(open, context, &sets->keys[i], COLLECTION_SET);
     assert(is_open);
-    context->keys_found = found;
-    context->keys_missed = missed;
+    context->counts.keys_found = found;
+    context->counts.keys_missed = missed;
 }
 
 /* At most `count` members of a set, from a position on. */

@@ -239,7 +239,7 @@ static bool find_elements(struct sort *sort)
     if (!key_find(context, key, &value)) {
         return true;
     }
-    if (!map_type_is_collection(value.type) || value.type == MAP_VALUE_HASH) {
+    if (!VALUE_TYPES[value.type].can_be_sorted) {
         context->refusal = ERROR_WRONG_TYPE;
         return false;
     }

@@ -193,10 +193,10 @@ static void sort_inputs(struct algebra *algebra)
 /* For one that has members. count_members() has counted it for INFO. */
 static void open_input(struct open_key *open, struct command_context *context, const struct input *input)
 {
-    const uint32_t found = context->keys_found;
+    const uint32_t found = context->counts.keys_found;
     const bool is_open = open_key_begin(open, context, input->key, input->type);
     assert(is_open);
-    context->keys_found = found;
+    context->counts.keys_found = found;
 }
 
 static bool gather(struct algebra *algebra, const struct input *input, uint64_t first, uint64_t count)

@@ -162,7 +162,7 @@ void access_log(struct replica_client *client, struct acl_log_event event)
     command_describe_client(&text, client_describe(client), replica->now_ms);
     event.client = (struct argument){.bytes = byte_buffer_front(&text), .size = byte_buffer_size(&text) - 1};
     event.time_ms = replica->now_ms;
-    log->entries_max = replica->options.acl_log_entries_max;
+    log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
     acl_log_add(log, &event);
     byte_buffer_deinit(&text);
 }

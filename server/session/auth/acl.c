@@ -37,13 +37,13 @@ static bool tells_of_users(const struct argument *subcommand)
 
 void acl_run(struct command_context *context)
 {
-    struct replica_client *client = context->session;
+    struct replica_client *client = context->session.handle;
     struct replica *replica = client->replica;
     const struct argument *subcommand = &context->arguments[1];
     const bool is_led = context->command->opcode == COMMAND_OPCODE_LED_ACL;
-    if (!is_led && !context->knows_all_users && replica->raft != NULL && !client->info.is_administrator &&
+    if (!is_led && !context->users.are_all_known && replica->raft != NULL && !client->info.is_administrator &&
         tells_of_users(subcommand)) {
-        context->asks_for_users = true;
+        context->users.are_asked_for = true;
         return;
     }
     if (client->access->account == NULL && command_word_is(subcommand, "whoami")) {
@@ -51,7 +51,7 @@ void acl_run(struct command_context *context)
         return;
     }
     const struct acl_commands commands = {
-        .store = is_led ? context->users : &replica->sessions->access->store,
+        .store = is_led ? context->users.store : &replica->sessions->access->store,
         .account = client->access->account,
         .growth_refusal = disk_space_refuses_growth(replica),
         .default_password = access_needs_password(replica) && access_is_open(replica->sessions->access)
@@ -70,8 +70,8 @@ void acl_run(struct command_context *context)
         return;
     }
     acl_commands_run(&commands, context->arguments, context->arguments_count, context->reply,
-                     context->users_change);
-    if (is_led && byte_buffer_size(context->users_change) > 0) {
+                     context->users.change);
+    if (is_led && byte_buffer_size(context->users.change) > 0) {
         audit_order(replica, &client->info, context->command, context->arguments, context->arguments_count);
     }
 }

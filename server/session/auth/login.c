@@ -35,13 +35,13 @@ static void log_failure(const struct command_context *context, const struct argu
         .object = argument_of_text(object),
         .user = *name,
     };
-    access_log(context->session, event);
+    access_log(context->session.handle, event);
 }
 
 enum command_login login_run(struct command_context *context, const struct argument *user,
                              const struct argument *password)
 {
-    struct replica_client *client = context->session;
+    struct replica_client *client = context->session.handle;
     struct replica *replica = client->replica;
     const struct argument default_name = argument_of_text(USER_DEFAULT_NAME);
     if (password == NULL) {
@@ -53,8 +53,8 @@ enum command_login login_run(struct command_context *context, const struct argum
                          memcmp(name->bytes, default_name.bytes, name->size) == 0 &&
                          access_is_open(replica->sessions->access);
     const bool is_needless = user == NULL && is_open && !access_needs_password(replica);
-    if (!is_needless && !context->knows_all_users && !held_logins_admit(client, name, password)) {
-        context->asks_for_users = context->is_held = true;
+    if (!is_needless && !context->users.are_all_known && !held_logins_admit(client, name, password)) {
+        context->users.are_asked_for = context->users.is_held = true;
         return COMMAND_LOGIN_LATER;
     }
     struct user_account *account = is_needless ? NULL : find_account(replica, name, password, is_open);
@@ -64,8 +64,8 @@ enum command_login login_run(struct command_context *context, const struct argum
         audit_login(replica, &client->info, name, false);
         return COMMAND_LOGIN_DONE;
     }
-    if (!context->knows_all_users && replica->raft != NULL) {
-        context->asks_for_users = true;
+    if (!context->users.are_all_known && replica->raft != NULL) {
+        context->users.are_asked_for = true;
         return COMMAND_LOGIN_LATER;
     }
     if (is_needless) {

@@ -49,7 +49,7 @@ static void confirm(struct replica_client *client, struct byte_buffer *replies)
 
 static void subscribe(struct command_context *context, enum channel_kind kind)
 {
-    struct replica_client *client = context->session;
+    struct replica_client *client = context->session.handle;
     struct subscriber *subscriber = subscribers_open(client);
     const char *refusal = channels_refuse(client->replica, subscriber, kind, context->arguments + 1,
                                           context->arguments_count - 1);
@@ -68,7 +68,7 @@ static void subscribe(struct command_context *context, enum channel_kind kind)
 
 static void unsubscribe(struct command_context *context, enum channel_kind kind)
 {
-    struct replica_client *client = context->session;
+    struct replica_client *client = context->session.handle;
     struct replica *replica = client->replica;
     struct subscriber *subscriber = subscribers_open(client);
     struct byte_buffer replies = {0};
@@ -96,7 +96,7 @@ static void unsubscribe(struct command_context *context, enum channel_kind kind)
 
 static void reset(struct command_context *context)
 {
-    subscribers_unsubscribe_all(context->session);
+    subscribers_unsubscribe_all(context->session.handle);
 }
 
 /* ---- PUBLISH ------------------------------------------------------------------------------------- */
@@ -115,7 +115,7 @@ static bool is_of_sentinel(const struct argument *channel)
 
 static void publish(struct command_context *context, enum channel_kind kind)
 {
-    struct replica_client *client = context->session;
+    struct replica_client *client = context->session.handle;
     struct replica *replica = client->replica;
     const struct published message = {kind, context->arguments[1], context->arguments[2]};
     if (kind == CHANNEL_PLAIN && is_of_sentinel(&message.channel)) {
@@ -123,14 +123,14 @@ static void publish(struct command_context *context, enum channel_kind kind)
         return;
     }
     client->subscribers->uses_channels = true; /* its next script waits for room */
-    if (context->can_wait) {
+    if (context->read.can_wait) {
         struct byte_buffer *kept = &replica->sessions->subscribers->kept_back;
         const struct command_call call = command_call_of(context);
         const size_t size = command_call_size(&call);
         command_call_write(byte_buffer_reserve(kept, size), &call);
         byte_buffer_commit(kept, size);
     }
-    const uint64_t count = context->can_wait || context->is_trial
+    const uint64_t count = context->read.can_wait || context->trial.is_on
                                ? channels_count_audience(replica, &message)
                                : channels_publish(replica, &client->subscribers->published, &message);
     reply_integer(context->reply, (int64_t)count);
@@ -159,7 +159,7 @@ void pubsub_end_read(struct replica_client *client, bool runs_again)
 
 static const struct channel_table *table_of(const struct command_context *context)
 {
-    const struct replica_client *client = context->session;
+    const struct replica_client *client = context->session.handle;
     return &client->replica->channels->table;
 }
 

@@ -161,25 +161,25 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
         .arguments_count = request->call.count,
         .reply = &reply,
         .database = request->call.database,
-        .selection = &client->info.selection,
+        .session.selection = &client->info.selection,
         .memory = &memory,
     };
     client->next_slot++; /* it does not wait any more, and INFO says so */
     local_command_fill(client, &context);
     client->next_slot--;
     statistics_run(replica, &context, &client->info);
-    if (context.asks_for_users) {
-        return context.is_held ? hold(replica, request) : await_read_index(replica, request);
+    if (context.users.are_asked_for) {
+        return context.users.is_held ? hold(replica, request) : await_read_index(replica, request);
     }
     monitors_follow(replica, client);
     monitors_tell(replica, client, &request->call);
-    if (context.change.kind != COMMAND_CHANGE_NONE) {
-        return begin_change(replica, request, &context.change, &reply);
+    if (context.local.change.kind != COMMAND_CHANGE_NONE) {
+        return begin_change(replica, request, &context.local.change, &reply);
     }
-    if (context.wants_backup) {
+    if (context.local.wants_backup) {
         return begin_backup(replica, request);
     }
-    if (context.close_client) {
+    if (context.local.close_client) {
         client_drop_behind(replica, client, request->number);
         client->closing = true;
     }

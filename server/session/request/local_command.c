@@ -40,18 +40,18 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     struct replica *replica = client->replica;
 
     if (client->first_slot < client->end_slot) {
-        context->capitals = client_begin_run(client, client->first_slot);
+        context->counts.capitals = client_begin_run(client, client->first_slot);
     }
-    context->client = client_describe(client);
-    context->log_in = login_run;
-    context->run_acl = acl_run;
-    context->pubsub = &PUBSUB_FUNCTIONS;
-    context->session = client;
+    context->session.client = client_describe(client);
+    context->users.log_in = login_run;
+    context->users.run_acl = acl_run;
+    context->local.pubsub = &PUBSUB_FUNCTIONS;
+    context->session.handle = client;
     context->map = replica->map; /* for the settings of the cluster */
-    context->watched = &client->transaction.watched;
-    context->copies = disk_waits_count(client, context->command);
-    context->begin_checkpoint = begin_checkpoint;
-    context->release_memory = release_memory;
+    context->session.watched = &client->transaction.watched;
+    context->local.copies = disk_waits_count(client, context->command);
+    context->local.begin_checkpoint = begin_checkpoint;
+    context->local.release_memory = release_memory;
     const bool is_subcommand = (context->command->flags & COMMAND_LOCAL) == 0; /* MEMORY STATS */
     if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0 || is_subcommand) {
         struct node_view *view = &replica->sessions->view;
@@ -67,10 +67,10 @@ void local_command_fill(struct replica_client *client, struct command_context *c
             view->is_sentinel = true;
             sentinel_fill_view(replica, &client->info, &view->sentinel);
         }
-        context->node = view;
+        context->local.node = view;
     } else if (context->command->opcode == OPCODE_sentinel) { /* the whole view walks all clients */
         sentinel_fill_view(replica, &client->info, &replica->sessions->view.sentinel);
-        context->node = &replica->sessions->view;
+        context->local.node = &replica->sessions->view;
     }
 }
 
@@ -86,12 +86,12 @@ static void run_local(struct replica_client *client, struct command_context *con
     const struct command_call call = command_call_of(context);
     const char *refusal = versions_refuse_command(client->replica, &call, buffer);
     if (refusal != NULL) { /* SELECT */
-        context->selection->was_refused = true;
+        context->session.selection->was_refused = true;
         reply_error(context->reply, refusal);
         return;
     }
     const uint64_t begun_ns = statistics_clock_ns(client->replica);
-    context->knows_all_users = true;
+    context->users.are_all_known = true;
     local_command_fill(client, context);
     statistics_run(client->replica, context, &client->info);
     const uint64_t ns = statistics_clock_ns(client->replica) - begun_ns;
@@ -100,14 +100,14 @@ static void run_local(struct replica_client *client, struct command_context *con
 
 void local_command_run_inside(struct command_context *context)
 {
-    struct replica_client *client = context->session;
-    context->sent = NULL;
+    struct replica_client *client = context->session.handle;
+    context->counts.sent = NULL;
     if (command_is_local(context->command, context->arguments, context->arguments_count)) {
         run_local(client, context);
     } else if (was_counted(client->replica, context->command)) {
         command_run(context);
     } else {
         statistics_run(client->replica, context, &client->info);
-        context->keys_found = context->keys_missed = 0; /* they are counted */
+        context->counts.keys_found = context->counts.keys_missed = 0; /* they are counted */
     }
 }

@@ -34,7 +34,7 @@ static void set_time(const struct replica *replica, struct reader reader, struct
         context->log_time_ms = context->clock_ms;
         return;
     }
-    context->can_wait = true;
+    context->read.can_wait = true;
     if (!may_use_log(replica)) {
         /* It runs again until the leader has purged. Keys that expire meanwhile must not keep it waiting. */
         const uint64_t waited_ms =
@@ -74,7 +74,7 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
 static void run_in_log(struct replica *replica, struct replica_client *client, uint64_t number,
                        const struct command_context *context)
 {
-    if (context->is_trial) {
+    if (context->trial.is_on) {
         client_slot(client, number)->needs_entry = true;
         client_requeue_slot(replica, client, number, NULL);
     } else {
@@ -105,17 +105,17 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .arguments_count = arguments->count,
         .reply = &run->reply,
         .database = client->info.selection.database,
-        .selection = &run->selection,
+        .session.selection = &run->selection,
         .map = replica->map,
-        .read_draws = &run->draws,
+        .read.draws = &run->draws,
         .memory = &run->memory,
         .encodings = replica->options.encodings,
-        .watched = &client->transaction.watched,
-        .run_inside = local_command_run_inside,
-        .capitals = client_begin_run(client, reader.slot),
-        .session = client,
-        .knows_all_users = true,
-        .is_trial = (command->flags & COMMAND_WRITE) != 0,
+        .session.watched = &client->transaction.watched,
+        .session.run_inside = local_command_run_inside,
+        .counts.capitals = client_begin_run(client, reader.slot),
+        .session.handle = client,
+        .users.are_all_known = true,
+        .trial.is_on = (command->flags & COMMAND_WRITE) != 0,
     };
     set_time(replica, reader, &run->context);
     if ((command->flags & COMMAND_LOCAL) != 0) { /* about users: it asked for the newest */
@@ -141,7 +141,7 @@ void read_run_end(struct replica *replica, struct read_run *run)
 {
     struct replica_client *client = run->reader.client;
     const uint64_t number = run->reader.slot;
-    if (run->context.met_due_key || run->context.would_change) {
+    if (run->context.read.met_due_key || run->context.trial.would_change) {
         read_run_undo(run);
         run_in_log(replica, client, number, &run->context);
         return;

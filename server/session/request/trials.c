@@ -1,6 +1,6 @@
 /* trials.c: writes that change nothing, as SADD of a member that is there.
  *
- * A *trial* runs a write on a map that it cannot change, and ends at the first change (context->is_trial).
+ * A *trial* runs a write on a map that it cannot change, and ends at the first change (context->trial.is_on).
  * If there is none, the command was a read, and its reply is right wherever a read's would be.
  *
  * The first trial is made at once, on whatever the node has applied. It only chooses the way: so a write that
@@ -38,12 +38,12 @@ bool trials_are_worth_it(struct replica_client *client, uint64_t number, const s
         .database = call->database,
         .map = replica->map,
         .log_time_ms = clocks_stamp_ms(replica),
-        .is_trial = true,
+        .trial.is_on = true,
     };
     struct page_waiter nobody_waits = {0};
     struct page_waiter *before = map_set_waiter(replica->map, &nobody_waits);
     command_run(&context);
     (void)map_set_waiter(replica->map, before);
-    slot->needs_entry = context.would_change || nobody_waits.has_missed;
+    slot->needs_entry = context.trial.would_change || nobody_waits.has_missed;
     return !slot->needs_entry;
 }

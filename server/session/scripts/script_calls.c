@@ -148,19 +148,19 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .arguments_count = call->count,
         .reply = reply,
         .database = call->database,
-        .selection = &scripting->script_selection,
+        .session.selection = &scripting->script_selection,
         .map = scripting->replica->map,
         .encodings = scripting->replica->options.encodings,
         .log_time_ms = scripting->round.clock_ms,
         .clock_ms = scripting->round.clock_ms,
-        .version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
-                    .command = scripting->writes.count},
-        .draws = &scripting->round.draws,
+        .write.version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
+                          .command = scripting->writes.count},
+        .write.draws = &scripting->round.draws,
         .memory = &scripting->memory,
-        .session = scripting->client,
-        .maybe_pause = script_time_maybe_pause_command,
-        .pause_context = scripting,
-        .is_abandoned = &scripting->job.is_lost,
+        .session.handle = scripting->client,
+        .pause.maybe = script_time_maybe_pause_command,
+        .pause.context = scripting,
+        .pause.is_abandoned = &scripting->job.is_lost,
     };
 }
 
@@ -233,15 +233,15 @@ static void run_call(void *context, const struct script_call *asked)
     if (command_is_local(command, call.arguments, call.count)) {
         scripting->replica->sessions->fill_local_command(scripting->client, &run);
     }
-    run.capitals = command_capitals(&call.arguments[0]);
-    run.is_trial = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
+    run.counts.capitals = command_capitals(&call.arguments[0]);
+    run.trial.is_on = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
     run_counted(scripting, &run);
     script_calls_check_memory(scripting, &run);
     if (scripting->wait.waiter.has_missed) { /* the script is over, and the command did not get its pages */
         asked->reply->out->end = asked->reply->out->start + begin;
         reply_error(asked->reply, ERROR_ABANDONED);
     }
-    scripting->job.saw_draft = scripting->job.saw_draft || run.is_ahead_of_map;
+    scripting->job.saw_draft = scripting->job.saw_draft || run.read.is_ahead_of_map;
     if (!scripting->job.was_counted) {
         monitors_tell_call(scripting->replica, &call);
     }

@@ -112,9 +112,9 @@ static void run_command(struct scripting *scripting)
     }
     struct command_context context = script_calls_context(scripting, &call, &job->reply);
     struct byte_buffer change = {0};
-    context.run_acl = acl_run;
-    context.users_change = &change;
-    context.users = users_ahead_store(&scripting->users_ahead, replica);
+    context.users.run_acl = acl_run;
+    context.users.change = &change;
+    context.users.store = users_ahead_store(&scripting->users_ahead, replica);
     script_run_counted(scripting, &context);
     if (byte_buffer_size(&change) > 0) {
         change_users(scripting, &job->arguments, &change);

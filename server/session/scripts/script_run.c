@@ -58,7 +58,7 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
 
 static void run_script(struct command_context *context)
 {
-    const struct replica_client *client = context->session;
+    const struct replica_client *client = context->session.handle;
     scripting_run_one(client->replica->sessions->scripting, context->arguments, context->arguments_count,
                       context->reply);
 }
@@ -66,10 +66,10 @@ static void run_script(struct command_context *context)
 void script_run_counted(struct scripting *scripting, struct command_context *context)
 {
     const struct replica_client *client = scripting->client;
-    context->run_script = run_script;
-    context->counted_error = scripting->call_error;
-    context->capitals = client->shown_capitals;
-    context->counts_elsewhere = client->kind == CLIENT_REMOTE;
+    context->session.run_script = run_script;
+    context->counts.counted_error = scripting->call_error;
+    context->counts.capitals = client->shown_capitals;
+    context->counts.are_elsewhere = client->kind == CLIENT_REMOTE;
     if (scripting->job.was_counted) {
         command_run(context);
     } else {

@@ -105,11 +105,12 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
                                       arguments->count, scripting->selection.database};
     struct command_context context = script_calls_context(scripting, &call, reply);
     struct byte_buffer none = {0};
-    context.watched = client_slot(scripting->client, scripting->job.number)->replies_alone
-                          ? &none
-                          : &scripting->client->transaction.watched;
-    scripting->job.has_no_timeout = byte_buffer_size(context.watched) == 0; /* until a script comes */
-    if (transaction_answer_again(&context) || !transaction_can_compare(context.map, context.watched)) {
+    context.session.watched = client_slot(scripting->client, scripting->job.number)->replies_alone
+                                  ? &none
+                                  : &scripting->client->transaction.watched;
+    scripting->job.has_no_timeout = byte_buffer_size(context.session.watched) == 0; /* until a script comes */
+    if (transaction_answer_again(&context) ||
+        !transaction_can_compare(context.map, context.session.watched)) {
         return false;
     }
     /* A job that gave up on a page finds no key. It gets its error below. */

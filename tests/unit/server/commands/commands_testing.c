@@ -162,7 +162,7 @@ int commands_testing_teardown(void **state)
 static enum command_login log_in(struct command_context *context, const struct argument *user,
                                  const struct argument *password)
 {
-    struct commands_testing *testing = context->session;
+    struct commands_testing *testing = context->session.handle;
     testing->logins++;
     snprintf(testing->user, sizeof testing->user, "%.*s",
              user == NULL ? (int)(password == NULL) : (int)user->size,
@@ -200,21 +200,21 @@ static void run_found(struct commands_testing *testing, const struct command *co
         .arguments_count = count,
         .reply = reply,
         .database = testing->client.selection.database,
-        .selection = &testing->client.selection,
+        .session.selection = &testing->client.selection,
         .map = has_map ? testing->map : NULL,
         .log_time_ms = testing->log_time_ms,
         .clock_ms = writes || testing->clock_ms == 0 ? testing->log_time_ms : testing->clock_ms,
-        .can_wait = !writes && !testing->cannot_wait,
-        .version = {.index = testing->index, .command = 3},
-        .events = writes ? &testing->events : NULL,
-        .client = has_map ? NULL : &testing->client,
-        .node = (command->flags & COMMAND_NEEDS_VIEW) != 0 ? &testing->node : NULL,
-        .log_in = log_in,
-        .session = testing,
+        .read.can_wait = !writes && !testing->cannot_wait,
+        .write.version = {.index = testing->index, .command = 3},
+        .write.events = writes ? &testing->events : NULL,
+        .session.client = has_map ? NULL : &testing->client,
+        .local.node = (command->flags & COMMAND_NEEDS_VIEW) != 0 ? &testing->node : NULL,
+        .users.log_in = log_in,
+        .session.handle = testing,
     };
     command_run(&context);
-    testing->met_due_key = context.met_due_key;
-    testing->close_client = context.close_client;
+    testing->met_due_key = context.read.met_due_key;
+    testing->close_client = context.local.close_client;
     if (writes)
         map_end_entry(testing->map, 100);
     /* In every test: no key changes unnoticed. Internal commands may change rows beside the keys. */

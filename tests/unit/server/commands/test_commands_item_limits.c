@@ -107,8 +107,8 @@ static void test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_l
                                           .arguments_count = 4,
                                           .reply = &(struct reply){.protocol = 2},
                                           .map = testing->map,
-                                          .maybe_pause = count_pause,
-                                          .pause_context = &pauses});
+                                          .pause.maybe = count_pause,
+                                          .pause.context = &pauses});
     map_end_entry(testing->map, 1);
     assert_true(pauses > 50); /* it measures them, and removes them */
     expect(testing, "LLEN l", ":50\r\n");
@@ -132,8 +132,8 @@ static void test_a_write_that_finds_nothing_counts_its_work_and_pauses(void **st
                                           .arguments_count = 4 + FIELDS,
                                           .reply = &(struct reply){.protocol = 2},
                                           .map = testing->map,
-                                          .maybe_pause = count_pause,
-                                          .pause_context = &pauses});
+                                          .pause.maybe = count_pause,
+                                          .pause.context = &pauses});
     assert_true(pauses >= FIELDS);
     assert_true(map_work_bytes(testing->map) - work_before > FIELDS * 1000);
 }

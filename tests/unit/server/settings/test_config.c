@@ -107,7 +107,7 @@ static void without_settings_it_is_a_single_node(void **state)
     assert_string_equal(reading.config.listeners[0].announced.host, "127.0.0.1");
     assert_string_equal(reading.config.data, "kvd-data");
     assert_int_equal(reading.config.election_timeout_ms, 1000);
-    assert_int_equal(reading.config.entry_bytes, 1024 * 1024);
+    assert_int_equal(reading.config.replica.entry_bytes_max, 1024 * 1024);
     assert_int_equal(reading.config.clients_max, 10000);
     assert_int_equal(reading.config.secrets.list[0].size, 0);
     end(&reading);
@@ -126,8 +126,8 @@ static void flags_win_over_the_environment_and_that_over_the_file(void **state)
                   ENVIRONMENT(variable, "KVD_PARKING_TIME=2ms", "KVD_COMMAND_TIMEOUT=2s", "PATH=/bin"));
 
     assert_true(reading.fine);
-    assert_int_equal(reading.config.parking_ms, 3);
-    assert_int_equal(reading.config.command_timeout_ms, 2000);
+    assert_int_equal(reading.config.replica.parking_ms, 3);
+    assert_int_equal(reading.config.replica.command_timeout_ms, 2000);
     assert_int_equal(reading.config.log_level, REPLICA_LOG_DEBUG);
     assert_string_equal(reading.config.config_file, path);
     end(&reading);
@@ -525,10 +525,10 @@ static void expect_buffers(const char *flag, uint64_t memory_gib, uint64_t buffe
     if (flag == NULL || strstr(flag, "write-buffer-bytes") == NULL) {
         config->write_buffer_bytes = UINT64_C(1) << 30; /* as before it was fitted to this machine */
     }
-    config->checkpoint_log_bytes = UINT64_C(1) << 30;
+    config->replica.checkpoint_log_bytes = UINT64_C(1) << 30;
     config_fit_memory(config, memory_gib << 30);
     assert_int_equal(config->write_buffer_bytes, buffer_mib << 20);
-    assert_int_equal(config->checkpoint_log_bytes, log_mib << 20);
+    assert_int_equal(config->replica.checkpoint_log_bytes, log_mib << 20);
     end(&reading);
 }
 
@@ -629,7 +629,7 @@ static void help_and_table_name_every_setting(void **state)
         snprintf(words, sizeof words, "\n    --%s ", config_settings[i].name);
         assert_non_null(strstr(help, words));
         snprintf(words, sizeof words, "\n| `%s`%s | ", config_settings[i].name,
-                 config_is_changeable(&config_settings[i]) ? " *" : "");
+                 config_settings[i].is_changeable ? " *" : "");
         assert_non_null(strstr(table, words));
     }
     assert_non_null(strstr(help, "Default: 0, here 5 (0 to 64)\n"));

@@ -46,8 +46,8 @@ static void several_are_changed_at_once(void **state)
     uint32_t wrong;
     char problem[512], value[CONFIG_TEXT_BYTES_MAX];
     assert_true(config_change(config, changes, 2, &wrong, problem, sizeof problem));
-    assert_int_equal(config->command_timeout_ms, 3000);
-    assert_int_equal(config->follower_reads, 1);
+    assert_int_equal(config->replica.command_timeout_ms, 3000);
+    assert_int_equal(config->replica.follower_reads_stale, 1);
     uint32_t place = 0;
     while (strcmp(config_name(place), "command-timeout") != 0) {
         place++;
@@ -68,7 +68,7 @@ static void minus_one_is_no_limit(void **state)
     assert_string_equal(value, "10000");
     const struct config_change off = {"slowlog-log-slower-than", "-1"};
     assert_true(config_change(config, &off, 1, &wrong, problem, sizeof problem));
-    assert_true(config->slow_command_us == UINT64_MAX);
+    assert_true(config->replica.slow_command_us == UINT64_MAX);
     config_write_value(config, place, value);
     assert_string_equal(value, "-1");
 }
@@ -76,7 +76,7 @@ static void minus_one_is_no_limit(void **state)
 static void all_are_right_or_none_is_changed(void **state)
 {
     struct config *config = *state;
-    const uint64_t before_ms = config->command_timeout_ms;
+    const uint64_t before_ms = config->replica.command_timeout_ms;
     const struct config_change right = {"command-timeout", "3s"};
     expect_problem(config, (struct config_change[]){right, {"log-level", "loud"}}, 2, 1, "is not one of");
     expect_problem(config, (struct config_change[]){right, {"max-clients", "0"}}, 2, 1, "outside the range");
@@ -85,7 +85,7 @@ static void all_are_right_or_none_is_changed(void **state)
     expect_problem(config, (struct config_change[]){right, {"nothing", "1"}}, 2, 1, "no such setting");
     expect_problem(config, (struct config_change[]){right, {"pending-bytes", "1MiB"}}, 2, 0,
                    "is more than pending-bytes");
-    assert_int_equal(config->command_timeout_ms, before_ms);
+    assert_int_equal(config->replica.command_timeout_ms, before_ms);
 }
 
 static void a_secret_is_not_told(void **state)

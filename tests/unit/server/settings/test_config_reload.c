@@ -96,7 +96,7 @@ static void what_the_file_says_comes_into_force(void **state)
         read_again(fixture,
                    "command-timeout 4s\nlog-level debug\nlisten 127.0.0.1:7005\nrequirepass secret\n"),
         "requirepass command-timeout log-level :");
-    assert_int_equal(fixture->config.command_timeout_ms, 4000);
+    assert_int_equal(fixture->config.replica.command_timeout_ms, 4000);
     assert_int_equal(fixture->config.log_level, REPLICA_LOG_DEBUG);
     assert_int_equal(fixture->config.requirepass[0], '#');
     assert_string_equal(
@@ -114,19 +114,19 @@ static void what_was_set_by_hand_stays_where_the_file_says_nothing(void **state)
     assert_string_equal(
         read_again(fixture, "command-timeout 3s\nlisten 127.0.0.1:7005\nslowlog-max-len 10\n"),
         "command-timeout :");
-    assert_int_equal(fixture->config.command_timeout_ms, 3000);
-    assert_int_equal(fixture->config.parking_ms, 2000);
-    assert_int_equal(fixture->config.slow_commands_max, 11); /* the flag wins over the file */
+    assert_int_equal(fixture->config.replica.command_timeout_ms, 3000);
+    assert_int_equal(fixture->config.replica.parking_ms, 2000);
+    assert_int_equal(fixture->config.replica.slow_commands_max, 11); /* the flag wins over the file */
 }
 
 static void the_default_counts_when_the_file_says_nothing_any_more(void **state)
 {
     struct fixture *fixture = *state;
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), "command-timeout :");
-    assert_int_equal(fixture->config.command_timeout_ms, 1750);
+    assert_int_equal(fixture->config.replica.command_timeout_ms, 1750);
     set_by_hand(fixture, "command-timeout", "5s");
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), ":");
-    assert_int_equal(fixture->config.command_timeout_ms, 5000);
+    assert_int_equal(fixture->config.replica.command_timeout_ms, 5000);
 }
 
 static void what_cannot_be_changed_waits_for_the_next_start(void **state)
@@ -150,12 +150,12 @@ static void a_wrong_file_changes_nothing(void **state)
     assert_non_null(strstr(fixture->problem, "kvd.conf:2"));
     assert_non_null(strstr(read_again(fixture, "command-timeout 4s\nsecret-file /no/file\n"),
                            "kvd.conf:2: secret-file: /no/file cannot be read"));
-    assert_int_equal(fixture->config.command_timeout_ms, 3000);
+    assert_int_equal(fixture->config.replica.command_timeout_ms, 3000);
     assert_int_equal(remove(fixture->path), 0);
     assert_false(
         config_read_again(&fixture->config, &fixture->news, fixture->problem, sizeof fixture->problem));
     assert_non_null(strstr(fixture->problem, "kvd.conf cannot be read"));
-    assert_int_equal(fixture->config.command_timeout_ms, 3000);
+    assert_int_equal(fixture->config.replica.command_timeout_ms, 3000);
     /* The file counts for this setting as before. */
     assert_string_equal(read_again(fixture, "listen 127.0.0.1:7005\n"), "command-timeout :");
 }

@@ -96,7 +96,7 @@ static int64_t purge(struct commands_testing *testing, uint64_t until_ms)
         .map = testing->map,
         .log_time_ms = testing->log_time_ms,
         .clock_ms = testing->log_time_ms,
-        .version = {.index = ++testing->index},
+        .write.version = {.index = ++testing->index},
     };
     map_begin_entry(testing->map, testing->index, 1, testing->log_time_ms);
     command_run(&context);
