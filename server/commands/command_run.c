@@ -88,6 +88,10 @@ static uint32_t find_long_key(const struct command *command, const struct argume
 
 uint32_t command_first_key(const struct command *command, const struct argument *arguments, uint32_t count)
 {
+    const uint32_t first = (uint32_t)command->first_key;
+    if (first != 0 && first < count && command->keys_count_at == 0) { /* nearly all */
+        return command_arity_fits(command->arity, count) ? first : 0;
+    }
     return command_next_key(command, arguments, count, 0);
 }
 

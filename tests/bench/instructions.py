@@ -37,14 +37,14 @@ def cells(pipeline: int) -> list[Load]:
 
 
 class CountedKvd(Kvd):
-    """LASTSAVE sets a node's count to zero, and TIME writes it into a file."""
+    """ECHO sets a node's count to zero, and TIME writes it into a file."""
 
     def __init__(self, directory: str, build: str) -> None:
         super().__init__(directory, argparse.Namespace(build=build, kvd_option=[]), SLOW_NODES)
         wrapper = os.path.join(directory, "counted")
         with open(wrapper, "w", encoding="utf-8") as file:
-            file.write('#!/bin/sh\nexec valgrind -q --tool=callgrind --zero-before=command_lastsave --dump-before=command_time '
-                       '--callgrind-out-file="%s/counts.%%p" "%s/kvd" "$@"\n' % (directory, build))
+            file.write('#!/bin/sh\nexec valgrind -q --tool=callgrind --zero-before=command_echo --dump-before=command_time '
+                       '--callgrind-out-file="%s/counts.%%p" "%s/kvd" "$@"\n' % (self.directory, build))
         os.chmod(wrapper, 0o755)
         for node in self.cluster.nodes:
             node.binary = wrapper
@@ -52,7 +52,7 @@ class CountedKvd(Kvd):
     def count(self, load: Load, requests: int, load_build: str) -> float:
         port = self.port()
         for node in self.cluster.nodes:
-            ask(node.client_port, "LASTSAVE")
+            ask(node.client_port, "ECHO", "zero")
         done = loads.own_load(load_build, port, load, requests=requests, seed=1).requests
         for node in self.cluster.nodes:
             ask(node.client_port, "TIME", timeout=30)

@@ -5,27 +5,17 @@
 #include "transaction_walk.h"
 
 enum {
-    STEP_WORK_MAX = 16 * 1024, /* of one argument, in map_work_bytes(): mostly it is much less */
     ARGUMENT_REACH = 16,
     LARGE_ITEM_BYTES = 64 * 1024,
     COLD_KEY_REACH = 32 * 1024,
     RESTORE_PAYLOAD_AT = 3,
 };
 
-static bool takes_turns_alone(const struct command_call *call, uint64_t turn_work)
+bool command_cost_has_long_step(const struct command_call *transaction, uint64_t turn_work)
 {
-    return (uint64_t)call->count * STEP_WORK_MAX > turn_work || command_cost_has_any_items(call);
-}
-
-bool command_cost_takes_turns(const struct command_call *call, uint64_t turn_work)
-{
-    const bool takes_them = takes_turns_alone(call, turn_work);
-    if (takes_them || !transaction_is(call->command)) {
-        return takes_them;
-    }
-    FOR_EACH_COMMAND (walk, call) {
+    FOR_EACH_COMMAND (walk, transaction) {
         if ((walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_FAST)) == COMMAND_COLLECTION ||
-            takes_turns_alone(&walk.call, turn_work)) {
+            command_cost_is_long(&walk.call, turn_work)) {
             return true;
         }
     }

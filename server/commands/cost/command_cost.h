@@ -20,8 +20,21 @@ static inline bool command_cost_has_any_items(const struct command_call *call)
 
 /* ---- the time of a write: command_cost.c ---- */
 
+static inline bool command_cost_is_long(const struct command_call *call, uint64_t turn_work)
+{
+    enum { STEP_WORK_MAX = 16 * 1024 }; /* of one argument: mostly it is much less */
+    return (uint64_t)call->count * STEP_WORK_MAX > turn_work || command_cost_has_any_items(call);
+}
+
+bool command_cost_has_long_step(const struct command_call *transaction, uint64_t turn_work);
+
 /* It may need more than `turn_work`, in map_work_bytes(). So it pauses between its steps. */
-bool command_cost_takes_turns(const struct command_call *call, uint64_t turn_work);
+static inline bool command_cost_takes_turns(const struct command_call *call, uint64_t turn_work)
+{
+    return command_cost_is_long(call, turn_work) ||
+           ((call->command->flags & COMMAND_TRANSACTION) != 0 && command_cost_has_long_step(call, turn_work));
+}
+
 /* The bytes of the elements that it names or copies; it stops counting beyond `reach_max`. What removes a
  * range does not count: mostly that is little of a large key, and what is gone cannot be removed again. */
 uint64_t command_cost_reach(struct map *map, const struct command_call *call, uint64_t reach_max);
