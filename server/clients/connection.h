@@ -27,6 +27,7 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 enum {
     CONNECTION_WRITE_BYTES_MAX = 128 * 1024, /* before others have written as much */
@@ -38,7 +39,7 @@ enum {
 struct connection;
 
 struct connection_group {
-    struct connection *first, *last;
+    TAILQ_HEAD(, connection) all;
     uint32_t count;
 };
 

@@ -87,7 +87,7 @@ static void on_timer(evutil_socket_t file, short what, void *context)
     (void)file;
     (void)what;
     loop_begin_turn(owner->loop);
-    for (struct connection *c = owner->clients.first; c != NULL; c = c->next) {
+    for (struct connection *c = TAILQ_FIRST(&owner->clients.all); c != NULL; c = TAILQ_NEXT(c, in_group)) {
         if (!c->held_back || c->input_ended) {
             continue;
         }

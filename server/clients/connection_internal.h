@@ -21,7 +21,7 @@ struct connection_opening {
 struct connection {
     struct connections *owner;
     struct connection_group *group;
-    struct connection *next, *previous; /* in the group */
+    TAILQ_ENTRY(connection) in_group;
     struct connection *ready_next, *resume_next;
     struct connection_opening *opening; /* NULL: it was or is a client */
     struct replica_client *client;      /* NULL: opening or ending */

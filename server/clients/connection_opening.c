@@ -16,7 +16,7 @@ static uint32_t count(const struct connections *connections)
 
 static void arm_timer(struct connections *owner)
 {
-    const struct connection *oldest = owner->opening.first;
+    const struct connection *oldest = TAILQ_FIRST(&owner->opening.all);
     if (oldest == NULL) {
         (void)evtimer_del(&owner->opening_timer);
         return;
@@ -62,9 +62,10 @@ static void on_timer(evutil_socket_t file, short what, void *context)
     (void)file;
     (void)what;
     loop_begin_turn(owner->loop);
-    while (owner->opening.first != NULL &&
-           owner->loop->now_ms - owner->opening.first->opening->since_ms >= CONNECTION_HANDSHAKE_MS) {
-        give_up(owner->opening.first, "it did not finish the handshake in time", io_client_close);
+    while (owner->opening.count > 0 &&
+           owner->loop->now_ms - TAILQ_FIRST(&owner->opening.all)->opening->since_ms >=
+               CONNECTION_HANDSHAKE_MS) {
+        give_up(TAILQ_FIRST(&owner->opening.all), "it did not finish the handshake in time", io_client_close);
     }
     arm_timer(owner);
 }
@@ -79,8 +80,8 @@ void connections_init_opening(struct connections *connections)
 void connections_deinit_opening(struct connections *connections)
 {
     (void)evtimer_del(&connections->opening_timer);
-    while (connections->opening.first != NULL) {
-        struct connection *connection = connections->opening.first;
+    while (connections->opening.count > 0) {
+        struct connection *connection = TAILQ_FIRST(&connections->opening.all);
         connections_move_to_ending(connection);
         io_client_close(connection->socket);
     }
@@ -88,8 +89,8 @@ void connections_deinit_opening(struct connections *connections)
 
 void connections_make_room(struct connections *connections)
 {
-    if (connections->opening.first != NULL && count(connections) >= connections->clients_max) {
-        give_up(connections->opening.first, "others need its place", io_client_close);
+    if (connections->opening.count > 0 && count(connections) >= connections->clients_max) {
+        give_up(TAILQ_FIRST(&connections->opening.all), "others need its place", io_client_close);
     }
 }
 

@@ -71,16 +71,12 @@ void connections_move(struct connection *connection, struct connection_group *gr
     struct connection_group *before = connection->group;
 
     if (before != NULL) {
-        *(connection->previous != NULL ? &connection->previous->next : &before->first) = connection->next;
-        *(connection->next != NULL ? &connection->next->previous : &before->last) = connection->previous;
+        TAILQ_REMOVE(&before->all, connection, in_group);
         before->count--;
     }
     connection->group = group;
     if (group != NULL) {
-        connection->previous = group->last;
-        connection->next = NULL;
-        *(group->last != NULL ? &group->last->next : &group->first) = connection;
-        group->last = connection;
+        TAILQ_INSERT_TAIL(&group->all, connection, in_group);
         group->count++;
     }
 }
@@ -213,6 +209,9 @@ void connections_init(struct connections *connections, struct loop *loop, uint32
                                         .input_bytes_max = input_bytes_max,
                                         .backlog_bytes_max = backlog_bytes_max,
                                         .next_id = 1};
+    TAILQ_INIT(&connections->clients.all);
+    TAILQ_INIT(&connections->opening.all);
+    TAILQ_INIT(&connections->ending.all);
     connections->io = io_threads_create(loop, io_threads, &connection_events);
     connections_init_opening(connections);
     connections_init_backlogs(connections);
@@ -226,13 +225,13 @@ void connections_deinit(struct connections *connections)
 {
     connections_deinit_opening(connections);
     connections_deinit_backlogs(connections);
-    while (connections->clients.first != NULL) {
-        connection_end(connections->clients.first, io_client_close);
+    while (connections->clients.count > 0) {
+        connection_end(TAILQ_FIRST(&connections->clients.all), io_client_close);
     }
     /* The socket of a backup may still be on its way to us: nobody reads the map any more. */
-    for (struct connection *connection = connections->ending.first, *next; connection != NULL;
+    for (struct connection *connection = TAILQ_FIRST(&connections->ending.all), *next; connection != NULL;
          connection = next) {
-        next = connection->next;
+        next = TAILQ_NEXT(connection, in_group);
         connection_give_up_backup(connection, "this node is being stopped");
         io_client_close(connection->socket);
     }

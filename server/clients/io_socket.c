@@ -19,6 +19,10 @@ void io_port_init(struct io_port *port, struct event_base *base, const struct io
     if (port->scratch == NULL) {
         abort();
     }
+    TAILQ_INIT(&port->due_first.sockets);
+    TAILQ_INIT(&port->due_again.sockets);
+    TAILQ_INIT(&port->greeted.sockets);
+    TAILQ_INIT(&port->awake.sockets);
 }
 
 void io_port_deinit(struct io_port *port)

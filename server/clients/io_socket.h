@@ -14,6 +14,7 @@
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 enum {
     IO_READ_BYTES_MAX = 64 * 1024, /* in one event */
@@ -47,7 +48,7 @@ struct io_events {
 };
 
 struct io_line {
-    struct io_socket *first, *last;
+    TAILQ_HEAD(io_sockets, io_socket) sockets;
     uint32_t count;
 };
 
@@ -71,7 +72,7 @@ struct io_socket {
     struct event read_event, write_event;
     struct byte_buffer output;
     struct io_line *line; /* of the port, in which it stands; NULL: none */
-    struct io_socket *next, *previous;
+    TAILQ_ENTRY(io_socket) in_line;
     bool is_opening; /* the handshake is not over */
     bool is_reading;
     bool is_full;   /* the system takes no more: write_event is added */

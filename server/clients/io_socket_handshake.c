@@ -20,14 +20,7 @@ static void push(struct io_line *line, struct io_socket *socket)
 {
     assert(socket->line == NULL);
     socket->line = line;
-    socket->previous = line->last;
-    socket->next = NULL;
-    if (line->last != NULL) {
-        line->last->next = socket;
-    } else {
-        line->first = socket;
-    }
-    line->last = socket;
+    TAILQ_INSERT_TAIL(&line->sockets, socket, in_line);
     line->count++;
 }
 
@@ -37,8 +30,7 @@ void io_socket_leave(struct io_socket *socket)
     if (line == NULL) {
         return;
     }
-    *(socket->previous != NULL ? &socket->previous->next : &line->first) = socket->next;
-    *(socket->next != NULL ? &socket->next->previous : &line->last) = socket->previous;
+    TAILQ_REMOVE(&line->sockets, socket, in_line);
     socket->line = NULL;
     line->count--;
 }
@@ -50,8 +42,9 @@ void io_socket_wake(struct io_socket *socket)
         return;
     }
     if (awake->count == IO_AWAKE_MAX) {
-        transport_rest(&awake->first->transport);
-        io_socket_leave(awake->first);
+        struct io_socket *oldest = TAILQ_FIRST(&awake->sockets);
+        transport_rest(&oldest->transport);
+        io_socket_leave(oldest);
     }
     push(awake, socket);
 }
@@ -81,7 +74,8 @@ static void await_client(struct io_socket *socket, enum transport_state state)
     struct io_port *port = socket->port;
     if (transport_has_begun(&socket->transport)) {
         if (port->greeted.count == IO_HANDSHAKES_MAX) {
-            io_handshake_fail(port->greeted.first, "there are too many handshakes at one time");
+            io_handshake_fail(TAILQ_FIRST(&port->greeted.sockets),
+                              "there are too many handshakes at one time");
         }
         push(&port->greeted, socket);
     }
@@ -134,7 +128,7 @@ static uint64_t clock_us(void)
 
 bool io_port_has_handshakes(const struct io_port *port)
 {
-    return port->due_again.first != NULL || port->due_first.first != NULL;
+    return port->due_again.count > 0 || port->due_first.count > 0;
 }
 
 void io_port_shake_hands(struct io_port *port)
@@ -144,8 +138,9 @@ void io_port_shake_hands(struct io_port *port)
     }
     const uint64_t ends_us = clock_us() + IO_HANDSHAKES_US;
     do {
-        struct io_socket *socket =
-            port->due_again.first != NULL ? port->due_again.first : port->due_first.last;
+        struct io_socket *socket = port->due_again.count > 0
+                                       ? TAILQ_FIRST(&port->due_again.sockets)
+                                       : TAILQ_LAST(&port->due_first.sockets, io_sockets);
         io_socket_leave(socket);
         shake_hands(socket);
     } while (io_port_has_handshakes(port) && clock_us() < ends_us);

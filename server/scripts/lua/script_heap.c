@@ -36,18 +36,16 @@ void script_heap_init(struct script_heap *heap, size_t bytes_max)
         abort();
     }
     *heap = (struct script_heap){.arena = arena, .arena_bytes = bytes_max, .bytes_max = bytes_max};
-    heap->large.next = heap->large.before = &heap->large;
     close_bytes(arena, bytes_max);
 }
 
 static void free_large_blocks(struct script_heap *heap)
 {
-    while (heap->large.next != &heap->large) {
-        struct script_heap_link *link = heap->large.next;
-        heap->large.next = link->next;
+    for (struct script_heap_link *link = LIST_FIRST(&heap->large), *next; link != NULL; link = next) {
+        next = LIST_NEXT(link, in_heap);
         free(link);
     }
-    heap->large.before = &heap->large;
+    LIST_INIT(&heap->large);
 }
 
 void script_heap_deinit(struct script_heap *heap)
@@ -110,17 +108,14 @@ static void give_to_arena(struct script_heap *heap, void *block, size_t bytes)
 
 static void *link_large(struct script_heap *heap, struct script_heap_link *link)
 {
-    *link = (struct script_heap_link){.next = heap->large.next, .before = &heap->large};
-    link->next->before = link;
-    heap->large.next = link;
+    LIST_INSERT_HEAD(&heap->large, link, in_heap);
     return link + 1;
 }
 
 static struct script_heap_link *unlink_large(void *block)
 {
     struct script_heap_link *link = (struct script_heap_link *)block - 1;
-    link->next->before = link->before;
-    link->before->next = link->next;
+    LIST_REMOVE(link, in_heap);
     return link;
 }
 
@@ -208,7 +203,7 @@ void *script_heap_resize(void *context, void *block, size_t old_bytes, size_t ne
 
 void script_heap_save(struct script_heap *heap)
 {
-    assert(heap->saved_arena == NULL && heap->large.next == &heap->large);
+    assert(heap->saved_arena == NULL && LIST_EMPTY(&heap->large));
     size_t bytes = heap->state.arena_used;
     heap->saved_arena = allocate(bytes);
     open_bytes(heap->arena, bytes);

@@ -17,11 +17,12 @@
 
 #include <stddef.h>
 #include <stdint.h>
+#include <sys/queue.h>
 
 enum { SCRIPT_HEAP_SMALL_BYTES = 1024, SCRIPT_HEAP_STEP_BYTES = 16 };
 
 struct script_heap_link {
-    struct script_heap_link *next, *before;
+    LIST_ENTRY(script_heap_link) in_heap;
 };
 
 /* What is where in the arena. */
@@ -36,8 +37,8 @@ struct script_heap {
     size_t arena_bytes;
     size_t bytes_max; /* of the interpreter; at most the size of the arena */
     struct script_heap_state state;
-    struct script_heap_link large; /* the blocks from malloc(), in a ring */
-    uint8_t *saved_arena;          /* NULL: nothing is saved; then all blocks lie in the arena */
+    LIST_HEAD(, script_heap_link) large; /* the blocks from malloc() */
+    uint8_t *saved_arena;                /* NULL: nothing is saved; then all blocks lie in the arena */
     struct script_heap_state saved_state;
 };
 
