@@ -126,6 +126,8 @@ void key_sizes_add_json(cJSON *object, const struct key_sizes *sizes)
     json_add_number(object, "keys", sizes->keys_count, true);
     json_add(object, "types", types);
     for (size_t type = 0; type < MAP_VALUE_TYPES_END; type++) {
-        json_add(types, VALUE_TYPES[type].name, type_as_json(&sizes->types[type], unit_of(sizes, type)));
+        if (VALUE_TYPES[type].length_command != NULL) {
+            json_add(types, VALUE_TYPES[type].name, type_as_json(&sizes->types[type], unit_of(sizes, type)));
+        }
     }
 }

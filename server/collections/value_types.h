@@ -1,7 +1,9 @@
 /* value_types.h: the types of values, a row each. A type's number is that of enum map_value_type.
  *
- * A new type also needs its forms in rdb_collection.c, its version of DUMP (commands_dump.c), its name in
- * OBJECT ENCODING (commands_object.c), and commands: see server/commands/README.md.
+ * A new type is a collection with one order of items, unless collection.c and stored_bytes.c know more of it.
+ * It also needs a rules version (command.h), its forms in rdb_collection.c, its version of DUMP
+ * (commands_dump.c), its name in OBJECT ENCODING (commands_object.c), and commands: see
+ * server/commands/README.md.
  */
 #ifndef VALUE_TYPES_H
 #define VALUE_TYPES_H
@@ -22,7 +24,7 @@ struct value_type {
     const char *unit;           /* of that length */
     /* Of collections: */
     enum tree_order order;
-    char event_letter; /* in notify-keyspace-events */
+    char event_letter; /* one of those in key_event_classes.c */
     bool can_be_sorted;
 };
 

@@ -226,8 +226,8 @@ struct command_context {
         /* A number for its draws, which each draw increases. A read that runs again begins with the same one,
          * and so needs the same pages. NULL: the map's work is taken. */
         uint64_t *draws;
-        bool
-            can_wait; /* until log time has caught up with clock_ms. Else log time alone decides what is there */
+        /* Until log time has caught up with clock_ms. Else log time alone decides what is there. */
+        bool can_wait;
         /* Out, with can_wait: it met a key that has expired by clock_ms but not by log_time_ms. The reply is
          * thrown away, and the read waits. */
         bool met_due_key;
@@ -334,7 +334,7 @@ struct command {
      * is the first of them, or one more key that stands before their number: ZUNIONSTORE. */
     int16_t keys_count_at;
     /* Keys that only the words tell, as behind STORE or STREAMS: the position of the one after `before` (0:
-     * the first of these), for any arguments that fit the arity. 0: there is none. They come after the others. */
+     * the first of these), for any arguments that fit the arity. 0: there is none. They come last. */
     uint32_t (*next_odd_key)(const struct argument *arguments, uint32_t count, uint32_t before);
     const struct command_key_word *key_words; /* where these are; NULL: clients have to ask COMMAND GETKEYS */
     uint32_t key_use;                         /* bits of enum command_key_use; 0: it has no keys */

@@ -1,6 +1,7 @@
 /* key_event_classes.c: see key_event_classes.h. */
 #include "key_event_classes.h"
 
+#include <assert.h>
 #include <string.h>
 
 static const char LETTERS[] = "g$lshzxetdnKEm"; /* in the order of their bits */
@@ -10,7 +11,9 @@ enum { ALL = KEY_EVENTS_NEW - 1 }; /* what A stands for */
 
 enum key_event_class key_event_class_of(char letter)
 {
-    return (enum key_event_class)(1 << (strchr(LETTERS, letter) - LETTERS));
+    const char *found = strchr(LETTERS, letter);
+    assert(found != NULL && letter != '\0');
+    return (enum key_event_class)(1 << (found - LETTERS));
 }
 
 const char *key_event_classes_read(const struct argument *text, uint64_t *classes)

@@ -16,15 +16,16 @@
 #include "key_event_classes.h"
 
 enum key_change_kind {
-    KEY_STORED,  /* it has a new value, or a new expiry */
-    KEY_REMOVED, /* also by the purge, but not at the moment when it expires */
-    KEY_ALL,     /* any key of the database may have changed: FLUSHDB, SWAPDB */
+    KEY_STORED,   /* it has a new value, or a new expiry */
+    KEY_REMOVED,  /* also by the purge, but not at the moment when it expires */
+    KEYS_FLUSHED, /* all keys of the database are removed */
+    KEYS_SWAPPED, /* it has the keys of another database now */
 };
 
 struct key_change {
     enum key_change_kind kind;
     uint8_t database;
-    const struct argument *key; /* NULL with KEY_ALL */
+    const struct argument *key; /* NULL for a whole database */
 };
 
 struct replica;

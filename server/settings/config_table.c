@@ -17,7 +17,9 @@
 
 enum { FIXED = false, LIVE = true }; /* is_changeable */
 
-#define AT(field) offsetof(struct config, field)
+/* A number is read and written as a uint64_t, so a narrower field does not compile. */
+#define AT(field)                                                                                            \
+    (offsetof(struct config, field) + 0 * sizeof(char[sizeof(((struct config *)NULL)->field) >= 8 ? 1 : -1]))
 
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};

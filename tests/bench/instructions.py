@@ -72,8 +72,9 @@ def measure(build: str, options: argparse.Namespace) -> list[float]:
         stack.callback(system.stop)
         system.start()
         loads.fill(options.build, system.port(), KEYS)
-        return [statistics.median(system.count(load, options.requests, options.build) for _ in range(options.rounds))
-                for load in cells(options.pipeline)]
+        counts = [statistics.median(system.count(load, options.requests, options.build) for _ in range(options.rounds))
+                  for load in cells(options.pipeline)]
+    return counts
 
 
 def main() -> int:

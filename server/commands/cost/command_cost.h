@@ -5,7 +5,7 @@
  * name, and nothing waits for the disk.
  *
  * A cost has several parts, because each guards something else, and errs in another direction. Those that
- * only make a write wait take a key on the disk for a large one. Those that refuse it take it for a small one.
+ * only make a write wait take a key on the disk for a large one. Those that refuse it assume a small one.
  */
 #ifndef COMMAND_COST_H
 #define COMMAND_COST_H

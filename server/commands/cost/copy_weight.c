@@ -124,7 +124,7 @@ static uint64_t weigh_one(struct map *map, const struct large_values *coming, co
     if ((command->flags & COMMAND_COLLECTION) != 0) {
         return (uint64_t)(call->count - 2) * ARGUMENT_OF_COLLECTION_BYTES;
     }
-    const struct argument *key = &call->arguments[command->first_key];
+    const struct argument *key = &call->arguments[command_first_key(command, call->arguments, call->count)];
     uint64_t largest = largest_on_its_way(coming, key), bytes;
     if (command->value_bytes != NULL) {
         bytes = command->value_bytes(call->arguments, call->count);

@@ -133,8 +133,8 @@ void command_swapdb(struct command_context *context)
         return;
     }
     map_swap_databases(context->map, pair[0], pair[1]);
-    key_changed(context, KEY_ALL, pair[0], NULL);
-    key_changed(context, KEY_ALL, pair[1], NULL);
+    key_changed(context, KEYS_SWAPPED, pair[0], NULL);
+    key_changed(context, KEYS_SWAPPED, pair[1], NULL);
     reply_simple(context->reply, "OK");
 }
 

@@ -74,7 +74,7 @@ static void flush(struct command_context *context, bool all)
     }
     for (unsigned database = 0; database < MAP_DATABASES; database++) {
         if ((all || database == context->database) && map_keys(context->map, database) > 0) {
-            key_changed(context, KEY_ALL, (uint8_t)database, NULL);
+            key_changed(context, KEYS_FLUSHED, (uint8_t)database, NULL);
         }
     }
     if (all) {

@@ -121,7 +121,7 @@ static void client_no_touch(struct command_context *context)
     switch_flag(context, &context->session.client->no_touch);
 }
 
-/* Whether this answer and those that follow are sent at all is decided as they arrive: session/queue/silence.c. */
+/* Whether this answer and those that follow are sent at all is decided as they arrive: see silence.c. */
 static void client_reply(struct command_context *context)
 {
     const struct argument *word = &context->arguments[2];

@@ -1,4 +1,5 @@
-/* node_rows.h: the commands about the node and the connection; opcodes 301.., 401.. and 501.. See command_row.h. */
+/* node_rows.h: the commands about the node and the connection; opcodes 301.., 401.. and 501..
+ * See command_row.h. */
 #ifndef NODE_ROWS_H
 #define NODE_ROWS_H
 #include "command_row.h"

@@ -400,7 +400,7 @@ static void note_change(struct replica *replica, const struct key_change *change
         change->kind == KEY_STORED ? waiting_lines_of_key(lines, change->database, change->key) : NULL;
     if (line != NULL) {
         waiting_lines_note_change(lines, line);
-    } else if (change->kind == KEY_ALL) {
+    } else if (change->kind == KEYS_SWAPPED) {
         waiting_lines_change_all(lines);
     }
 }

@@ -34,8 +34,10 @@ static size_t state_bytes(const struct feature *feature)
 
 static size_t client_bytes(void)
 {
-#define ADD_BYTES(name) +state_bytes(&name##_feature)
-    return sizeof(struct replica_client) SESSION_FEATURES(ADD_BYTES);
+    size_t bytes = sizeof(struct replica_client);
+#define ADD_BYTES(name) bytes += state_bytes(&name##_feature);
+    SESSION_FEATURES(ADD_BYTES)
+    return bytes;
 }
 
 struct client_info *client_describe(struct replica_client *client)

@@ -1,5 +1,5 @@
-/* client.h: a client's queue of requests. Its replies leave in the same order. See client.c. The queue knows
- * no feature: session_features.h says how they join. */
+/* client.h: a client's queue of requests. Its replies leave in the same order. See client.c. Features join by
+ * session_features.h. They keep here only what belongs to one request, or what each request has to check. */
 #ifndef REPLICA_CLIENT_H
 #define REPLICA_CLIENT_H
 
@@ -84,7 +84,7 @@ struct client_wait {
 enum client_kind {
     CLIENT_LOCAL,    /* has come to this node */
     CLIENT_REMOTE,   /* stands for a client of another node, whose script runs here */
-    CLIENT_INTERNAL, /* this node's own writes: each has its database, and none is refused for lack of space */
+    CLIENT_INTERNAL, /* this node's own writes: each has its database; a full disk refuses none */
 };
 
 /* client_check() asserts what the comments say. */
@@ -95,7 +95,7 @@ struct replica_client {
     struct script_origin origin; /* of CLIENT_REMOTE; else zeros */
     void *connection;            /* NULL: it has none. Only an open CLIENT_LOCAL may have one */
 
-    /* Its life: open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
+    /* It is open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
     bool open;        /* it is in the list of all clients */
     bool closing;     /* it takes no more requests: QUIT, or an error */
     bool cut_off;     /* closing, and nothing more is written: it did not read its replies */

@@ -1,7 +1,7 @@
 /* large_writes.c: writes that may take more than request-memory.
  *
  * All nodes must carry out what is in the log, whatever it takes. So a write that may be too large
- * (command_cost.h) goes the way of scripts: the leader runs it on a draft, as an EXEC (script_transactions.c).
+ * (command_cost.h) goes the way of scripts: the leader runs it on a draft, as an EXEC.
  * There its memory is measured, and it is refused as a whole if that is too much. A single command is wrapped
  * into such an EXEC, and its client gets the reply without the array around it.
  */

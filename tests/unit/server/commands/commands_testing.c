@@ -174,9 +174,10 @@ static enum command_login log_in(struct command_context *context, const struct a
 
 static void note_change(struct replica *listener, const struct key_change *change)
 {
+    static const char SIGNS[] = "+-_*";
     struct byte_buffer *text = &((struct commands_testing *)listener)->changes;
-    command_text_append(text, "%s%c%u", byte_buffer_size(text) == 0 ? "" : " ", "+-*"[change->kind],
-                        change -> database);
+    command_text_append(text, "%s%c%u", byte_buffer_size(text) == 0 ? "" : " ", SIGNS[change->kind],
+                        change->database);
     if (change->key != NULL) {
         byte_buffer_append(text, ":", 1);
         byte_buffer_append(text, change->key->bytes, change->key->size);

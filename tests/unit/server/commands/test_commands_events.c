@@ -196,8 +196,8 @@ static void each_change_of_a_key_is_told_with_its_database(void **state)
         {"RPUSH l x", "+0:l"},
         {"LPOP l", "-0:l"},
         {"SWAPDB 0 2", "*0 *2"},
-        {"FLUSHDB", "*0"},
-        {"FLUSHALL", "*1"},
+        {"FLUSHDB", "_0"},
+        {"FLUSHALL", "_1"},
         {"SET k v PX 5", "+0:k"},
     };
     struct commands_testing *testing = *state;

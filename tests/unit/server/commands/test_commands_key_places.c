@@ -1,4 +1,5 @@
 /* test_commands_key_places.c: commands with keys at two places (command_run.c, command_key_use.c). */
+#include "command_cost.h"
 #include "command_key_use.h"
 #include "commands_testing.h"
 
@@ -103,12 +104,31 @@ static void sizes_and_rules_are_for_keys_at_both_places(void **state)
     }
 }
 
+static void a_write_weighs_what_is_on_its_way_to_its_odd_key(void **state)
+{
+    (void)state;
+    static const struct command ODD = {
+        .name = "odd", .arity = -2, .flags = COMMAND_WRITE, .key_use = KEY_RW, .next_odd_key = behind_third};
+    static struct large_values coming;
+    static const uint8_t large[64 * 1024];
+    const struct argument value = {large, sizeof large}, key = {(const uint8_t *)"key", 3};
+    const struct argument arguments[] = {command_name_argument(&ODD), value, value, key};
+    const struct command_call call = {.command = &ODD, .arguments = arguments, .count = 4};
+    struct byte_buffer counted = {0};
+
+    assert_true(copy_weight_of_command(NULL, &coming, &call) < sizeof large);
+    copy_weight_note_command(NULL, &coming, &counted, &call, 0);
+    assert_true(copy_weight_of_command(NULL, &coming, &call) >= sizeof large);
+    byte_buffer_deinit(&counted);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_destination_stands_before_counted_keys),
         cmocka_unit_test(a_destination_stands_behind_a_word),
         cmocka_unit_test(a_function_alone_may_name_all_keys),
+        cmocka_unit_test(a_write_weighs_what_is_on_its_way_to_its_odd_key),
         cmocka_unit_test(sizes_and_rules_are_for_keys_at_both_places),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
