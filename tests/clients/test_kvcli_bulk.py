@@ -1,13 +1,14 @@
 """kvcli with many commands and many keys: --pipe and --scan."""
 
+import concurrent.futures
+import contextlib
 import os
 import subprocess
-import threading
 
 import pytest
 
 from kvcli import KVCLI, OK, SERVER_ERROR, command, environment, kvcli
-from kvd_cluster import PATIENCE
+from kvd_cluster import PATIENCE, wait_until
 
 pytestmark = pytest.mark.skipif(not os.path.exists(KVCLI), reason="kvcli is not built")
 
@@ -15,26 +16,29 @@ COMMANDS = 20000
 
 
 def test_piped_commands_are_executed_once_while_leadership_moves(shared_cluster):
-    """Every INCR counts once, whoever leads meanwhile."""
+    """Every INCR counts once, whoever leads meanwhile. A node that leads again while it still refuses a pipeline may execute the
+    rest of it, and kvcli then stops. So each transfer waits until the pipe has reached the new leader."""
     nodes = shared_cluster.nodes
     process = subprocess.Popen(command(nodes, "--pipe"), stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=subprocess.PIPE,
                                text=True, env=environment())
-    moved = threading.Event()
+
+    def count():
+        return kvcli(nodes, "get", "pipe:count").stdout
 
     def move():
         for _ in range(5):
-            kvcli(nodes, "transfer")
-        moved.set()
+            assert kvcli(nodes, "transfer").returncode == OK
+            wait_until(lambda before=count(): count() != before or process.poll() is not None, 30, "the pipe to go on")
 
-    mover = threading.Thread(target=move)
-    mover.start()
     sent = 0
-    while sent < COMMANDS or not moved.is_set():
-        process.stdin.write("INCR pipe:count\n" * 100)
-        sent += 100
+    with concurrent.futures.ThreadPoolExecutor() as pool, contextlib.suppress(BrokenPipeError):
+        moves = pool.submit(move)
+        while sent < COMMANDS or not moves.done():
+            process.stdin.write("INCR pipe:count\n" * 100)
+            sent += 100
     out, errors = process.communicate(timeout=60 * PATIENCE)
-    mover.join()
     assert process.returncode == OK, errors
+    moves.result()
     assert out == "errors: 0, replies: %d\n" % sent
     assert kvcli(nodes, "get", "pipe:count").stdout == "%d\n" % sent
 
