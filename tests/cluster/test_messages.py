@@ -79,7 +79,7 @@ def test_subscribers_that_do_not_read_share_one_copy_and_are_closed():
             for _ in range(4):
                 publisher.command("PUBLISH", "large", text)
                 assert reader.read_reply()[2] == text
-            wait_until(lambda: publisher.command("PUBSUB", "NUMSUB", "large")[1] == 1, SECONDS, "the end of those that do not read")
+            wait_until(lambda: node.command("PUBSUB", "NUMSUB", "large")[1] == 1, SECONDS, "the end of those that do not read")
         assert "client-output-limit" in node.log_text() and node.status()["term"] == term
         for connection in deaf:
             connection.close()

@@ -98,15 +98,14 @@ static void pubsub_shardnumsub(struct command_context *context)
 enum { ASKS = COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE };
 
 const struct command_subcommand COMMAND_PUBSUB_SUBCOMMANDS[] = {
-    {"channels", -2, ASKS, pubsub_channels, "Lists the channels that have subscribers at any node.",
-     "[pattern]", NULL},
+    {"channels", -2, ASKS, pubsub_channels, "Lists the channels that have subscribers.", "[pattern]", NULL},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"numpat", 2, ASKS, pubsub_numpat, "Counts the patterns that have subscribers at any node.", "", NULL},
-    {"numsub", -2, ASKS, pubsub_numsub, "Counts the subscribers of channels at all nodes, without patterns.",
+    {"numpat", 2, ASKS, pubsub_numpat, "Counts the patterns that have subscribers.", "", NULL},
+    {"numsub", -2, ASKS, pubsub_numsub, "Counts the subscribers of channels, without patterns.",
      "[channel [channel ...]]", NULL},
-    {"shardchannels", -2, ASKS, pubsub_shardchannels,
-     "Lists the shard channels that have subscribers at any node.", "[pattern]", NULL},
-    {"shardnumsub", -2, ASKS, pubsub_shardnumsub, "Counts the subscribers of shard channels at all nodes.",
+    {"shardchannels", -2, ASKS, pubsub_shardchannels, "Lists the shard channels that have subscribers.",
+     "[pattern]", NULL},
+    {"shardnumsub", -2, ASKS, pubsub_shardnumsub, "Counts the subscribers of shard channels.",
      "[shardchannel [shardchannel ...]]", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

@@ -163,6 +163,13 @@ static const struct channel_table *table_of(const struct command_context *contex
     return &client->replica->channels->table;
 }
 
+/* Cluster clients add up the answers of all nodes. For others this node is the only one. */
+static uint64_t count_for_client(const struct command_context *context, const struct channel *channel)
+{
+    const struct replica_client *client = context->session.handle;
+    return client->info.is_plain ? channel_count_subscribers(channel) : channel->here_count;
+}
+
 static void list_channels(struct command_context *context, enum channel_kind kind)
 {
     enum { STEPS_MAX = 100 * 1000 * 1000 }; /* about 0.2 s */
@@ -173,7 +180,7 @@ static void list_channels(struct command_context *context, enum channel_kind kin
     const struct channel *channel = TAILQ_FIRST(&table_of(context)->of_kind[kind]);
     for (; channel != NULL && steps <= STEPS_MAX && byte_buffer_size(&names) <= COMMAND_REPLY_BYTES_MAX;
          channel = TAILQ_NEXT(channel, of_kind)) {
-        if (channel_count_subscribers(channel) > 0 &&
+        if (count_for_client(context, channel) > 0 &&
             (pattern == NULL || channel_matches(*pattern, channel_name(channel), &steps))) {
             reply_bulk(&(struct reply){&names, 2}, channel->name, channel->name_size);
             count++;
@@ -197,7 +204,7 @@ static void count_subscribers(struct command_context *context, enum channel_kind
         const struct argument *name = &context->arguments[i];
         const struct channel *channel = channel_table_find(table_of(context), kind, *name);
         reply_bulk(context->reply, name->bytes, name->size);
-        reply_integer(context->reply, channel == NULL ? 0 : (int64_t)channel_count_subscribers(channel));
+        reply_integer(context->reply, channel == NULL ? 0 : (int64_t)count_for_client(context, channel));
     }
 }
 
@@ -206,7 +213,7 @@ static void count_channels(struct command_context *context, enum channel_kind ki
     int64_t count = 0;
     for (const struct channel *channel = TAILQ_FIRST(&table_of(context)->of_kind[kind]); channel != NULL;
          channel = TAILQ_NEXT(channel, of_kind)) {
-        count += channel_count_subscribers(channel) > 0;
+        count += count_for_client(context, channel) > 0;
     }
     reply_integer(context->reply, count);
 }

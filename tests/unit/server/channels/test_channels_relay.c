@@ -21,14 +21,37 @@ static void a_message_reaches_every_node_and_all_subscribers_count(void **state)
         }
         cluster_expect(patterned, "*4\r\n$8\r\npmessage\r\n$1\r\n?\r\n$1\r\nc\r\n$1\r\nm\r\n");
         assert_string_equal(cluster_ask(node, "SPUBLISH c m"), ":0\r\n");
-        assert_string_equal(cluster_ask(node, "PUBSUB NUMSUB c"), "*2\r\n$1\r\nc\r\n:3\r\n");
-        assert_string_equal(cluster_ask(node, "PUBSUB CHANNELS"), "*1\r\n$1\r\nc\r\n");
-        assert_string_equal(cluster_ask(node, "PUBSUB NUMPAT"), ":1\r\n");
     }
     cluster_disconnect(patterned);
     cluster_crash(cluster_node(cluster, 3));
     cluster_run(cluster, 100);
     assert_string_equal(cluster_ask(cluster_node(cluster, 1), "PUBLISH c m"), ":2\r\n");
+    cluster_destroy(cluster);
+}
+
+static void pubsub_counts_the_cluster_for_plain_clients_and_the_node_for_cluster_clients(void **state)
+{
+    (void)state;
+    static const char *const QUESTIONS[][3] = {
+        /* with the answers for a subscriber, and for none */
+        {"PUBSUB NUMSUB c", "*2\r\n$1\r\nc\r\n:1\r\n", "*2\r\n$1\r\nc\r\n:0\r\n"},
+        {"PUBSUB SHARDNUMSUB s", "*2\r\n$1\r\ns\r\n:1\r\n", "*2\r\n$1\r\ns\r\n:0\r\n"},
+        {"PUBSUB CHANNELS", "*1\r\n$1\r\nc\r\n", "*0\r\n"},
+        {"PUBSUB SHARDCHANNELS", "*1\r\n$1\r\ns\r\n", "*0\r\n"},
+        {"PUBSUB NUMPAT", ":1\r\n", ":0\r\n"},
+    };
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_client *subscriber = subscriber_at(cluster_node(cluster, 2));
+    ask(subscriber, "PSUBSCRIBE ?", "*3\r\n$10\r\npsubscribe\r\n$1\r\n?\r\n:2\r\n");
+    ask(subscriber, "SSUBSCRIBE s", "*3\r\n$10\r\nssubscribe\r\n$1\r\ns\r\n:1\r\n");
+    for (uint64_t id = 1; id <= 3; id++) {
+        struct cluster_node *node = cluster_node(cluster, id);
+        struct cluster_client *plain = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        for (size_t i = 0; i < sizeof QUESTIONS / sizeof QUESTIONS[0]; i++) {
+            ask(plain, QUESTIONS[i][0], QUESTIONS[i][1]);
+            assert_string_equal(cluster_ask(node, QUESTIONS[i][0]), QUESTIONS[i][id == 2 ? 1 : 2]);
+        }
+    }
     cluster_destroy(cluster);
 }
 
@@ -255,6 +278,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_message_reaches_every_node_and_all_subscribers_count),
+        cmocka_unit_test(pubsub_counts_the_cluster_for_plain_clients_and_the_node_for_cluster_clients),
         cmocka_unit_test(a_message_goes_only_where_somebody_listens),
         cmocka_unit_test(a_flood_of_messages_shares_frames),
         cmocka_unit_test(a_subscription_is_confirmed_when_all_members_know_it),
