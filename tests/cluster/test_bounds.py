@@ -20,7 +20,7 @@ MIB = 1 << 20
 @contextlib.contextmanager
 def local_cluster(output=subprocess.DEVNULL):
     """deploy/run-local-cluster with its three nodes: (the script, the nodes' process ids). Nothing is left behind."""
-    ports = free_ports(23, second_at=10000)  # plain clients are 10 above, HTTP 20, the bus 10,000
+    ports = free_ports(33, second_at=10000)  # plain clients are 10 above, HTTP 20, Sentinel 30, the bus 10,000
     first = ports[0]
     pids = []
 
@@ -62,6 +62,21 @@ def test_make_run_says_when_its_port_is_none(scratch, port):
                             capture_output=True, text=True, env=environment, timeout=30)
     assert result.returncode == 1
     assert "KVD_FIRST_PORT" in result.stderr and not os.listdir(scratch), result
+
+
+def test_make_run_prints_ports_that_answer_as_sentinels(scratch):
+    path = os.path.join(scratch, "said")
+    with open(path, "w") as said, local_cluster(said):
+        def line():
+            with open(path) as text:
+                return next((line for line in text if line.startswith("Sentinel clients")), None)
+
+        ports = [word.rstrip(",") for word in wait_until(line, 10, "the line").split() if word[0].isdigit()]
+        assert len(ports) == 3
+        for port in ports:
+            with Connection("127.0.0.1:" + port) as connection:
+                assert b"redis_mode:sentinel" in connection.command("INFO", "server")
+                assert connection.command("SENTINEL", "get-master-addr-by-name", "mymaster")[0] == b"127.0.0.1"
 
 
 def test_make_run_prints_a_command_that_asks_its_own_nodes(scratch):

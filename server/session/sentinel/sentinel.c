@@ -177,6 +177,10 @@ static void fill_others(const struct replica *replica, const struct client_info 
         }
     }
     view->quorum = voters / 2 + 1;
+    /* Then it is likely this node that is cut off. Redisson forgets the Sentinels that are called down. */
+    for (uint32_t i = 0; view->voters_up < view->quorum && i < view->sentinels_count; i++) {
+        view->sentinels[i].is_down = false;
+    }
 }
 
 void sentinel_fill_view(struct replica *replica, const struct client_info *client, struct sentinel_view *view)

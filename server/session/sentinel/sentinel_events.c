@@ -8,7 +8,7 @@
  * between two leaders is not told: clients would close connections that are about to go on.
  *
  * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's
- * messages.
+ * messages. But Lettuce listens to its Sentinels by PSUBSCRIBE *, and asks again only after an event.
  */
 #include "client.h"
 #include "command_text.h"
@@ -18,9 +18,18 @@
 #include "sentinel.h"
 #include "subscribers.h"
 
+#include <string.h>
+
 enum { LOOK_AGAIN_MS = 1000 }; /* members have a turn each second at least */
 
 /* ---- telling ------------------------------------------------------------------------------------- */
+
+static bool is_for_events(const struct client_info *client, struct argument pattern)
+{
+    static const char LETTUCE[] = "Lettuce"; /* frameworks add to the name */
+    return client->is_sentinel || (command_word_is(&pattern, "*") &&
+                                   strncmp(client->library_name, LETTUCE, sizeof LETTUCE - 1) == 0);
+}
 
 static void post(struct replica *replica, struct replica_client *client, const struct published *message)
 {
@@ -31,10 +40,10 @@ static void post(struct replica *replica, struct replica_client *client, const s
                                         message->channel) != NULL) {
         delivery_write_message(message, NULL, &reply);
     }
-    const struct subscription *pattern =
-        client->info.is_sentinel ? LIST_FIRST(&subscriber->subscriptions[CHANNEL_PATTERN]) : NULL;
+    const struct subscription *pattern = LIST_FIRST(&subscriber->subscriptions[CHANNEL_PATTERN]);
     for (uint64_t steps = 0; pattern != NULL; pattern = LIST_NEXT(pattern, of_subscriber)) {
-        if (channel_matches(channel_name(pattern->channel), message->channel, &steps)) {
+        const struct argument name = channel_name(pattern->channel);
+        if (is_for_events(&client->info, name) && channel_matches(name, message->channel, &steps)) {
             delivery_write_message(message, pattern->channel, &reply);
         }
     }

@@ -83,10 +83,23 @@ static void a_node_that_is_cut_off_names_another(void **state)
         }
         assert_has(sentinel_say(asks, "SENTINEL masters"), " flags master ");
         assert_has(sentinel_say(asks, "SENTINEL ckquorum shop"), "-NOQUORUM 1 usable");
-        assert_null(strstr(sentinel_say(asks, "SENTINEL sentinels shop"), " flags sentinel "));
         cluster_heal(cluster);
         cluster_run(cluster, 3000);
         assert_int_equal(sentinel_named(node), cluster_find_leader(cluster)->id);
+    }
+    cluster_destroy(cluster);
+}
+
+/* Redisson forgets those that are called down, and would have nobody left to ask. */
+static void a_node_that_is_cut_off_leaves_its_clients_another_sentinel(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 3, sentinel_listen);
+    struct cluster_client *asks = cluster_connect(cluster_node(cluster, 1), SENTINEL);
+    cluster_isolate(cluster, 1);
+    for (int ms = 0; ms < 2 * SENT_AWAY_MS; ms += 100) {
+        cluster_run(cluster, 100);
+        assert_has(sentinel_say(asks, "SENTINEL sentinels shop"), " flags sentinel ");
     }
     cluster_destroy(cluster);
 }
@@ -215,6 +228,7 @@ int main(void)
         cmocka_unit_test(every_node_names_the_leader_by_the_clients_network),
         cmocka_unit_test(a_node_names_itself_between_two_leaders),
         cmocka_unit_test(a_node_that_is_cut_off_names_another),
+        cmocka_unit_test(a_node_that_is_cut_off_leaves_its_clients_another_sentinel),
         cmocka_unit_test(who_asks_again_finds_the_majority_whichever_two_of_five_are_cut_off),
         cmocka_unit_test(a_node_that_knows_no_other_address_answers_no_more),
         cmocka_unit_test(a_leader_without_a_plain_listener_is_not_named),

@@ -36,6 +36,28 @@ static void a_new_leader_is_told_once_with_the_addresses_of_each_listener(void *
     cluster_destroy(cluster);
 }
 
+static void lettuce_hears_of_a_new_leader_by_its_pattern_at_a_plain_listener(void **state)
+{
+    (void)state;
+    static const char *const PATTERNS[] = {"*", "+*"}; /* the library's, and an application's */
+    struct cluster *cluster = sentinel_cluster(3, 1, sentinel_listen);
+    struct cluster_node *old = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+    struct cluster_client *client = cluster_connect(node, PLAIN);
+    assert_string_equal(sentinel_say(client, "CLIENT SETINFO lib-name Lettuce(spring-data-redis)"), "+OK");
+    for (size_t i = 0; i < sizeof PATTERNS / sizeof PATTERNS[0]; i++) {
+        cluster_send(client, sentinel_text("PSUBSCRIBE %s", PATTERNS[i]));
+        cluster_run(cluster, 100);
+        assert_memory_equal(sentinel_take(client), "*3 psubscribe", 13);
+    }
+    cluster_crash(old);
+    const uint64_t leader = cluster_await_leader(cluster)->id;
+    cluster_run(cluster, 3000);
+    assert_string_equal(sentinel_take(client),
+                        sentinel_text("*4 pmessage * +switch-master shop in%u 6379 in%u 6379",
+                                      (unsigned)old->id, (unsigned)leader));
+    cluster_destroy(cluster);
+}
+
 /* Else a client that follows nothing but events would stay here, also when this node dies. */
 static void who_was_told_this_node_hears_that_the_leader_is_back(void **state)
 {
@@ -146,6 +168,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_new_leader_is_told_once_with_the_addresses_of_each_listener),
+        cmocka_unit_test(lettuce_hears_of_a_new_leader_by_its_pattern_at_a_plain_listener),
         cmocka_unit_test(who_was_told_this_node_hears_that_the_leader_is_back),
         cmocka_unit_test(a_leader_that_is_cut_off_tells_of_another_and_closes),
         cmocka_unit_test(a_new_member_is_told),
