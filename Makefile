@@ -32,6 +32,9 @@
 #
 # V=<variant>: release (default, in build/), asan, tsan, clang, coverage, fuzz, package, arm64 (each in build-<variant>/).
 
+# Otherwise make looks for a way to build each header, which takes most of its own time.
+MAKEFLAGS += --no-builtin-rules
+
 V ?= release
 ARM64_ROOT ?= /var/tmp/kvd-arm64-root
 ifeq ($(V),release)
@@ -171,7 +174,7 @@ $(B)/lib%.a:
 	@rm -f $@
 	@ar rcs $@ $^
 
-INCLUDES = $(addprefix -I,$(SEES_$(<D)))
+INCLUDES = $(addprefix -iquote ,$(SEES_$(<D)))
 $(B)/objects/%.o: %.c
 	$(if $(wildcard $(@D)),,@mkdir -p $(@D))
 	$(call say,CC,$<)
@@ -253,7 +256,7 @@ deb:
 
 # tests/unit has the folders of the source. Its files may include anything.
 UNIT_SOURCES := $(shell find tests/unit -name '*.c' 2>/dev/null)
-UNIT_INCLUDES := $(addprefix -I,$(FOLDERS) $(sort $(dir $(shell find tests/unit -name '*.h' 2>/dev/null))))
+UNIT_INCLUDES := $(addprefix -iquote ,$(FOLDERS) $(sort $(dir $(shell find tests/unit -name '*.h' 2>/dev/null))))
 UNIT_MAINS := $(foreach source,$(UNIT_SOURCES),$(if $(filter test_%,$(notdir $(source))),$(source)))
 UNIT_TESTS := $(addprefix $(B)/tests/,$(basename $(notdir $(UNIT_MAINS))))
 $(B)/objects/tests/unit/%.o: INCLUDES = $(UNIT_INCLUDES)
@@ -285,7 +288,7 @@ FUZZ_SECONDS ?= 60
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
 FUZZED := $(sort $(SEES_server/scripts) $(SEES_server/rights) $(SEES_server/messages))
-$(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -I,$(FUZZED))
+$(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -iquote ,$(FUZZED))
 $(FUZZERS:%=$(B)/fuzz/%): $(B)/fuzz/%: $(B)/objects/tests/fuzz/%.o $(call libraries,$(FUZZED))
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
