@@ -88,9 +88,22 @@ void sim_learner_come_with_two_disks(struct sim *sim)
     sim_operator_start_joining(learner, 1);
     sim_learner_bind_alone(learner);
     if (sim_learner_follow_other(learner)) {
+        learner->lost_disk_id = learner->disk_id;
         sim_node_kill(learner, "its disk is lost");
         sim_operator_start_joining(learner, ANNOUNCED_US / 10);
     }
     note_cut_followers(sim);
     sim_network_heal(sim);
+}
+
+bool sim_learner_is_known_by_lost_disk(const struct sim_node *learner)
+{
+    for (uint32_t i = 0; learner->lost_disk_id != 0 && i < learner->sim->nodes_count; i++) {
+        const struct sim_node *node = learner->sim->nodes[i];
+        const struct sim_configuration *now = sim_node_raft(node) == NULL ? NULL : sim_members_of(node);
+        if (now != NULL && now->disks[learner->number] == learner->lost_disk_id) {
+            return true;
+        }
+    }
+    return false;
 }

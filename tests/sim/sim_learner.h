@@ -14,5 +14,7 @@ void sim_learner_bind_alone(struct sim_node *learner);
 bool sim_learner_follow_other(struct sim_node *learner);
 /* All of it, with a node that was no member yet: then it loses its disk, and comes with another one. */
 void sim_learner_come_with_two_disks(struct sim *sim);
+/* The entry that names its first disk is still in the log of a node, which may lead again. */
+bool sim_learner_is_known_by_lost_disk(const struct sim_node *learner);
 
 #endif

@@ -5,6 +5,7 @@
 #include "sim_connection.h"
 #include "sim_copy.h"
 #include "sim_join.h"
+#include "sim_learner.h"
 #include "sim_members.h"
 #include "sim_message_text.h"
 #include "sim_network.h"
@@ -316,6 +317,7 @@ static void end_by_itself(struct sim_node *node)
 {
     struct sim *sim = node->sim;
     sim_trace(sim, node, SIM_TRACE_STORY, "ends with code %d: %s", (int)node->exit_code, node->exit_reason);
+    node->is_wiped |= node->exit_code == REPLICA_EXIT_REFUSED && sim_learner_is_known_by_lost_disk(node);
     bool is_out = node->exit_code == REPLICA_EXIT_REFUSED && sim_node_may_be_refused(node);
     bool has_reason = is_out || (node->exit_code == REPLICA_EXIT_OK && node->asked_to_stop) ||
                       (node->exit_code == REPLICA_EXIT_DISK && node->disk.has_failed);

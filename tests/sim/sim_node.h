@@ -42,16 +42,17 @@ struct sim_node {
     uint64_t heard_ms[SIM_NODES_MAX]; /* its clock when it last heard of each node */
     uint64_t wake_us;                 /* of the next turn; UINT64_MAX: none is planned */
     uint64_t wake_number;
-    uint64_t busy_turns; /* in a row, in which time was not waited for */
-    bool runs;           /* it is to be started whenever it is down */
-    bool joins;          /* it was started with --join; else it is one of those that form the cluster */
-    bool is_wiped;       /* an empty disk is in the place of a member's: it is refused under its old id */
-    bool is_new;         /* nothing is on its disk */
-    bool counts;         /* at the end it must have everything */
-    bool was_cut_off;    /* by sim_learner: that is after all other faults */
-    uint64_t gone_us;    /* when it ended because it is no member any more */
-    uint16_t bus_port;   /* that it is told to listen on; the others lead to it as well */
-    bool asks_to_join;   /* a try is under way (sim_join) */
+    uint64_t busy_turns;   /* in a row, in which time was not waited for */
+    bool runs;             /* it is to be started whenever it is down */
+    bool joins;            /* it was started with --join; else it is one of those that form the cluster */
+    bool is_wiped;         /* an empty disk is in the place of a member's: it is refused under its old id */
+    uint64_t lost_disk_id; /* as a learner it had this one before (sim_learner.h); 0: none */
+    bool is_new;           /* nothing is on its disk */
+    bool counts;           /* at the end it must have everything */
+    bool was_cut_off;      /* by sim_learner: that is after all other faults */
+    uint64_t gone_us;      /* when it ended because it is no member any more */
+    uint16_t bus_port;     /* that it is told to listen on; the others lead to it as well */
+    bool asks_to_join;     /* a try is under way (sim_join) */
     /* sim_copy: */
     char copy[160];  /* of its disk, "": none */
     uint32_t copies; /* that were taken */
