@@ -38,6 +38,8 @@ struct subscription {
     struct channel *channel;
     struct subscriber *subscriber;
     uint32_t place; /* in channel->here */
+    /* When it was made, and up to where the log was known to be committed then. channels.c sets them. */
+    uint64_t since_ms, since_index;
 };
 
 /* {0}: one without subscriptions. It must not move while it has some. */

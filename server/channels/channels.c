@@ -10,10 +10,13 @@
  */
 #include "channels.h"
 
+#include "minimum.h"
+
 enum {
     WAITING_BYTES_MAX = 1024 * 1024, /* to be handed out: then publishers wait */
     SHARE_BYTES = 256 * 1024,        /* of one publisher in a round */
     MESSAGE_FRAME_BYTES = 32,        /* that a subscriber gets beside channel and text, about */
+    ENTRY_WAIT_MS = 5000,            /* longer than a failover */
     MATCHING_WORK_MAX = 4 * CHANNELS_WORK_PER_TURN,
 };
 
@@ -22,6 +25,7 @@ void channels_start(struct replica *replica)
     struct channels *channels = replica->channels;
     channel_table_init(&channels->table, replica->options.seed);
     channel_table_init(&channels->apart, replica->options.seed);
+    recent_channels_init(&channels->relay.recent, replica->options.seed);
     channels->relay.table = &channels->table;
     channels->relay.delivery = &channels->delivery;
 }
@@ -81,8 +85,11 @@ void channels_subscribe(struct replica *replica, struct subscriber *subscriber, 
 {
     struct channel_table *table = channels_table_of(replica, subscriber);
     if (channel_table_find_subscription(table, subscriber, kind, name) == NULL) {
-        const struct subscription *added = channel_table_subscribe(table, subscriber, kind, name);
+        struct subscription *added = channel_table_subscribe(table, subscriber, kind, name);
         if (!subscriber->is_apart) {
+            added->since_ms = replica->now_ms;
+            added->since_index = replica->raft == NULL ? 0 : raft_get_commit(replica->raft);
+            replica->channels->since_index = added->since_index;
             relay_tell_interest(replica, &replica->channels->relay, added->channel);
         }
     }
@@ -154,8 +161,8 @@ uint64_t channels_count_audience(struct replica *replica, const struct published
     return find_audience(replica->channels, message).count;
 }
 
-uint64_t channels_publish(struct replica *replica, struct channels_share *share,
-                          const struct published *message)
+struct channels_sent channels_publish(struct replica *replica, struct channels_share *share,
+                                      const struct published *message)
 {
     struct channels *channels = replica->channels;
     const struct audience audience = find_audience(channels, message);
@@ -165,17 +172,38 @@ uint64_t channels_publish(struct replica *replica, struct channels_share *share,
                        message->channel.size + message->text.size;
         share->round = channels->round;
     }
-    relay_publish(replica, &channels->relay, message, audience.members);
     channels->published_total++;
-    return audience.count;
+    return (struct channels_sent){audience.count,
+                                  relay_publish(replica, &channels->relay, message, audience.members)};
 }
 
-void channels_tell_here(struct replica *replica, struct argument channel, struct argument message)
+struct channels_sent channels_announce_entry(struct replica *replica, const struct published *message)
 {
     struct channels *channels = replica->channels;
-    const struct channel *found = channel_table_find(&channels->table, CHANNEL_PLAIN, channel);
+    const struct audience audience = find_audience(channels, message);
+    channels->published_total++;
+    return (struct channels_sent){audience.count,
+                                  relay_announce_entry(replica, &channels->relay, audience.members)};
+}
+
+void channels_follow_log(struct replica *replica)
+{
+    struct channels *channels = replica->channels;
+    const uint64_t index = replica->map == NULL ? 0 : map_get_meta(replica->map)->applied_index;
+    if (index != channels->delivery.applied_index) {
+        delivery_note_applied(&channels->delivery, index);
+        channels->entry_due_ms = 0;
+    }
+}
+
+void channels_tell_here(struct replica *replica, const struct published *message)
+{
+    struct channels *channels = replica->channels;
+    const struct channel *found = channel_table_find(&channels->table, message->kind, message->channel);
     if (channels->table.here_counts[CHANNEL_PATTERN] > 0 || (found != NULL && found->here_count > 0)) {
-        delivery_add(&channels->delivery, &(struct published){CHANNEL_PLAIN, channel, message});
+        channels_follow_log(replica);
+        const uint64_t index = channels->delivery.applied_index + 1;
+        delivery_add_logged(&channels->delivery, message, index > channels->since_index ? UINT64_MAX : index);
     }
 }
 
@@ -190,8 +218,7 @@ bool channels_have_room(const struct replica *replica)
     /* Before the first turn has ended, the relay does not know for whom to wait. */
     return channels->relay.peers_generation != 0 && !channels->is_behind &&
            channels->work < CHANNELS_WORK_PER_TURN &&
-           byte_buffer_size(&channels->delivery.queue) < WAITING_BYTES_MAX &&
-           relay_has_room(&channels->relay);
+           delivery_bytes(&channels->delivery) < WAITING_BYTES_MAX && relay_has_room(&channels->relay);
 }
 
 bool channels_next_handout(struct replica *replica, struct handout *handout)
@@ -204,20 +231,45 @@ bool channels_next_handout(struct replica *replica, struct handout *handout)
 
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
+/* A node that hears other members and not the leader would hold its messages, and their publishers, for ever. */
+static void look_at_held_messages(struct replica *replica)
+{
+    struct channels *channels = replica->channels;
+    if (!delivery_awaits_entry(&channels->delivery)) {
+        channels->entry_due_ms = 0;
+    } else if (channels->entry_due_ms == 0) {
+        channels->entry_due_ms = replica->now_ms + ENTRY_WAIT_MS;
+    } else if (replica->now_ms >= channels->entry_due_ms) {
+        channels->entry_due_ms = 0;
+        channels->relay.has_gap = true;
+        channels->relay.missed_of = replica->last_leader_known;
+        delivery_stop_waiting(&channels->delivery);
+    }
+}
+
 void channels_end_turn(struct replica *replica)
 {
     struct channels *channels = replica->channels;
+    look_at_held_messages(replica);
     channels->is_behind = !delivery_is_empty(&channels->delivery);
     channels->have_lagged = channels->writes_lag;
     channels->round += !channels->have_lagged;
     channels->work = channels->delivery.work = 0;
-    relay_end_turn(replica, &channels->relay, !channels->is_behind && !channels->have_lagged);
+    relay_end_turn(replica, &channels->relay,
+                   delivery_bytes(&channels->delivery) == 0 && !channels->have_lagged);
+}
+
+uint64_t channels_deadline_ms(const struct replica *replica)
+{
+    const struct channels *channels = replica->channels;
+    return min_u64(relay_deadline_ms(&channels->relay),
+                   channels->entry_due_ms == 0 ? UINT64_MAX : channels->entry_due_ms);
 }
 
 bool channels_are_busy(const struct replica *replica)
 {
     const struct channels *channels = replica->channels;
-    return channels->is_behind || (channels->have_lagged && !channels->writes_lag);
+    return channels->is_behind || channels->relay.has_gap || (channels->have_lagged && !channels->writes_lag);
 }
 
 void replica_set_subscribers_lag(struct replica *replica, bool they_lag)

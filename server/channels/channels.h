@@ -36,6 +36,13 @@ struct channels {
     bool writes_lag, have_lagged;
     uint64_t round;
     uint64_t published_total;
+    uint64_t since_index;  /* the highest of any subscription so far */
+    uint64_t entry_due_ms; /* messages are held: then that ends, unless an entry is applied. 0: none are */
+};
+
+struct channels_sent {
+    uint64_t receivers;
+    uint64_t gate; /* the publisher's reply waits until relay.confirmed has come to this */
 };
 
 /* What one publisher has published in a round. */
@@ -67,14 +74,18 @@ void channels_unsubscribe_all(struct replica *replica, struct subscriber *subscr
 
 /* ---- messages ---- */
 
-/* To all subscribers in the cluster. Returns their number. Copies, and may be called anywhere: the message is
- * handed out later in the turn, behind the replies that are written by then. */
-uint64_t channels_publish(struct replica *replica, struct channels_share *share,
-                          const struct published *message);
-/* The same number; nothing is sent. */
+/* To all subscribers in the cluster. Copies, and may be called anywhere: the message is handed out later in
+ * the turn, behind the replies that are written by then. */
+struct channels_sent channels_publish(struct replica *replica, struct channels_share *share,
+                                      const struct published *message);
+/* At the publisher's node, for a message that all nodes take from the entry that is being applied. */
+struct channels_sent channels_announce_entry(struct replica *replica, const struct published *message);
+/* Its receivers; nothing is sent. */
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
-/* As channels_publish(), to the subscribers of this node only. */
-void channels_tell_here(struct replica *replica, struct argument channel, struct argument message);
+/* A message of the entry that is being applied, to the subscribers of this node. */
+void channels_tell_here(struct replica *replica, const struct published *message);
+/* Lets go the messages that were held for entries which are applied by now. */
+void channels_follow_log(struct replica *replica);
 /* True: this publisher should wait for the next round. */
 bool channels_share_is_used(const struct replica *replica, const struct channels_share *share);
 /* False: all publishers should wait for a later turn. */
@@ -91,6 +102,7 @@ static inline bool channels_have_subscribers_here(const struct replica *replica)
 
 /* After the last handout. */
 void channels_end_turn(struct replica *replica);
+uint64_t channels_deadline_ms(const struct replica *replica);
 /* The next turn should come at once. */
 bool channels_are_busy(const struct replica *replica);
 

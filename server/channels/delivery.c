@@ -18,26 +18,35 @@ enum {
     BYTES_PER_STEP = 4,
 };
 
-/* In the queue, before channel and text. */
+/* In the queue, before channel and text. In `held`, the index that it waits for stands before that. */
 struct head {
-    uint32_t kind, channel_size, text_size;
-};
+    uint16_t kind, is_gap;
+    uint32_t channel_size, text_size;
+    uint64_t number; /* `index` of struct handout; of a gap `missed_ms` */
+} __attribute__((packed));
 
-void delivery_add(struct delivery *delivery, const struct published *message)
+static void write_message(struct byte_buffer *out, const struct published *message, bool is_gap,
+                          uint64_t number)
 {
-    const struct head head = {message->kind, (uint32_t)message->channel.size, (uint32_t)message->text.size};
-    (void)byte_buffer_reserve(&delivery->queue, sizeof head + head.channel_size + head.text_size);
-    byte_buffer_append(&delivery->queue, &head, sizeof head);
-    byte_buffer_append(&delivery->queue, message->channel.bytes, message->channel.size);
-    byte_buffer_append(&delivery->queue, message->text.bytes, message->text.size);
-    delivery->added++;
+    const struct head head = {(uint16_t)message->kind, is_gap, (uint32_t)message->channel.size,
+                              (uint32_t)message->text.size, number};
+    (void)byte_buffer_reserve(out, sizeof head + head.channel_size + head.text_size);
+    byte_buffer_append(out, &head, sizeof head);
+    byte_buffer_append(out, message->channel.bytes, message->channel.size);
+    byte_buffer_append(out, message->text.bytes, message->text.size);
+}
+
+static struct head read_head(const uint8_t *bytes)
+{
+    struct head head;
+    memcpy(&head, bytes, sizeof head);
+    return head;
 }
 
 /* Returns its size in the queue. */
 static size_t read_message(const uint8_t *bytes, struct published *message)
 {
-    struct head head;
-    memcpy(&head, bytes, sizeof head);
+    const struct head head = read_head(bytes);
     *message = (struct published){
         .kind = (enum channel_kind)head.kind,
         .channel = {bytes + sizeof head, head.channel_size},
@@ -46,13 +55,73 @@ static size_t read_message(const uint8_t *bytes, struct published *message)
     return sizeof head + head.channel_size + head.text_size;
 }
 
+/* ---- the order of bus and log -------------------------------------------------------------------- */
+
+/* Where the next message from the bus belongs. */
+static struct byte_buffer *make_place(struct delivery *delivery)
+{
+    if (!delivery_awaits_entry(delivery)) {
+        delivery->added++;
+        return &delivery->queue;
+    }
+    byte_buffer_append(&delivery->held, &delivery->awaited_index, sizeof delivery->awaited_index);
+    return &delivery->held;
+}
+
+void delivery_add(struct delivery *delivery, const struct published *message)
+{
+    write_message(make_place(delivery), message, false, UINT64_MAX);
+}
+
+void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms)
+{
+    write_message(make_place(delivery), message, true, missed_ms);
+}
+
+void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index)
+{
+    write_message(&delivery->queue, message, false, index);
+    delivery->added++;
+}
+
+static void let_go(struct delivery *delivery, uint64_t index)
+{
+    struct byte_buffer *held = &delivery->held;
+    while (byte_buffer_size(held) > 0) {
+        uint64_t awaited;
+        struct published message;
+        memcpy(&awaited, byte_buffer_front(held), sizeof awaited);
+        if (awaited > index) {
+            return;
+        }
+        const uint8_t *bytes = byte_buffer_front(held) + sizeof awaited;
+        const size_t size = read_message(bytes, &message);
+        byte_buffer_append(&delivery->queue, bytes, size);
+        delivery->added++;
+        byte_buffer_consume(held, sizeof awaited + size);
+        byte_buffer_trim(held, QUEUE_KEEP_BYTES);
+    }
+}
+
+void delivery_note_applied(struct delivery *delivery, uint64_t index)
+{
+    delivery->applied_index = index;
+    let_go(delivery, index);
+}
+
+void delivery_stop_waiting(struct delivery *delivery)
+{
+    delivery->awaited_index = 0;
+    let_go(delivery, UINT64_MAX);
+}
+
+/* ---- who gets the first message ------------------------------------------------------------------ */
+
 static bool have_same_channel(const struct published *one, const struct published *other)
 {
     return one->kind == other->kind && one->channel.size == other->channel.size &&
            memcmp(one->channel.bytes, other->channel.bytes, one->channel.size) == 0;
 }
-
-/* ---- who gets the first message ------------------------------------------------------------------ */
 
 static void add_target(struct delivery *delivery, struct channel *channel)
 {
@@ -123,10 +192,14 @@ static void begin_run(struct delivery *delivery, const struct channel_table *tab
     uint32_t count = 1;
     /* A pattern is written out with each message. */
     const size_t extra = delivery->targets_count == 1 ? delivery->targets[0]->name_size : 0;
-    const bool may_go_on = delivery->targets_count <= 1 && delivery->additions == table->additions;
+    const struct head head = read_head(front);
+    const bool may_go_on =
+        delivery->targets_count <= 1 && delivery->additions == table->additions && !head.is_gap;
     while (may_go_on && bytes < byte_buffer_size(&delivery->queue)) {
         const size_t size = read_message(front + bytes, &next);
-        if (bytes + size + count * extra > RUN_BYTES_MAX || !have_same_channel(&first, &next)) {
+        const struct head other = read_head(front + bytes);
+        if (bytes + size + count * extra > RUN_BYTES_MAX || !have_same_channel(&first, &next) ||
+            other.is_gap || other.number != head.number) {
             break;
         }
         bytes += size;
@@ -177,8 +250,13 @@ bool delivery_next(struct delivery *delivery, struct channel_table *table, uint6
         } else if (delivery->run.count == 0) {
             begin_run(delivery, table);
         } else {
-            *handout = (struct handout){delivery->targets[delivery->next_target++],
-                                        byte_buffer_front(&delivery->queue), delivery->run.count};
+            const struct head head = read_head(byte_buffer_front(&delivery->queue));
+            *handout = (struct handout){.to = delivery->targets[delivery->next_target++],
+                                        .messages = byte_buffer_front(&delivery->queue),
+                                        .count = delivery->run.count,
+                                        .index = head.is_gap ? UINT64_MAX : head.number,
+                                        .is_gap = head.is_gap,
+                                        .missed_ms = head.is_gap ? head.number : 0};
             delivery->work += (uint64_t)handout->to->here_count * STEPS_OF_SUBSCRIBER +
                               delivery->run.bytes / BYTES_PER_STEP;
             return true;
@@ -191,6 +269,7 @@ void delivery_deinit(struct delivery *delivery, struct channel_table *table)
     drop_targets(delivery, table);
     free(delivery->targets);
     byte_buffer_deinit(&delivery->queue);
+    byte_buffer_deinit(&delivery->held);
 }
 
 /* ---- as subscribers get it ----------------------------------------------------------------------- */

@@ -2,6 +2,9 @@
  *
  * Messages come at any time, also in the middle of a command, and are handed out between commands, in their
  * order. That has a budget for each turn: neither many subscribers nor slow patterns hold up the loop.
+ *
+ * They come by the bus and by the log. A member that has answered for the messages of an entry says so, and
+ * this node may not have applied that entry yet. Until it has, what comes by the bus is *held*.
  */
 #ifndef DELIVERY_H
 #define DELIVERY_H
@@ -22,9 +25,14 @@ struct handout {
     const struct channel *to; /* their channel, or a pattern */
     const uint8_t *messages;
     uint32_t count;
+    uint64_t index; /* of the entry that they come from; UINT64_MAX: they are for all subscriptions */
+    bool is_gap;    /* there is no message: one is missing, which was published at `missed_ms` */
+    uint64_t missed_ms;
 };
 
 struct delivery {
+    struct byte_buffer held;
+    uint64_t applied_index, awaited_index; /* messages are held while the first is lower */
     struct byte_buffer queue;
     uint64_t added, handed; /* messages, since the start */
     uint64_t work;          /* in this turn, in steps of glob.h */
@@ -41,8 +49,15 @@ struct delivery {
 };
 
 void delivery_deinit(struct delivery *delivery, struct channel_table *table);
-/* Copies. */
+/* These three copy. */
 void delivery_add(struct delivery *delivery, const struct published *message);
+void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms);
+/* From the entry that is being applied: it is never held. `index`: as in struct handout. */
+void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index);
+/* Lets go what was held for this entry, or for an earlier one. */
+void delivery_note_applied(struct delivery *delivery, uint64_t index);
+/* Lets all go. */
+void delivery_stop_waiting(struct delivery *delivery);
 /* False: there are no more, or delivery->work has reached `work_max`. Else the caller hands *handout out now:
  * it is valid until any other call. */
 bool delivery_next(struct delivery *delivery, struct channel_table *table, uint64_t work_max,
@@ -53,6 +68,17 @@ void delivery_write(const struct handout *handout, struct reply *reply);
 void delivery_write_message(const struct published *message, const struct channel *pattern,
                             struct reply *reply);
 
+static inline bool delivery_awaits_entry(const struct delivery *delivery)
+{
+    return delivery->awaited_index > delivery->applied_index;
+}
+
+static inline size_t delivery_bytes(const struct delivery *delivery)
+{
+    return byte_buffer_size(&delivery->queue) + byte_buffer_size(&delivery->held);
+}
+
+/* What is held does not count. */
 static inline bool delivery_is_empty(const struct delivery *delivery)
 {
     return delivery->handed == delivery->added;

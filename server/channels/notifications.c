@@ -4,10 +4,12 @@
 #include "channels.h"
 #include "cluster_settings.h"
 #include "number_parse.h"
+#include "rules.h"
+#include "transaction_walk.h"
 
 #include <string.h>
 
-enum { MESSAGE_WORK = 128 }; /* in map_work_bytes(), beside its bytes */
+enum { MESSAGE_WORK = 128, PATTERN_WORK = 16 }; /* in map_work_bytes(), beside its bytes */
 
 void notifications_start(struct replica *replica, struct raft_entry_id last)
 {
@@ -19,12 +21,48 @@ void notifications_deinit(struct notifications *notifications)
     byte_buffer_deinit(&notifications->channel);
 }
 
+/* Its work counts for the turn, so that applying does not run far ahead of handing out. */
+static void send(struct replica *replica, const struct published *message)
+{
+    const uint64_t patterns = replica->channels->table.here_counts[CHANNEL_PATTERN];
+    channels_tell_here(replica, message);
+    map_add_work(replica->map,
+                 MESSAGE_WORK + patterns * PATTERN_WORK + message->channel.size + message->text.size);
+    replica->notifications->has_sent = true;
+}
+
+static void note_message(struct replica *replica, const struct command *command,
+                         const struct argument *arguments)
+{
+    struct relay *relay = &replica->channels->relay;
+    relay->message_index = map_get_meta(replica->map)->applied_index + 1;
+    if (replica->notifications->is_new && relay->message_index > relay->old_index) {
+        send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]});
+    }
+}
+
+bool notifications_are_awaited(const struct replica *replica, const struct command_call *call)
+{
+    if (transaction_is(call->command) && replica->channels->table.channels.count > 0) {
+        FOR_EACH_COMMAND (walk, call) {
+            if ((walk.call.command->flags & COMMAND_PUBLISHES) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
 /* An entry of a later term has taken the place of one that was in the log at the start. */
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events)
 {
-    const struct raft_entry_id old = replica->notifications->last_at_start;
+    struct notifications *notifications = replica->notifications;
+    const struct raft_entry_id old = notifications->last_at_start;
+    notifications->is_new = id.index > old.index || id.term > old.term;
+    events->note_message =
+        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES ? note_message : NULL;
     events->classes = 0;
-    if (channels_have_subscribers_here(replica) && (id.index > old.index || id.term > old.term)) {
+    if (notifications->is_new && channels_have_subscribers_here(replica)) {
         key_events_follow(events, replica->map);
     }
 }
@@ -40,37 +78,38 @@ static void tell(struct replica *replica, const char *prefix, uint8_t database, 
     byte_buffer_append(channel, "__:", 3);
     byte_buffer_append(channel, end.bytes, end.size);
     const struct argument name = {byte_buffer_front(channel), byte_buffer_size(channel)};
-    channels_tell_here(replica, name, message);
-    map_add_work(replica->map, MESSAGE_WORK + name.size + message.size);
+    send(replica, &(struct published){CHANNEL_PLAIN, name, message});
     byte_buffer_consume(channel, name.size);
 }
 
-/* With more, handing out would go beyond its time in a turn (channels_next_handout()). */
-static bool has_room(const struct replica *replica)
+/* Publishers wait while handing out is behind, so it must be able to catch up. With more bytes, it would go
+ * beyond its time in a turn (channels_next_handout()). */
+bool notifications_have_room(struct replica *replica)
 {
-    return byte_buffer_size(&replica->channels->delivery.queue) <= replica->options.pending_bytes_max / 2;
+    const struct channels *channels = replica->channels;
+    bool *has_sent = &replica->notifications->has_sent;
+    *has_sent = *has_sent && (channels->is_behind || !delivery_is_empty(&channels->delivery));
+    return !*has_sent || (!channels->is_behind && byte_buffer_size(&channels->delivery.queue) <=
+                                                      replica->options.pending_bytes_max / 2);
 }
 
-bool notifications_send(struct replica *replica, const struct key_event *event)
+void notifications_send(struct replica *replica, const struct key_event *event)
 {
-    if (!has_room(replica)) {
-        return false;
-    }
     if (event->is_by_key) {
         tell(replica, "__keyspace@", event->database, event->key, argument_of_text(event->name));
     }
     if (event->is_by_name) {
         tell(replica, "__keyevent@", event->database, argument_of_text(event->name), event->key);
     }
-    return true;
 }
 
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map)
 {
     struct relay *relay = &replica->channels->relay;
-    if (cluster_setting(replica->map, CLUSTER_SETTING_KEY_EVENTS) != 0 ||
+    if (map_get_meta(new_map)->rules_version >= COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES ||
+        cluster_setting(replica->map, CLUSTER_SETTING_KEY_EVENTS) != 0 ||
         cluster_setting(new_map, CLUSTER_SETTING_KEY_EVENTS) != 0) {
-        relay->missed_upto = relay->changes;
+        relay->has_gap = true;
         relay->missed_of = replica->last_leader_known;
     }
 }

@@ -1,12 +1,13 @@
-/* notifications.h: the events of keys (key_events.h) become messages to the subscribers of this node. The
- * promises are in docs/pubsub.md.
+/* notifications.h: what entries tell the subscribers of this node: the events of keys (key_events.h), and the
+ * messages of transactions and scripts. The promises are in docs/pubsub.md.
  *
- * Each node makes its own, while it applies entries: none travels. Those of a command leave when it has
+ * Each node makes its own, while it applies entries: none travels. The events of a command leave when it has
  * ended: behind its reply, and before the next command runs. None is dropped: applying waits instead.
  */
 #ifndef NOTIFICATIONS_H
 #define NOTIFICATIONS_H
 
+#include "command_call.h"
 #include "key_events.h"
 #include "raft.h"
 
@@ -14,7 +15,9 @@ struct replica;
 
 struct notifications {
     struct raft_entry_id last_at_start; /* of the log. Its events, and earlier ones, may have left before */
-    struct byte_buffer channel;         /* room for a name */
+    bool is_new;                /* the entry that is being applied: it was not in the log at the start */
+    bool has_sent;              /* something, since there was room last */
+    struct byte_buffer channel; /* room for a name */
 };
 
 /* `last`: of the log. */
@@ -22,9 +25,12 @@ void notifications_start(struct replica *replica, struct raft_entry_id last);
 void notifications_deinit(struct notifications *notifications);
 /* Says in the record which ones are wanted of this entry. */
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events);
-/* False: it has to wait for a later turn, because subscribers are behind. */
-bool notifications_send(struct replica *replica, const struct key_event *event);
-/* A snapshot is about to take the place of entries. If events were wanted, subscribers learn of the gap. */
+/* True: this command of an entry publishes, and somebody in the cluster has subscribed. */
+bool notifications_are_awaited(const struct replica *replica, const struct command_call *call);
+/* False: subscribers are behind, and applying has added to that. It waits for a later turn. */
+bool notifications_have_room(struct replica *replica);
+void notifications_send(struct replica *replica, const struct key_event *event);
+/* A snapshot is about to take the place of entries. If they may have had anything for subscribers, these learn of the gap. */
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map);
 
 #endif

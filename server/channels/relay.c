@@ -11,23 +11,30 @@
  * A subscription is confirmed to its client when every member has acknowledged it. So whatever is published
  * afterwards, anywhere, is sent here. A member that is not reachable, or silent, is not *awaited* for that.
  *
+ * A publisher is answered in the same way, when the members that its message went to have acknowledged it. So
+ * no later message overtakes it. For a message in the log they only get an AFTER with the entry's index.
+ *
  * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
  * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
- * follow. Between two sessions messages are lost. So READY says whether its sender has ever published. If so,
- * the subscribers that were confirmed before are dismissed: they learn of the gap as they do with Redis, by
- * the end of their connection. A node that has just started has no such subscribers and has not published, so
- * a restart disturbs nobody.
+ * follow. Between two sessions messages are lost. So before READY stands a MISSED for each channel that has had
+ * a message since the last acknowledgement. Its subscribers are dismissed: they learn of the gap as they do
+ * with Redis, by the end of their connection. Messages that went to nobody count too, because the other side
+ * may have ended the session, and confirmed a subscription that is not known here. If the channels are too
+ * many, or the other side is older, READY says that any of them may have a gap.
  */
 #include "relay.h"
 
 #include "channels_codec.h"
+#include "minimum.h"
 #include "replica_state.h"
+#include "storage_bytes.h"
 #include "versions.h"
 
 enum {
     UNHANDED_BYTES_MAX = 1024 * 1024, /* for one member: then publishers wait */
     SILENCE_MS = 500,                 /* and an election timeout: by default less than 2 s in all */
     GRACE_MS = 2 * RELAY_ANSWER_MS,   /* ... and then this, in case both nodes stood still */
+    PROBE_MS = 100,                   /* after a message that went to nobody */
 };
 
 _Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
@@ -61,6 +68,18 @@ static void say(const struct replica *replica, struct relay_link *link, const st
         renew_patience(replica, link);
     }
     channels_codec_write_record(&link->now.stream.out, record);
+}
+
+/* Its acknowledgement of all that was said so far will confirm the latest change. */
+static void mark(const struct relay *relay, struct relay_link *link)
+{
+    link->now.last = (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
+}
+
+static void mark_as_needed(const struct relay *relay, struct relay_link *link)
+{
+    mark(relay, link);
+    link->now.needed = relay->changes;
 }
 
 /* ---- sessions ------------------------------------------------------------------------------------ */
@@ -97,6 +116,7 @@ void relay_deinit(struct relay *relay)
     for (uint32_t i = 0; i < relay->links_end; i++) {
         end_session(relay, &relay->links[i]);
     }
+    recent_channels_forget(&relay->recent, UINT64_MAX);
 }
 
 /* ---- with whom ----------------------------------------------------------------------------------- */
@@ -120,7 +140,7 @@ static void add_link(const struct replica *replica, struct relay *relay, const s
         link = &relay->links[relay->links_end++];
     }
     /* A node that starts waits for the others. One that is in use does not wait for a new member. */
-    *link = (struct relay_link){.node_id = peer->member.node_id, .is_awaited = !relay->has_published};
+    *link = (struct relay_link){.node_id = peer->member.node_id, .is_awaited = relay->published == 0};
     renew_patience(replica, link);
 }
 
@@ -154,6 +174,7 @@ static void follow_peer(const struct replica *replica, struct relay *relay, stru
     }
     link->breaks = peer->breaks;
     link->process_id = process_id;
+    link->keeps_order = peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_ORDER;
     if (!link->now.is_open && peer->dialled && !is_older) {
         begin_session(replica, relay, link, link->session + 1);
     }
@@ -195,8 +216,8 @@ static void tell_all_interest(const struct replica *replica, struct relay *relay
         }
     }
     say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_TOLD});
-    link->now.last = link->now.asked =
-        (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
+    mark_as_needed(relay, link);
+    link->now.asked = link->now.last;
     link->now.is_told = link->is_awaited = true; /* it will rely on knowing all */
 }
 
@@ -207,25 +228,96 @@ void relay_tell_interest(struct replica *replica, struct relay *relay, const str
         struct relay_link *link = &relay->links[i];
         if (link->now.is_told) {
             say_interest(replica, link, channel);
-            link->now.last = (struct relay_mark){relay->changes, relay_stream_end(&link->now.stream)};
+            mark_as_needed(relay, link);
         }
     }
 }
 
-void relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
-                   relay_members to)
+/* What this node has applied stays ahead of what it publishes afterwards. */
+static void say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link)
+{
+    uint8_t index[sizeof(uint64_t)];
+    if (link->keeps_order && link->now.after < relay->message_index) {
+        link->now.after = relay->message_index;
+        storage_put_u64(index, relay->message_index);
+        say(replica, link,
+            &(struct channels_record){.type = CHANNELS_RECORD_AFTER, .name = {index, sizeof index}});
+    }
+}
+
+uint64_t relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
+                       relay_members to)
 {
     const struct channels_record record = {.type = CHANNELS_RECORD_MESSAGE,
                                            .kind = (uint8_t)message->kind,
                                            .name = message->channel,
                                            .number = (uint32_t)message->text.size,
                                            .text = message->text.bytes};
-    relay->has_published = true;
+    uint64_t gate = 0;
+    relay->published = ++relay->changes;
+    recent_channels_add(&relay->recent, message->kind, message->channel, relay->published, replica->now_ms);
     for (uint32_t i = 0; i < relay->links_end; i++) {
-        if ((to >> i & 1) != 0 && relay->links[i].now.is_known) {
-            say(replica, &relay->links[i], &record);
+        struct relay_link *link = &relay->links[i];
+        if ((to >> i & 1) == 0 || !link->now.is_known) {
+            continue;
+        }
+        say_after(replica, relay, link);
+        say(replica, link, &record);
+        if (link->keeps_order) { /* an older one takes its time to acknowledge */
+            mark_as_needed(relay, link);
+            gate = relay->changes;
         }
     }
+    return gate;
+}
+
+uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, relay_members to)
+{
+    uint64_t gate = 0;
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        struct relay_link *link = &relay->links[i];
+        if ((to >> i & 1) == 0 || !link->now.is_known || !link->keeps_order) {
+            continue;
+        }
+        if (link->now.after < relay->message_index) {
+            say_after(replica, relay, link);
+            relay->changes++;
+            mark_as_needed(relay, link);
+        }
+        gate = relay->changes;
+    }
+    return gate;
+}
+
+/* False: they are not all known any more. */
+static bool tell_missed_channels(const struct replica *replica, const struct relay *relay,
+                                 struct relay_link *link)
+{
+    if (relay->recent.forgotten > link->safe) {
+        return false;
+    }
+    for (const struct recent_channel *channel = TAILQ_LAST(&relay->recent.all, recent_channel_list);
+         channel != NULL && channel->change > link->safe;
+         channel = TAILQ_PREV(channel, recent_channel_list, of_all)) {
+        const struct channels_record record = {
+            .type = CHANNELS_RECORD_MISSED,
+            .kind = (uint8_t)channel->kind,
+            .name = {channel->name, channel->name_size},
+            .number = (uint32_t)min_u64(replica->now_ms - channel->published_ms, UINT32_MAX)};
+        say(replica, link, &record);
+    }
+    return true;
+}
+
+static void tell_ready(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    const bool has_gap =
+        link->keeps_order ? !tell_missed_channels(replica, relay, link) : relay->published != 0;
+    say_after(replica, relay, link);
+    say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = has_gap});
+    link->now.ready = ++relay->changes;
+    mark(relay, link);
+    link->now.is_known = true;
 }
 
 bool relay_has_room(const struct relay *relay)
@@ -235,7 +327,7 @@ bool relay_has_room(const struct relay *relay)
         /* The first message waits a little, so that the subscribers there need not be dismissed. */
         if (link->now.is_known
                 ? relay_stream_end(&link->now.stream) - link->now.stream.handed >= UNHANDED_BYTES_MAX
-                : link->is_awaited && !relay->has_published) {
+                : link->is_awaited && relay->published == 0) {
             return false;
         }
     }
@@ -254,6 +346,24 @@ bool relay_has_unsent(const struct relay *relay)
 
 /* ---- what it hears ------------------------------------------------------------------------------- */
 
+/* Clocks may run at different speeds, so only most of its age counts. */
+static void take_missed(const struct replica *replica, struct relay *relay,
+                        const struct channels_record *record)
+{
+    const uint64_t age_ms = min_u64(record->number - record->number / 4, replica->now_ms);
+    delivery_add_gap(relay->delivery,
+                     &(struct published){.kind = (enum channel_kind)record->kind, .channel = record->name},
+                     replica->now_ms - age_ms);
+}
+
+/* A node that has just started may be far behind, and nobody here waits for those messages. */
+static void take_after(struct relay *relay, uint64_t index)
+{
+    const bool has_begun = relay->confirmed != 0 || relay->delivery->added != 0;
+    uint64_t *known = !has_begun ? &relay->old_index : &relay->delivery->awaited_index;
+    *known = index > *known ? index : *known;
+}
+
 static void take_record(const struct replica *replica, struct relay *relay, struct relay_link *link,
                         const struct channels_record *record)
 {
@@ -262,7 +372,17 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
     case CHANNELS_RECORD_MESSAGE:
         delivery_add(relay->delivery,
                      &(struct published){kind, record->name, {record->text, record->number}});
-        return;
+        if (!link->keeps_order) {
+            return;
+        }
+        break;
+    case CHANNELS_RECORD_MISSED:
+        relay->missed_of = link->node_id;
+        take_missed(replica, relay, record);
+        break;
+    case CHANNELS_RECORD_AFTER:
+        take_after(relay, storage_get_u64(record->name.bytes));
+        break;
     case CHANNELS_RECORD_OPEN:
         break;
     case CHANNELS_RECORD_INTEREST:
@@ -271,14 +391,12 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
                                    (struct channel_interest){place_of(relay, link), record->number});
         break;
     case CHANNELS_RECORD_TOLD:
-        link->now.is_known = true;
-        say(replica, link,
-            &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = relay->has_published});
+        tell_ready(replica, relay, link);
         break;
     case CHANNELS_RECORD_READY:
         link->now.knows_us = true;
         if (record->number != 0) {
-            relay->missed_upto = relay->confirmed;
+            relay->has_gap = true;
             relay->missed_of = link->node_id;
         }
         break;
@@ -302,12 +420,16 @@ static bool take_records(const struct replica *replica, struct relay *relay, str
 }
 
 /* While changes never end, those up to `asked` are confirmed first. */
-static void note_acknowledged(struct relay_session *session)
+static void note_acknowledged(struct relay_link *link)
 {
+    struct relay_session *session = &link->now;
     if (session->stream.acknowledged >= session->asked.end) {
         session->confirmed =
             session->stream.acknowledged >= session->last.end ? session->last.change : session->asked.change;
         session->asked = session->last;
+    }
+    if (session->is_known && session->confirmed >= session->ready) {
+        link->safe = session->confirmed;
     }
 }
 
@@ -339,7 +461,7 @@ void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_
         if (!link->now.is_told) {
             tell_all_interest(replica, relay, link);
         }
-        note_acknowledged(&link->now);
+        note_acknowledged(link);
     }
 }
 
@@ -359,6 +481,33 @@ static void look_at_time(struct replica *replica, struct relay *relay, struct re
     follow_peer(replica, relay, link);
 }
 
+/* Nobody waits for this answer. It shows that the session has outlived the last messages. */
+static void maybe_probe(const struct replica *replica, const struct relay *relay, struct relay_link *link)
+{
+    struct relay_session *session = &link->now;
+    if (!session->is_known || session->last.change >= relay->published) {
+        session->probe_ms = 0;
+    } else if (session->probe_ms == 0) {
+        session->probe_ms = replica->now_ms + PROBE_MS;
+    } else if (replica->now_ms >= session->probe_ms) {
+        session->probe_ms = 0;
+        say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
+        mark(relay, link);
+    }
+}
+
+/* The last change that need not wait for this member. */
+static uint64_t confirmed_by(const struct relay *relay, const struct relay_link *link)
+{
+    const struct relay_session *session = &link->now;
+    if (!link->is_awaited) {
+        return relay->changes;
+    }
+    return !session->knows_us                      ? 0
+           : session->confirmed >= session->needed ? relay->changes
+                                                   : session->confirmed;
+}
+
 static void send_frames(struct replica *replica, struct relay_link *link, bool is_handed)
 {
     struct relay_stream *stream = &link->now.stream;
@@ -376,17 +525,19 @@ static void send_frames(struct replica *replica, struct relay_link *link, bool i
 
 void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed)
 {
-    uint64_t confirmed = relay->changes;
+    uint64_t confirmed = relay->changes, safe = relay->changes;
     relay_follow_peers(replica, relay);
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         look_at_time(replica, relay, link);
+        maybe_probe(replica, relay, link);
         if (link->now.is_open && !replica->stopping) {
             send_frames(replica, link, is_handed);
         }
-        const uint64_t there = link->now.knows_us ? link->now.confirmed : 0;
-        confirmed = link->is_awaited && there < confirmed ? there : confirmed;
+        confirmed = min_u64(confirmed, confirmed_by(relay, link));
+        safe = link->node_id != 0 ? min_u64(safe, link->safe) : safe;
     }
+    recent_channels_forget(&relay->recent, safe);
     relay->confirmed = confirmed > relay->confirmed ? confirmed : relay->confirmed;
 }
 
@@ -397,6 +548,7 @@ uint64_t relay_deadline_ms(const struct relay *relay)
         const struct relay_link *link = &relay->links[i];
         const uint64_t answer_ms = link->now.stream.answer_ms;
         deadline_ms = owes_answer(link) && link->due_ms < deadline_ms ? link->due_ms : deadline_ms;
+        deadline_ms = link->now.probe_ms != 0 ? min_u64(deadline_ms, link->now.probe_ms) : deadline_ms;
         deadline_ms = answer_ms != 0 && answer_ms < deadline_ms ? answer_ms : deadline_ms;
     }
     return deadline_ms;

@@ -5,6 +5,7 @@
 #include "channel_table.h"
 #include "delivery.h"
 #include "peers.h"
+#include "recent_channels.h"
 #include "relay_stream.h"
 
 #include <stdbool.h>
@@ -17,7 +18,7 @@ typedef uint64_t relay_members;
 #define RELAY_ALL_MEMBERS UINT64_MAX
 _Static_assert(PEERS_MAX <= 64, "a bit for each");
 
-/* A change of this node's subscriptions, and where its record ends in the stream. */
+/* A change (see `changes` below), and where the stream ended then. */
 struct relay_mark {
     uint64_t change, end;
 };
@@ -31,6 +32,8 @@ struct relay_link {
     bool is_awaited;     /* no subscription is confirmed without it */
     uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
     bool is_overdue;     /* that time has come once */
+    uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
+    bool keeps_order;    /* it knows BUS_PROTOCOL_VERSION_OF_ORDER */
     struct relay_session {
         bool is_open;
         bool is_told;  /* our interest is in the stream, and each change follows */
@@ -39,6 +42,10 @@ struct relay_link {
         bool knows_us; /* it has said that it has all of ours */
         struct relay_mark last, asked;
         uint64_t confirmed; /* the last change that it has acknowledged */
+        uint64_t needed;    /* ... and the last one for which a client waits */
+        uint64_t ready;     /* the change with which our READY left */
+        uint64_t after;     /* the index of our last AFTER */
+        uint64_t probe_ms;  /* when it is asked for an acknowledgement, so that `safe` rises; 0: never */
         struct relay_stream stream;
     } now;
 };
@@ -49,20 +56,27 @@ struct relay {
     struct relay_link links[PEERS_MAX];
     uint32_t links_end;        /* no place from here on was ever used */
     uint64_t peers_generation; /* that the links are for, plus 1 */
-    bool has_published;        /* this process, ever */
-    uint64_t changes;          /* of this node's subscriptions, since the start */
-    uint64_t confirmed;        /* all members that are awaited know the changes up to this one */
-    /* Subscribers who were confirmed up to this change may have missed messages of that node. 0: none have.
-     * Whoever dismisses them sets it back, before any further message is handed out. */
-    uint64_t missed_upto, missed_of;
+    struct recent_channels recent;
+    uint64_t changes;       /* since the start: of this node's subscriptions, and each of its messages */
+    uint64_t published;     /* the last of them that was a message for the bus; 0: none was */
+    uint64_t message_index; /* the last entry with a message that this node has applied */
+    uint64_t old_index;     /* the messages of entries up to this one are older than all subscriptions here */
+    uint64_t confirmed;     /* all members that are awaited know the changes up to this one */
+    /* Any subscriber may have missed messages. Whoever dismisses them sets it back, before any further
+     * message is handed out. */
+    bool has_gap;
+    uint64_t missed_of; /* the node that has told of a gap last */
 };
 
 void relay_deinit(struct relay *relay);
 /* The number of the channel's subscribers here has changed. */
 void relay_tell_interest(struct replica *replica, struct relay *relay, const struct channel *channel);
-/* Also if it goes to nobody. */
-void relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
-                   relay_members to);
+/* Also if it goes to nobody. These two return the change that has to be confirmed before the publisher gets
+ * its answer; 0: none. */
+uint64_t relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
+                       relay_members to);
+/* These members have subscribers for a message of the entry `message_index`. */
+uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, relay_members to);
 /* False: publishers should wait. */
 bool relay_has_room(const struct relay *relay);
 bool relay_has_unsent(const struct relay *relay);

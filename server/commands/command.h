@@ -39,10 +39,11 @@ enum {
     COMMAND_RULES_VERSION_OF_COLLECTIONS = 8,
     COMMAND_RULES_VERSION_OF_MESSAGES = 8, /* PUBLISH and PUBSUB within an entry */
     COMMAND_RULES_VERSION_OF_DRAWS = 9,
-    COMMAND_RULES_VERSION_OF_NEW_ANSWERS = 9, /* that ONCE keeps: HSCAN NOVALUES, some errors */
-    COMMAND_RULES_VERSION_OF_SAVING = 9,      /* WAITAOF, BGSAVE and their like within an entry */
-    COMMAND_RULES_VERSION_OF_HIDDEN_POPS = 9, /* tickets tell of pops that a snapshot may have hidden */
-    COMMAND_RULES_VERSION_MIN = 1,            /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_NEW_ANSWERS = 9,     /* that ONCE keeps: HSCAN NOVALUES, some errors */
+    COMMAND_RULES_VERSION_OF_SAVING = 9,          /* WAITAOF, BGSAVE and their like within an entry */
+    COMMAND_RULES_VERSION_OF_HIDDEN_POPS = 9,     /* tickets tell of pops that a snapshot may have hidden */
+    COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES = 9, /* each node takes the messages of an entry from its log */
+    COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024,

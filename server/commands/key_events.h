@@ -33,6 +33,9 @@ struct replica;
 struct key_events {
     /* In the middle of a command, so it must not use the map. NULL: nobody listens. */
     void (*note_change)(struct replica *listener, const struct key_change *change);
+    /* The same for a PUBLISH within an entry, on every node. NULL: it leaves from the node of its client. */
+    void (*note_message)(struct replica *listener, const struct command *command,
+                         const struct argument *arguments);
     struct replica *listener;
     uint64_t classes; /* of notifications that are wanted; 0: none, or they would go to no channel */
     struct byte_buffer waiting; /* for each a struct key_event, then the bytes of its key */
@@ -53,6 +56,12 @@ static inline void key_changed(struct command_context *context, enum key_change_
         context->write.events->note_change(context->write.events->listener,
                                            &(struct key_change){kind, database, key});
     }
+}
+
+/* True: a PUBLISH reaches subscribers by the log. */
+static inline bool key_events_take_messages(const struct command_context *context)
+{
+    return context->write.events != NULL && context->write.events->note_message != NULL;
 }
 
 /* Takes the classes from the cluster's setting. */

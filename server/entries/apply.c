@@ -100,7 +100,9 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
     replica->is_within_command = true;
     (void)map_set_waiter(replica->map, &application->wait.waiter);
-    if (is_counted) {
+    if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
+        context->session.run_inside(context); /* a PUBLISH that rides in the entry */
+    } else if (is_counted) {
         statistics_run(replica, context, info);
     } else {
         command_run(context);
@@ -114,7 +116,7 @@ static void run_on_map(struct replica *replica, struct command_context *context,
 
 /* `number`: the command's place in the entry; 0 for a read. */
 static void run_command(struct replica *replica, const struct command_call *call, struct requester requester,
-                        uint32_t number)
+                        uint32_t number, bool is_read)
 {
     struct application *application = replica->application;
     struct answer answer = {.reply = {.protocol = 2}};
@@ -139,7 +141,7 @@ static void run_command(struct replica *replica, const struct command_call *call
         .clock_ms = application->log_time_ms,
         .write.version = {.index = application->entry.id.index, .command = number},
         .write.draws = &application->draws,
-        .write.events = &application->events,
+        .write.events = is_read ? NULL : &application->events,
         .session.watched = answer.watched,
         .session.selection = answer.selection,
         .session.run_inside = answer.run_inside,
@@ -197,7 +199,7 @@ static const uint8_t *riding_read(const struct application *application, uint32_
 static void run_read(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
     const struct command_call call = decode_read(replica->application, encoded);
-    run_command(replica, &call, requester, 0);
+    run_command(replica, &call, requester, 0, true);
 }
 
 /* While data is cold, the pages of the next commands are read together. */
@@ -371,7 +373,7 @@ static void apply_next_command(struct replica *replica)
     }
     application->next_command++;
     if (!own.is_read) {
-        run_command(replica, &call, requester, number);
+        run_command(replica, &call, requester, number, false);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);
     }
@@ -409,17 +411,18 @@ static void note_applied(struct replica *replica)
     report_note_applied(replica, applied_index, replica->shown_digest);
 }
 
-/* The notifications of the last command. False: the rest waits for a later turn. */
+/* The events of the last command. False: the rest waits for a later turn. */
 static bool send_events(struct replica *replica)
 {
     struct key_events *events = &replica->application->events;
     for (; key_events_wait(events); key_events_drop_first(events)) {
-        const struct key_event event = key_events_first(events);
-        if (!has_time(replica) || !notifications_send(replica, &event)) {
+        if (!has_time(replica) || !notifications_have_room(replica)) {
             return false;
         }
+        const struct key_event event = key_events_first(events);
+        notifications_send(replica, &event);
     }
-    return true;
+    return !replica->notifications->has_sent || notifications_have_room(replica);
 }
 
 /* True: the whole entry is applied. False: it goes on in the next turn. */

@@ -18,8 +18,8 @@ enum {
      * the oldest rules. 5: nodes tell their state; hellos tell the process, and what is on its disk. 6:
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
      * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
-     * publish and subscribe */
-    BUS_PROTOCOL_VERSION = 10,
+     * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER */
+    BUS_PROTOCOL_VERSION = 11,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_STATES = 5,  /* the same */
@@ -27,6 +27,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_URGENT = 5,  /* nodes hear urgent messages on the connection that they dialled */
     BUS_PROTOCOL_VERSION_OF_NUMBERS = 9, /* one without an id speaks only with nodes that can give it one */
     BUS_PROTOCOL_VERSION_OF_CHANNELS = 10, /* publish and subscribe, among nodes of this version and later */
+    BUS_PROTOCOL_VERSION_OF_ORDER = 11,    /* ... in the order of one server */
     BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */

@@ -131,3 +131,66 @@ def test_an_older_member_is_left_out_until_it_is_upgraded():
             wait_until(last.status, SECONDS, "the node")
             assert last.command("PUBLISH", "c", "after") == 1
             assert subscriber.read_reply()[2] == b"after"
+
+
+def test_messages_of_scripts_arrive_once_through_an_upgrade_and_its_end():
+    """They go over the bus until the upgrade is finalized, and by the log from then on."""
+    released = earlier.released(earlier.LAST_RELEASE)
+    script = "return redis.call('PUBLISH', 'c', redis.call('INCR', 'n'))"
+    is_over, errors = threading.Event(), []
+
+    def publish(node):
+        try:
+            with Connection("127.0.0.1:%d" % node.plain_port, SECONDS) as connection:
+                for _ in range(100000):
+                    if not is_over.is_set():
+                        assert connection.command("EVAL", script, 0) == 1
+        except Exception as error:
+            errors.append(error)
+
+    def hear_through(action, publishers, listener):
+        """Returns the numbers in the order in which they came."""
+        is_over.clear()
+        with subscribe(listener, "c") as subscriber:
+            for node in publishers:
+                wait_until(lambda: node.command("PUBLISH", "c", 0) == 1, SECONDS, "the old subscription to end")
+            threads = [threading.Thread(target=publish, args=(node,)) for node in publishers]
+            for thread in threads:
+                thread.start()
+            numbers = [int(subscriber.read_reply()[2]) for _ in range(100)]
+            action()
+            is_over.set()
+            for thread in threads:
+                thread.join()
+            assert not errors
+            last, numbers = int(cluster.wait_for_leader().command("GET", "n")), [number for number in numbers if number]
+            while len(numbers) <= last - first[0]:
+                numbers += filter(None, [int(subscriber.read_reply()[2])])
+        assert sorted(numbers) == list(range(first[0], last + 1))
+        first[0] = last + 1
+        return numbers
+
+    def upgrade(node):
+        node.terminate()
+        node.wait_exit()
+        node.binary = newest
+        node.start()
+        cluster.wait_until_all_follow()
+
+    def configure(cluster):
+        nonlocal newest
+        newest = cluster.nodes[0].binary
+        for node in cluster.nodes:
+            node.binary = released
+
+    newest, first = None, [1]
+    with Cluster(settings=STEADY, plain=True, configure=configure) as cluster:
+        cluster.wait_until_all_follow()
+        one, two, three = *cluster.followers(), cluster.wait_for_leader()
+        hear_through(lambda: upgrade(one), [two], three)
+        hear_through(lambda: upgrade(two), [three], one)
+        hear_through(lambda: None, [one, two], three)
+        upgrade(three)
+        hear_through(lambda: cluster.wait_for_leader().command("SWAPDB", 0, 0), [one, two], three)
+        numbers = hear_through(lambda: None, cluster.nodes, three)
+        assert numbers == sorted(numbers)

@@ -1,6 +1,7 @@
 """Keyspace notifications in a cluster: who hears what, and that their setting is the same everywhere and stays."""
 
 import os
+import threading
 
 import pytest
 
@@ -140,6 +141,28 @@ def test_all_events_of_a_large_command_arrive(client, heard):
     keys = ["k%d" % number for number in range(20000)]
     assert client.command("MSET", *(word for key in keys for word in (key, 1))) == "OK"
     assert heard() == " ".join("set:" + key for key in keys)
+
+
+def test_events_that_meet_many_patterns_slow_down_writers_and_not_publishers(shared, client):
+    node, written, is_over = shared.wait_for_leader(), [], threading.Event()
+
+    def write():
+        with Connection(plain(node), 60) as writer:
+            while len(written) < 100 and not is_over.is_set():
+                written.append(writer.pipeline([("SET", "item:%d" % number, "v") for number in range(1000)]))
+
+    assert client.command(*config_set("K$")) == "OK"
+    with node.connect(60) as subscriber, node.connect(60) as publisher:
+        subscriber.send("PSUBSCRIBE", *("__keyspace@0__:user:%d:*" % number for number in range(2000)))
+        assert [subscriber.read_reply()[2] for _ in range(2000)][-1] == 2000
+        thread = threading.Thread(target=write)
+        thread.start()
+        wait_until(lambda: len(written) >= 2, 60, "the first writes")
+        assert [publisher.command("PUBLISH", "news", "m") for _ in range(3)] == [0, 0, 0]
+        pipelines = len(written)
+        is_over.set()
+        thread.join()
+    assert pipelines < 100
 
 
 def test_subscribers_hear_each_write_once_through_a_failover_and_none_again_after_a_restart():

@@ -36,7 +36,9 @@ struct message {
     uint64_t sent_us;
     uint64_t answered_us; /* 0: it is not acknowledged */
     bool is_refused;
-    int64_t receivers; /* that PUBLISH has answered */
+    bool is_in_log;
+    const struct subscription *was_late_for; /* then it must not be acknowledged */
+    int64_t receivers;                       /* that PUBLISH has answered */
 };
 
 struct subscription {
@@ -44,6 +46,7 @@ struct subscription {
     const struct sim_connection *connection;
     uint32_t topic;
     uint64_t confirmed_us, left_us; /* UINT64_MAX: not yet */
+    bool has_left_in_order;         /* its UNSUBSCRIBE was answered */
     uint32_t *got;                  /* messages */
     size_t count, capacity;
 };
@@ -52,8 +55,11 @@ struct subscriber {
     struct sim_caller caller;
     uint64_t connected_us;
     struct subscription *subscriptions[TOPICS]; /* NULL: none, and the node has said so */
-    uint32_t *last;                             /* message that it got, by the publisher's connection */
+    struct last_messages {
+        uint32_t any, of_bus;
+    } * last; /* that it got, by the publisher's connection */
     size_t last_count;
+    uint64_t newest_us; /* the latest time at which one of its messages was sent */
 };
 
 struct sim_channels {
@@ -122,6 +128,7 @@ static void leave(struct subscriber *subscriber)
     free(subscriber->last);
     subscriber->last = NULL;
     subscriber->last_count = 0;
+    subscriber->newest_us = 0;
 }
 
 static void on_subscriber_end(void *owner)
@@ -132,6 +139,32 @@ static void on_subscriber_end(void *owner)
         sim_fail(sim, SIM_HISTORY, "a subscriber is closed, though nothing has failed since it came");
     }
     leave(subscriber);
+}
+
+/* The log may overtake a message on a link that has failed. And a write with an unknown outcome may be late. */
+static void check_order(struct subscriber *subscriber, const struct subscription *subscription,
+                        uint32_t number)
+{
+    struct sim *sim = subscriber->caller.sim;
+    struct message *message = &sim->channels->messages[number];
+    const bool is_calm = message->sent_us >= sim->channels->calm_us;
+    const uint64_t publisher = message->connection->number;
+    subscriber->last =
+        sim_grow_to(subscriber->last, publisher, &subscriber->last_count, sizeof *subscriber->last);
+    struct last_messages *last = &subscriber->last[publisher];
+    if (number < (message->is_in_log || is_calm ? last->any : last->of_bus)) {
+        if (!message->is_in_log || message->answered_us != 0) {
+            fail(sim, subscription, number, "comes behind a later one");
+        }
+        message->was_late_for = subscription;
+    }
+    if (is_calm && message->answered_us != 0 && message->answered_us < subscriber->newest_us) {
+        fail(sim, subscription, number, "was answered, and is overtaken by a later one");
+    }
+    last->any = number > last->any ? number : last->any;
+    last->of_bus = message->is_in_log ? last->of_bus : number;
+    subscriber->newest_us =
+        message->sent_us > subscriber->newest_us ? message->sent_us : subscriber->newest_us;
 }
 
 static void take_message(struct subscriber *subscriber, struct subscription *subscription,
@@ -152,13 +185,7 @@ static void take_message(struct subscriber *subscriber, struct subscription *sub
     if (subscription->count > 0 && subscription->got[subscription->count - 1] == number) {
         fail(sim, subscription, (uint32_t)number, "comes twice");
     }
-    const uint64_t publisher = message->connection->number;
-    subscriber->last =
-        sim_grow_to(subscriber->last, publisher, &subscriber->last_count, sizeof *subscriber->last);
-    if (number < subscriber->last[publisher]) {
-        fail(sim, subscription, (uint32_t)number, "comes behind a later one");
-    }
-    subscriber->last[publisher] = (uint32_t)number;
+    check_order(subscriber, subscription, (uint32_t)number);
     subscription->got =
         sim_grow(subscription->got, subscription->count, &subscription->capacity, sizeof *subscription->got);
     subscription->got[subscription->count++] = (uint32_t)number;
@@ -190,6 +217,7 @@ static void on_subscriber_answer(void *owner, uint32_t request, const struct ans
         subscription->confirmed_us = sim->now_us;
         on_publisher_step(&sim->channels->publishers[below(sim, PUBLISHERS)], 1); /* it must hold at once */
     } else if (strcmp(kind, "unsubscribe") == 0 && subscription->left_us != UINT64_MAX) {
+        subscription->has_left_in_order = true;
         subscriber->subscriptions[topic] = NULL;
     } else {
         sim_fail(sim, SIM_HISTORY, "a subscriber gets a %s that it did not ask for", words[0].text);
@@ -268,12 +296,18 @@ static void publish(struct sim_caller *publisher)
     const uint64_t form = below(sim, 10), channel = below(sim, CHANNELS), other = below(sim, CHANNELS);
     const uint32_t first = add_message(publisher, 0, channel);
     if (form >= 3) {
+        if (form == 3 && !sim_workload_may_lack_room(sim) && !sim_client_somebody_lags(sim)) {
+            sim_caller_send(publisher, SIM_CALLER_IGNORED,
+                            "INCR w"); /* the message takes a place behind it */
+        }
         sim_caller_send(publisher, first, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
         return;
     }
     const uint32_t second = add_message(publisher, first, other);
     const bool writes =
         percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_somebody_lags(sim);
+    sim->channels->messages[first].is_in_log = sim->channels->messages[second].is_in_log =
+        form == 0 || writes;
     if (form == 0) {
         sim_caller_send(publisher, first,
                         "EVAL \"redis.call('PUBLISH', ARGV[1], ARGV[2]) redis.call('%s', 'w') "
@@ -305,6 +339,9 @@ static void on_publisher_answer(void *owner, uint32_t first, const struct answer
         channels->messages[i].answered_us = told == SIM_TOLD_DONE ? sim->now_us : 0;
         channels->messages[i].is_refused = told != SIM_TOLD_DONE && told != SIM_TOLD_UNKNOWN;
         channels->messages[i].receivers = answer->integer;
+        if (told == SIM_TOLD_DONE && channels->messages[i].was_late_for != NULL) {
+            fail(sim, channels->messages[i].was_late_for, (uint32_t)i, "has come behind a later one");
+        }
     }
 }
 
@@ -338,6 +375,9 @@ static void on_publisher_step(void *target, uint64_t is_once)
 static bool is_later(const struct message *message, const struct message *than)
 {
     const struct sim_connection *connection = message->connection;
+    if (message->is_in_log && !than->is_in_log) {
+        return false; /* the log goes on while the link to that node is down */
+    }
     return connection == than->connection ? message > than
                                           : connection->node == than->connection->node &&
                                                 connection->incarnation == than->connection->incarnation &&
@@ -352,9 +392,9 @@ static void check_may_be_missing(struct sim *sim, const struct subscription *sub
             fail(sim, subscription, number, "is missing before a later one");
         }
     }
-    /* What is on its way to a subscriber that leaves is dropped. */
-    if (message->sent_us >= sim->channels->calm_us &&
-        message->answered_us + sim->knobs.election_timeout_ms * 1000 / 2 < subscription->left_us) {
+    /* What is on its way to a subscriber that hangs up is dropped. */
+    const uint64_t way_us = subscription->has_left_in_order ? 0 : sim->knobs.election_timeout_ms * 1000 / 2;
+    if (message->sent_us >= sim->channels->calm_us && message->answered_us + way_us < subscription->left_us) {
         fail(sim, subscription, number, "is missing though nothing has failed");
     }
 }
@@ -375,6 +415,25 @@ static void check_subscription(struct sim *sim, const struct subscription *subsc
         if (!has[number] && message->answered_us != 0 && is_for(subscription->topic, message) &&
             message->sent_us >= subscription->confirmed_us && message->sent_us < subscription->left_us) {
             check_may_be_missing(sim, subscription, number);
+        }
+    }
+}
+
+/* `places`: room for a number for each message. */
+static void check_order_of_log(struct sim *sim, const struct subscription *one, size_t *places)
+{
+    memset(places, 0, sim->channels->count * sizeof *places);
+    for (size_t i = 0; i < one->count; i++) {
+        places[one->got[i]] = sim->channels->messages[one->got[i]].is_in_log ? i + 1 : 0;
+    }
+    for (const struct subscription *other = one->next; other != NULL; other = other->next) {
+        size_t last = 0;
+        for (size_t i = 0; i < other->count; i++) {
+            const size_t place = places[other->got[i]];
+            if (place != 0 && place < last) {
+                fail(sim, other, other->got[i], "is in the log, and others have it in another order");
+            }
+            last = place != 0 ? place : last;
         }
     }
 }
@@ -454,9 +513,12 @@ void sim_channels_end(struct sim *sim)
     let_pass_timeout(sim);
     publish_last(sim);
     bool *has = sim_allocate(channels->count * sizeof *has);
+    size_t *places = sim_allocate(channels->count * sizeof *places);
     for (const struct subscription *one = channels->subscriptions; one != NULL; one = one->next) {
         check_subscription(sim, one, has);
+        check_order_of_log(sim, one, places);
     }
+    free(places);
     free(has);
     for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
         leave(&channels->subscribers[i]);

@@ -2,7 +2,10 @@
 #include "commands_pubsub.h"
 
 #include "command_text.h"
+#include "key_events.h"
 #include "pubsub_rows.h"
+
+#include <string.h>
 
 enum channel_kind command_channel_kind(const struct command *command)
 {
@@ -47,10 +50,33 @@ void command_unsubscribe(struct command_context *context)
     context->local.pubsub->unsubscribe(context, command_channel_kind(context->command));
 }
 
+/* Sentinel's clients connect to the addresses that they hear on these channels. */
+static bool is_of_sentinel(const struct argument *channel)
+{
+    static const char *const names[] = {PUBSUB_SWITCH_MASTER, PUBSUB_NEW_SENTINEL, "+reboot"};
+    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
+        if (channel->size == strlen(names[i]) && memcmp(channel->bytes, names[i], channel->size) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void command_publish(struct command_context *context)
 {
     const enum channel_kind kind = command_channel_kind(context->command);
-    if (check_names(context, kind)) {
+    if (!check_names(context, kind)) {
+        return;
+    }
+    if (kind == CHANNEL_PLAIN && is_of_sentinel(&context->arguments[1])) {
+        reply_error(context->reply, "ERR only kvd publishes on this channel: Sentinel's clients believe it");
+        return;
+    }
+    if (key_events_take_messages(context)) {
+        context->write.events->note_message(context->write.events->listener, context->command,
+                                            context->arguments);
+    }
+    if (context->local.pubsub != NULL) { /* else its client is at another node */
         context->local.pubsub->publish(context, kind);
     }
 }

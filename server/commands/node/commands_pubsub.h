@@ -11,6 +11,10 @@ enum channel_kind { CHANNEL_PLAIN, CHANNEL_PATTERN, CHANNEL_SHARD, CHANNEL_KINDS
 /* The longest key fits, with what a notification puts before it. */
 enum { CHANNEL_NAME_BYTES_MAX = 128 * 1024 };
 
+/* No client may publish on these. */
+#define PUBSUB_SWITCH_MASTER "+switch-master"
+#define PUBSUB_NEW_SENTINEL  "+sentinel"
+
 /* In command_context. The sizes of the names are checked. */
 struct pubsub_functions {
     void (*subscribe)(struct command_context *context, enum channel_kind kind);

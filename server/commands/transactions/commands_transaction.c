@@ -299,9 +299,8 @@ static void run_one(struct command_context *context, const struct transaction_wa
     inner.items = items != NULL ? *items : (struct command_items){0};
     if (context->session.run_inside != NULL) {
         context->session.run_inside(&inner);
-    } else if ((walk->call.command->flags & COMMAND_LOCAL) ==
-               0) { /* such a one only matters to who waits for it */
-        command_run(&inner);
+    } else if ((walk->call.command->flags & (COMMAND_LOCAL | COMMAND_PUBLISHES)) != COMMAND_LOCAL) {
+        command_run(&inner); /* other local commands only matter to who waits for them */
     }
     if (items != NULL) {
         *items = inner.items;

@@ -1,17 +1,19 @@
 /* pubsub.c: SUBSCRIBE, PUBLISH, PUBSUB and their like, for a client.
  *
- * They are local commands: any node runs them, when all earlier requests of the connection are answered. A
- * message leaves once, and from the node of its client:
- * - In a transaction with writes, PUBLISH runs when the entry is applied, where somebody waits for the reply.
+ * They are local commands: any node runs them, when all earlier requests of the connection are answered.
+ * - A message goes over the bus. Its reply waits until the nodes of its subscribers have it.
  * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
- * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes, and
- *   runs as in the first case.
+ * - In a transaction with writes, PUBLISH is in the log, and each node takes the message from there
+ *   (notifications.h). The reply waits until the nodes of its subscribers know of the entry. By older rules
+ *   the message goes over the bus, when the node of its client applies the entry.
+ * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes.
  */
 #include "pubsub.h"
 
 #include "channels.h"
 #include "client.h"
 #include "command_text.h"
+#include "key_events.h"
 #include "subscribers.h"
 
 /* As in Redis, shard channels are counted apart. */
@@ -101,16 +103,20 @@ static void reset(struct command_context *context)
 
 /* ---- PUBLISH ------------------------------------------------------------------------------------- */
 
-/* Sentinel's clients connect to the addresses that they hear on these channels. */
-static bool is_of_sentinel(const struct argument *channel)
+static uint64_t send_by_bus(struct replica_client *client, const struct published *message, bool is_in_entry)
 {
-    static const char *const names[] = {PUBSUB_SWITCH_MASTER, PUBSUB_NEW_SENTINEL, "+reboot"};
-    for (size_t i = 0; i < sizeof names / sizeof names[0]; i++) {
-        if (channel->size == strlen(names[i]) && memcmp(channel->bytes, names[i], channel->size) == 0) {
-            return true;
-        }
-    }
-    return false;
+    const struct channels_sent sent =
+        channels_publish(client->replica, &client->subscribers->published, message);
+    client_hold_replies(client->replica, client, sent.gate);
+    client->subscribers->has_relayed |= sent.gate != 0 && !is_in_entry;
+    return sent.receivers;
+}
+
+static uint64_t send_by_log(struct replica_client *client, const struct published *message)
+{
+    const struct channels_sent sent = channels_announce_entry(client->replica, message);
+    client_hold_replies(client->replica, client, sent.gate);
+    return sent.receivers;
 }
 
 static void publish(struct command_context *context, enum channel_kind kind)
@@ -118,10 +124,6 @@ static void publish(struct command_context *context, enum channel_kind kind)
     struct replica_client *client = context->session.handle;
     struct replica *replica = client->replica;
     const struct published message = {kind, context->arguments[1], context->arguments[2]};
-    if (kind == CHANNEL_PLAIN && is_of_sentinel(&message.channel)) {
-        reply_error(context->reply, "ERR only kvd publishes on this channel: Sentinel's clients believe it");
-        return;
-    }
     client->subscribers->uses_channels = true; /* its next script waits for room */
     if (context->read.can_wait) {
         struct byte_buffer *kept = &replica->sessions->subscribers->kept_back;
@@ -130,9 +132,10 @@ static void publish(struct command_context *context, enum channel_kind kind)
         command_call_write(byte_buffer_reserve(kept, size), &call);
         byte_buffer_commit(kept, size);
     }
-    const uint64_t count = context->read.can_wait || context->trial.is_on
-                               ? channels_count_audience(replica, &message)
-                               : channels_publish(replica, &client->subscribers->published, &message);
+    const uint64_t count =
+        context->read.can_wait || context->trial.is_on ? channels_count_audience(replica, &message)
+        : key_events_take_messages(context)            ? send_by_log(client, &message)
+                                            : send_by_bus(client, &message, context->write.events != NULL);
     reply_integer(context->reply, (int64_t)count);
 }
 
@@ -146,9 +149,10 @@ void pubsub_end_read(struct replica_client *client, bool runs_again)
         const size_t size =
             command_call_read(byte_buffer_front(kept), byte_buffer_size(kept), &arguments, &call);
         assert(size > 0); /* this node wrote it */
-        (void)channels_publish(
-            replica, &client->subscribers->published,
-            &(struct published){command_channel_kind(call.command), call.arguments[1], call.arguments[2]});
+        (void)send_by_bus(
+            client,
+            &(struct published){command_channel_kind(call.command), call.arguments[1], call.arguments[2]},
+            false);
         byte_buffer_consume(kept, size);
     }
     argument_list_deinit(&arguments);

@@ -8,10 +8,6 @@
 
 struct replica_client;
 
-/* No client may publish on these. */
-#define PUBSUB_SWITCH_MASTER "+switch-master"
-#define PUBSUB_NEW_SENTINEL  "+sentinel"
-
 extern const struct pubsub_functions PUBSUB_FUNCTIONS;
 
 /* A read has run. If it was a transaction, its messages leave now; but not if it is going to run again. */

@@ -8,6 +8,7 @@
 
 #include "channels.h"
 #include "command_rows.h"
+#include "minimum.h"
 #include "rights_check.h"
 #include "transaction_walk.h"
 
@@ -37,6 +38,7 @@ void subscribers_count(struct replica_client *client)
         client->subscribers->since = 0;
     } else if (client->subscribers->since == 0) {
         client->subscribers->since = replica->channels->relay.changes;
+        client->subscribers->has_messages = false;
     }
 }
 
@@ -50,23 +52,40 @@ void subscribers_unsubscribe_all(struct replica_client *client)
 
 /* ---- handing out --------------------------------------------------------------------------------- */
 
-static void dismiss_who_missed(struct replica *replica)
+/* True: it is cut off. One that is not confirmed yet, and has no message, only begins later. */
+static bool dismiss(struct replica *replica, struct replica_client *client)
 {
-    struct relay *relay = &replica->channels->relay;
+    const struct client_subscribers *state = client->subscribers;
+    if (state->since == 0 || client->cut_off ||
+        (state->since > replica->channels->relay.confirmed && !state->has_messages)) {
+        return false;
+    }
+    client_cut_off(replica, client);
+    return true;
+}
+
+static struct replica_client *client_of(const struct subscription *subscription)
+{
+    return ((struct client_subscribers *)subscription->subscriber)->client;
+}
+
+static uint32_t dismiss_all(struct replica *replica)
+{
     uint32_t count = 0;
     FOR_EACH_CLIENT (client, replica) {
-        const uint64_t since = client->subscribers->since;
-        if (since != 0 && since <= relay->missed_upto && !client->cut_off) {
-            client_cut_off(replica, client);
-            count++;
-        }
+        count += dismiss(replica, client);
     }
-    if (count > 0) {
-        replica->sessions->mail.dropped_total += count;
-        replica_log(replica, REPLICA_LOG_WARNING, "subscribers-missed-messages", "peer=%llu closed=%u",
-                    (unsigned long long)relay->missed_of, (unsigned)count);
+    return count;
+}
+
+static uint32_t dismiss_who_missed(struct replica *replica, const struct handout *gap)
+{
+    uint32_t count = 0;
+    for (uint32_t i = 0; i < gap->to->here_count; i++) {
+        const struct subscription *subscription = gap->to->here[i];
+        count += subscription->since_ms <= gap->missed_ms && dismiss(replica, client_of(subscription));
     }
-    relay->missed_upto = 0;
+    return count;
 }
 
 static struct parcel *pack(struct sessions *sessions, const struct handout *handout, int protocol)
@@ -85,11 +104,11 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
     struct subscribers *subscribers = replica->sessions->subscribers;
     struct parcel *parcels[2] = {NULL, NULL}; /* RESP2, RESP3 */
     for (uint32_t i = 0; i < handout->to->here_count; i++) {
-        struct replica_client *client =
-            ((struct client_subscribers *)handout->to->here[i]->subscriber)->client;
-        if (client->closing) {
+        struct replica_client *client = client_of(handout->to->here[i]);
+        if (client->closing || handout->index <= handout->to->here[i]->since_index) {
             continue;
         }
+        client->subscribers->has_messages = true;
         struct parcel **parcel = &parcels[client->info.protocol == 3];
         if (*parcel == NULL) {
             *parcel = pack(replica->sessions, handout, client->info.protocol);
@@ -105,12 +124,22 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
 static void hand_out(struct replica *replica)
 {
     struct handout handout;
-    if (replica->channels->relay.missed_upto != 0) {
-        dismiss_who_missed(replica);
-    }
+    struct relay *relay = &replica->channels->relay;
+    uint32_t dismissed = relay->has_gap ? dismiss_all(replica) : 0;
+    relay->has_gap = false;
+    channels_follow_log(replica);
     while (channels_next_handout(replica, &handout)) {
-        hand_to_all(replica, &handout);
-        clients_shed_mail(replica);
+        if (handout.is_gap) {
+            dismissed += dismiss_who_missed(replica, &handout);
+        } else {
+            hand_to_all(replica, &handout);
+            clients_shed_mail(replica);
+        }
+    }
+    if (dismissed > 0) {
+        replica->sessions->mail.dropped_total += dismissed;
+        replica_log(replica, REPLICA_LOG_WARNING, "subscribers-missed-messages", "peer=%llu closed=%u",
+                    (unsigned long long)relay->missed_of, (unsigned)dismissed);
     }
 }
 
@@ -138,6 +167,40 @@ const char *subscribers_refuse(const struct replica_client *client, const struct
                    "allowed in this context",
                    name);
     return buffer;
+}
+
+/* Messages that were answered before a request may be in entries that this node has not applied yet. */
+static bool waits_for_entry(struct replica *replica, struct replica_client *client)
+{
+    const struct delivery *delivery = &replica->channels->delivery;
+    uint64_t *index = &client->subscribers->awaited_index;
+    if (client->subscribers->awaited != 0) {
+        return false; /* it is past that */
+    }
+    channels_follow_log(replica);
+    *index = *index == 0 ? delivery->awaited_index : min_u64(*index, delivery->awaited_index);
+    if (*index <= delivery->applied_index) {
+        *index = 0;
+        return false;
+    }
+    if (replica->sessions->subscribers->entry_awaited_at == 0) {
+        replica->sessions->subscribers->entry_awaited_at = delivery->applied_index + 1;
+    }
+    return true;
+}
+
+/* The log could overtake the bus. So what may publish by the log waits for the earlier messages of its client. */
+static bool waits_for_relayed(struct replica_client *client, const struct command *command)
+{
+    struct client_subscribers *state = client->subscribers;
+    if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) == 0) {
+        state->relays_end = client->next_slot + 1;
+        return false;
+    }
+    state->has_relayed = state->has_relayed && client_has_closed_gate(client);
+    const bool is_behind_one =
+        client->first_slot < state->relays_end && state->relays_end <= client->next_slot;
+    return state->has_relayed || is_behind_one;
 }
 
 /* What was published here before a request is handed out before it runs. So PING comes behind those messages,
@@ -170,6 +233,10 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
         return true;
     }
     const bool listens = subscribes || client_info_is_subscriber(&client->info);
+    if ((may_publish && waits_for_relayed(client, command)) ||
+        (listens && !client->info.is_sentinel && waits_for_entry(replica, client))) {
+        return true;
+    }
     const bool waits = (may_publish && !channels_have_room(replica)) ||
                        (listens && waits_for_earlier_messages(replica, client));
     replica->sessions->subscribers->anybody_waits |= waits;
@@ -177,20 +244,6 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
 }
 
 /* ---- the turn ------------------------------------------------------------------------------------ */
-
-static void open_gates(struct replica *replica)
-{
-    for (struct client_mail *mail = LIST_FIRST(&replica->sessions->mail.unconfirmed), *next; mail != NULL;
-         mail = next) {
-        next = LIST_NEXT(mail, of_unconfirmed);
-        client_mark_ready(replica, mail->client);
-        if (mail->gate <= replica->channels->relay.confirmed) {
-            mail->gate = 0;
-            LIST_REMOVE(mail, of_unconfirmed);
-            replica_wake(replica, WAKE_CHANNELS);
-        }
-    }
-}
 
 /* Hands messages out, tells the other members, and confirms what they have acknowledged. */
 static void end_turn(struct replica *replica)
@@ -203,7 +256,13 @@ static void end_turn(struct replica *replica)
     const bool has_handed_out = channels->delivery.work > 0;
     channels_end_turn(replica);
     if (channels->relay.confirmed != confirmed) {
-        open_gates(replica);
+        clients_open_gates(replica);
+    }
+    if (subscribers->entry_awaited_at != 0 &&
+        (subscribers->entry_awaited_at <= channels->delivery.applied_index ||
+         !delivery_awaits_entry(&channels->delivery))) {
+        subscribers->entry_awaited_at = 0;
+        replica_wake(replica, WAKE_CHANNELS);
     }
     if (subscribers->anybody_awaits_round && !channels->have_lagged) {
         subscribers->anybody_awaits_round = false;
@@ -213,11 +272,6 @@ static void end_turn(struct replica *replica)
         subscribers->anybody_waits = false;
         replica_wake(replica, WAKE_CHANNELS);
     }
-}
-
-static uint64_t deadline_ms(const struct replica *replica)
-{
-    return relay_deadline_ms(&replica->channels->relay);
 }
 
 static void on_close(struct replica *replica, struct replica_client *client)
@@ -237,6 +291,6 @@ const struct feature subscribers_feature = {
     .destroy = destroy,
     .close = on_close,
     .end_turn = end_turn,
-    .deadline_ms = deadline_ms,
+    .deadline_ms = channels_deadline_ms,
     .is_busy = channels_are_busy,
 };

@@ -11,6 +11,7 @@
 struct subscribers {
     uint64_t count;
     bool anybody_waits;           /* for room, or until messages are handed out */
+    uint64_t entry_awaited_at;    /* somebody waits for an entry: the applied index then, plus 1. 0: nobody */
     bool anybody_awaits_round;    /* a publisher has used its share */
     struct byte_buffer packing;   /* the next parcel */
     struct byte_buffer kept_back; /* see pubsub_end_read() */
@@ -21,9 +22,13 @@ struct client_subscribers {
     struct subscriber
         subscriber; /* first: the table's pointer to it leads here. Empty without client->mail */
     struct replica_client *client;
-    bool uses_channels; /* it has subscribed or published, or tried to */
-    uint64_t since;     /* the change (relay.h) by which it became a subscriber; 0: it is none */
-    uint64_t awaited;   /* its next request waits until so many messages are handed out; 0: it does not */
+    bool uses_channels;     /* it has subscribed or published, or tried to */
+    uint64_t since;         /* the change (relay.h) by which it became a subscriber; 0: it is none */
+    uint64_t awaited;       /* its next request waits until so many messages are handed out; 0: it does not */
+    uint64_t awaited_index; /* ... and before that, until this entry is applied */
+    bool has_messages;      /* it has been handed some since `since` */
+    bool has_relayed;       /* a message, which other nodes may not have yet */
+    uint64_t relays_end;    /* the number behind its last request that may do so */
     struct channels_share published;
 };
 

@@ -473,18 +473,12 @@ void replica_client_close(struct replica *replica, struct replica_client *client
 
 struct byte_buffer *replica_client_output(struct replica_client *client)
 {
-    return client_mail_bytes(client) > 0 ? client_mail_front(client) : &client->output;
+    return client_next_output(client);
 }
 
 void replica_client_sent(struct replica *replica, struct replica_client *client, size_t bytes)
 {
-    if (client_mail_bytes(client) > 0) {
-        (void)client_mail_front(client); /* they may have left `output` while they were on their way */
-        mailbox_take(&client->mail->box, bytes);
-        client->output_moved_ms = replica->now_ms;
-    } else {
-        byte_buffer_consume(&client->output, bytes);
-    }
+    client_take_output(replica, client, bytes);
     client_count_output(replica, client);
     byte_buffer_shrink(&client->output, OUTPUT_KEEP_BYTES);
     trim_slots(client);
@@ -499,8 +493,8 @@ void replica_client_sent(struct replica *replica, struct replica_client *client,
 
 bool replica_client_is_closing(const struct replica_client *client)
 {
-    const bool awaits_gate = client->mail != NULL && client->mail->gate != 0;
-    return client->cut_off || (client->closing && client->first_slot == client->end_slot && !awaits_gate);
+    return client->cut_off ||
+           (client->closing && client->first_slot == client->end_slot && !client_has_closed_gate(client));
 }
 
 bool replica_client_is_cut_off(const struct replica_client *client)

@@ -63,12 +63,18 @@ struct slot {
     uint8_t room[SLOT_ROOM_BYTES];
 };
 
-/* Of a client that has subscribed: see client_mail.c. */
+/* Of a client that has subscribed, or published to other nodes: see client_mail.c. */
 struct client_mail {
     struct replica_client *client;
     struct mailbox box;
-    uint64_t gate;                          /* the highest one in the box that is closed; 0: none */
-    LIST_ENTRY(client_mail) of_unconfirmed; /* while `gate` is not 0 */
+    uint64_t gate; /* the highest one in the box that is closed; 0: none */
+    struct {
+        uint64_t gate;           /* only the client's `output_open` bytes may leave before it; 0: all may */
+        uint64_t asked_gate;     /* an earlier one, ... */
+        size_t asked_bytes;      /* ... which lets so many leave */
+        struct byte_buffer open; /* shows those that may */
+    } replies;
+    LIST_ENTRY(client_mail) of_unconfirmed; /* while it has a closed gate */
 };
 
 /* A client's first request is one that may wait for long. Nothing behind it begins. */
@@ -126,6 +132,7 @@ struct replica_client {
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
     uint64_t select_end;     /* requests from here on wait for those before: SELECT is in one of them */
+    uint64_t writes_end;     /* the number behind its last write that has begun */
     uint32_t shown_capitals; /* in the name of the request that runs */
 
     /* While it has requests, and is open: */
@@ -139,7 +146,8 @@ struct replica_client {
     struct byte_buffer output;
     size_t output_counted;    /* its size, as counted in output_bytes */
     uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
-    struct client_mail *mail; /* NULL: it has never subscribed, or is not open */
+    size_t output_open;       /* its first bytes, which the runtime may be sending */
+    struct client_mail *mail; /* NULL: it has never needed any, or is not open */
 
 #define CLIENT_STATE(name) struct client_##name *name;
     SESSION_FEATURES(CLIENT_STATE)
@@ -237,8 +245,19 @@ struct client_mail *client_open_mail(struct replica *replica, struct replica_cli
 /* For one that has it: the parcel follows all replies that are written. No command may be half way through
  * one. */
 void client_post(struct replica *replica, struct replica_client *client, struct parcel *parcel);
-struct byte_buffer *client_mail_front(struct replica_client *client);
+/* Its replies, from the one that is being written on, wait until relay.confirmed has come to `gate`. */
+void client_hold_replies(struct replica *replica, struct replica_client *client, uint64_t gate);
+/* After relay.confirmed has risen. */
+void clients_open_gates(struct replica *replica);
+/* What may be sent next; and so many bytes of that were sent. */
+struct byte_buffer *client_next_output(struct replica_client *client);
+void client_take_output(struct replica *replica, struct replica_client *client, size_t bytes);
 void client_close_mail(struct replica_client *client);
+
+static inline bool client_has_closed_gate(const struct replica_client *client)
+{
+    return client->mail != NULL && (client->mail->gate != 0 || client->mail->replies.gate != 0);
+}
 
 static inline uint64_t client_mail_bytes(const struct replica_client *client)
 {

@@ -110,7 +110,8 @@ bool replica_client_output_waits(const struct replica_client *client)
 
 uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const struct replica_client *client)
 {
-    const bool has_replies = client->output_counted > 0 && !replica_client_output_waits(client);
+    const bool has_replies =
+        client->output_counted > 0 && !replica_client_output_waits(client) && !client_has_closed_gate(client);
     const struct client_wait *wait = client->wait;
     if (!has_replies && wait != NULL && wait->is_asleep && wait->kind == WAITS_FOR_ITEMS) {
         return replica->now_ms - wait->begun_ms;
@@ -124,7 +125,8 @@ static struct replica_client *find_largest_output(const struct replica *replica,
 {
     struct replica_client *largest = NULL;
     FOR_EACH_CLIENT (client, replica) {
-        bool stuck = replica->now_ms - client->output_moved_ms >= OUTPUT_STUCK_MS_MAX;
+        bool stuck = replica->now_ms - client->output_moved_ms >= OUTPUT_STUCK_MS_MAX &&
+                     !client_has_closed_gate(client);
         if ((stuck || also_slow_ones) && client->output_counted > 0 &&
             (largest == NULL || client->output_counted > largest->output_counted)) {
             largest = client;

@@ -6,7 +6,8 @@
  *
  * The order within a connection:
  * - A write waits while an earlier read waits for its read index. Later reads wait for the write's answer.
- * - A read takes a place in the log if its connection has writes under way, unless an earlier read waits.
+ * - A read or a PUBLISH takes a place in the log if its connection has writes under way, unless an earlier
+ *   read waits.
  * - Nothing new is proposed while commands of another term are undecided. They might come back behind it.
  */
 #include "dispatch.h"
@@ -457,6 +458,15 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     return await_read_index(replica, request);
 }
 
+/* It takes a place in the log as a read does, so that the writes behind it need not wait. Not that of a subscriber, who gets earlier messages before its reply. */
+static bool publishes_behind_write(const struct request *request)
+{
+    const struct replica_client *client = request->client;
+    return (request->call.command->flags & COMMAND_PUBLISHES) != 0 && client->proposed_count > 0 &&
+           client->first_slot < client->writes_end && client->writes_end <= request->number &&
+           !client_info_is_subscriber(&client->info);
+}
+
 static enum begin_result begin_by_kind(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
@@ -474,9 +484,10 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
         return begin_script(replica, request);
     }
     if (command_is_local(request->call.command, request->call.arguments, request->call.count)) {
-        return begin_local(replica, request);
+        return publishes_behind_write(request) ? begin_read(replica, request) : begin_local(replica, request);
     }
     if ((request->call.command->flags & COMMAND_WRITE) != 0) {
+        client->writes_end = request->number + 1;
         return pop_ticket_is_needed(&request->call) ? begin_blocking(replica, request)
                                                     : begin_write(replica, request);
     }

@@ -364,7 +364,7 @@ static struct node_view_messages describe_messages(const struct replica *replica
         .channels = channels->table.here_counts[CHANNEL_PLAIN],
         .patterns = channels->table.here_counts[CHANNEL_PATTERN],
         .shard_channels = channels->table.here_counts[CHANNEL_SHARD],
-        .waiting_bytes = replica->sessions->mail.memory_bytes + byte_buffer_size(&channels->delivery.queue),
+        .waiting_bytes = replica->sessions->mail.memory_bytes + delivery_bytes(&channels->delivery),
         .published_total = channels->published_total,
         .delivered_total = subscribers->delivered_total,
         .dropped_subscribers_total = replica->sessions->mail.dropped_total,

@@ -2,6 +2,7 @@
  * unnoticed. */
 #include "channels_testing.h"
 
+#include "channels.h"
 #include "relay_stream.h"
 
 static void a_message_reaches_every_node_and_all_subscribers_count(void **state)
@@ -62,7 +63,8 @@ static void a_message_goes_only_where_somebody_listens(void **state)
     (void)subscriber_at(cluster_node(cluster, 2));
     cluster_run(cluster, 500);
     cluster_link(cluster, 1, 2)->held = cluster_link(cluster, 1, 3)->held = true;
-    assert_string_equal(cluster_ask(cluster_node(cluster, 1), "PUBLISH c m"), ":1\r\n");
+    cluster_send(cluster_connect(cluster_node(cluster, 1), 0), "PUBLISH c m");
+    cluster_run(cluster, 10);
     assert_int_equal(cluster_count_frames(cluster_link(cluster, 1, 2), BUS_MESSAGE_CHANNELS), 1);
     assert_int_equal(cluster_count_frames(cluster_link(cluster, 1, 3), BUS_MESSAGE_CHANNELS), 0);
     cluster_destroy(cluster);
@@ -187,6 +189,207 @@ static void who_was_confirmed_without_a_member_is_closed_when_that_has_published
     cluster_destroy(cluster);
 }
 
+static struct cluster_client *listener_at(struct cluster_node *node, const char *request)
+{
+    struct cluster_client *client = cluster_connect(node, 0);
+    cluster_send(client, request);
+    cluster_run_until(node->cluster, has_received, client, 5000);
+    return client;
+}
+
+static void only_the_subscribers_of_a_missed_message_are_closed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 10);
+    struct cluster_node *away = cluster_follower(cluster, 0), *here = cluster_find_leader(cluster);
+    struct cluster_client *stay[] = {subscriber_at(here), listener_at(here, "SSUBSCRIBE d"),
+                                     listener_at(here, "PSUBSCRIBE c*"), NULL, NULL};
+    struct cluster_client *go[] = {listener_at(here, "SUBSCRIBE d"), listener_at(here, "PSUBSCRIBE d*")};
+    assert_string_equal(cluster_ask(away, "PUBLISH c m"), ":2\r\n");
+    assert_string_equal(cluster_ask(away, "PUBLISH e m"), ":0\r\n");
+    cluster_run(cluster, 200);
+    stay[3] = listener_at(here, "SUBSCRIBE e");
+    cluster_isolate(cluster, away->id);
+    assert_string_equal(cluster_ask(away, "PUBLISH d m"), ":2\r\n");
+    cluster_run(cluster, 10000);
+    stay[4] = listener_at(here, "SUBSCRIBE d");
+    cluster_heal(cluster);
+    cluster_run(cluster, 3000);
+    for (size_t i = 0; i < sizeof stay / sizeof stay[0]; i++) {
+        assert_false(stay[i]->ended_by_node);
+    }
+    assert_true(go[0]->ended_by_node && go[1]->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void all_are_closed_if_too_many_channels_have_a_gap(void **state)
+{
+    enum { NAME_BYTES = 60 * 1000 };
+    static char request[NAME_BYTES + 32];
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster_node *away = cluster_follower(cluster, 0);
+    struct cluster_client *client = subscriber_at(cluster_find_leader(cluster));
+    cluster_isolate(cluster, away->id);
+    assert_string_equal(cluster_ask(away, "PUBLISH c m"), ":1\r\n");
+    for (int i = 0; i <= RECENT_CHANNELS_BYTES_MAX / NAME_BYTES; i++) {
+        (void)snprintf(request, sizeof request, "PUBLISH %0*d m", NAME_BYTES, i);
+        assert_string_equal(cluster_ask(away, request), ":0\r\n");
+    }
+    cluster_heal(cluster);
+    cluster_run(cluster, 5000);
+    assert_true(client->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void a_gap_before_the_confirmation_closes_who_has_a_message(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 12);
+    struct cluster_node *from = cluster_follower(cluster, 0), *here = cluster_follower(cluster, 1);
+    struct cluster_client *begun = cluster_connect(here, 0), *later = cluster_connect(here, 0);
+    cluster_run(cluster, 500);
+    cluster_link(cluster, here->id, from->id)->held = true;
+    cluster_send(begun, "SUBSCRIBE c");
+    cluster_send(later, "SUBSCRIBE d");
+    cluster_run(cluster, 20);
+    assert_string_equal(cluster_ask(here, "PUBLISH c 1"), ":1\r\n");
+    assert_string_equal(cluster_ask(from, "PUBLISH c 2"), ":0\r\n");
+    assert_string_equal(cluster_ask(from, "PUBLISH d 2"), ":0\r\n");
+    cluster_link(cluster, from->id, here->id)->cut = true; /* a lost frame ends the session */
+    cluster_run(cluster, 150);
+    cluster_link(cluster, from->id, here->id)->cut = false;
+    assert_string_equal(cluster_ask(from, "PUBLISH e 3"), ":0\r\n");
+    cluster_run(cluster, 150);
+    cluster_link(cluster, here->id, from->id)->held = false;
+    cluster_expect(later, SUBSCRIBED("d", "1"));
+    assert_true(begun->ended_by_node && !later->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void a_publisher_is_answered_when_the_nodes_of_its_subscribers_have_the_message(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 13);
+    struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
+    struct cluster_client *subscriber = subscriber_at(to), *publisher = cluster_connect(from, 0);
+    cluster_link(cluster, from->id, to->id)->held = true;
+    ask(publisher, "PUBLISH d m", ":0\r\n");
+    cluster_send_lines(publisher, LINES("PUBLISH c m", "QUIT"));
+    cluster_expect_nothing(publisher, 500);
+    assert_false(publisher->ended_by_node);
+    cluster_link(cluster, from->id, to->id)->held = false;
+    cluster_expect(publisher, ":1\r\n+OK\r\n");
+    cluster_expect(subscriber, MESSAGE("c", "m"));
+    cluster_destroy(cluster);
+}
+
+static void a_publisher_that_never_stops_gets_its_replies(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 14);
+    struct cluster_client *publisher = cluster_connect(cluster_node(cluster, 1), 0);
+    (void)subscriber_at(cluster_node(cluster, 2));
+    cluster->delay_ms_min = cluster->delay_ms_max = 5;
+    for (int i = 0; i < 200; i++) {
+        cluster_send(publisher, "PUBLISH c m");
+        cluster_run(cluster, 1);
+    }
+    assert_in_range(count_in(publisher, ':'), 150, 195);
+    cluster_destroy(cluster);
+}
+
+#define PUBLISH_BY_SCRIPT(text) "EVAL \"return redis.call('PUBLISH', 'c', '" text "')\" 0"
+
+/* The subscriber's node has no news from the leader, and the publisher's has. */
+static struct cluster_client *publish_past_a_lagging_node(struct cluster *cluster)
+{
+    struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
+    struct cluster_client *subscriber = subscriber_at(to), *publisher = plain_client(from);
+    cluster_link(cluster, cluster_find_leader(cluster)->id, to->id)->held = true;
+    ask(publisher, PUBLISH_BY_SCRIPT("1"), ":1\r\n");
+    ask(publisher, "PUBLISH c 2", ":1\r\n");
+    return subscriber;
+}
+
+static void a_message_in_the_log_is_neither_overtaken_nor_dropped(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 15);
+    struct cluster_client *subscriber = publish_past_a_lagging_node(cluster);
+    cluster_send(subscriber, "UNSUBSCRIBE c");
+    cluster_expect_nothing(subscriber, 200);
+    cluster_heal(cluster);
+    cluster_expect(subscriber,
+                   MESSAGE("c", "1") MESSAGE("c", "2") "*3\r\n$11\r\nunsubscribe\r\n$1\r\nc\r\n:0\r\n");
+    cluster_destroy(cluster);
+}
+
+static void subscribers_are_closed_if_their_node_does_not_get_that_entry(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 16);
+    struct cluster_client *subscriber = publish_past_a_lagging_node(cluster);
+    cluster_expect_nothing(subscriber, 4000);
+    assert_false(subscriber->ended_by_node);
+    cluster_expect_nothing(subscriber, 2000);
+    assert_true(subscriber->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void a_script_does_not_overtake_the_messages_of_its_connection(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 17);
+    struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
+    struct cluster_client *subscriber = subscriber_at(to), *publisher = plain_client(from);
+    cluster_link(cluster, from->id, to->id)->held = true;
+    cluster_send_lines(publisher, LINES("SET k v", "PUBLISH c 1", "MULTI", "SET k w", "PUBLISH c 2", "EXEC",
+                                        PUBLISH_BY_SCRIPT("3")));
+    cluster_expect_nothing(subscriber, 500);
+    cluster_heal(cluster);
+    cluster_expect(subscriber, MESSAGE("c", "1") MESSAGE("c", "2") MESSAGE("c", "3"));
+    cluster_destroy(cluster);
+}
+
+static void a_node_that_catches_up_hands_out_no_old_message(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 18);
+    struct cluster_node *leader = cluster_find_leader(cluster), *late = cluster_follower(cluster, 0);
+    cluster_crash(late);
+    assert_string_equal(cluster_ask(leader, PUBLISH_BY_SCRIPT("1")), ":0\r\n");
+    assert_true(cluster_start_node(late));
+    cluster_hold_disk(late, DISK_QUEUE_LOG, true);
+    struct cluster_client *subscriber = subscriber_at(late);
+    cluster_hold_disk(late, DISK_QUEUE_LOG, false);
+    assert_string_equal(cluster_ask(leader, PUBLISH_BY_SCRIPT("2")), ":1\r\n");
+    cluster_expect(subscriber, MESSAGE("c", "2"));
+    cluster_destroy(cluster);
+}
+
+static void writes_and_messages_of_a_pipeline_share_entries(void **state)
+{
+    enum { COUNT = 100 };
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 19);
+    for (uint64_t id = 1; id <= 3; id++) {
+        struct cluster_client *subscriber = subscriber_at(cluster_node(cluster, 1));
+        struct cluster_client *publisher = plain_client(cluster_node(cluster, id));
+        const uint64_t before = map_get_meta(cluster_node(cluster, id)->replica->map)->applied_index;
+        for (unsigned i = 0; i < COUNT; i++) {
+            cluster_send(publisher, "SET k v");
+            publish_numbered(publisher, i, 10);
+        }
+        cluster_run(cluster, 2000);
+        assert_int_equal(count_in(publisher, ':'), COUNT);
+        assert_int_equal(count_numbered(subscriber, 0), COUNT);
+        assert_in_range(map_get_meta(cluster_node(cluster, id)->replica->map)->applied_index - before, 1,
+                        COUNT / 10);
+    }
+    cluster_destroy(cluster);
+}
+
 static void publishers_wait_for_a_slow_member_and_entries_do_not(void **state)
 {
     enum { COUNT = 12, BYTES = 500 * 1000 };
@@ -201,7 +404,7 @@ static void publishers_wait_for_a_slow_member_and_entries_do_not(void **state)
         publish_numbered(publisher, i, BYTES);
     }
     cluster_run(cluster, 200);
-    assert_in_range(count_in(publisher, ':'), 1, 3);
+    assert_in_range(messages_of(from).published_total, 1, 3);
     assert_in_range(cluster_count_frames(link, BUS_MESSAGE_CHANNELS), 1,
                     RELAY_WINDOW_BYTES / RELAY_PIECE_BYTES_MAX);
     assert_string_equal(cluster_ask(from, "SET k v"), "+OK\r\n");
@@ -286,6 +489,16 @@ int main(void)
         cmocka_unit_test(a_restart_disturbs_no_subscriber_of_other_nodes),
         cmocka_unit_test(who_may_have_missed_a_message_is_closed_and_nobody_else),
         cmocka_unit_test(who_was_confirmed_without_a_member_is_closed_when_that_has_published),
+        cmocka_unit_test(only_the_subscribers_of_a_missed_message_are_closed),
+        cmocka_unit_test(all_are_closed_if_too_many_channels_have_a_gap),
+        cmocka_unit_test(a_gap_before_the_confirmation_closes_who_has_a_message),
+        cmocka_unit_test(a_publisher_is_answered_when_the_nodes_of_its_subscribers_have_the_message),
+        cmocka_unit_test(a_publisher_that_never_stops_gets_its_replies),
+        cmocka_unit_test(a_message_in_the_log_is_neither_overtaken_nor_dropped),
+        cmocka_unit_test(subscribers_are_closed_if_their_node_does_not_get_that_entry),
+        cmocka_unit_test(a_script_does_not_overtake_the_messages_of_its_connection),
+        cmocka_unit_test(a_node_that_catches_up_hands_out_no_old_message),
+        cmocka_unit_test(writes_and_messages_of_a_pipeline_share_entries),
         cmocka_unit_test(publishers_wait_for_a_slow_member_and_entries_do_not),
         cmocka_unit_test(publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers),
         cmocka_unit_test(no_gap_goes_unnoticed),
