@@ -15,8 +15,9 @@
 enum {
     WAITING_BYTES_MAX = 1024 * 1024, /* to be handed out: then publishers wait */
     SHARE_BYTES = 256 * 1024,        /* of one publisher in a round */
-    MESSAGE_FRAME_BYTES = 32,        /* that a subscriber gets beside channel and text, about */
-    ENTRY_WAIT_MS = 5000,            /* longer than a failover */
+    SHARE_BESIDE_LOG_BYTES = 16 * 1024,
+    MESSAGE_FRAME_BYTES = 32, /* that a subscriber gets beside channel and text, about */
+    ENTRY_WAIT_MS = 5000,     /* longer than a failover */
     MATCHING_WORK_MAX = 4 * CHANNELS_WORK_PER_TURN,
 };
 
@@ -215,10 +216,13 @@ bool channels_share_is_used(const struct replica *replica, const struct channels
 bool channels_have_room(const struct replica *replica)
 {
     const struct channels *channels = replica->channels;
+    const size_t bytes = delivery_bus_bytes(&channels->delivery);
+    /* Entries may keep handing out behind for ever. Then publishers have a small share. */
+    const bool has_share = channels->delivery.logged_count > 0 && bytes < SHARE_BESIDE_LOG_BYTES;
     /* Before the first turn has ended, the relay does not know for whom to wait. */
-    return channels->relay.peers_generation != 0 && !channels->is_behind &&
-           channels->work < CHANNELS_WORK_PER_TURN &&
-           delivery_bytes(&channels->delivery) < WAITING_BYTES_MAX && relay_has_room(&channels->relay);
+    return channels->relay.peers_generation != 0 && (!channels->is_behind || has_share) &&
+           channels->work < CHANNELS_WORK_PER_TURN && bytes < WAITING_BYTES_MAX &&
+           relay_has_room(&channels->relay);
 }
 
 bool channels_next_handout(struct replica *replica, struct handout *handout)
@@ -231,11 +235,13 @@ bool channels_next_handout(struct replica *replica, struct handout *handout)
 
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
-/* A node that hears other members and not the leader would hold its messages, and their publishers, for ever. */
+/* A node that hears other members and not the leader would hold its messages, and their publishers, for
+ * ever. */
 static void look_at_held_messages(struct replica *replica)
 {
     struct channels *channels = replica->channels;
-    if (!delivery_awaits_entry(&channels->delivery)) {
+    if (!delivery_awaits_entry(&channels->delivery) ||
+        (replica->raft != NULL && raft_get_commit(replica->raft) >= channels->delivery.awaited_index)) {
         channels->entry_due_ms = 0;
     } else if (channels->entry_due_ms == 0) {
         channels->entry_due_ms = replica->now_ms + ENTRY_WAIT_MS;
@@ -256,7 +262,7 @@ void channels_end_turn(struct replica *replica)
     channels->round += !channels->have_lagged;
     channels->work = channels->delivery.work = 0;
     relay_end_turn(replica, &channels->relay,
-                   delivery_bytes(&channels->delivery) == 0 && !channels->have_lagged);
+                   delivery_bus_bytes(&channels->delivery) == 0 && !channels->have_lagged);
 }
 
 uint64_t channels_deadline_ms(const struct replica *replica)

@@ -18,17 +18,19 @@ enum {
     BYTES_PER_STEP = 4,
 };
 
+enum source { FROM_BUS, FROM_LOG, FROM_GAP };
+
 /* In the queue, before channel and text. In `held`, the index that it waits for stands before that. */
 struct head {
-    uint16_t kind, is_gap;
+    uint16_t kind, source;
     uint32_t channel_size, text_size;
     uint64_t number; /* `index` of struct handout; of a gap `missed_ms` */
 } __attribute__((packed));
 
-static void write_message(struct byte_buffer *out, const struct published *message, bool is_gap,
+static void write_message(struct byte_buffer *out, const struct published *message, enum source source,
                           uint64_t number)
 {
-    const struct head head = {(uint16_t)message->kind, is_gap, (uint32_t)message->channel.size,
+    const struct head head = {(uint16_t)message->kind, (uint16_t)source, (uint32_t)message->channel.size,
                               (uint32_t)message->text.size, number};
     (void)byte_buffer_reserve(out, sizeof head + head.channel_size + head.text_size);
     byte_buffer_append(out, &head, sizeof head);
@@ -70,17 +72,19 @@ static struct byte_buffer *make_place(struct delivery *delivery)
 
 void delivery_add(struct delivery *delivery, const struct published *message)
 {
-    write_message(make_place(delivery), message, false, UINT64_MAX);
+    write_message(make_place(delivery), message, FROM_BUS, UINT64_MAX);
 }
 
 void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms)
 {
-    write_message(make_place(delivery), message, true, missed_ms);
+    write_message(make_place(delivery), message, FROM_GAP, missed_ms);
 }
 
 void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index)
 {
-    write_message(&delivery->queue, message, false, index);
+    write_message(&delivery->queue, message, FROM_LOG, index);
+    delivery->logged_count++;
+    delivery->logged_bytes += sizeof(struct head) + message->channel.size + message->text.size;
     delivery->added++;
 }
 
@@ -194,12 +198,12 @@ static void begin_run(struct delivery *delivery, const struct channel_table *tab
     const size_t extra = delivery->targets_count == 1 ? delivery->targets[0]->name_size : 0;
     const struct head head = read_head(front);
     const bool may_go_on =
-        delivery->targets_count <= 1 && delivery->additions == table->additions && !head.is_gap;
+        delivery->targets_count <= 1 && delivery->additions == table->additions && head.source != FROM_GAP;
     while (may_go_on && bytes < byte_buffer_size(&delivery->queue)) {
         const size_t size = read_message(front + bytes, &next);
         const struct head other = read_head(front + bytes);
         if (bytes + size + count * extra > RUN_BYTES_MAX || !have_same_channel(&first, &next) ||
-            other.is_gap || other.number != head.number) {
+            other.source != head.source || other.number != head.number) {
             break;
         }
         bytes += size;
@@ -224,6 +228,10 @@ static void end_run(struct delivery *delivery, struct channel_table *table)
     }
     if (!keeps_targets) {
         drop_targets(delivery, table);
+    }
+    if (read_head(front).source == FROM_LOG) {
+        delivery->logged_count -= delivery->run.count;
+        delivery->logged_bytes -= delivery->run.bytes;
     }
     byte_buffer_consume(&delivery->queue, delivery->run.bytes);
     byte_buffer_trim(&delivery->queue, QUEUE_KEEP_BYTES);
@@ -251,12 +259,13 @@ bool delivery_next(struct delivery *delivery, struct channel_table *table, uint6
             begin_run(delivery, table);
         } else {
             const struct head head = read_head(byte_buffer_front(&delivery->queue));
+            const bool is_gap = head.source == FROM_GAP;
             *handout = (struct handout){.to = delivery->targets[delivery->next_target++],
                                         .messages = byte_buffer_front(&delivery->queue),
                                         .count = delivery->run.count,
-                                        .index = head.is_gap ? UINT64_MAX : head.number,
-                                        .is_gap = head.is_gap,
-                                        .missed_ms = head.is_gap ? head.number : 0};
+                                        .index = is_gap ? UINT64_MAX : head.number,
+                                        .is_gap = is_gap,
+                                        .missed_ms = is_gap ? head.number : 0};
             delivery->work += (uint64_t)handout->to->here_count * STEPS_OF_SUBSCRIBER +
                               delivery->run.bytes / BYTES_PER_STEP;
             return true;

@@ -34,8 +34,9 @@ struct delivery {
     struct byte_buffer held;
     uint64_t applied_index, awaited_index; /* messages are held while the first is lower */
     struct byte_buffer queue;
-    uint64_t added, handed; /* messages, since the start */
-    uint64_t work;          /* in this turn, in steps of glob.h */
+    uint64_t added, handed;              /* messages, since the start */
+    uint64_t logged_count, logged_bytes; /* of those in the queue that have come from entries */
+    uint64_t work;                       /* in this turn, in steps of glob.h */
     /* To whom the first message goes. They are held, and serve the next ones of its channel too. */
     struct channel **targets;
     uint32_t targets_count, targets_capacity, next_target;
@@ -76,6 +77,12 @@ static inline bool delivery_awaits_entry(const struct delivery *delivery)
 static inline size_t delivery_bytes(const struct delivery *delivery)
 {
     return byte_buffer_size(&delivery->queue) + byte_buffer_size(&delivery->held);
+}
+
+/* Those that publishers wait for. */
+static inline size_t delivery_bus_bytes(const struct delivery *delivery)
+{
+    return delivery_bytes(delivery) - delivery->logged_bytes;
 }
 
 /* What is held does not count. */

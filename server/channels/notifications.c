@@ -5,11 +5,13 @@
 #include "cluster_settings.h"
 #include "number_parse.h"
 #include "rules.h"
-#include "transaction_walk.h"
 
 #include <string.h>
 
-enum { MESSAGE_WORK = 128, PATTERN_WORK = 16 }; /* in map_work_bytes(), beside its bytes */
+enum {
+    MESSAGE_WORK = 128,            /* in map_work_bytes(), beside its bytes */
+    MATCHES_MAX = 4 * 1000 * 1000, /* of waiting messages with patterns: about 0.15 s */
+};
 
 void notifications_start(struct replica *replica, struct raft_entry_id last)
 {
@@ -21,14 +23,10 @@ void notifications_deinit(struct notifications *notifications)
     byte_buffer_deinit(&notifications->channel);
 }
 
-/* Its work counts for the turn, so that applying does not run far ahead of handing out. */
 static void send(struct replica *replica, const struct published *message)
 {
-    const uint64_t patterns = replica->channels->table.here_counts[CHANNEL_PATTERN];
     channels_tell_here(replica, message);
-    map_add_work(replica->map,
-                 MESSAGE_WORK + patterns * PATTERN_WORK + message->channel.size + message->text.size);
-    replica->notifications->has_sent = true;
+    map_add_work(replica->map, MESSAGE_WORK + message->channel.size + message->text.size);
 }
 
 static void note_message(struct replica *replica, const struct command *command,
@@ -36,21 +34,10 @@ static void note_message(struct replica *replica, const struct command *command,
 {
     struct relay *relay = &replica->channels->relay;
     relay->message_index = map_get_meta(replica->map)->applied_index + 1;
+    raft_await_commit(replica->raft, relay->message_index); /* also nodes where nobody has subscribed yet */
     if (replica->notifications->is_new && relay->message_index > relay->old_index) {
         send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]});
     }
-}
-
-bool notifications_are_awaited(const struct replica *replica, const struct command_call *call)
-{
-    if (transaction_is(call->command) && replica->channels->table.channels.count > 0) {
-        FOR_EACH_COMMAND (walk, call) {
-            if ((walk.call.command->flags & COMMAND_PUBLISHES) != 0) {
-                return true;
-            }
-        }
-    }
-    return false;
 }
 
 /* An entry of a later term has taken the place of one that was in the log at the start. */
@@ -82,25 +69,31 @@ static void tell(struct replica *replica, const char *prefix, uint8_t database, 
     byte_buffer_consume(channel, name.size);
 }
 
-/* Publishers wait while handing out is behind, so it must be able to catch up. With more bytes, it would go
- * beyond its time in a turn (channels_next_handout()). */
-bool notifications_have_room(struct replica *replica)
+/* With more, handing out would go beyond its time in a turn (channels_next_handout()). */
+static bool has_room(const struct replica *replica)
 {
-    const struct channels *channels = replica->channels;
-    bool *has_sent = &replica->notifications->has_sent;
-    *has_sent = *has_sent && (channels->is_behind || !delivery_is_empty(&channels->delivery));
-    return !*has_sent || (!channels->is_behind && byte_buffer_size(&channels->delivery.queue) <=
-                                                      replica->options.pending_bytes_max / 2);
+    return replica->channels->delivery.logged_bytes <= replica->options.pending_bytes_max / 2;
 }
 
-void notifications_send(struct replica *replica, const struct key_event *event)
+bool notifications_are_far_behind(const struct replica *replica)
 {
+    const struct channels *channels = replica->channels;
+    return channels->delivery.logged_count * channels->table.here_counts[CHANNEL_PATTERN] > MATCHES_MAX ||
+           !has_room(replica);
+}
+
+bool notifications_send(struct replica *replica, const struct key_event *event)
+{
+    if (!has_room(replica)) {
+        return false;
+    }
     if (event->is_by_key) {
         tell(replica, "__keyspace@", event->database, event->key, argument_of_text(event->name));
     }
     if (event->is_by_name) {
         tell(replica, "__keyevent@", event->database, argument_of_text(event->name), event->key);
     }
+    return true;
 }
 
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map)

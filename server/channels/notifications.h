@@ -7,7 +7,6 @@
 #ifndef NOTIFICATIONS_H
 #define NOTIFICATIONS_H
 
-#include "command_call.h"
 #include "key_events.h"
 #include "raft.h"
 
@@ -16,7 +15,6 @@ struct replica;
 struct notifications {
     struct raft_entry_id last_at_start; /* of the log. Its events, and earlier ones, may have left before */
     bool is_new;                /* the entry that is being applied: it was not in the log at the start */
-    bool has_sent;              /* something, since there was room last */
     struct byte_buffer channel; /* room for a name */
 };
 
@@ -25,12 +23,13 @@ void notifications_start(struct replica *replica, struct raft_entry_id last);
 void notifications_deinit(struct notifications *notifications);
 /* Says in the record which ones are wanted of this entry. */
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events);
-/* True: this command of an entry publishes, and somebody in the cluster has subscribed. */
-bool notifications_are_awaited(const struct replica *replica, const struct command_call *call);
-/* False: subscribers are behind, and applying has added to that. It waits for a later turn. */
-bool notifications_have_room(struct replica *replica);
-void notifications_send(struct replica *replica, const struct key_event *event);
-/* A snapshot is about to take the place of entries. If they may have had anything for subscribers, these learn of the gap. */
+/* True: the next command waits for a later turn. Otherwise SUBSCRIBE and new messages would wait for ever
+ * longer. */
+bool notifications_are_far_behind(const struct replica *replica);
+/* False: it has to wait for a later turn, because subscribers are behind. */
+bool notifications_send(struct replica *replica, const struct key_event *event);
+/* A snapshot is about to take the place of entries. If they may have had anything for subscribers, these
+ * learn of the gap. */
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map);
 
 #endif

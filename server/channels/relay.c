@@ -16,11 +16,11 @@
  *
  * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
  * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
- * follow. Between two sessions messages are lost. So before READY stands a MISSED for each channel that has had
- * a message since the last acknowledgement. Its subscribers are dismissed: they learn of the gap as they do
- * with Redis, by the end of their connection. Messages that went to nobody count too, because the other side
- * may have ended the session, and confirmed a subscription that is not known here. If the channels are too
- * many, or the other side is older, READY says that any of them may have a gap.
+ * follow. Between two sessions messages are lost. So before READY stands a MISSED for each channel that has
+ * had a message since the last acknowledgement. Its subscribers are dismissed: they learn of the gap as they
+ * do with Redis, by the end of their connection. Messages that went to nobody count too, because the other
+ * side may have ended the session, and confirmed a subscription that is not known here. If the channels are
+ * too many, or the other side is older, READY says that any of them may have a gap.
  */
 #include "relay.h"
 

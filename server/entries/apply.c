@@ -6,6 +6,7 @@
 #include "apply.h"
 
 #include "batch.h"
+#include "channels.h"
 #include "checkpoint.h"
 #include "command_cost.h"
 #include "command_preload.h"
@@ -416,13 +417,12 @@ static bool send_events(struct replica *replica)
 {
     struct key_events *events = &replica->application->events;
     for (; key_events_wait(events); key_events_drop_first(events)) {
-        if (!has_time(replica) || !notifications_have_room(replica)) {
+        const struct key_event event = key_events_first(events);
+        if (!has_time(replica) || !notifications_send(replica, &event)) {
             return false;
         }
-        const struct key_event event = key_events_first(events);
-        notifications_send(replica, &event);
     }
-    return !replica->notifications->has_sent || notifications_have_room(replica);
+    return true;
 }
 
 /* True: the whole entry is applied. False: it goes on in the next turn. */
@@ -435,7 +435,8 @@ static bool continue_entry(struct replica *replica)
             note_applied(replica);
             return true;
         }
-        if (!has_time(replica)) {
+        if (!has_time(replica) ||
+            (replica->channels->delivery.logged_count > 0 && notifications_are_far_behind(replica))) {
             return false;
         }
         maybe_preload(replica);

@@ -27,7 +27,6 @@
 #include "command_cost.h"
 #include "commit_times.h"
 #include "entry_codec.h"
-#include "notifications.h"
 #include "proposal_pace.h"
 #include "replica_state.h"
 #include "versions.h"
@@ -107,7 +106,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;
-    batch->changes_users = batch->may_fill = batch->publishes = false;
+    batch->changes_users = batch->may_fill = false;
     memset(&batch->origin, 0, sizeof batch->origin);
     copy_weight_forget(replica->large_values, &batch->large_values);
     batch->id = (struct raft_entry_id){0, 0};
@@ -166,7 +165,6 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->commands_count++;
     batch->weight += weight;
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0;
-    batch->publishes = batch->publishes || notifications_are_awaited(replica, call);
     copy_weight_note_command(replica->map, replica->large_values, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     versions_note_command(replica, &batch->rules, call);
@@ -380,7 +378,7 @@ void batch_seal(struct replica *replica)
         case RAFT_PROPOSE_OK:
             proposal_pace_note(replica, batch->payload->size);
             commit_times_begin(replica, batch->id);
-            if (batch->origin.end != 0 || batch->changes_users || batch->publishes ||
+            if (batch->origin.end != 0 || batch->changes_users ||
                 (batch->may_fill && replica->has_blocked_clients)) {
                 raft_await_commit(replica->raft, batch->id.index); /* other nodes wait to hear of it */
             }

@@ -38,7 +38,6 @@ struct batch {
     uint64_t script_clock_ms; /* it holds what scripts wrote, who saw this log time; 0: it does not */
     bool changes_users;       /* one of these did: see users_mark.h */
     bool may_fill;            /* a key for which clients of other nodes wait */
-    bool publishes;           /* a message, and somebody has subscribed */
     struct entry_rules rules;
     struct byte_buffer large_values; /* that it brings: what copy_weight.c has counted of them */
     uint32_t clients_writes;         /* of its commands: not the purge, which nobody waits for */

@@ -141,7 +141,8 @@ static void on_subscriber_end(void *owner)
     leave(subscriber);
 }
 
-/* The log may overtake a message on a link that has failed. And a write with an unknown outcome may be late. */
+/* The log may overtake a message on a link that has failed. And a write with an unknown outcome may be
+ * late. */
 static void check_order(struct subscriber *subscriber, const struct subscription *subscription,
                         uint32_t number)
 {

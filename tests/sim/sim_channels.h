@@ -4,9 +4,11 @@
  * connection. It sends pipelines of PUBLISH: alone, within MULTI and in scripts, with and without a write
  * beside it. Each message is its number. What must hold:
  * - a subscription gets only what was published for it, and was not refused;
- * - a connection gets each publisher's messages in their order, and each once for a subscription. Only while there are faults may the log overtake the bus;
+ * - a connection gets each publisher's messages in their order, and each once for a subscription. Only while
+ *   there are faults may the log overtake the bus;
  * - all subscriptions get the messages of the log in the same order;
- * - no gap is silent: who has missed a message that was acknowledged gets no later one of that process, but by the log after a gap on the bus;
+ * - no gap is silent: who has missed a message that was acknowledged gets no later one of that process, but
+ *   by the log after a gap on the bus;
  * - when nothing has failed for a while, nothing is missing, no new subscriber is closed, and PUBLISH answers
  *   the number of all subscriptions. A message that was answered is not overtaken by a later one, nor dropped
  *   by a later UNSUBSCRIBE.

@@ -189,7 +189,8 @@ static bool waits_for_entry(struct replica *replica, struct replica_client *clie
     return true;
 }
 
-/* The log could overtake the bus. So what may publish by the log waits for the earlier messages of its client. */
+/* The log could overtake the bus. So what may publish by the log waits for the earlier messages of its
+ * client. */
 static bool waits_for_relayed(struct replica_client *client, const struct command *command)
 {
     struct client_subscribers *state = client->subscribers;

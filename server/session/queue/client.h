@@ -40,7 +40,9 @@ struct slot {
     uint32_t bytes;           /* counted in pending_bytes */
     struct byte_buffer reply; /* empty in the first slot, which writes into the output, unless is_silent */
     bool is_silent;           /* CLIENT REPLY: its reply is thrown away */
-    bool ends_watch;          /* an EXEC behind WATCH */
+    bool ran_ahead;           /* a SELECT that is SLOT_DONE before earlier writes: see databases.c */
+    uint8_t database_before, database; /* ... and what it has changed */
+    bool ends_watch;                   /* an EXEC behind WATCH */
     /* Before SLOT_DONE: */
     bool selects;              /* an EXEC with SELECT inside */
     bool replies_alone;        /* an EXEC that stands for one command: see large_writes.c */
@@ -132,6 +134,7 @@ struct replica_client {
      * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
     uint64_t proposed_term;
     uint64_t select_end;     /* requests from here on wait for those before: SELECT is in one of them */
+    uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
     uint32_t shown_capitals; /* in the name of the request that runs */
 

@@ -4,6 +4,9 @@
  * SELECT between MULTI and EXEC counts for the commands behind it, and for the connection if the EXEC is
  * carried out. So nothing behind such an EXEC begins before its answer.
  *
+ * Any other SELECT runs while earlier writes are in flight, so that a pipeline shares entries. If one of
+ * these comes back, the SELECT is undone, and runs again behind it.
+ *
  * Until all members know databases, there is only number 0. Clients send much without waiting for answers,
  * and some do not look at them. After a refused SELECT, FLUSHDB would empty the wrong database, and is
  * refused too. Other commands are carried out: applications that keep to one database work so, whatever its
@@ -16,6 +19,7 @@
 
 #include "command_rows.h"
 #include "commands_databases.h"
+#include "number_parse.h"
 #include "transaction_walk.h"
 
 bool databases_are_known(struct replica_client *client, uint64_t number)
@@ -47,6 +51,30 @@ void databases_choose(struct replica_client *client, struct slot *slot)
     (void)command_call_read(slot->encoded, command_codec_whole_size(slot->encoded), &arguments, &call);
     transaction_enter(slot->encoded, call.arguments, call.count, client->info.selection);
     argument_list_deinit(&arguments);
+}
+
+static void queue_select(struct slot *slot)
+{
+    char text[NUMBER_TEXT_BYTES_MAX];
+    const struct argument arguments[] = {command_name_argument(slot->command),
+                                         {(const uint8_t *)text, number_write_uint64(text, slot->database)}};
+    const struct command_call call = {slot->command, arguments, 2, 0};
+    command_call_write(client_keep_encoded(slot, command_call_size(&call)), &call);
+    byte_buffer_deinit(&slot->reply);
+    slot->state = SLOT_QUEUED;
+    slot->ran_ahead = false;
+}
+
+void databases_take_back(struct replica_client *client, uint64_t number)
+{
+    for (; client->ahead_end > number + 1; client->ahead_end--) {
+        struct slot *slot =
+            client->ahead_end <= client->end_slot ? client_slot(client, client->ahead_end - 1) : NULL;
+        if (slot != NULL && slot->ran_ahead) {
+            client->info.selection.database = slot->database_before;
+            queue_select(slot);
+        }
+    }
 }
 
 bool databases_refuse(const struct selection *selection, const struct command_call *call)

@@ -16,6 +16,9 @@ bool databases_are_known(struct replica_client *client, uint64_t number);
  * An EXEC gets those of the commands inside. An errand has brought its own. */
 void databases_choose(struct replica_client *client, struct slot *slot);
 
+/* This request has come back, and needs its database again. SELECTs behind it have not begun any more. */
+void databases_take_back(struct replica_client *client, uint64_t number);
+
 #define ERROR_WRONG_DATABASE                                                                                 \
     "ERR nothing was deleted: SELECT was refused, so this would empty database 0. To do so, SELECT 0 first"
 /* True: the error above is the answer. */

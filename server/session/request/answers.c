@@ -5,6 +5,7 @@
 #include "blocking.h"
 #include "client.h"
 #include "copies.h"
+#include "databases.h"
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
@@ -68,6 +69,7 @@ static void give_back(struct replica *replica, struct requester requester, const
     if (requester.client->open) {
         patience_renew(replica, client_slot(requester.client, requester.number));
         client_requeue_slot(replica, requester.client, requester.number, encoded);
+        databases_take_back(requester.client, requester.number);
     } else {
         client_finish_slot(replica, requester.client, requester.number);
         client_maybe_free(replica, requester.client);

@@ -1,8 +1,8 @@
 /* dispatch.c: what happens to a request.
  *
- * Local commands are answered when all earlier requests of their connection are. Writes go into a batch on
- * the leader. Other nodes redirect them, or let them wait while no leader is known. Reads are linearizable:
- * they wait for a read index, or take a place in a log entry.
+ * Most local commands run when all earlier requests of their connection are answered. Writes go into a batch
+ * on the leader. Other nodes redirect them, or let them wait while no leader is known. Reads are
+ * linearizable: they wait for a read index, or take a place in a log entry.
  *
  * The order within a connection:
  * - A write waits while an earlier read waits for its read index. Later reads wait for the write's answer.
@@ -23,6 +23,7 @@
 #include "client_description.h"
 #include "command_cost.h"
 #include "command_rows.h"
+#include "commands_databases.h"
 #include "databases.h"
 #include "disk_space.h"
 #include "disk_waits.h"
@@ -99,6 +100,9 @@ static enum begin_result begin_backup(struct replica *replica, const struct requ
     const char *obstacle = NULL;
     if (replica->raft == NULL || !old_rights_count(client)) {
         return WAIT_LEADER;
+    }
+    if (client_has_closed_gate(client)) {
+        return WAIT_ORDER; /* earlier replies must leave first */
     }
     const struct backup_client asks = {&client->info, client->connection, &client->backup_index};
     switch (backup_begin(replica, &asks, &obstacle)) {
@@ -458,13 +462,48 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     return await_read_index(replica, request);
 }
 
-/* It takes a place in the log as a read does, so that the writes behind it need not wait. Not that of a subscriber, who gets earlier messages before its reply. */
-static bool publishes_behind_write(const struct request *request)
+static bool is_behind_write(const struct request *request)
 {
     const struct replica_client *client = request->client;
-    return (request->call.command->flags & COMMAND_PUBLISHES) != 0 && client->proposed_count > 0 &&
-           client->first_slot < client->writes_end && client->writes_end <= request->number &&
-           !client_info_is_subscriber(&client->info);
+    return client->proposed_count > 0 && client->reading_count == 0 &&
+           client->first_slot < client->writes_end && client->writes_end <= request->number;
+}
+
+/* False: it has to wait for its turn. Monitors would see it too early. */
+static bool select_ahead(struct replica *replica, const struct request *request)
+{
+    struct replica_client *client = request->client;
+    struct selection *selection = &client->info.selection, chosen;
+    if (replica->has_monitors || selection->was_refused || !command_selects(&request->call, &chosen) ||
+        versions_needed(replica, &request->call) != 0) {
+        return false;
+    }
+    struct slot *slot = client_slot(client, request->number);
+    slot->ran_ahead = true;
+    slot->database_before = selection->database;
+    slot->database = chosen.database;
+    client->ahead_end = request->number + 1;
+    struct command_context context = {
+        .command = request->call.command,
+        .arguments = request->call.arguments,
+        .arguments_count = request->call.count,
+        .reply = &(struct reply){client_reply_target(client, request->number), client->info.protocol},
+        .session.selection = selection,
+    };
+    statistics_run(replica, &context, &client->info);
+    client_finish_slot(replica, client, request->number);
+    return true;
+}
+
+/* PUBLISH takes a place in the log as a read does, and SELECT runs at once. So the writes behind them need
+ * not wait. But a subscriber gets earlier messages before the reply to its own. */
+static enum begin_result begin_local_behind_write(struct replica *replica, const struct request *request)
+{
+    if ((request->call.command->flags & COMMAND_PUBLISHES) != 0 &&
+        !client_info_is_subscriber(&request->client->info)) {
+        return begin_read(replica, request);
+    }
+    return select_ahead(replica, request) ? BEGUN : WAIT_ORDER;
 }
 
 static enum begin_result begin_by_kind(struct replica *replica, const struct request *request)
@@ -484,7 +523,8 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
         return begin_script(replica, request);
     }
     if (command_is_local(request->call.command, request->call.arguments, request->call.count)) {
-        return publishes_behind_write(request) ? begin_read(replica, request) : begin_local(replica, request);
+        return is_behind_write(request) ? begin_local_behind_write(replica, request)
+                                        : begin_local(replica, request);
     }
     if ((request->call.command->flags & COMMAND_WRITE) != 0) {
         client->writes_end = request->number + 1;

@@ -3,6 +3,7 @@
 #include "channels_testing.h"
 
 #include "channels.h"
+#include "page_reads.h"
 #include "relay_stream.h"
 
 static void a_message_reaches_every_node_and_all_subscribers_count(void **state)
@@ -344,8 +345,8 @@ static void a_script_does_not_overtake_the_messages_of_its_connection(void **sta
     struct cluster_node *from = cluster_follower(cluster, 0), *to = cluster_follower(cluster, 1);
     struct cluster_client *subscriber = subscriber_at(to), *publisher = plain_client(from);
     cluster_link(cluster, from->id, to->id)->held = true;
-    cluster_send_lines(publisher, LINES("SET k v", "PUBLISH c 1", "MULTI", "SET k w", "PUBLISH c 2", "EXEC",
-                                        PUBLISH_BY_SCRIPT("3")));
+    cluster_send_lines(publisher, LINES("SET k v", "PUBLISH c 1", "MULTI", "SET k w", "PUBLISH c 2", "EXEC"));
+    cluster_send(publisher, PUBLISH_BY_SCRIPT("3"));
     cluster_expect_nothing(subscriber, 500);
     cluster_heal(cluster);
     cluster_expect(subscriber, MESSAGE("c", "1") MESSAGE("c", "2") MESSAGE("c", "3"));
@@ -365,6 +366,56 @@ static void a_node_that_catches_up_hands_out_no_old_message(void **state)
     cluster_hold_disk(late, DISK_QUEUE_LOG, false);
     assert_string_equal(cluster_ask(leader, PUBLISH_BY_SCRIPT("2")), ":1\r\n");
     cluster_expect(subscriber, MESSAGE("c", "2"));
+    cluster_destroy(cluster);
+}
+
+static void a_new_subscriber_gets_no_message_that_a_script_had_for_nobody(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 20);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    for (int i = 0; i < 5; i++) {
+        assert_string_equal(cluster_ask(leader, PUBLISH_BY_SCRIPT("1")), ":0\r\n");
+        cluster_run(cluster, 10);
+        struct cluster_client *subscriber = subscriber_at(cluster_follower(cluster, 0));
+        cluster_expect_nothing(subscriber, 333);
+        cluster_disconnect(subscriber);
+        cluster_run(cluster, 50);
+    }
+    cluster_destroy(cluster);
+}
+
+static void subscribers_stay_while_their_node_is_slow_to_apply_that_entry(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 21);
+    struct cluster_node *slow = cluster_follower(cluster, 0);
+    struct cluster_client *subscriber = subscriber_at(slow);
+    slow->replica->page_reads->locks_count++; /* as a long read does */
+    assert_string_equal(cluster_ask(cluster_find_leader(cluster), PUBLISH_BY_SCRIPT("1")), ":1\r\n");
+    cluster_expect_nothing(subscriber, 7000);
+    slow->replica->page_reads->locks_count--;
+    assert_string_equal(cluster_ask(slow, "PUBLISH c 2"), ":1\r\n");
+    cluster_expect(subscriber, MESSAGE("c", "1") MESSAGE("c", "2"));
+    cluster_destroy(cluster);
+}
+
+static void a_backup_begins_when_the_reply_to_publish_has_left(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 22);
+    struct cluster_node *from = cluster_find_leader(cluster), *to = cluster_follower(cluster, 0);
+    struct cluster_client *client = cluster_connect(from, 0);
+    (void)subscriber_at(to);
+    cluster_link(cluster, from->id, to->id)->held = true;
+    cluster_send_lines(client, LINES("PUBLISH c m", "RAFT BACKUP"));
+    cluster_run(cluster, 500);
+    assert_int_equal(from->backups_count, 0);
+    cluster_heal(cluster);
+    cluster_expect(client, ":1\r\n");
+    cluster_run(cluster, 500);
+    assert_int_equal(from->backups_count, 1);
+    cluster_end_backup(from, true);
     cluster_destroy(cluster);
 }
 
@@ -498,6 +549,9 @@ int main(void)
         cmocka_unit_test(subscribers_are_closed_if_their_node_does_not_get_that_entry),
         cmocka_unit_test(a_script_does_not_overtake_the_messages_of_its_connection),
         cmocka_unit_test(a_node_that_catches_up_hands_out_no_old_message),
+        cmocka_unit_test(a_new_subscriber_gets_no_message_that_a_script_had_for_nobody),
+        cmocka_unit_test(subscribers_stay_while_their_node_is_slow_to_apply_that_entry),
+        cmocka_unit_test(a_backup_begins_when_the_reply_to_publish_has_left),
         cmocka_unit_test(writes_and_messages_of_a_pipeline_share_entries),
         cmocka_unit_test(publishers_wait_for_a_slow_member_and_entries_do_not),
         cmocka_unit_test(publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers),

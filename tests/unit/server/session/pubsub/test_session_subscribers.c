@@ -3,6 +3,7 @@
 #include "channels_testing.h"
 
 #include "channels.h"
+#include "notifications.h"
 
 static void hold_logs(struct cluster *cluster, bool hold)
 {
@@ -291,6 +292,22 @@ static void slow_patterns_take_many_turns_and_lose_nothing(void **state)
     cluster_destroy(cluster);
 }
 
+static void applying_does_not_wait_for_the_messages_of_the_bus(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 12);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    ask(plain_client(node), "PSUBSCRIBE *", "*3\r\n$10\r\npsubscribe\r\n$1\r\n*\r\n:1\r\n");
+    const struct published message = {CHANNEL_PLAIN, argument_of_text("c"), argument_of_text("m")};
+    for (int i = 0; i < 100000; i++) {
+        delivery_add(&node->replica->channels->delivery, &message);
+    }
+    node->replica->channels->is_behind = true;
+    channels_tell_here(node->replica, &message);
+    assert_false(notifications_are_far_behind(node->replica));
+    cluster_destroy(cluster);
+}
+
 static void names_and_subscriptions_have_limits(void **state)
 {
     static char line[COMMAND_PATTERN_BYTES_MAX + 100];
@@ -330,6 +347,7 @@ int main(void)
         cmocka_unit_test(a_subscriber_that_does_not_read_is_closed_at_its_limit),
         cmocka_unit_test(all_subscribers_together_have_a_limit),
         cmocka_unit_test(slow_patterns_take_many_turns_and_lose_nothing),
+        cmocka_unit_test(applying_does_not_wait_for_the_messages_of_the_bus),
         cmocka_unit_test(names_and_subscriptions_have_limits),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

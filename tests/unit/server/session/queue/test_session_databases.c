@@ -2,6 +2,7 @@
  * runs. */
 #include "command.h"
 #include "replica_cluster.h"
+#include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -186,6 +187,37 @@ static void test_commands_that_come_back_keep_their_database(void **state)
 }
 
 /* The script and the EXEC share an entry, so the SWAPDB is only in the draft when the keys are compared. */
+static void test_a_pipeline_with_select_shares_entries_and_survives_their_loss(void **state)
+{
+    enum { PAIRS = 50 };
+    (void)state;
+    for (int is_lost = 0; is_lost <= 1; is_lost++) {
+        struct cluster *cluster = cluster_create_led(3, 21);
+        struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+        struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        assert_string_equal(cluster_ask(leader, "SET first write"), "+OK\r\n"); /* it brings the rules */
+        cluster_run(cluster, 500);
+        const uint64_t before = map_get_meta(node->replica->map)->applied_index;
+        cluster_link(cluster, node->id, leader->id)->held = is_lost;
+        for (int i = 0; i < PAIRS; i++) {
+            cluster_send_lines(
+                client, (const char *const[]){"INCRBY k 1", "SELECT 1", "INCRBY k 1000", "SELECT 0", NULL});
+        }
+        cluster_send(client, "SELECT 2");
+        cluster_run(cluster, 10);
+        if (is_lost) {
+            cluster_crash(leader);
+        }
+        cluster_run(cluster, 3000);
+        cluster_forget_received(client);
+        cluster_send_lines(client,
+                           (const char *const[]){"GET k", "SELECT 1", "GET k", "SELECT 0", "GET k", NULL});
+        cluster_expect(client, "$-1\r\n+OK\r\n$5\r\n50000\r\n+OK\r\n$2\r\n50\r\n");
+        assert_in_range(map_get_meta(node->replica->map)->applied_index - before, 1, PAIRS / 5);
+        cluster_destroy(cluster);
+    }
+}
+
 static void test_a_watched_key_changes_with_the_swap_of_a_script_just_before(void **state)
 {
     (void)state;
@@ -387,6 +419,7 @@ int main(void)
         cmocka_unit_test(test_keys_travel_between_databases),
         cmocka_unit_test(test_a_transaction_that_runs_again_begins_where_it_did),
         cmocka_unit_test(test_commands_that_come_back_keep_their_database),
+        cmocka_unit_test(test_a_pipeline_with_select_shares_entries_and_survives_their_loss),
         cmocka_unit_test(test_a_watched_key_changes_with_the_swap_of_a_script_just_before),
         cmocka_unit_test(test_without_databases_flushdb_leaves_database_0_alone),
         cmocka_unit_test(test_a_client_leaves_a_database_that_a_member_knows_no_more),
