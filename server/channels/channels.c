@@ -183,8 +183,7 @@ struct channels_sent channels_announce_entry(struct replica *replica, const stru
     struct channels *channels = replica->channels;
     const struct audience audience = find_audience(channels, message);
     channels->published_total++;
-    return (struct channels_sent){audience.count,
-                                  relay_announce_entry(replica, &channels->relay, audience.members)};
+    return (struct channels_sent){audience.count, relay_announce_entry(replica, &channels->relay)};
 }
 
 void channels_follow_log(struct replica *replica)

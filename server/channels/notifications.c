@@ -34,7 +34,7 @@ static void note_message(struct replica *replica, const struct command *command,
 {
     struct relay *relay = &replica->channels->relay;
     relay->message_index = map_get_meta(replica->map)->applied_index + 1;
-    raft_await_commit(replica->raft, relay->message_index); /* also nodes where nobody has subscribed yet */
+    raft_await_commit(replica->raft, relay->message_index); /* followers may hold messages for it */
     if (replica->notifications->is_new && relay->message_index > relay->old_index) {
         send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]});
     }

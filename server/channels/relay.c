@@ -12,7 +12,8 @@
  * afterwards, anywhere, is sent here. A member that is not reachable, or silent, is not *awaited* for that.
  *
  * A publisher is answered in the same way, when the members that its message went to have acknowledged it. So
- * no later message overtakes it. For a message in the log they only get an AFTER with the entry's index.
+ * no later message overtakes it. For a message in the log, all members get an AFTER with the entry's index.
+ * Otherwise one that applies it late would hand it to somebody who has subscribed after the answer.
  *
  * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
  * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
@@ -271,12 +272,12 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
     return gate;
 }
 
-uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, relay_members to)
+uint64_t relay_announce_entry(struct replica *replica, struct relay *relay)
 {
     uint64_t gate = 0;
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
-        if ((to >> i & 1) == 0 || !link->now.is_known || !link->keeps_order) {
+        if (!link->now.is_known || !link->keeps_order) {
             continue;
         }
         if (link->now.after < relay->message_index) {

@@ -75,8 +75,8 @@ void relay_tell_interest(struct replica *replica, struct relay *relay, const str
  * its answer; 0: none. */
 uint64_t relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
                        relay_members to);
-/* These members have subscribers for a message of the entry `message_index`. */
-uint64_t relay_announce_entry(struct replica *replica, struct relay *relay, relay_members to);
+/* A client of this node has a message in the entry `message_index`. */
+uint64_t relay_announce_entry(struct replica *replica, struct relay *relay);
 /* False: publishers should wait. */
 bool relay_has_room(const struct relay *relay);
 bool relay_has_unsent(const struct relay *relay);

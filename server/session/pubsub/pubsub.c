@@ -4,7 +4,7 @@
  * - A message goes over the bus. Its reply waits until the nodes of its subscribers have it.
  * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
  * - In a transaction with writes, PUBLISH is in the log, and each node takes the message from there
- *   (notifications.h). The reply waits until the nodes of its subscribers know of the entry. By older rules
+ *   (notifications.h). The reply waits until all members know of the entry. By older rules
  *   the message goes over the bus, when the node of its client applies the entry.
  * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes.
  */

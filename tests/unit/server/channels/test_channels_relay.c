@@ -374,14 +374,16 @@ static void a_new_subscriber_gets_no_message_that_a_script_had_for_nobody(void *
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 20);
     struct cluster_node *leader = cluster_find_leader(cluster);
-    for (int i = 0; i < 5; i++) {
-        assert_string_equal(cluster_ask(leader, PUBLISH_BY_SCRIPT("1")), ":0\r\n");
-        cluster_run(cluster, 10);
-        struct cluster_client *subscriber = subscriber_at(cluster_follower(cluster, 0));
-        cluster_expect_nothing(subscriber, 333);
-        cluster_disconnect(subscriber);
-        cluster_run(cluster, 50);
-    }
+    struct cluster_node *late = cluster_follower(cluster, 0);
+    cluster_run(cluster, 500);
+    cluster_hold_disk(late, DISK_QUEUE_LOG, true);
+    assert_string_equal(cluster_ask(leader, PUBLISH_BY_SCRIPT("1")), ":0\r\n");
+    struct cluster_client *subscriber = cluster_connect(late, 0);
+    cluster_send(subscriber, "SUBSCRIBE c");
+    cluster_run(cluster, 10);
+    cluster_hold_disk(late, DISK_QUEUE_LOG, false);
+    cluster_run(cluster, 500);
+    assert_string_equal(cluster_received(subscriber), SUBSCRIBED("c", "1"));
     cluster_destroy(cluster);
 }
 
