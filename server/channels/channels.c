@@ -248,6 +248,7 @@ static void look_at_held_messages(struct replica *replica)
         channels->entry_due_ms = 0;
         channels->relay.has_gap = true;
         channels->relay.missed_of = replica->last_leader_known;
+        channels->relay.old_index = channels->delivery.awaited_index; /* later subscribers never get those */
         delivery_stop_waiting(&channels->delivery);
     }
 }

@@ -335,6 +335,9 @@ static void subscribers_are_closed_if_their_node_does_not_get_that_entry(void **
     assert_false(subscriber->ended_by_node);
     cluster_expect_nothing(subscriber, 2000);
     assert_true(subscriber->ended_by_node);
+    struct cluster_client *later = subscriber_at(subscriber->node);
+    cluster_heal(cluster);
+    cluster_expect_nothing(later, 2000);
     cluster_destroy(cluster);
 }
 
