@@ -181,9 +181,9 @@ struct channels_sent channels_publish(struct replica *replica, struct channels_s
 struct channels_sent channels_announce_entry(struct replica *replica, const struct published *message)
 {
     struct channels *channels = replica->channels;
-    const struct audience audience = find_audience(channels, message);
+    const uint64_t receivers = channels_count_audience(replica, message);
     channels->published_total++;
-    return (struct channels_sent){audience.count, relay_announce_entry(replica, &channels->relay)};
+    return (struct channels_sent){receivers, relay_announce_entry(replica, &channels->relay)};
 }
 
 void channels_follow_log(struct replica *replica)
@@ -216,7 +216,7 @@ bool channels_have_room(const struct replica *replica)
 {
     const struct channels *channels = replica->channels;
     const size_t bytes = delivery_bus_bytes(&channels->delivery);
-    /* Entries may keep handing out behind for ever. Then publishers have a small share. */
+    /* A steady flow of events can keep this node behind. Publishers still get a small share. */
     const bool has_share = channels->delivery.logged_count > 0 && bytes < SHARE_BESIDE_LOG_BYTES;
     /* Before the first turn has ended, the relay does not know for whom to wait. */
     return channels->relay.peers_generation != 0 && (!channels->is_behind || has_share) &&
@@ -234,8 +234,8 @@ bool channels_next_handout(struct replica *replica, struct handout *handout)
 
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
-/* A node that hears other members and not the leader would hold its messages, and their publishers, for
- * ever. */
+/* A node that cannot reach the leader never gets the entry that it waits for. After a while it closes its
+ * subscribers, so that publishers can go on. */
 static void look_at_held_messages(struct replica *replica)
 {
     struct channels *channels = replica->channels;
@@ -248,7 +248,7 @@ static void look_at_held_messages(struct replica *replica)
         channels->entry_due_ms = 0;
         channels->relay.has_gap = true;
         channels->relay.missed_of = replica->last_leader_known;
-        channels->relay.old_index = channels->delivery.awaited_index; /* later subscribers never get those */
+        channels->relay.old_index = channels->delivery.awaited_index; /* new subscribers must not get them */
         delivery_stop_waiting(&channels->delivery);
     }
 }

@@ -37,7 +37,7 @@ struct channels {
     uint64_t round;
     uint64_t published_total;
     uint64_t since_index;  /* the highest of any subscription so far */
-    uint64_t entry_due_ms; /* messages are held: then that ends, unless an entry is applied. 0: none are */
+    uint64_t entry_due_ms; /* when this node stops waiting for an entry; 0: it does not wait */
 };
 
 struct channels_sent {
@@ -84,7 +84,7 @@ struct channels_sent channels_announce_entry(struct replica *replica, const stru
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
 /* A message of the entry that is being applied, to the subscribers of this node. */
 void channels_tell_here(struct replica *replica, const struct published *message);
-/* Lets go the messages that were held for entries which are applied by now. */
+/* Releases the held messages whose entries are applied. */
 void channels_follow_log(struct replica *replica);
 /* True: this publisher should wait for the next round. */
 bool channels_share_is_used(const struct replica *replica, const struct channels_share *share);

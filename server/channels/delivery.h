@@ -55,9 +55,9 @@ void delivery_add(struct delivery *delivery, const struct published *message);
 void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms);
 /* From the entry that is being applied: it is never held. `index`: as in struct handout. */
 void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index);
-/* Lets go what was held for this entry, or for an earlier one. */
+/* Releases what was held for this entry, or for an earlier one. */
 void delivery_note_applied(struct delivery *delivery, uint64_t index);
-/* Lets all go. */
+/* Releases all that is held. */
 void delivery_stop_waiting(struct delivery *delivery);
 /* False: there are no more, or delivery->work has reached `work_max`. Else the caller hands *handout out now:
  * it is valid until any other call. */

@@ -23,13 +23,13 @@ void notifications_start(struct replica *replica, struct raft_entry_id last);
 void notifications_deinit(struct notifications *notifications);
 /* Says in the record which ones are wanted of this entry. */
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events);
-/* True: the next command waits for a later turn. Otherwise SUBSCRIBE and new messages would wait for ever
- * longer. */
+/* True: the next command waits for a later turn. This limits the backlog that SUBSCRIBE and new messages
+ * wait behind. */
 bool notifications_are_far_behind(const struct replica *replica);
 /* False: it has to wait for a later turn, because subscribers are behind. */
 bool notifications_send(struct replica *replica, const struct key_event *event);
-/* A snapshot is about to take the place of entries. If they may have had anything for subscribers, these
- * learn of the gap. */
+/* A snapshot is about to take the place of entries. Subscribers are closed if these entries may have had
+ * events or messages. */
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map);
 
 #endif

@@ -26,9 +26,9 @@ struct client_subscribers {
     uint64_t since;         /* the change (relay.h) by which it became a subscriber; 0: it is none */
     uint64_t awaited;       /* its next request waits until so many messages are handed out; 0: it does not */
     uint64_t awaited_index; /* ... and before that, until this entry is applied */
-    bool has_messages;      /* it has been handed some since `since` */
-    bool has_relayed;       /* a message, which other nodes may not have yet */
-    uint64_t relays_end;    /* the number behind its last request that may do so */
+    bool has_messages;      /* it has got a message since it became a subscriber */
+    bool has_relayed;       /* it has sent a message that other nodes may not have yet */
+    uint64_t relays_end;    /* the number behind its last request that may send one */
     struct channels_share published;
 };
 

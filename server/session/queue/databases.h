@@ -16,7 +16,7 @@ bool databases_are_known(struct replica_client *client, uint64_t number);
  * An EXEC gets those of the commands inside. An errand has brought its own. */
 void databases_choose(struct replica_client *client, struct slot *slot);
 
-/* This request has come back, and needs its database again. SELECTs behind it have not begun any more. */
+/* This request has come back, and needs its database again. The SELECTs behind it are undone. */
 void databases_take_back(struct replica_client *client, uint64_t number);
 
 #define ERROR_WRONG_DATABASE                                                                                 \
