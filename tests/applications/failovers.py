@@ -14,6 +14,11 @@ PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "programs")
 BUILT = os.path.join(REPOSITORY, "build", "applications")
 
 
+def node_program(name):
+    """For libraries that Debian does not have: NODE_MODULES names their folder."""
+    return ["env", "NODE_PATH=%s:/usr/share/nodejs" % os.environ.get("NODE_MODULES", ""), "node", os.path.join(PROGRAMS, name)]
+
+
 def chosen_names(request):
     """Of the tests of this module that were chosen."""
     return [item.callspec.params["name"] for item in request.session.items if item.module is request.module]

@@ -9,11 +9,12 @@ import contextlib
 import itertools
 import os
 import sys
+import types
 
 import pytest
 
 from balancer import Balancer
-from failovers import BUILT, PROGRAMS, hand_over, kill_and_start_again
+from failovers import BUILT, FAILOVERS, PROGRAMS, hand_over, kill_and_start_again, node_program
 from kvd_cluster import Cluster, Failure, rounds, wait_until
 from program import Program
 
@@ -104,8 +105,8 @@ class Room:
         return sent
 
 
-def through_failovers(cluster, room, check=lambda sent: None):
-    count, kills = 0, rounds(KILLS)
+def through_failovers(cluster, room, check=lambda sent: None, kills=KILLS):
+    count, kills = 0, rounds(kills)
     for number in range(kills + 1):
         room.wait_until_all_hear_all()
         sent = room.talk(lambda: hand_over(cluster, cluster.followers()[0]))
@@ -147,6 +148,36 @@ def test_centrifuge(capsys):
         result = through_failovers(cluster, Room(parts), check)
     with capsys.disabled():
         print("\n    centrifuge: %s" % result)
+
+
+needs_node_modules = pytest.mark.skipif("NODE_MODULES" not in os.environ, reason="NODE_MODULES is not set")
+
+
+def ask_all_servers(parts):
+    """Socket.IO waits for as many answers as PUBSUB NUMSUB has counted."""
+    for part in parts:
+        assert (part.ask("present"), part.ask("survey")) == ("3", "3"), part.errors
+
+
+@needs_node_modules
+def test_socket_io(capsys):
+    with at_each_node(*[(node_program("messages_socket_io.js"), ["ioredis"])] * 3) as (cluster, parts):
+        result = through_failovers(cluster, Room(parts), lambda _: ask_all_servers(parts), FAILOVERS)
+    with capsys.disabled():
+        print("\n    Socket.IO: %s" % result)
+
+
+@needs_node_modules
+def test_socket_io_as_a_cluster_client():
+    """It adds up the subscribers of all nodes."""
+    with Cluster() as cluster, contextlib.ExitStack() as stack:
+        cluster.wait_until_all_follow()
+        parts = [Program("part%d" % node.id, node_program("messages_socket_io.js"), types.SimpleNamespace(port=node.client_port),
+                         ["ioredis-cluster"]) for node in cluster.nodes]
+        for part in parts:
+            stack.callback(part.close)
+        Room(parts).wait_until_all_hear_all()
+        ask_all_servers(parts)
 
 
 # ---- Celery ------------------------------------------------------------------------------------------
