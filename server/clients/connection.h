@@ -60,6 +60,7 @@ struct connections {
         *resume_last;       /* have input, or may be read again: connections_resume() */
     uint32_t plain_from;    /* listeners from this number on are plain */
     uint32_t sentinel_from; /* ... and from this one on, for Sentinel's clients */
+    uint32_t replica_from;  /* ... and from this one on, for those that expect a replica */
     uint64_t next_id;
     uint64_t input_bytes; /* capacity of all input buffers and parsers, but for backlogs */
     uint64_t backlog_bytes, backlog_bytes_max; /* requests of clients that have to wait */

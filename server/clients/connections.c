@@ -261,9 +261,12 @@ static void begin(struct connection *connection, int file, const struct client_i
 
 void connections_begin_client(struct connection *connection, int file, uint32_t listener, const char *denial)
 {
+    const bool expects_replica = listener >= connection->owner->replica_from;
     const struct client_info info = {.listener = listener,
                                      .is_plain = listener >= connection->owner->plain_from,
-                                     .is_sentinel = listener >= connection->owner->sentinel_from};
+                                     .is_sentinel =
+                                         listener >= connection->owner->sentinel_from && !expects_replica,
+                                     .expects_replica = expects_replica};
 
     begin(connection, file, &info);
     if (denial != NULL) {

@@ -55,9 +55,10 @@ struct peer {
     struct bus_report report;    /* the last one it sent; all zero: none yet */
     struct bus_state state;      /* the last one it sent; all zero: none yet */
     struct peer_vitals vitals;
-    bool is_told_as_sentinel; /* see sentinel_events.c */
-    bool loss_told;           /* see member_story.c */
-    bool differs;             /* for the leader: its digest was wrong */
+    bool is_told_as_sentinel;         /* see sentinel_events.c */
+    uint64_t process_told_as_replica; /* the same; 0: none */
+    bool loss_told;                   /* see member_story.c */
+    bool differs;                     /* for the leader: its digest was wrong */
 };
 
 struct peers {

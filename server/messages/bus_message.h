@@ -18,8 +18,9 @@ enum {
      * the oldest rules. 5: nodes tell their state; hellos tell the process, and what is on its disk. 6:
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
      * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
-     * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER */
-    BUS_PROTOCOL_VERSION = 11,
+     * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER. 12: hellos
+     * tell the replica ports */
+    BUS_PROTOCOL_VERSION = 12,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_STATES = 5,  /* the same */
@@ -110,7 +111,7 @@ struct bus_plain_listeners {
     struct bus_plain_address {
         char host[BUS_HOST_BYTES_MAX + 1];
         uint16_t port;
-        bool has_tls, is_sentinel;
+        bool has_tls, is_sentinel, is_replica;
     } list[BUS_PLAIN_LISTENERS_MAX];
 };
 

@@ -9,6 +9,7 @@
  *   | since version 5: u64 process | u64 term | u64 index | u64 log time
  *   | since version 10: u8 plain listeners | { u8 flags (1 TLS, 2 Sentinel) | u8 host bytes | host
  *     | u16 port }*
+ *   | since version 12: the replica ports, in the same form
  *
  * A HELLO of a newer protocol version may be longer than ours: what follows is skipped here, and only here,
  * so that an old node can answer a new one with "version" instead of silence.
@@ -29,15 +30,24 @@ enum {
     HELLO_VERSION_WITH_RULES = 4,
     HELLO_VERSION_WITH_STATE = 5,
     HELLO_VERSION_WITH_PLAIN = 10,
+    HELLO_VERSION_WITH_REPLICAS = 12,
 };
 
-static void encode_plain(struct byte_buffer *out, const struct bus_plain_listeners *plain)
+static void encode_plain(struct byte_buffer *out, const struct bus_plain_listeners *plain, bool replicas)
 {
+    uint32_t count = 0;
+
     assert(plain->count <= BUS_PLAIN_LISTENERS_MAX);
-    put_number(out, plain->count, 1);
+    for (uint32_t i = 0; i < plain->count; i++) {
+        count += plain->list[i].is_replica == replicas;
+    }
+    put_number(out, count, 1);
     for (uint32_t i = 0; i < plain->count; i++) {
         const struct bus_plain_address *address = &plain->list[i];
 
+        if (address->is_replica != replicas) {
+            continue;
+        }
         put_number(out,
                    (uint64_t)((address->has_tls ? FLAG_TLS : 0) | (address->is_sentinel ? FLAG_SENTINEL : 0)),
                    1);
@@ -82,23 +92,29 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
         put_state(out, &hello->state);
     }
     if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN) {
-        encode_plain(out, &hello->plain);
+        encode_plain(out, &hello->plain, false);
+    }
+    if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS) {
+        encode_plain(out, &hello->plain, true);
     }
 }
 
-static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain)
+static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain, bool replicas)
 {
-    plain->count = (uint32_t)take_number(cursor, 1);
+    const uint32_t first = replicas ? plain->count : 0;
+
+    plain->count = first + (uint32_t)take_number(cursor, 1);
     if (plain->count > BUS_PLAIN_LISTENERS_MAX) {
         return false;
     }
-    for (uint32_t i = 0; i < plain->count; i++) {
+    for (uint32_t i = first; i < plain->count; i++) {
         struct bus_plain_address *address = &plain->list[i];
         const uint64_t flags = take_number(cursor, 1);
 
         address->has_tls = (flags & FLAG_TLS) != 0;
         address->is_sentinel = (flags & FLAG_SENTINEL) != 0;
-        if ((flags & ~(uint64_t)(FLAG_TLS | FLAG_SENTINEL)) != 0 ||
+        address->is_replica = replicas;
+        if ((flags & ~(uint64_t)(replicas ? FLAG_TLS : FLAG_TLS | FLAG_SENTINEL)) != 0 ||
             !take_address(cursor, address->host, &address->port) || address->port == 0) {
             return false;
         }
@@ -158,7 +174,11 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
         hello->process_id = take_number(cursor, 8);
         take_state(cursor, &hello->state);
     }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN && !decode_plain(cursor, &hello->plain)) {
+    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN && !decode_plain(cursor, &hello->plain, false)) {
+        return false;
+    }
+    if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS &&
+        !decode_plain(cursor, &hello->plain, true)) {
         return false;
     }
     if (hello->rules_version_min > hello->rules_version) {

@@ -28,7 +28,8 @@ void runtime_announce_listeners(const struct runtime *runtime,
 
             *plain = (struct bus_plain_address){.port = address.port,
                                                 .has_tls = listener->is_encrypted,
-                                                .is_sentinel = listener->is_sentinel};
+                                                .is_sentinel = listener->is_sentinel,
+                                                .is_replica = listener->is_replica};
             memcpy(plain->host, address.host, sizeof plain->host);
         } else {
             announced[options->listeners_count++] = address;
@@ -68,7 +69,9 @@ void runtime_open_to_clients(struct runtime *runtime)
     runtime->clients_exist = true;
     for (uint32_t i = 0; i < config->listeners_count; i++) {
         runtime->connections.plain_from += !config->listeners[i].is_plain;
-        runtime->connections.sentinel_from += !config->listeners[i].is_sentinel;
+        runtime->connections.sentinel_from +=
+            !config->listeners[i].is_sentinel && !config->listeners[i].is_replica;
+        runtime->connections.replica_from += !config->listeners[i].is_replica;
         listener_start(&runtime->listeners[i], &runtime->loop, startup->client_files[i], i,
                        on_client_accepted, runtime);
         startup->client_files[i] = -1;

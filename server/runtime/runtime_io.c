@@ -132,7 +132,8 @@ static const char *bind_addresses(struct runtime *runtime)
     if (runtime->bind[0] != '\0') {
         return runtime->bind;
     }
-    for (uint32_t i = 0; i < runtime->config->listeners_count; i++) {
+    for (uint32_t i = 0; i < runtime->config->listeners_count && !runtime->config->listeners[i].is_replica;
+         i++) {
         const char *host = runtime->config->listeners[i].bind_host;
 
         size += (size_t)snprintf(runtime->bind + size, sizeof runtime->bind - size, "%s%s", i == 0 ? "" : " ",

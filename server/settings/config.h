@@ -40,6 +40,7 @@ struct config_listener {
     struct bus_listener_address announced;  /* port 0: as bound */
     bool is_plain;                          /* for clients that know no clusters */
     bool is_sentinel;                       /* ... and only ask it as a Sentinel */
+    bool is_replica;                        /* ... or expect a replica */
     bool is_encrypted;                      /* of a setting that begins with `tls-` */
     bool is_only_here;                      /* see config_open_to_others() */
 };
@@ -59,6 +60,7 @@ struct config {
     char *listen;
     char *plain_listen;
     char *sentinel_listen, *tls_sentinel_listen;
+    char *replica_listen, *tls_replica_listen;
     char *sentinel_master_name;
     uint64_t sentinel_login; /* 0 no, 1 yes */
     char *admin_socket;      /* "": in the data directory; "no": none */

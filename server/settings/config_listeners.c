@@ -1,4 +1,4 @@
-/* config_listeners.c: where clients connect: six lists of addresses taken apart, and two for HTTP. */
+/* config_listeners.c: where clients connect: the lists of addresses taken apart, and two for HTTP. */
 #include "config_internal.h"
 
 #include <string.h>
@@ -6,7 +6,7 @@
 
 static const struct kind {
     const char *setting;
-    bool is_plain, is_sentinel, is_encrypted;
+    bool is_plain, is_sentinel, is_replica, is_encrypted;
 } kinds[] = {
     {.setting = "listen"},
     {.setting = "tls-listen", .is_encrypted = true},
@@ -14,6 +14,8 @@ static const struct kind {
     {.setting = "tls-plain-listen", .is_plain = true, .is_encrypted = true},
     {.setting = "sentinel-listen", .is_plain = true, .is_sentinel = true},
     {.setting = "tls-sentinel-listen", .is_plain = true, .is_sentinel = true, .is_encrypted = true},
+    {.setting = "replica-listen", .is_plain = true, .is_replica = true},
+    {.setting = "tls-replica-listen", .is_plain = true, .is_replica = true, .is_encrypted = true},
 };
 
 static bool name_is_plausible(const char *name, size_t size)
@@ -146,7 +148,7 @@ static void add_listener(struct config *config, struct config_errors *errors, co
     } else if (alike == alike_max) {
         config_complain(config, errors, setting, "there are more than %d listeners for clients that know %s.",
                         alike_max, listener->is_plain ? "no clusters" : "clusters");
-    } else if (listener->is_sentinel && !has_data) {
+    } else if ((listener->is_sentinel || listener->is_replica) && !has_data) {
         config_complain(config, errors, setting,
                         "a Sentinel names plain listeners: set plain-listen or tls-plain-listen too.");
     } else {
@@ -154,13 +156,53 @@ static void add_listener(struct config *config, struct config_errors *errors, co
     }
 }
 
+static bool is_standalone(const struct config_listener *listener)
+{
+    return listener->is_plain && !listener->is_sentinel && !listener->is_replica;
+}
+
+static bool is_for_this_machine(const struct config_listener *listener)
+{
+    return config_host_is_loopback(listener->bind_host) &&
+           strcmp(listener->announced.host, listener->bind_host) == 0 &&
+           listener->announced.port == listener->bind_port;
+}
+
+/* `replica-listen auto`. A firewall or a proxy would not let clients through to a port that the system chose,
+ * and Predis fails if it cannot reach the replicas that it is told. */
+static void maybe_add_replica_ports(struct config *config)
+{
+    const uint32_t count = config->listeners_count;
+    uint32_t needed = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        const struct config_listener *listener = &config->listeners[i];
+        if (listener->is_replica || (is_standalone(listener) && !is_for_this_machine(listener))) {
+            return;
+        }
+        needed += is_standalone(listener) ? 2 : listener->is_sentinel;
+    }
+    for (uint32_t i = 0; i < count && needed <= BUS_PLAIN_LISTENERS_MAX; i++) {
+        if (is_standalone(&config->listeners[i])) {
+            struct config_listener *added = &config->listeners[config->listeners_count++];
+            *added = config->listeners[i];
+            added->is_replica = true;
+            added->bind_port = added->announced.port = 0;
+        }
+    }
+}
+
 static void finish_list(struct config *config, struct config_errors *errors, const struct kind *kind)
 {
     const char *list = *config_text(config, config_find_setting(kind->setting)), *part;
     size_t size;
+    if (list == config->replica_listen && (strcmp(list, "auto") == 0 || strcmp(list, "no") == 0)) {
+        return;
+    }
     while (config_next_part(&list, &part, &size)) {
-        struct config_listener listener = {
-            .is_plain = kind->is_plain, .is_sentinel = kind->is_sentinel, .is_encrypted = kind->is_encrypted};
+        struct config_listener listener = {.is_plain = kind->is_plain,
+                                           .is_sentinel = kind->is_sentinel,
+                                           .is_replica = kind->is_replica,
+                                           .is_encrypted = kind->is_encrypted};
         const bool is_right = kind->is_plain ? parse_plain_listener(config, part, size, &listener)
                                              : parse_listener(part, size, &listener);
         if (is_right) {
@@ -223,6 +265,9 @@ void config_finish_listeners(struct config *config, struct config_errors *errors
     }
     for (size_t i = 0; i < sizeof kinds / sizeof *kinds; i++) {
         finish_list(config, errors, &kinds[i]);
+    }
+    if (strcmp(config->replica_listen, "auto") == 0) {
+        maybe_add_replica_ports(config);
     }
     check_master_name(config, errors);
     finish_http(config, errors, "tls-http-listen", true);

@@ -91,6 +91,11 @@ const struct setting config_settings[] = {
      "HOST:PORT[@HOST:PORT]",
      "Ports that answer Sentinel commands and serve no data. They pair up with the ports of `plain-listen`, "
      "in order: that decides which address a client is told."},
+    {GROUP_CLIENTS, "replica-listen", FIXED, SETTING_LIST, AT(replica_listen), "auto", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]|auto|no",
+     "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. They "
+     "pair up with the ports of `plain-listen`, in order. auto: free ports if all standalone ports are for "
+     "this machine only, otherwise none."},
     {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
      NULL, "NAME", "The master name that Sentinel clients ask for; the same on all nodes."},
     {GROUP_CLIENTS, "sentinel-login", FIXED, SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices,
@@ -168,6 +173,9 @@ const struct setting config_settings[] = {
     {GROUP_TLS, "tls-sentinel-listen", FIXED, SETTING_LIST, AT(tls_sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Like `sentinel-listen`, with TLS. Its clients are told a standalone port with TLS, if there is one."},
+    {GROUP_TLS, "tls-replica-listen", FIXED, SETTING_LIST, AT(tls_replica_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]",
+     "Like `replica-listen`, with TLS. They pair up with the ports of `tls-plain-listen`."},
     {GROUP_TLS, "tls-http-listen", FIXED, SETTING_TEXT, AT(tls_http_listen), "", 0, 0, NULL,
      "[HOST:]PORT[@HOST:PORT]", "Like `http-listen`, with TLS. It asks for no client certificate."},
     {GROUP_TLS, "tls-cert-file", LIVE, SETTING_PATH, AT(tls_cert_file), "", 0, 0, NULL, "FILE",

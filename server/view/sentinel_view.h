@@ -14,6 +14,7 @@ struct sentinel_view_node {
     char hex_id[41];
     bool is_down;
     uint64_t silent_ms;
+    uint64_t applied_index; /* as last heard */
 };
 
 struct sentinel_view {
@@ -27,6 +28,8 @@ struct sentinel_view {
     struct sentinel_view_node master;
     uint32_t sentinels_count;
     struct sentinel_view_node sentinels[SENTINEL_VIEW_NODES_MAX]; /* all but this node */
+    uint32_t replicas_count;
+    struct sentinel_view_node replicas[SENTINEL_VIEW_NODES_MAX];
 };
 
 #endif

@@ -12,7 +12,7 @@ import types
 import pytest
 
 import network
-from failovers import BUILT, FAILOVERS, PROGRAMS, hand_over
+from failovers import BUILT, FAILOVERS, PROGRAMS, hand_over, node_program
 from jobs import Session, Writes
 from kvd_cluster import Cluster, Failure, rounds, wait_until
 from program import Program
@@ -29,7 +29,11 @@ FAULTS = re.compile("NOAUTH|WRONGPASS|NOPERM|certificate|ERR ")
 
 class Visits(Session):
     def check(self, program, *_):
-        super().check([program])
+        """A write that got -UNKNOWN at a node that is cut off may arrive when the link is back, and set the count back."""
+        steps_back = sum(new <= old for old, new in zip(self.numbers, self.numbers[1:]))
+        assert steps_back <= sum("UNKNOWN" in error for error in program.errors)
+        if not steps_back:
+            super().check([program])
 
 
 class Tasks:
@@ -49,6 +53,25 @@ class Logins:
         assert program.ask("sessions") == str(program.acknowledged["login"])
 
 
+class Reads:
+    """A counter grows with each fault. A reader must see its latest value, at a port that says `slave`."""
+
+    KEY = "faults"
+
+    def __init__(self):
+        self.latest, self.roles = 0, collections.Counter()
+
+    def step(self, program, _):
+        latest = self.latest
+        if answer := program.ask("read", self.KEY):
+            value, role = answer.split()
+            assert int(value) >= latest
+            self.roles[role] += 1
+
+    def check(self, *_):
+        assert self.roles["slave"] > self.roles["master"], self.roles  # some fall back to the master for a while
+
+
 def python(name, *arguments):
     return [sys.executable, "-B", os.path.join(PROGRAMS, name), *arguments]
 
@@ -60,7 +83,9 @@ USES = {
     "django-redis": (python("django_site.py"), Visits),
     "Celery": (python("celery_site.py"), Tasks),
     "oauth2-proxy": (python("oauth2_site.py", OAUTH2_PROXY), Logins),
+    "ioredis-replica": (node_program("ioredis_reader.js"), Reads),
 }
+USES.update({name + "-replica": (["env", "TEST_REPLICA=1", *USES[name][0]], Reads) for name in ("redis-py", "go-redis", "redis-rb", "Predis")})
 
 
 # ---- what happens to the cluster. Each yields whenever all are to go on. ----
@@ -112,6 +137,8 @@ def sentinels(setup, links):
         if links:
             network.configure_cluster(links)(cluster)
         listen_as_sentinels(cluster)
+        for node in cluster.nodes if links else ():  # on loopback, kvd opens one by itself
+            node.settings["replica-listen" if setup == "open" else "tls-replica-listen"] = node.host + ":6381"
 
     settings = {"sentinel-login": "no" if setup == "oneport" else None, "plain-outage": outage or None}
     with (Cluster if setup == "open" else SecuredCluster)(plain=True, settings=settings, configure=configure) as cluster:
@@ -119,8 +146,8 @@ def sentinels(setup, links):
         environment["TEST_SENTINELS"] = ",".join(node.plain_address if setup == "oneport" else node.sentinel_address
                                                  for node in cluster.nodes)
         leader = cluster.wait_for_leader()
-        if setup != "open":  # channels for Celery, ROLE for Predis
-            assert leader.command("ACL", "SETUSER", "application", "&*", "+role") == "OK"
+        if setup != "open":  # channels for Celery, ROLE and INFO for clients that check the role
+            assert leader.command("ACL", "SETUSER", "application", "&*", "+role", "+info") == "OK"
         if setup == "login":
             assert leader.command("ACL", "SETUSER", "default", "reset", "on", ">" + SENTINEL_PASSWORD, "+@connection", "-@admin") == "OK"
             environment["TEST_SENTINEL_PASSWORD"] = SENTINEL_PASSWORD
@@ -142,12 +169,21 @@ def wait_until_all_succeed(programs, event, seconds=60):
             program.failure = Failure("%s does not go on after %s; errors: %s" % (program.name, event, program.errors[-3:]))
 
 
+def count_for_readers(cluster, jobs, number):
+    wait_until(lambda: cluster.wait_for_leader().command("SET", Reads.KEY, number) == "OK", 30, "a write")
+    for job in jobs.values():
+        if isinstance(job, Reads):
+            job.latest = number
+
+
 def why_not(setup, faults, name):
     if name == "oauth2-proxy" and not os.path.exists(OAUTH2_PROXY):
         return "it was not built"
+    if name == "ioredis-replica" and "NODE_MODULES" not in os.environ:
+        return "NODE_MODULES is not set"
     if name == "Celery" and faults is cutoffs and not setup.endswith("-close"):
         return "its worker ends at -UNKNOWN: it needs `plain-outage close`"
-    return "Predis 1.1 gives Sentinels no password" if setup.startswith("login") and name == "Predis" else None
+    return "Predis 1.1 gives Sentinels no password" if setup.startswith("login") and name.startswith("Predis") else None
 
 
 RUNS = [(setup, faults) for faults in (failovers, cutoffs) for setup in ("open", "login", "oneport")]
@@ -165,6 +201,7 @@ def outcome(request):
     jobs = {name: USES[name][1]() for name in names if not why_not(setup, faults, name)}
     with network.Network() if faults is cutoffs else contextlib.nullcontext() as links, \
             sentinels(setup, links) as (cluster, environment), contextlib.ExitStack() as stack:
+        count_for_readers(cluster, jobs, 0)
         unused = types.SimpleNamespace(port=cluster.nodes[0].plain_port)  # ours: for 0, a library takes its default
         programs = {name: Program(name, USES[name][0], unused, (), environment) for name in jobs}
         for name, program in programs.items():
@@ -173,8 +210,9 @@ def outcome(request):
         wait_until_all_succeed(programs.values(), "the start", 300)
         events = 0
         for event in faults(cluster, links) if programs else ():
-            wait_until_all_succeed(programs.values(), event)
             events += 1
+            count_for_readers(cluster, jobs, events)
+            wait_until_all_succeed(programs.values(), event)
         for program in programs.values():
             program.end.set()
         yield request.param, cluster, programs, jobs, events

@@ -23,11 +23,19 @@ def sentinels():
 
 
 @contextlib.contextmanager
-def redis_sentinel(directory, master):
+def redis_replica(directory, master):
+    with RedisReference(directory) as replica, Connection("127.0.0.1:%d" % replica.port) as connection:
+        assert connection.command("REPLICAOF", "127.0.0.1", master.port) == "OK"
+        yield replica
+
+
+@contextlib.contextmanager
+def redis_sentinel(directory, master, replica):
     port, = free_ports(1)
     path = os.path.join(directory, "sentinel-%d.conf" % port)
     with open(path, "w", encoding="ascii") as file:
         file.write("bind 127.0.0.1\nport %d\ndir %s\nsentinel monitor mymaster 127.0.0.1 %d 2\n" % (port, directory, master.port))
+        file.write("sentinel known-replica mymaster 127.0.0.1 %d\n" % replica.port)
     process = spawn(["redis-server", path, "--sentinel"], path + ".log")
 
     def connect():
@@ -60,8 +68,8 @@ QUESTIONS = ["SENTINEL masters", "SENTINEL myid", "SENTINEL", "SENTINEL master",
 
 @pytest.mark.without_tls
 def test_answers_have_the_form_of_those_of_redis(sentinels, scratch):
-    with RedisReference(scratch) as master, redis_sentinel(scratch, master) as theirs, redis_sentinel(scratch, master), \
-            Connection(sentinels.nodes[0].sentinel_address) as ours:
+    with RedisReference(scratch) as master, redis_replica(scratch, master) as replica, redis_sentinel(scratch, master, replica) as theirs, \
+            redis_sentinel(scratch, master, replica), Connection(sentinels.nodes[0].sentinel_address) as ours:
         wait_until(lambda: any(table[9] == b"sentinel" for table in theirs.command("SENTINEL", "sentinels", "mymaster")), 60, "them to meet")
         for question in ["HELLO 2", *QUESTIONS, "HELLO 3", *QUESTIONS]:
             assert form(ours.command(*question.split())) == form(theirs.command(*question.split())), question
@@ -99,6 +107,35 @@ def test_subscribers_hear_of_each_master_until_their_node_is_alone():
                 assert {named(asks), named(new)} <= {old.plain_address, other.plain_address}
 
 
+def replicas(address):
+    with Connection(address) as connection:
+        return [table[1].decode() for table in connection.command("SENTINEL", "replicas", "mymaster")]
+
+
+@pytest.mark.tls
+def test_replicas_say_so_and_have_the_latest_write(sentinels):
+    leader = sentinels.wait_for_leader()
+    wait_until(lambda: len(replicas(leader.sentinel_address)) == 2, 30, "two replicas")
+    for address in replicas(leader.sentinel_address):
+        with Connection(address) as connection:
+            assert connection.command("ROLE")[0] == b"slave"
+            assert leader.command("SET", "latest", address) == "OK"
+            assert connection.command("GET", "latest") == address.encode()
+
+
+@pytest.mark.without_tls
+@pytest.mark.parametrize("plain, replica, told", [
+    ("0.0.0.0:%d", None, []), ("127.0.0.1:%d@127.0.0.1:1", None, []), ("127.0.0.1:%d", "no", []),
+    ("0.0.0.0:%d", "127.0.0.1:0@one.example.org:6381", ["one.example.org:6381"])])
+def test_replica_ports_for_other_machines_must_be_set(plain, replica, told):
+    def configure(cluster):
+        listen_as_sentinels(cluster)
+        cluster.nodes[0].settings["plain-listen"] = plain % cluster.nodes[0].plain_port
+
+    with Cluster(1, {"replica-listen": replica, "protected-mode": "yes"}, plain=True, configure=configure) as cluster:
+        assert replicas(cluster.nodes[0].sentinel_address) == told
+
+
 def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
     """Node 1 is told what to say. Node 2 listens everywhere, and says the host of `listen`."""
     def configure(cluster):
@@ -122,6 +159,7 @@ def test_addresses_that_are_told_may_differ_from_those_that_are_bound():
 
 @pytest.mark.parametrize("flags, words", [
     ("--sentinel-listen=127.0.0.1:1", "set plain-listen or tls-plain-listen too"),
+    ("--replica-listen=127.0.0.1:1", "set plain-listen or tls-plain-listen too"),
     ("--plain-listen=127.0.0.1:1 --sentinel-listen=127.0.0.1:1", "has port 1 already"),
     ("--plain-listen=127.0.0.1:1@0.0.0.0:1", "is not of the form HOST:PORT[@HOST:PORT]"),
     ("--plain-listen=127.0.0.1:1 --tls-sentinel-listen=127.0.0.1:2", "tls-cert-file"),

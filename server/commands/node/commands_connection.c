@@ -106,7 +106,7 @@ static void reply_hello(struct command_context *context)
                                                                : "cluster");
     if (!is_sentinel) {
         reply_bulk_text(reply, "role");
-        reply_bulk_text(reply, leads ? "master" : "replica");
+        reply_bulk_text(reply, leads && !context->session.client->expects_replica ? "master" : "replica");
     }
     reply_bulk_text(reply, "modules");
     reply_array(reply, 0);

@@ -284,9 +284,26 @@ static void write_replicas(struct byte_buffer *text, const struct node_view *nod
     }
 }
 
+/* The link is always up: commands wait for a leader, as they do at a standalone port. */
+static void write_replica_port(struct byte_buffer *text, const struct node_view *node)
+{
+    const struct sentinel_view_node *master = &node->sentinel.master;
+    command_text_append(text, "role:slave\r\nmaster_host:%s\r\nmaster_port:%u\r\n", master->host,
+                        master->port);
+    command_text_append(text, "master_link_status:up\r\nmaster_last_io_seconds_ago:%llu\r\n",
+                        (ull)master->silent_ms / 1000);
+    command_text_append(text, "master_sync_in_progress:0\r\nslave_read_repl_offset:%llu\r\n",
+                        (ull)node->last_index);
+    append(text, node, "slave_repl_offset", METRIC_APPLIED_INDEX);
+    command_text_append(
+        text, "slave_priority:100\r\nslave_read_only:0\r\nreplica_announced:1\r\nconnected_slaves:0\r\n");
+}
+
 static void write_replication(struct byte_buffer *text, const struct node_view *node)
 {
-    if (node->is_plain) {
+    if (node->is_replica) {
+        write_replica_port(text, node);
+    } else if (node->is_plain) {
         command_text_append(text, "role:master\r\nconnected_slaves:0\r\n");
     } else if (is_leader(node)) {
         command_text_append(text, "role:master\r\n");

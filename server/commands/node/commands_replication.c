@@ -20,6 +20,17 @@ static void reply_master(struct reply *reply, const struct node_view *node)
     }
 }
 
+static void reply_replica(struct reply *reply, const struct node_view *node, const char *master_host,
+                          uint16_t master_port, bool is_connected)
+{
+    reply_array(reply, 5);
+    reply_bulk_text(reply, "slave");
+    reply_bulk_text(reply, master_host);
+    reply_integer(reply, master_port);
+    reply_bulk_text(reply, is_connected ? "connected" : "connect");
+    reply_integer(reply, (int64_t)node->applied_index);
+}
+
 /* Says what INFO replication says. */
 void command_role(struct command_context *context)
 {
@@ -36,16 +47,13 @@ void command_role(struct command_context *context)
         reply_bulk_text(context->reply, node->sentinel.name);
         return;
     }
-    if (node->is_plain || leader->is_self) {
+    if (node->is_replica) {
+        reply_replica(context->reply, node, node->sentinel.master.host, node->sentinel.master.port, true);
+    } else if (node->is_plain || leader->is_self) {
         reply_master(context->reply, node);
-        return;
+    } else {
+        reply_replica(context->reply, node, leader->host, leader->port, leader->connected);
     }
-    reply_array(context->reply, 5);
-    reply_bulk_text(context->reply, "slave");
-    reply_bulk_text(context->reply, leader->host);
-    reply_integer(context->reply, leader->port);
-    reply_bulk_text(context->reply, leader->connected ? "connected" : "connect");
-    reply_integer(context->reply, (int64_t)node->applied_index);
 }
 
 static const char *read_numbers_of_waitaof(const struct argument *arguments, struct command_copies *wanted)

@@ -53,11 +53,30 @@ static void reply_master(struct reply *reply, const struct sentinel_view *view)
     reply_field(reply, "role-reported", "master");
     reply_number_field(reply, "role-reported-time", view->master.silent_ms);
     reply_number_field(reply, "config-epoch", view->term);
-    reply_field(reply, "num-slaves", "0");
+    reply_number_field(reply, "num-slaves", view->replicas_count);
     reply_number_field(reply, "num-other-sentinels", view->sentinels_count);
     reply_number_field(reply, "quorum", view->quorum);
     reply_number_field(reply, "failover-timeout", view->election_timeout_ms);
     reply_field(reply, "parallel-syncs", "1");
+}
+
+static void reply_replica(struct reply *reply, const struct sentinel_view *view,
+                          const struct sentinel_view_node *node)
+{
+    char name[NODE_HOST_BYTES_MAX + sizeof "[]:65535"];
+    (void)snprintf(name, sizeof name, strchr(node->host, ':') != NULL ? "[%s]:%u" : "%s:%u", node->host,
+                   (unsigned)node->port);
+    reply_common(reply, view, node, name, "slave", 10);
+    reply_number_field(reply, "info-refresh", node->silent_ms);
+    reply_field(reply, "role-reported", "slave");
+    reply_number_field(reply, "role-reported-time", node->silent_ms);
+    reply_field(reply, "master-link-down-time", "0");
+    reply_field(reply, "master-link-status", "ok");
+    reply_field(reply, "master-host", view->master.host);
+    reply_number_field(reply, "master-port", view->master.port);
+    reply_field(reply, "slave-priority", "100");
+    reply_number_field(reply, "slave-repl-offset", node->applied_index);
+    reply_field(reply, "replica-announced", "1");
 }
 
 static void reply_sentinel(struct reply *reply, const struct sentinel_view *view,
@@ -126,12 +145,14 @@ static void sentinel_masters(struct command_context *context)
     }
 }
 
-/* There are none, for each plain listener says that it is a master. Clients check the role of a replica, and
- * Predis then fails each read; without replicas they read from the master. */
 static void sentinel_replicas(struct command_context *context)
 {
-    if (find_named_view(context) != NULL) {
-        reply_array(context->reply, 0);
+    const struct sentinel_view *view = find_named_view(context);
+    if (view != NULL) {
+        reply_array(context->reply, view->replicas_count);
+        for (uint32_t i = 0; i < view->replicas_count; i++) {
+            reply_replica(context->reply, view, &view->replicas[i]);
+        }
     }
 }
 
@@ -177,9 +198,10 @@ void command_write_sentinel(struct byte_buffer *text, const struct node_view *no
     command_text_append(text, "sentinel_masters:1\r\nsentinel_tilt:0\r\nsentinel_tilt_since_seconds:-1\r\n"
                               "sentinel_running_scripts:0\r\nsentinel_scripts_queue_length:0\r\n"
                               "sentinel_simulate_failure_flags:0\r\n");
-    command_text_append(text, "master0:name=%s,status=%s,address=%s:%u,slaves=0,sentinels=%" PRIu32 "\r\n",
-                        view->name, view->has_leader ? "ok" : "sdown", view->master.host,
-                        (unsigned)view->master.port, view->sentinels_count + 1);
+    command_text_append(
+        text, "master0:name=%s,status=%s,address=%s:%u,slaves=%" PRIu32 ",sentinels=%" PRIu32 "\r\n",
+        view->name, view->has_leader ? "ok" : "sdown", view->master.host, (unsigned)view->master.port,
+        view->replicas_count, view->sentinels_count + 1);
 }
 
 enum { FLAGS = COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION };
@@ -192,8 +214,7 @@ const struct command_subcommand COMMAND_SENTINEL_SUBCOMMANDS[] = {
     {"master", 3, FLAGS, sentinel_master, "Describes the node to connect to.", "name", NULL},
     {"masters", 2, FLAGS, sentinel_masters, "The same, in a list of one.", "", NULL},
     {"myid", 2, FLAGS, sentinel_myid, "Tells the id of this node.", "", NULL},
-    {"replicas", 3, FLAGS, sentinel_replicas, "Answers that there are none: each node serves as a master.",
-     "name", NULL},
+    {"replicas", 3, FLAGS, sentinel_replicas, "Describes the replica ports to read from.", "name", NULL},
     {"sentinels", 3, FLAGS, sentinel_sentinels, "Describes the other members that can be asked.", "name",
      NULL},
     {"slaves", 3, FLAGS, sentinel_replicas, "The same as REPLICAS.", "name", NULL},

@@ -63,8 +63,9 @@ void local_command_fill(struct replica_client *client, struct command_context *c
             view->is_plain = true;
             view->port = port == NULL ? 0 : (uint16_t)strtoul(port + 1, NULL, 10);
         }
-        if (client->info.is_sentinel) {
-            view->is_sentinel = true;
+        if (client->info.is_sentinel || client->info.expects_replica) {
+            view->is_sentinel = client->info.is_sentinel;
+            view->is_replica = client->info.expects_replica;
             sentinel_fill_view(replica, &client->info, &view->sentinel);
         }
         context->local.node = view;

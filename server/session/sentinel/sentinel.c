@@ -7,6 +7,10 @@
  * - else itself: commands wait here for the next leader, and a dead one would cost the client errors;
  * - another member, once it sends its plain clients away (plain_clients.c). Clients take the first answer
  *   that they get, and several give up after a nil or an error.
+ *
+ * Clients check that a replica says `slave`. A standalone port must say `master`, and a cluster port must
+ * redirect reads. So replicas are named by a third kind of port, which serves as a standalone port does and
+ * always says `slave`. Its clients can stay when their node becomes the leader.
  */
 #include "sentinel.h"
 
@@ -26,23 +30,46 @@ static const struct bus_plain_listeners *listeners_of(const struct replica *repl
     return peer->is_self ? &replica->options.plain : &peer->hello.plain;
 }
 
-static bool are_alike(const struct bus_plain_address *one, bool is_sentinel, bool has_tls)
+static enum sentinel_role role_of(const struct bus_plain_address *address)
 {
-    return one->is_sentinel == is_sentinel && one->has_tls == has_tls;
+    return address->is_sentinel  ? SENTINEL_FOR_QUESTIONS
+           : address->is_replica ? SENTINEL_FOR_READERS
+                                 : SENTINEL_FOR_DATA;
+}
+
+/* Among the listeners of its kind. */
+static uint32_t place_of(const struct bus_plain_listeners *plain, const struct bus_plain_address *address)
+{
+    uint32_t place = 0;
+    for (const struct bus_plain_address *before = plain->list; before < address; before++) {
+        place += role_of(before) == role_of(address) && before->has_tls == address->has_tls;
+    }
+    return place;
 }
 
 /* Of those of one kind, the one at this place, or the last. NULL: there is none. */
-static const struct bus_plain_address *find_alike(const struct bus_plain_listeners *plain, bool is_sentinel,
-                                                  bool has_tls, uint32_t place)
+static const struct bus_plain_address *find_alike(const struct bus_plain_listeners *plain,
+                                                  enum sentinel_role role, bool has_tls, uint32_t place)
 {
     const struct bus_plain_address *found = NULL;
     for (uint32_t i = 0, seen = 0; i < plain->count && seen <= place; i++) {
-        if (are_alike(&plain->list[i], is_sentinel, has_tls)) {
+        if (role_of(&plain->list[i]) == role && plain->list[i].has_tls == has_tls) {
             found = &plain->list[i];
             seen++;
         }
     }
     return found;
+}
+
+/* Only the one that pairs up with this standalone port. No replica is better than one in another network:
+ * most clients then read from the master. */
+static const struct bus_plain_address *find_replica_port(const struct bus_plain_listeners *plain,
+                                                         const struct bus_plain_address *standalone)
+{
+    const uint32_t place = place_of(plain, standalone);
+    const struct bus_plain_address *found =
+        find_alike(plain, SENTINEL_FOR_READERS, standalone->has_tls, place);
+    return found != NULL && place_of(plain, found) == place ? found : NULL;
 }
 
 /* A client is told of listeners like the one that it came by, and at the same place among them: that is the
@@ -54,16 +81,17 @@ static const struct bus_plain_address *find_address(const struct replica *replic
     const struct bus_plain_listeners *own = &replica->options.plain;
     const uint32_t number = client->listener - replica->options.listeners_count;
     const struct bus_plain_address *door = &own->list[number < own->count ? number : 0];
-    uint32_t place = 0;
-    for (const struct bus_plain_address *before = own->list; before < door; before++) {
-        place += are_alike(before, door->is_sentinel, door->has_tls);
-    }
+    const struct bus_plain_listeners *theirs = listeners_of(replica, peer);
+    const uint32_t place = place_of(own, door);
     if (role == SENTINEL_FOR_QUESTIONS) {
-        return find_alike(listeners_of(replica, peer), door->is_sentinel, door->has_tls, place);
+        return find_alike(theirs, role_of(door), door->has_tls, place);
     }
     /* Some clients can use TLS for data and not for sentinels. */
-    const bool has_tls = find_alike(own, false, door->has_tls, 0) != NULL ? door->has_tls : !door->has_tls;
-    return find_alike(listeners_of(replica, peer), false, has_tls, place);
+    const bool has_tls =
+        find_alike(own, SENTINEL_FOR_DATA, door->has_tls, 0) != NULL ? door->has_tls : !door->has_tls;
+    const struct bus_plain_address *standalone = find_alike(theirs, SENTINEL_FOR_DATA, has_tls, place);
+    return role == SENTINEL_FOR_READERS && standalone != NULL ? find_replica_port(theirs, standalone)
+                                                              : standalone;
 }
 
 bool sentinel_can_name(const struct replica *replica, const struct peer *peer)
@@ -88,6 +116,8 @@ bool sentinel_describe(const struct replica *replica, const struct client_info *
         .port = address->port,
         .is_down = is_down(replica, peer),
         .silent_ms = peer->is_self ? 0 : replica->now_ms - peer->heard_ms,
+        .applied_index = peer->is_self && replica->map != NULL ? map_get_meta(replica->map)->applied_index
+                                                               : peer->vitals.said.applied_index,
     };
     peers_write_hex_id(replica, peer->member.node_id, node->hex_id);
     return true;
@@ -160,6 +190,34 @@ void sentinel_describe_master(const struct replica *replica, const struct client
     node->is_down = false; /* else clients do not try it */
 }
 
+/* ---- replicas ------------------------------------------------------------------------------------ */
+
+/* A learner may still be loading. */
+bool sentinel_serves_readers(const struct replica *replica, const struct peer *peer)
+{
+    return plain_clients_are_taken(replica) && votes(replica, peer) && sentinel_can_name(replica, peer) &&
+           !is_down(replica, peer);
+}
+
+/* If there is no other, the master's node is its own replica: some clients connect to nothing else. */
+static void fill_replicas(const struct replica *replica, const struct client_info *client,
+                          struct sentinel_view *view)
+{
+    const struct peer *master = sentinel_master(replica);
+    for (uint32_t i = 0; i < replica->peers->count && view->replicas_count < SENTINEL_VIEW_NODES_MAX; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        if (peer != master && sentinel_serves_readers(replica, peer)) {
+            view->replicas_count += sentinel_describe(replica, client, peer, SENTINEL_FOR_READERS,
+                                                      &view->replicas[view->replicas_count]);
+        }
+    }
+    if (view->replicas_count == 0) {
+        view->replicas_count =
+            sentinel_describe(replica, client, master, SENTINEL_FOR_READERS, &view->replicas[0]);
+        view->replicas[0].is_down = false;
+    }
+}
+
 /* ---- the view ------------------------------------------------------------------------------------ */
 
 static void fill_others(const struct replica *replica, const struct client_info *client,
@@ -198,5 +256,6 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     view->is_open = replica->options.sentinel_is_open;
     view->has_leader = replica->leaderless_since_ms == 0;
     fill_others(replica, client, view);
+    fill_replicas(replica, client, view);
     replica->sessions->sentinel->has_named_itself |= sentinel_master(replica)->is_self;
 }

@@ -29,8 +29,10 @@ uint64_t sentinel_gives_up_ms(const struct replica *replica);
 const struct peer *sentinel_master(const struct replica *replica);
 /* A member with a plain listener. */
 bool sentinel_can_name(const struct replica *replica, const struct peer *peer);
+/* Whether readers may be sent to this member, if it has a replica port. */
+bool sentinel_serves_readers(const struct replica *replica, const struct peer *peer);
 
-enum sentinel_role { SENTINEL_FOR_DATA, SENTINEL_FOR_QUESTIONS };
+enum sentinel_role { SENTINEL_FOR_DATA, SENTINEL_FOR_READERS, SENTINEL_FOR_QUESTIONS };
 /* False: the member has no such listener for this client, who is a plain one. */
 bool sentinel_describe(const struct replica *replica, const struct client_info *client,
                        const struct peer *peer, enum sentinel_role role, struct sentinel_view_node *node);

@@ -2,6 +2,7 @@
  *
  *   +switch-master  NAME OLD-HOST OLD-PORT NEW-HOST NEW-PORT
  *   +sentinel       sentinel ID HOST PORT @ NAME MASTER-HOST MASTER-PORT       a member is new to this node
+ *   +slave, +sdown  slave HOST:PORT HOST PORT @ NAME MASTER-HOST MASTER-PORT   a replica port comes, or goes
  *
  * Each node tells its own subscribers, and each of them the addresses for its listener. The master switches
  * when another leader is known, and once when this node sends its plain clients away. That it names itself
@@ -84,6 +85,20 @@ static bool write_sentinel(const struct replica *replica, const struct client_in
     return true;
 }
 
+static bool write_replica(const struct replica *replica, const struct client_info *client,
+                          const struct peer *peer, const struct sentinel_view_node *master,
+                          struct byte_buffer *text)
+{
+    struct sentinel_view_node node;
+    if (!sentinel_describe(replica, client, peer, SENTINEL_FOR_READERS, &node)) {
+        return false;
+    }
+    command_text_append(text, "slave %s:%u %s %u @ %s %s %u", node.host, (unsigned)node.port, node.host,
+                        (unsigned)node.port, replica->options.sentinel_master_name, master->host,
+                        (unsigned)master->port);
+    return true;
+}
+
 static void tell(struct replica *replica, const char *channel, write_event *write, const struct peer *peer)
 {
     struct byte_buffer text = {0};
@@ -129,6 +144,12 @@ static void follow_members(struct replica *replica)
         if (!peer->is_self && !peer->is_told_as_sentinel && sentinel_can_name(replica, peer)) {
             peer->is_told_as_sentinel = true;
             tell(replica, PUBSUB_NEW_SENTINEL, write_sentinel, peer);
+        }
+        /* A restart may be over between two looks, and may change the port. */
+        const uint64_t process_id = sentinel_serves_readers(replica, peer) ? peer->hello.process_id : 0;
+        if (!peer->is_self && peer->process_told_as_replica != process_id) {
+            peer->process_told_as_replica = process_id;
+            tell(replica, process_id != 0 ? "+slave" : "+sdown", write_replica, peer);
         }
     }
 }

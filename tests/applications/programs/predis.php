@@ -17,7 +17,12 @@ $redis->getConnection()->setSentinelTimeout(2); // 0.1 s is too little for TLS o
 while (($line = fgets(STDIN)) !== false) {
     $words = explode(' ', rtrim($line));
     try {
-        $redis->get($words[1]);
+        $value = $redis->get($words[1]);
+        if ($words[0] === 'read') {
+            $role = $redis->getConnection()->getCurrent()->executeCommand(Predis\Command\RawCommand::create('ROLE'));
+            echo "ok $value $role[0]\n";
+            continue;
+        }
         echo 'ok ' . ($words[0] === 'incr' ? $redis->incr($words[1]) : $redis->set($words[1], $words[2])) . "\n";
     } catch (Predis\PredisException $error) {
         echo 'error ' . $error->getMessage() . "\n";

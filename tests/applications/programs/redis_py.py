@@ -16,7 +16,8 @@ def connect(host, port, nodes):
         settings = {"ssl": True, "ssl_ca_certs": os.environ["TEST_CA"], "ssl_check_hostname": True,
                     "username": os.environ.get("TEST_USER"), "password": os.environ.get("TEST_PASSWORD")}
     if SENTINELS:
-        return redis.Sentinel(SENTINELS, sentinel_kwargs=FOR_SENTINELS, **settings).master_for("mymaster")
+        sentinel = redis.Sentinel(SENTINELS, sentinel_kwargs=FOR_SENTINELS, **settings)
+        return (sentinel.slave_for if "TEST_REPLICA" in os.environ else sentinel.master_for)("mymaster")
     if not nodes:
         return redis.Redis(host=host, port=int(port), **settings)
     seeds = [ClusterNode(host, int(port), redis_connection=redis.Redis(host=host, port=int(port), **settings))
@@ -31,6 +32,8 @@ scripts = {}
 def run(operation, *arguments):
     if operation == "incr":
         return client.incr(*arguments)
+    if operation == "read":
+        return "%s %s" % (client.get(*arguments).decode(), client.role()[0].decode())
     if operation == "set":
         return client.set(*arguments)
     if operation == "multi":

@@ -10,6 +10,7 @@ if ENV['TEST_CA']
 end
 if ENV['TEST_SENTINELS']
   host = 'mymaster'
+  options[:role] = :slave if ENV['TEST_REPLICA']
   options[:sentinels] = ENV['TEST_SENTINELS'].split(',').map do |address|
     { host: address.split(':')[0], port: address.split(':')[1].to_i, password: ENV['TEST_SENTINEL_PASSWORD'] }
   end
@@ -22,6 +23,7 @@ $stdin.each_line do |line|
   answer =
     case operation
     when 'incr' then redis.incr(words[0])
+    when 'read' then "#{redis.get(words[0])} #{redis.call('role')[0]}"
     when 'set' then redis.set(words[0], words[1])
     when 'multi' then redis.multi { |transaction| words.each { |key| transaction.incr(key) } }.join(' ')
     when 'script' then redis.eval(File.read(words[0]), keys: [words[1]], argv: [words[2]])

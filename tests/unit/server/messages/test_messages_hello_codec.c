@@ -54,6 +54,24 @@ static void plain_listeners_are_told_from_version_10_on(void **state)
     byte_buffer_deinit(&frame);
 }
 
+static void replica_ports_are_told_from_version_12_on(void **state)
+{
+    struct bus_message sent = bus_frame_hello(), got;
+
+    (void)state;
+    sent.hello.plain.list[sent.hello.plain.count++] =
+        (struct bus_plain_address){.host = "reads1", .port = 6381, .is_replica = true};
+    for (uint16_t version = 11; version <= 12; version++) {
+        sent.hello.protocol_version = version;
+        struct byte_buffer frame = bus_frame_encode(sent);
+
+        assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
+        assert_int_equal(got.hello.plain.count, version == 12 ? 3 : 2);
+        assert_int_equal(got.hello.plain.list[got.hello.plain.count - 1].is_replica, version == 12);
+        byte_buffer_deinit(&frame);
+    }
+}
+
 static void strange_plain_listeners_are_refused(void **state)
 {
     static const struct {
@@ -198,6 +216,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_hello_comes_back_whole),
         cmocka_unit_test(plain_listeners_are_told_from_version_10_on),
+        cmocka_unit_test(replica_ports_are_told_from_version_12_on),
         cmocka_unit_test(strange_plain_listeners_are_refused),
         cmocka_unit_test(the_longest_hello_fits_into_a_handshake),
         cmocka_unit_test(a_hello_of_version_1_is_understood),

@@ -15,6 +15,15 @@ import (
 	"github.com/redis/go-redis/v9"
 )
 
+func read(ctx context.Context, client redis.UniversalClient, key string) (string, error) {
+	role, err := client.Do(ctx, "role").Slice()
+	if err != nil {
+		return "", err
+	}
+	value, err := client.Get(ctx, key).Result()
+	return fmt.Sprintf("%s %s", value, role[0]), err
+}
+
 func multi(ctx context.Context, client redis.UniversalClient, first, second string) (string, error) {
 	var a, b *redis.IntCmd
 	_, err := client.TxPipelined(ctx, func(pipe redis.Pipeliner) error {
@@ -52,6 +61,7 @@ func main() {
 	}
 	if sentinels := os.Getenv("TEST_SENTINELS"); sentinels != "" {
 		options.Addrs, options.MasterName = strings.Split(sentinels, ","), "mymaster"
+		options.ReadOnly = os.Getenv("TEST_REPLICA") != ""
 		options.SentinelPassword = os.Getenv("TEST_SENTINEL_PASSWORD")
 	}
 	if os.Getenv("TEST_CA") != "" {
@@ -66,6 +76,8 @@ func main() {
 		case "incr":
 			answer, err := client.Incr(ctx, words[0]).Result()
 			return strconv.FormatInt(answer, 10), err
+		case "read":
+			return read(ctx, client, words[0])
 		case "set":
 			return client.Set(ctx, words[0], words[1], 0).Result()
 		case "multi":

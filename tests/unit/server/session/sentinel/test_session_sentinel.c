@@ -40,7 +40,7 @@ static void every_node_names_the_leader_by_the_clients_network(void **state)
             assert_null(strstr(others, sentinel_text(" ip %s%u ", cases[i].host, id)));
         }
         assert_string_equal(sentinel_ask(node, SENTINEL, "SENTINEL slaves shop"),
-                            "*0"); /* or Predis cannot read */
+                            "*0"); /* no replica ports */
         assert_has(sentinel_ask(node, 0, ADDRESS), "-ERR SENTINEL is answered at");
         assert_has(sentinel_ask(node, SENTINEL, "SENTINEL ckquorum shop"), "+OK 3 usable");
     }
@@ -222,6 +222,75 @@ static void questions_need_a_login_unless_they_are_opened(void **state)
     cluster_destroy(cluster);
 }
 
+enum { REPLICA = PLAIN_TLS + 1 };
+
+/* Only in the first network. */
+static void listen_for_readers(struct cluster_node *node, struct replica_options *options)
+{
+    sentinel_listen(node, options);
+    struct bus_plain_address *added = &options->plain.list[options->plain.count++];
+    *added = options->plain.list[0];
+    added->port = 6382;
+    added->is_replica = true;
+}
+
+/* `ids` has a bit for each node. */
+static void assert_replicas(struct cluster_node *asked, unsigned ids)
+{
+    const char *reply = sentinel_ask(asked, SENTINEL, "SENTINEL replicas shop");
+    assert_null(strstr(reply, "s_down"));
+    for (unsigned id = 1; id <= 3; id++) {
+        assert_int_equal(strstr(reply, sentinel_text(" ip in%u port 6382 ", id)) != NULL, ids >> id & 1);
+    }
+}
+
+static void followers_are_named_by_ports_that_say_slave(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 1, listen_for_readers);
+    const unsigned leader = (unsigned)cluster_find_leader(cluster)->id;
+    for (unsigned id = 1; id <= 3; id++) {
+        struct cluster_node *node = cluster_node(cluster, id);
+        assert_replicas(node, ~(1U << leader));
+        assert_has(sentinel_ask(node, PLAIN, "SENTINEL master shop"), " num-slaves 2 ");
+        assert_string_equal(sentinel_ask(node, SENTINEL_OUTSIDE, "SENTINEL replicas shop"), "*0");
+        assert_string_equal(sentinel_ask(node, SENTINEL_TLS, "SENTINEL replicas shop"), "*0");
+        assert_has(sentinel_ask(node, REPLICA, "ROLE"), sentinel_text("slave in%u :6379 connected", leader));
+        assert_has(sentinel_ask(node, REPLICA, "INFO replication"),
+                   sentinel_text("role:slave master_host:in%u master_port:6379 ", leader));
+        assert_has(sentinel_ask(node, REPLICA, "HELLO"), " mode standalone role replica ");
+        assert_has(sentinel_ask(node, PLAIN, "ROLE"), "master");
+    }
+    cluster_destroy(cluster);
+}
+
+static void readers_are_sent_only_to_nodes_that_serve(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(3, 2, listen_for_readers);
+    struct cluster_node *lost = cluster_follower(cluster, 0), *other = cluster_follower(cluster, 1);
+    struct cluster_client *listens = cluster_connect(other, SENTINEL);
+    (void)sentinel_say(listens, "SUBSCRIBE +slave +sdown");
+    cluster_isolate(cluster, lost->id);
+    cluster_run(cluster, SENT_AWAY_MS);
+    assert_replicas(other, 1U << other->id);
+    assert_replicas(lost, 1U << sentinel_named(lost));
+    assert_has(sentinel_take(listens), sentinel_text("+sdown slave in%u:6382 ", (unsigned)lost->id));
+    cluster_heal(cluster);
+    cluster_run(cluster, 3000);
+    assert_replicas(other, 1U << other->id | 1U << lost->id);
+    assert_has(sentinel_take(listens), sentinel_text("+slave slave in%u:6382 ", (unsigned)lost->id));
+    cluster_destroy(cluster);
+}
+
+static void a_single_node_is_its_own_replica(void **state)
+{
+    (void)state;
+    struct cluster *cluster = sentinel_cluster(1, 3, listen_for_readers);
+    assert_replicas(cluster_node(cluster, 1), 1U << 1);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -234,6 +303,9 @@ int main(void)
         cmocka_unit_test(a_leader_without_a_plain_listener_is_not_named),
         cmocka_unit_test(a_listener_for_sentinels_has_no_data),
         cmocka_unit_test(questions_need_a_login_unless_they_are_opened),
+        cmocka_unit_test(followers_are_named_by_ports_that_say_slave),
+        cmocka_unit_test(readers_are_sent_only_to_nodes_that_serve),
+        cmocka_unit_test(a_single_node_is_its_own_replica),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
