@@ -52,6 +52,8 @@ CC_package = gcc
 CC_fuzz = clang
 CC_arm64 = aarch64-linux-gnu-gcc --sysroot=$(ARM64_ROOT)
 CC := $(CC_$(V))
+# Plain ar loads the plugin of every installed compiler, and clang's takes longer than the work itself.
+AR := $(firstword $(wildcard /usr/bin/gcc-ar) ar)
 
 WARNINGS := -Wall -Wextra -Wshadow -Wconversion -Wstrict-prototypes -Wmissing-prototypes \
 	-Wold-style-definition -Wvla -Wcast-qual -Wwrite-strings -Wformat=2 -Wundef -Wpointer-arith -Werror
@@ -75,7 +77,7 @@ Q :=
 say =
 else
 Q := @
-say = @printf '  %-4s %s\n' '$(1)' '$(2)'
+say = $(info $()  $(1)$(if $(filter CC AR LD,$(1)),  ) $(2))
 endif
 
 # Only what shows the version is compiled with it, and anew when it changes.
@@ -161,7 +163,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -171,12 +173,12 @@ objects = $(patsubst %.c,$(B)/objects/%.o,$(filter-out %/main.c,$(1)))
 $(foreach f,$(FOLDERS),$(eval $(call libraries,$(f)): $(call objects,$(wildcard $(f)/*.c))))
 $(B)/lib%.a:
 	$(call say,AR,$@)
-	@rm -f $@
-	@ar rcs $@ $^
+	$(if $(wildcard $@),@rm $@)
+	@$(AR) rcs $@ $^
 
 INCLUDES = $(addprefix -iquote ,$(SEES_$(<D)))
 $(B)/objects/%.o: %.c
-	$(if $(wildcard $(@D)),,@mkdir -p $(@D))
+	$(if $(realpath $(@D)),,@mkdir -p $(@D))
 	$(call say,CC,$<)
 	$(Q)$(CC) $(CFLAGS) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
 # The page is a part of the program, as one file.
@@ -265,17 +267,23 @@ $(call objects,$(UNIT_MAINS)): CFLAGS += $(if $(filter release,$(V)),-O1,-O0)
 $(foreach main,$(UNIT_MAINS),$(eval $(B)/tests/$(basename $(notdir $(main))): $(call objects,$(main))))
 $(B)/libhelpers.a: $(call objects,$(filter-out $(UNIT_MAINS),$(UNIT_SOURCES)))
 
-# Some hundred programs: gold links them in half the time, and without what a debugger needs in half again. UNIT_DEBUG=1 keeps that.
-GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),-fuse-ld=gold)
+# There are hundreds of these programs. gold links them twice as fast, and faster still if it reads and writes its files instead of
+# mapping them. Leaving out the debug information halves the time again; UNIT_DEBUG=1 keeps it.
+GOLD_FLAGS := -fuse-ld=gold -Wl,--no-map-whole-files,--no-mmap-output-file,--build-id=none
+GOLD := $(if $(findstring gold,$(shell $(CC) -fuse-ld=gold -Wl,--version 2>/dev/null)),$(GOLD_FLAGS))
 STRIP := $(if $(UNIT_DEBUG)$(filter-out release,$(V)),,-Xlinker --strip-debug)
 
 $(UNIT_TESTS): $(B)/libhelpers.a $(call libraries,$(FOLDERS))
-	@mkdir -p $(@D)
+	$(if $(realpath $(@D)),,@mkdir -p $(@D))
 	$(call say,LD,$@)
 	$(Q)$(link) $(GOLD) $(STRIP) -Wl,--as-needed -lcmocka $(CLIENT_LINK) $(SERVER_LINK)
 
 unit-programs: $(UNIT_TESTS)
 unit-objects: $(call objects,$(UNIT_SOURCES))
+
+# clang finds its warnings without generating code. It is slow to start, so -Xclang hands all files to one process.
+unit-warnings:
+	$(Q)clang $(CFLAGS) $(UNIT_INCLUDES) -fsyntax-only $(addprefix -Xclang ,$(UNIT_SOURCES)) -x c /dev/null
 
 -include $(shell find $(B)/objects -name '*.d' 2>/dev/null)
 
@@ -346,9 +354,14 @@ test:
 	@tests/install-packages $(if $(TESTS),test,short)
 	@tests/run $(or $(TESTS),--short)
 
+# Installing packages keeps only one processor busy, so another one begins to compile.
 test-all:
-	@tests/install-packages
+	@tests/install-packages build
+	@$(MAKE) --no-print-directory -j2 V=tsan say= packages-for-tests build-tsan/kvd
 	@tests/run --rest
+
+packages-for-tests:
+	@tests/install-packages
 
 check: test
 

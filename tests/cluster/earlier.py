@@ -39,7 +39,7 @@ def build(commit, path):
         assert archive.wait() == 0
         environment = {name: value for name, value in os.environ.items()
                        if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "V", "B")}
-        done = subprocess.run(["make", "-j2", "build/kvd", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0"], cwd=folder,
+        done = subprocess.run(["make", "-j2", "build/kvd", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0", "say="], cwd=folder,
                               env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=200 * PATIENCE)
         assert done.returncode == 0, "commit %s does not compile:\n%s" % (commit, done.stdout[-4000:])
