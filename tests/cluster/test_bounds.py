@@ -194,17 +194,29 @@ def test_clients_that_read_slowly_get_all_of_their_replies():
         assert all(received[number] == 4 * reply for number in range(12))
 
 
+def processor_seconds(node):
+    with open("/proc/%d/stat" % node.process.pid) as file:
+        user, system = file.read().rpartition(")")[2].split()[11:13]
+    return (int(user) + int(system)) / os.sysconf("SC_CLK_TCK")
+
+
 def test_small_commands_that_are_much_work_do_not_unseat_the_leader():
-    """Thousands of one-byte APPENDs to a long value share an entry, and each of them writes the whole value. How long
-    that takes is the machine's affair; whoever waits is not given up meanwhile."""
+    """Many one-byte APPENDs to a long value share an entry, and each of them writes the whole value. A sample tells how many
+    keep a node busy for six election timeouts on this machine. Whoever waits is not given up meanwhile."""
+    sample, work_seconds, count_max = 50, 6, 3000
     with Cluster(3, settings={"command-timeout": "60s"}) as cluster:
         leader = cluster.wait_for_leader()
         with leader.connect(120) as connection, leader.connect(120) as other:
             assert connection.command("SET", "long", b"x" * (4 * MIB)) == "OK"
             before = leader.status()
-            connection.send_raw(encode_command("APPEND", "long", "y") * 3000)
+            begun = processor_seconds(leader)
+            size = connection.pipeline([("APPEND", "long", "y")] * sample)[-1]
+            assert size == 4 * MIB + sample
+            seconds_each = max(processor_seconds(leader) - begun, 0.01) / sample
+            count = min(count_max, int(work_seconds / seconds_each))
+            connection.send_raw(encode_command("APPEND", "long", "y") * count)
             assert other.command("INCR", "counter") == 1
-            replies = [connection.read_reply() for _ in range(3000)]
-            assert replies == [4 * MIB + i for i in range(1, 3001)]
+            replies = [connection.read_reply() for _ in range(count)]
+            assert replies == [size + i for i in range(1, count + 1)]
         after = leader.status()
         assert (after["role"], after["term"]) == ("leader", before["term"])
