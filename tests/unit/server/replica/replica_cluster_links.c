@@ -234,15 +234,37 @@ static bool join_all(struct cluster *cluster)
     return asked;
 }
 
+_Static_assert(CLUSTER_NODES_MAX < 64, "a set of nodes has a bit for each id");
+
+static uint64_t node_bit(uint64_t id)
+{
+    return id <= CLUSTER_NODES_MAX ? UINT64_C(1) << id : 0;
+}
+
+/* The set of nodes that its replica wants to be connected with. */
+static uint64_t wanted_by(const struct cluster_node *node)
+{
+    struct replica_member peers[REPLICA_PEERS_MAX];
+    const uint32_t count = replica_peers(node->replica, peers);
+    uint64_t wanted = 0;
+    for (uint32_t i = 0; i < count; i++) {
+        wanted |= node_bit(peers[i].node_id);
+    }
+    return wanted;
+}
+
 /* What stood with a node that its replica does not want to talk to any more. */
 static void hang_up_all(struct cluster *cluster)
 {
-    struct replica_member peer;
     for (uint32_t i = 0; i < cluster->nodes_count; i++) {
         struct cluster_node *from = &cluster->nodes[i];
-        for (uint32_t j = 0; cluster_can_talk(from) && j < cluster->nodes_count; j++) {
+        if (!cluster_can_talk(from)) {
+            continue;
+        }
+        const uint64_t wanted = wanted_by(from);
+        for (uint32_t j = 0; j < cluster->nodes_count; j++) {
             if ((cluster->links[i][j].connected || cluster->links[j][i].connected) &&
-                !world_find_peer(from->replica, j + 1, &peer)) {
+                (wanted & node_bit(j + 1)) == 0) {
                 cluster_reset_link(cluster, from->id, j + 1);
                 cluster_reset_link(cluster, j + 1, from->id);
             }
@@ -271,8 +293,12 @@ bool cluster_dial_all(struct cluster *cluster)
     bool dialled = join_all(cluster);
     hang_up_all(cluster);
     for (uint64_t from = 1; from <= cluster->nodes_count; from++) {
-        for (uint64_t to = 1; to <= cluster->nodes_count; to++) {
-            dialled = maybe_dial(cluster, from, to) || dialled;
+        const struct cluster_node *node = cluster_node(cluster, from);
+        const uint64_t wanted = cluster_can_talk(node) ? wanted_by(node) : 0;
+        for (uint64_t to = 1; wanted != 0 && to <= cluster->nodes_count; to++) {
+            if ((wanted & node_bit(to)) != 0 && maybe_dial(cluster, from, to)) {
+                dialled = true;
+            }
         }
     }
     return dialled;
