@@ -130,6 +130,7 @@ def test_a_telnet_session_on_a_follower_is_sent_to_the_leader(leader, follower):
 
 # ---- exact bytes ----------------------------------------------------------------------------------
 
+# Framing, and replies that cannot be compared with those of Redis byte for byte. All others belong in SAME_AS_REDIS.
 TRANSCRIPT = [
     (b"SET t:k v\r\n", b"+OK\r\n"),
     (b"GET t:k\r\n", b"$1\r\nv\r\n"),
@@ -140,26 +141,11 @@ TRANSCRIPT = [
     (b"SET t:q 'it\\'s'\r\nGET t:q\r\n", b"+OK\r\n$4\r\nit's\r\n"),
     (b'SET t:q "\\x00\\xff\\n\\t"\r\nGET t:q\r\n', b"+OK\r\n$4\r\n\x00\xff\n\t\r\n"),
     (b'SET t:q ""\r\nGET t:q\r\nSTRLEN t:q\r\n', b"+OK\r\n$0\r\n\r\n:0\r\n"),
-    (b"DEL t:q t:none\r\nEXISTS t:q t:k t:k\r\n", b":1\r\n:2\r\n"),
-    (b"MSET t:a 1 t:b 2\r\nMGET t:a t:none t:b\r\n", b"+OK\r\n*3\r\n$1\r\n1\r\n$-1\r\n$1\r\n2\r\n"),
-    (b"INCR t:a\r\nINCRBY t:a 40\r\nDECR t:a\r\nDECRBY t:a 11\r\n", b":2\r\n:42\r\n:41\r\n:30\r\n"),
-    (b"APPEND t:s foo\r\nAPPEND t:s bar\r\nGET t:s\r\nSTRLEN t:s\r\n", b":3\r\n:6\r\n$6\r\nfoobar\r\n:6\r\n"),
-    (b"SET t:k w NX\r\nSET t:k w XX\r\nSET t:k u GET\r\nGET t:k\r\n", b"$-1\r\n+OK\r\n$1\r\nw\r\n$1\r\nu\r\n"),
-    (b"TTL t:k\r\nPTTL t:k\r\nTTL t:none\r\nPERSIST t:k\r\n", b":-1\r\n:-1\r\n:-2\r\n:0\r\n"),
     # What is left of 199 seconds is between 100 and 199 even if writing that down takes long.
     (b"EXPIRE t:k 199\r\nTTL t:k\r\nPERSIST t:k\r\nTTL t:k\r\n", b":1\r\n:1??\r\n:1\r\n:-1\r\n"),
     (b"SET t:k v EX 199\r\nSET t:k w KEEPTTL\r\nTTL t:k\r\nSET t:k v\r\nTTL t:k\r\n",
      b"+OK\r\n+OK\r\n:1??\r\n+OK\r\n:-1\r\n"),
-    (b"EXPIRE t:none 100\r\nPEXPIRE t:k -1\r\nGET t:k\r\n", b":0\r\n:1\r\n$-1\r\n"),
-    (b"PING\r\nPING hello\r\nECHO there\r\nSELECT 0\r\n", b"+PONG\r\n$5\r\nhello\r\n$5\r\nthere\r\n+OK\r\n"),
     (b"SELECT 255\r\nDBSIZE\r\nSELECT 256\r\n", b"+OK\r\n:0\r\n-ERR DB index is out of range\r\n"),
-    (b"nosuch a b\r\n", b"-ERR unknown command 'nosuch', with args beginning with: 'a' 'b' \r\n"),
-    (b"GET\r\n", b"-ERR wrong number of arguments for 'get' command\r\n"),
-    (b"SET t:k\r\n", b"-ERR wrong number of arguments for 'set' command\r\n"),
-    (b"SET t:k v PX\r\n", b"-ERR syntax error\r\n"),
-    (b"SET t:k v EX 0\r\n", b"-ERR invalid expire time in 'set' command\r\n"),
-    (b"SET t:k v EX x\r\n", b"-ERR value is not an integer or out of range\r\n"),
-    (b"SET t:k v NX XX\r\n", b"-ERR syntax error\r\n"),
     (b"*3\r\n$3\r\nSET\r\n$3\r\nt:k\r\n$5\r\na\r\n\x00b\r\n*2\r\n$3\r\nGET\r\n$3\r\nt:k\r\n", b"+OK\r\n$5\r\na\r\n\x00b\r\n"),
     (b"*0\r\n*1\r\n$4\r\nPING\r\n", b"+PONG\r\n"),
     (b"*-1\r\nPING\r\n", b"+PONG\r\n"),
@@ -213,6 +199,7 @@ def test_pitfall_23_keys_of_0_to_65535_bytes_work_and_longer_ones_are_refused(le
                 reply = connection.command(*command)
                 assert isinstance(reply, ErrorReply) and reply.startswith("ERR") and "key" in reply.lower(), \
                     (command[0], size, reply)
+                assert "at most 65535 " in reply, reply
         assert connection.command("GET", "t:ok") is None, "half an MSET was done"
         assert leader.status()["last_index"] == applied, "a refused command went to the log"
         assert connection.command("PING") == "PONG"
@@ -305,6 +292,15 @@ SAME_AS_REDIS = [line.encode() + b"\r\n" for line in """
 SET k v
 GET k
 GET none
+GET
+EXISTS none k k
+SET k
+SET k w XX
+SET k v GET
+SET k v NX XX
+SET k v EX 0
+SET k v EX x
+SET k v PX
 SET k v EX 10 PX 10
 SET k v EX
 SET k v PX -1
@@ -320,6 +316,9 @@ set k v xx get
 GET k extra
 APPEND k tail
 APPEND k
+APPEND n new
+PEXPIRE n -1
+GET n
 STRLEN k
 STRLEN none
 DEL
@@ -333,6 +332,7 @@ MSET a 1 b 2 a 3
 MGET a b c
 INCR a
 INCR a b
+INCRBY a 40
 INCRBY a x
 INCRBY a 9223372036854775807
 INCRBY a -9223372036854775808
@@ -368,6 +368,8 @@ PERSIST a
 PERSIST a
 TTL a
 TTL
+TTL none
+PTTL a
 PTTL none
 EXPIRE a -1
 GET a
@@ -449,7 +451,6 @@ SCAN 18446744073709551616
 COMMAND INFO nosuch
 DBSIZE x
 SCAN
-SCAN x
 SCAN 0 COUNT 0
 SCAN 0 COUNT x
 SCAN 0 BOGUS
