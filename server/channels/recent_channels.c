@@ -55,10 +55,11 @@ void recent_channels_add(struct recent_channels *recent, enum channel_kind kind,
     recent_channels_forget(recent, 0);
 }
 
-void recent_channels_forget(struct recent_channels *recent, uint64_t change)
+static void forget(struct recent_channels *recent, uint64_t change, uint64_t keep_bytes)
 {
     for (struct recent_channel *first = TAILQ_FIRST(&recent->all), *next;
-         first != NULL && (first->change <= change || recent->bytes > RECENT_CHANNELS_BYTES_MAX);
+         first != NULL && recent->bytes > keep_bytes &&
+         (first->change <= change || recent->bytes > RECENT_CHANNELS_BYTES_MAX);
          first = next) {
         next = TAILQ_NEXT(first, of_all);
         recent->forgotten = first->change;
@@ -67,4 +68,14 @@ void recent_channels_forget(struct recent_channels *recent, uint64_t change)
         TAILQ_REMOVE(&recent->all, first, of_all);
         free(first);
     }
+}
+
+void recent_channels_forget(struct recent_channels *recent, uint64_t change)
+{
+    forget(recent, change, RECENT_CHANNELS_KEEP_BYTES);
+}
+
+void recent_channels_deinit(struct recent_channels *recent)
+{
+    forget(recent, UINT64_MAX, 0);
 }

@@ -10,7 +10,10 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-enum { RECENT_CHANNELS_BYTES_MAX = 4 * 1024 * 1024 }; /* beyond that the oldest are forgotten */
+enum {
+    RECENT_CHANNELS_BYTES_MAX = 4 * 1024 * 1024, /* beyond that the oldest are forgotten */
+    RECENT_CHANNELS_KEEP_BYTES = 64 * 1024,      /* are kept for members that this node has not met yet */
+};
 
 struct recent_channel {
     struct hash_link link;
@@ -28,11 +31,12 @@ struct recent_channels {
     uint64_t forgotten;                                  /* the last change whose channel is not here */
 };
 
-/* It must not move afterwards. It holds no memory when all are forgotten. */
+/* It must not move afterwards. */
 void recent_channels_init(struct recent_channels *recent, uint64_t seed);
+void recent_channels_deinit(struct recent_channels *recent);
 void recent_channels_add(struct recent_channels *recent, enum channel_kind kind, struct argument name,
                          uint64_t change, uint64_t now_ms);
-/* Those without a message after this change. */
+/* Those without a message after this change, down to RECENT_CHANNELS_KEEP_BYTES. */
 void recent_channels_forget(struct recent_channels *recent, uint64_t change);
 
 #endif

@@ -117,7 +117,7 @@ void relay_deinit(struct relay *relay)
     for (uint32_t i = 0; i < relay->links_end; i++) {
         end_session(relay, &relay->links[i]);
     }
-    recent_channels_forget(&relay->recent, UINT64_MAX);
+    recent_channels_deinit(&relay->recent);
 }
 
 /* ---- with whom ----------------------------------------------------------------------------------- */

@@ -20,6 +20,7 @@
  *   sim_copy      disks that are put back, twins                sim_entries  every entry that was seen
  *   sim_ledger    transactions, scripts, and what came of them
  *   sim_queues    workers that wait, and pushers                sim_channels publishers and subscribers
+ *   sim_bystanders  subscribers that miss nothing
  *
  * Disk queues and messages without their time are in tests/world: the unit tests of replicas use them, too.
  */
@@ -103,6 +104,7 @@ struct sim {
     struct sim_operator *operator;
     struct sim_users *users;
     struct sim_channels *channels;
+    struct sim_bystander *bystanders;
     struct sim_queues *queues;
     struct sim_queue_requests *queue_requests;
 

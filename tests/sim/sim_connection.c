@@ -239,6 +239,7 @@ void sim_connection_on_ready(struct sim_connection *connection)
     if (connection->handle == NULL) {
         return;
     }
+    connection->met_outage |= !plain_clients_are_taken(connection->node->replica);
     if (connection->is_plain && replica_client_is_closing(connection->handle) &&
         !plain_clients_are_taken(connection->node->replica)) {
         connection->is_sent_away = true;

@@ -31,6 +31,7 @@ struct sim_connection {
     bool accepted;
     bool is_plain;     /* came to the listener of clients that know no clusters */
     bool is_sent_away; /* as a plain one, by a node that has known no leader for seconds */
+    bool met_outage;   /* its node was in that state; it may be closed only after its last reply */
     bool node_closed;
     bool is_read;     /* the replica wants input */
     bool starved;     /* what has arrived is less than a request */
