@@ -106,6 +106,7 @@ void connection_end(struct connection *connection, void (*end_socket)(struct io_
 {
     struct connections *owner = connection->owner;
 
+    replica_client_end_of_output(connection->client, connection->leaving);
     replica_client_close(owner->loop->replica, connection->client);
     connection->client = NULL;
     if (end_socket != io_client_release) {
@@ -397,6 +398,7 @@ static void throw_output_away(struct connection *connection)
 {
     size_t size;
 
+    replica_client_end_of_output(connection->client, 0); /* the socket has reported all that it took */
     connection->leaving = 0;
     while ((size = byte_buffer_size(replica_client_output(connection->client))) > 0) {
         replica_client_sent(connection->owner->loop->replica, connection->client, size);

@@ -41,7 +41,7 @@ enum {
     COMMAND_RULES_VERSION_OF_DRAWS = 9,
     COMMAND_RULES_VERSION_OF_NEW_ANSWERS = 9,     /* that ONCE keeps: HSCAN NOVALUES, some errors */
     COMMAND_RULES_VERSION_OF_SAVING = 9,          /* WAITAOF, BGSAVE and their like within an entry */
-    COMMAND_RULES_VERSION_OF_HIDDEN_POPS = 9,     /* tickets tell of pops that a snapshot may have hidden */
+    COMMAND_RULES_VERSION_OF_WAITERS = 9,         /* a write serves blocked clients: server/waiters */
     COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES = 9, /* each node takes the messages of an entry from its log */
     COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
@@ -377,6 +377,13 @@ static inline bool command_runs_script(const struct command *command)
     return (command->flags & COMMAND_RUNS_SCRIPT) != 0;
 }
 
+static inline void command_maybe_pause(const struct command_context *context)
+{
+    if (context->pause.maybe != NULL) {
+        context->pause.maybe(context->pause.context);
+    }
+}
+
 static inline bool command_has_keys(const struct command *command)
 {
     return command->key_use != 0;
@@ -474,6 +481,9 @@ enum { COMMAND_OPCODE_POP = 913 };
 /* Internal: stands before what a script did, if it has drawn. Its argument: the seed that it drew with, as 8
  * bytes little-endian. */
 enum { COMMAND_OPCODE_SEED = 914 };
+
+/* Internal: what became of pops that have a ticket (server/waiters/settlement.h). */
+enum { COMMAND_OPCODE_SETTLE = 915 };
 
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */

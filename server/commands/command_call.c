@@ -16,6 +16,23 @@ uint32_t command_call_rules(const struct command_call *call)
                                                                          : rules;
 }
 
+struct command_context command_call_caused_by(const struct command_context *cause,
+                                              const struct command_call *call, struct reply *reply)
+{
+    return (struct command_context){
+        .command = call->command,
+        .arguments = call->arguments,
+        .arguments_count = call->count,
+        .database = call->database,
+        .reply = reply,
+        .map = cause->map,
+        .log_time_ms = cause->log_time_ms,
+        .clock_ms = cause->clock_ms,
+        .write = {.version = cause->write.version, .events = cause->write.events},
+        .pause = cause->pause,
+    };
+}
+
 size_t command_call_size(const struct command_call *call)
 {
     return command_codec_size(call->arguments + 1, call->count - 1);

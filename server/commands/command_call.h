@@ -17,6 +17,10 @@ struct command_call {
 
 /* What runs with this context. */
 struct command_call command_call_of(const struct command_context *context);
+/* The context of a write that the command of `cause` brings about, in the same step. No client has sent it,
+ * and it has limits of its own. */
+struct command_context command_call_caused_by(const struct command_context *cause,
+                                              const struct command_call *call, struct reply *reply);
 /* The rules version that all members have to know before this may go into the log. */
 uint32_t command_call_rules(const struct command_call *call);
 /* Bytes that command_call_write() writes. */

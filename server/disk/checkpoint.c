@@ -24,6 +24,7 @@
 #include "replica_state.h"
 #include "snapshot.h"
 #include "statistics.h"
+#include "waiters_row.h"
 
 enum {
     DUE_PARTS = 2,    /* a checkpoint is done after 1 / DUE_PARTS of the way to the next one */
@@ -189,6 +190,7 @@ void checkpoint_tick(struct replica *replica)
         return;
     }
     if (replica->checkpointing->frozen == NULL && !map_has_frozen(replica->map) && is_due(replica)) {
+        waiters_row_store(replica->waiters, replica->map);
         replica->checkpointing->frozen = map_freeze(replica->map);
         note_begin(replica->checkpointing, replica->now_ms);
         replica->checkpointing->part = replica->checkpointing->parts = 1;

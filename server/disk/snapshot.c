@@ -24,6 +24,7 @@
 #include "rules.h"
 #include "statistics.h"
 #include "story.h"
+#include "waiters_row.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -273,7 +274,11 @@ bool snapshot_take_over(struct replica *replica)
     struct map *opened = NULL;
     enum storage_status status =
         replica->options.open_map(replica->io.context, replica->identity.cluster_id[0], &opened, &error);
+    if (status == STORAGE_OK) {
+        status = waiters_row_load(replica->waiters, opened, &error);
+    }
     if (status != STORAGE_OK) { /* the old map stays until the end of the turn */
+        map_close(opened);
         replica_stop_for_storage(replica, status, error.text);
         return false;
     }

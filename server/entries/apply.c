@@ -5,6 +5,7 @@
  */
 #include "apply.h"
 
+#include "apply_waiters.h"
 #include "batch.h"
 #include "channels.h"
 #include "checkpoint.h"
@@ -22,6 +23,7 @@
 #include "statistics.h"
 #include "transaction_walk.h"
 #include "versions.h"
+#include "waiters.h"
 
 #include <endian.h>
 #include <stdio.h>
@@ -92,15 +94,9 @@ static void end_request(struct replica *replica, struct requester requester, con
     replica->requesters->end_answer(replica, requester);
 }
 
-/* After a wait for the disk the turn's work ends with this command. So reads get their turn between two. */
-static void run_on_map(struct replica *replica, struct command_context *context,
-                       const struct client_info *info, bool is_counted)
+static void run_counted(struct replica *replica, struct command_context *context,
+                        const struct client_info *info, bool is_counted)
 {
-    struct application *application = replica->application;
-    const uint32_t waits_count = application->wait.waiter.waits_count;
-    application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
-    replica->is_within_command = true;
-    (void)map_set_waiter(replica->map, &application->wait.waiter);
     if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
         context->session.run_inside(context); /* a PUBLISH that rides in the entry */
     } else if (is_counted) {
@@ -108,6 +104,25 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     } else {
         command_run(context);
     }
+}
+
+/* After a wait for the disk the turn's work ends with this command. So reads get their turn between two. */
+static void run_on_map(struct replica *replica, struct command_context *context,
+                       const struct client_info *info, bool is_counted, struct applied_pop *pop)
+{
+    struct application *application = replica->application;
+    const uint32_t waits_count = application->wait.waiter.waits_count;
+    application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
+    replica->is_within_command = true;
+    (void)map_set_waiter(replica->map, &application->wait.waiter);
+    application->events.note_change =
+        replica->key_listeners_count > 0 || waiters_are_in_line(replica->waiters) ? apply_waiters_note_change
+                                                                                  : NULL;
+    if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
+        run_counted(replica, context, info, is_counted);
+    }
+    context->pause.maybe = maybe_pause_late;
+    apply_waiters_end_command(replica, context, pop, application->entry.id.term);
     (void)map_set_waiter(replica->map, NULL);
     replica->is_within_command = false;
     if (application->wait.waiter.waits_count != waits_count) {
@@ -165,12 +180,12 @@ static void run_command(struct replica *replica, const struct command_call *call
         answer.replies_alone ||
         (application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
         (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1));
-    application->events.note_change =
-        replica->key_listeners_count > 0 ? replica->requesters->note_change : NULL;
-    run_on_map(replica, &context, answer.info, !was_counted);
+    struct applied_pop pop;
+    run_on_map(replica, &context, answer.info, !was_counted, is_pop ? &pop : NULL);
     if (is_pop) {
-        const bool has_reply = !context.write.blocks && !application->wait.gives_up;
-        replica->requesters->end_pop(replica, requester, call, has_reply ? &application->reply : NULL);
+        pop.reply = application->wait.gives_up ? NULL : pop.reply;
+        replica->requesters->end_pop(replica, requester, &pop);
+        pop_ticket_end(&pop.content);
     } else if (requester.client != NULL) {
         if (application->parts_count != parts_count) { /* after a pause it may belong elsewhere */
             out = replica->requesters->begin_answer(replica, requester).reply.out;

@@ -23,6 +23,7 @@
 #include "batch.h"
 
 #include "allocate.h"
+#include "apply_waiters.h"
 #include "clocks.h"
 #include "command_cost.h"
 #include "commit_times.h"
@@ -164,7 +165,8 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->payload->size = (uint32_t)needed;
     batch->commands_count++;
     batch->weight += weight;
-    batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0;
+    batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0 ||
+                       call->command->opcode == COMMAND_OPCODE_SETTLE;
     copy_weight_note_command(replica->map, replica->large_values, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     versions_note_command(replica, &batch->rules, call);
@@ -354,7 +356,7 @@ void batch_seal(struct replica *replica)
     if (replica->scripts_wait && !batch_has_scripts(replica)) {
         return;
     }
-    while (replica->batches->unsealed.first != NULL && replica_leads(replica) &&
+    while (replica->batches->unsealed.first != NULL && replica_can_propose(replica) &&
            may_seal(replica, replica->batches->unsealed.first) && proposal_pace_allows(replica) &&
            (replica->map == NULL || !map_is_full(replica->map))) {
         struct batch *batch = replica->batches->unsealed.first;
@@ -379,7 +381,7 @@ void batch_seal(struct replica *replica)
             proposal_pace_note(replica, batch->payload->size);
             commit_times_begin(replica, batch->id);
             if (batch->origin.end != 0 || batch->changes_users ||
-                (batch->may_fill && replica->has_blocked_clients)) {
+                (batch->may_fill && apply_waiters_are_elsewhere(replica))) {
                 raft_await_commit(replica->raft, batch->id.index); /* other nodes wait to hear of it */
             }
             note_large_entry(replica, batch->payload->size);

@@ -148,6 +148,9 @@ struct byte_buffer *replica_client_output(struct replica_client *client);
 /* They should wait for the next reply: it is that of EXEC, and the client wants nothing else. */
 bool replica_client_output_waits(const struct replica_client *client);
 void replica_client_sent(struct replica *replica, struct replica_client *client, size_t bytes);
+/* Nothing reaches the client any more, whatever is reported from now on. Nobody knows whether the socket has
+ * taken the next `doubted_bytes`. Only the first call counts. */
+void replica_client_end_of_output(struct replica_client *client, size_t doubted_bytes);
 /* After writing: there was no time for all subscribers that would have taken something. Who publishes much
  * waits as long as that is so. */
 void replica_set_subscribers_lag(struct replica *replica, bool they_lag);

@@ -46,10 +46,15 @@ enum replica_exit replica_exit_at_start(enum storage_status status)
 
 /* A node that is about to hand leadership over takes no new commands. If it is alone, it goes on: there is
  * nobody to hand over to. */
-bool replica_leads(const struct replica *replica)
+bool replica_can_propose(const struct replica *replica)
 {
     return replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER &&
-           raft_transferee(replica->raft) == RAFT_NODE_NONE && (!replica->shutting_down || replica->is_alone);
+           raft_transferee(replica->raft) == RAFT_NODE_NONE;
+}
+
+bool replica_leads(const struct replica *replica)
+{
+    return replica_can_propose(replica) && (!replica->shutting_down || replica->is_alone);
 }
 
 /* True: clients can be redirected to the leader. It is another node, and was heard of recently. If two nodes

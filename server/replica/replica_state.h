@@ -17,6 +17,10 @@
 /* Sent only for commands that were certainly not appended. The text is that of Redis. */
 #define REPLICA_CLUSTERDOWN_ERROR "CLUSTERDOWN The cluster is down"
 
+#define REPLICA_UNKNOWN_ERROR                                                                                \
+    "UNKNOWN the write may or may not have happened: its outcome was not known in time; do not retry it "    \
+    "blindly"
+
 enum { DISK_STALL_ELECTION_TIMEOUTS = 5 }; /* a leader whose disk does not answer for so long hands over */
 
 /* What has changed when requests that wait are looked at again. */
@@ -57,7 +61,7 @@ struct replica {
     uint64_t leaderless_since_ms;   /* 0: a leader is known */
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
     bool has_monitors;              /* somebody wants to see all commands: see monitors.h */
-    bool has_blocked_clients;       /* one of any node has waited for items: see blocking.c */
+    bool has_blocked_clients;       /* one of any node has waited for items: see turns.h */
     uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
     uint32_t wakes;                 /* see replica_wake() */
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
@@ -108,6 +112,7 @@ struct replica {
     struct statistics *statistics;
     struct node_view_story *story;
     struct vitals *vitals;
+    struct waiters *waiters;
 };
 
 /* Requests that wait are looked at again: see sessions_dispatch(). Until then, `wakes` has a bit for each
@@ -134,6 +139,8 @@ void replica_log(struct replica *replica, enum replica_log_level level, const ch
 /* Another node leads, and was heard of recently. */
 bool replica_has_fresh_leader(const struct replica *replica);
 bool replica_transfer_leadership(struct replica *replica, uint64_t target);
+/* This node is the leader, and does not hand over. It may be stopping. */
+bool replica_can_propose(const struct replica *replica);
 /* This node leads and takes commands. */
 bool replica_leads(const struct replica *replica);
 

@@ -12,6 +12,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct applied_pop;
 struct key_change;
 struct replica;
 struct replica_client;
@@ -53,10 +54,8 @@ struct requester_functions {
     void (*was_run)(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_own);
     void (*end_answer)(struct replica *replica, struct requester requester);
-    /* In place of was_run() and end_answer(), for COMMAND_OPCODE_POP, whoever waits for it. `reply` is not
-     * with the client yet; NULL: there was nothing to pop. */
-    void (*end_pop)(struct replica *replica, struct requester requester, const struct command_call *call,
-                    const struct byte_buffer *reply);
+    /* In place of was_run() and end_answer(), for COMMAND_OPCODE_POP, whoever waits for it. */
+    void (*end_pop)(struct replica *replica, struct requester requester, const struct applied_pop *pop);
     /* A key has changed; an entry is applied. Called only with replica.key_listeners_count. */
     void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);

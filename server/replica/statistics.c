@@ -73,6 +73,16 @@ void statistics_note_done(struct replica *replica, const struct command *command
     time_histogram_add(&count->times, 0, 1);
 }
 
+void statistics_note_reply(struct replica *replica, const struct command *command,
+                           const struct byte_buffer *reply)
+{
+    statistics_note_done(replica, command);
+    if (byte_buffer_front(reply)[0] == '-') {
+        statistics_count(replica, command, NULL)->failed++;
+        count_error(replica->statistics, (const char *)byte_buffer_front(reply) + 1);
+    }
+}
+
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error)
 {
     count_error(replica->statistics, error);

@@ -49,6 +49,9 @@ void statistics_run(struct replica *replica, struct command_context *context,
 void statistics_note_request(struct replica *replica);
 /* A command was carried out that takes no time. */
 void statistics_note_done(struct replica *replica, const struct command *command);
+/* The same with its reply, which may be an error. */
+void statistics_note_reply(struct replica *replica, const struct command *command,
+                           const struct byte_buffer *reply);
 /* A request was answered with this error and did not run. `command`: NULL for an unknown one. */
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error);
 void statistics_reset(struct replica *replica, enum node_view_reset what);

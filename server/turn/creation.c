@@ -41,6 +41,7 @@
 #include "statistics.h"
 #include "versions.h"
 #include "vitals.h"
+#include "waiters_row.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -117,6 +118,15 @@ static struct raft_config make_raft_config(const struct replica *replica)
     };
 }
 
+static void note_raft_started(struct replica *replica, const struct raft_restore *restore)
+{
+    replica_log(replica, REPLICA_LOG_INFO, "raft-started",
+                "term=%llu first=%llu last=%llu commit=%llu applied=%llu",
+                (unsigned long long)restore->hard_state.term, (unsigned long long)restore->base.index + 1,
+                (unsigned long long)restore->last_index, (unsigned long long)restore->commit,
+                (unsigned long long)restore->applied);
+}
+
 /* Opens the map, and creates the Raft core from what the log holds. */
 static enum storage_status start_raft(struct replica *replica, struct storage_error *error)
 {
@@ -135,6 +145,9 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     status = versions_check_start(replica, error);
     if (status == STORAGE_OK) {
         status = check_map_against_log(meta, &state, error);
+    }
+    if (status == STORAGE_OK) {
+        status = waiters_row_load(replica->waiters, replica->map, error);
     }
     if (status == STORAGE_OK) {
         status = promises_start(replica, error);
@@ -181,11 +194,7 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     disk_space_start(replica);
     scrub_start(replica);
     lost_files_start(replica);
-    replica_log(replica, REPLICA_LOG_INFO, "raft-started",
-                "term=%llu first=%llu last=%llu commit=%llu applied=%llu",
-                (unsigned long long)state.hard_state.term, (unsigned long long)state.base.index + 1,
-                (unsigned long long)state.last.index, (unsigned long long)restore.commit,
-                (unsigned long long)restore.applied);
+    note_raft_started(replica, &restore);
     return STORAGE_OK;
 }
 
@@ -246,6 +255,7 @@ struct replica_parts {
     struct statistics statistics;
     struct node_view_story story;
     struct vitals vitals;
+    struct waiters waiters;
 };
 
 static struct replica *allocate_parts(void)
@@ -284,6 +294,7 @@ static struct replica *allocate_parts(void)
     replica->statistics = &parts->statistics;
     replica->story = &parts->story;
     replica->vitals = &parts->vitals;
+    replica->waiters = &parts->waiters;
     return replica;
 }
 
@@ -301,6 +312,7 @@ static struct replica *create_replica(const struct replica_options *options, con
     replica->forwarding->look_ms = UINT64_MAX;
     /* Not the seed itself, from which can be told when it will stand for election. */
     replica->process_id = (options->seed * UINT64_C(0x9e3779b97f4a7c15)) >> 8 | 1;
+    waiters_init(replica->waiters, options->seed);
     page_reads_start(replica);
     channels_start(replica);
     sessions_start(replica);
@@ -346,6 +358,7 @@ void replica_destroy(struct replica *replica)
     batches_destroy(replica);
     forwarding_destroy(replica);
     sessions_destroy(replica);
+    waiters_clear(replica->waiters);
     channels_destroy(replica);
     notifications_deinit(replica->notifications);
     page_reads_destroy(replica);

@@ -10,6 +10,7 @@
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "report.h"
+#include "settling.h"
 #include "vitals.h"
 
 /* The answers by which a node promises something. They are counted. */
@@ -34,6 +35,7 @@ static void on_commands(struct replica *replica, uint64_t peer, const struct bus
     if (replica->raft != NULL && !replica->stopping) {
         remote_scripts_on_wait(replica, peer, commands->term);
         forwarding_on_commands(replica, commands);
+        settling_on_commands(replica, commands);
     }
 }
 

@@ -12,6 +12,7 @@
 #include "formation.h"
 #include "forwarding.h"
 #include "join.h"
+#include "late_nodes.h"
 #include "leader_commands.h"
 #include "leader_story.h"
 #include "locked_read.h"
@@ -34,6 +35,7 @@
 #include "snapshot.h"
 #include "statistics.h"
 #include "vitals.h"
+#include "waiters.h"
 
 enum { TURN_ROUNDS_MAX = 8 }; /* rounds of work() in one turn */
 
@@ -111,6 +113,7 @@ static void work(struct replica *replica)
         snapshot_tick(replica, persist_is_idle(replica));
         sessions_dispatch(replica);
         leader_commands_purge(replica);
+        late_nodes_tick(replica);
         if (!replica->returning_clients->are_awaited) {
             if (batch_has_scripts(replica)) {
                 reads_serve(replica); /* scripts that came meanwhile share the entry */
@@ -127,6 +130,9 @@ static void work(struct replica *replica)
              * meanwhile. */
             send_now(replica); /* before the disk job: messages have the longer way */
             persist_submit(replica);
+            if (waiters_are_in_line(replica->waiters)) {
+                reads_serve(replica); /* an EXEC that came before a push is not to fail for a waiter's move */
+            }
         }
         bool applied = apply_committed(replica);
         finished_jobs_catch_up(replica);
@@ -210,19 +216,13 @@ uint64_t replica_deadline_ms(const struct replica *replica)
         return deadline_ms;
     }
     const uint64_t others[] = {
-        raft_deadline_ms(replica->raft),
-        join_deadline_ms(replica),
-        batch_deadline_ms(replica),
-        persist_deadline_ms(replica),
-        forwarding_deadline_ms(replica),
-        leader_commands_deadline_ms(replica),
-        checkpoint_deadline_ms(replica),
-        disk_space_deadline_ms(replica),
-        report_deadline_ms(replica),
-        vitals_deadline_ms(replica),
-        scrub_deadline_ms(replica),
-        lost_files_deadline_ms(replica),
-        replica->shutting_down ? replica->now_ms + 10 : UINT64_MAX,
+        raft_deadline_ms(replica->raft), join_deadline_ms(replica),
+        batch_deadline_ms(replica),      persist_deadline_ms(replica),
+        forwarding_deadline_ms(replica), leader_commands_deadline_ms(replica),
+        late_nodes_deadline_ms(replica), checkpoint_deadline_ms(replica),
+        disk_space_deadline_ms(replica), report_deadline_ms(replica),
+        vitals_deadline_ms(replica),     scrub_deadline_ms(replica),
+        lost_files_deadline_ms(replica), replica->shutting_down ? replica->now_ms + 10 : UINT64_MAX,
     };
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         deadline_ms = others[i] < deadline_ms ? others[i] : deadline_ms;

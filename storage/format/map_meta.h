@@ -14,7 +14,7 @@ enum {
     MAP_KEY_BYTES_MAX = UINT16_MAX,
     MAP_VALUE_BYTES_MAX = 8 * 1024 * 1024,
     MAP_MEMBERSHIP_BYTES_MAX = 16 * 1024,
-    MAP_ROW_BYTES_MAX = 64 * 1024 * 1024,
+    MAP_ROW_BYTES_MAX = 1024 * 1024 * 1024,
 };
 #define MAP_CLOCK_OFFSET_MS_MAX (INT64_C(1) << 48) /* some thousand years, ahead or behind */
 
@@ -63,6 +63,7 @@ enum map_row_kind {
     MAP_ROW_USERS,     /* ACL; rules version 6 */
     MAP_ROW_DATABASES, /* the map's own: map_databases.h; rules version 7 */
     MAP_ROW_SETTINGS,  /* of the whole cluster; rules version 8 */
+    MAP_ROW_WAITERS,   /* blocked clients, and the items that are held for them; rules version 9 */
     MAP_ROWS_COUNT,
 };
 struct map_row {

@@ -209,6 +209,10 @@ uint64_t map_log_bytes_to_fill(const struct map *map);
 /* The active table has buffer_bytes_max, and the frozen one is still being written: stop applying. */
 bool map_is_full(const struct map *map);
 
+/* Right before a freeze: replaces a row whose content is kept elsewhere between two freezes. Returns where
+ * the caller writes its bytes, which are at least one. */
+uint8_t *map_renew_row(struct map *map, enum map_row_kind kind, size_t size);
+
 struct map_checkpoint;
 /* Freezes the active table and begins a new one. Between entries, and only if !map_has_frozen(). The
  * checkpoint may be written only when this node's log is durable up to its index: the map must never run

@@ -144,6 +144,16 @@ static struct space_need frozen_need(const struct map *map)
     return map_store_need(map->store, map->checkpoint.tables, map->checkpoint.rows);
 }
 
+uint8_t *map_renew_row(struct map *map, enum map_row_kind kind, size_t size)
+{
+    struct map_row_share *const row = &map->rows[kind];
+    assert(!map->in_entry);
+    map_row_release(row);
+    row->begun_index = map->meta.applied_index;
+    row->has_changed = true;
+    return map_row_extend(row, size);
+}
+
 /* The record of databases, from the first keys in another one than 0 on. */
 static void note_databases(struct map *map)
 {

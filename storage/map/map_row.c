@@ -39,13 +39,10 @@ void map_row_release(struct map_row_share *share)
     *share = (struct map_row_share){0};
 }
 
-void map_row_append(struct map_row_share *share, const uint8_t *bytes, size_t size)
+uint8_t *map_row_extend(struct map_row_share *share, size_t size)
 {
     const size_t needed = share->size + size;
-    assert(needed <= MAP_ROW_BYTES_MAX);
-    if (size == 0) {
-        return;
-    }
+    assert(size > 0 && needed <= MAP_ROW_BYTES_MAX);
     if (share->memory == NULL || needed > share->memory->capacity) {
         const size_t capacity = needed * 2 > CAPACITY_MIN ? needed * 2 : CAPACITY_MIN;
         struct map_row_memory *memory = allocate(sizeof *memory + capacity);
@@ -59,6 +56,13 @@ void map_row_append(struct map_row_share *share, const uint8_t *bytes, size_t si
         map_row_release(share);
         *share = grown;
     }
-    memcpy(share->memory->bytes + share->size, bytes, size);
     share->size = needed;
+    return share->memory->bytes + needed - size;
+}
+
+void map_row_append(struct map_row_share *share, const uint8_t *bytes, size_t size)
+{
+    if (size > 0) {
+        memcpy(map_row_extend(share, size), bytes, size);
+    }
 }

@@ -22,6 +22,8 @@ struct map_row_share {
 struct map_row map_row_get(const struct map_row_share *share);
 /* Only the newest owner may call it. */
 void map_row_append(struct map_row_share *share, const uint8_t *bytes, size_t size);
+/* Returns where the caller writes these bytes, which are at least one. */
+uint8_t *map_row_extend(struct map_row_share *share, size_t size);
 struct map_row_share map_row_share(const struct map_row_share *share);
 void map_row_release(struct map_row_share *share);
 

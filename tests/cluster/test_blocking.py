@@ -88,6 +88,19 @@ def test_a_client_is_seen_to_close_while_its_requests_are_held_back(steady, behi
     await_blocked(node, 0)
 
 
+def test_a_job_goes_back_that_the_socket_has_not_taken(steady):
+    job = b"x" * (8 << 20)
+    with Connection(plain(steady.nodes[0]), 10) as pusher:
+        with socket.socket() as worker:
+            worker.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 4096)
+            worker.settimeout(10)
+            worker.connect(("127.0.0.1", steady.nodes[1].plain_port))
+            worker.sendall(b"BLPOP unread 0\r\n")
+            pusher.command("RPUSH", "unread", job)
+            assert worker.recv(2) == b"*2"
+        assert pusher.command("BLPOP", "unread", 8) == [b"unread", job]
+
+
 def test_kvcli_waits_longer_than_its_own_time_limit(steady):
     node = steady.nodes[0]
     with subprocess.Popen([KVCLI, "--timeout", "1s", "-p", str(node.plain_port), "BLPOP", "slow", "0"], stdout=subprocess.PIPE) as worker:

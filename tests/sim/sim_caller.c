@@ -74,7 +74,7 @@ void sim_caller_connect_to(struct sim_caller *caller, struct sim_node *node, boo
     struct sim_line *line = sim_allocate(sizeof *line);
     line->next = caller->lines;
     line->caller = caller;
-    line->connection = sim_connection_open(caller->sim, NULL, node, false);
+    line->connection = sim_connection_open(caller->sim, NULL, node, caller->is_slow);
     line->connection->is_plain = is_plain;
     line->connection->is_overheard = true;
     line->connection->owner = line;

@@ -23,6 +23,7 @@ struct sim_caller {
     struct sim *sim;
     struct sim_random *random;
     const struct sim_caller_functions *functions;
+    bool is_slow; /* at times its socket takes no replies */
     void *owner;
     struct sim_connection *connection; /* NULL: none */
     uint64_t moved_us;                 /* since then it has waited for the next answer */

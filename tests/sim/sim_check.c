@@ -6,8 +6,10 @@
 #include "sim_members.h"
 #include "sim_promise.h"
 
+#include "replica_state.h"
 #include "sessions.h"
 #include "storage_hash.h"
+#include "waiters_row.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -406,6 +408,16 @@ static void check_votes(struct sim_node *node, const struct seen *seen, const st
 
 /* ---- the map ------------------------------------------------------------------------------------- */
 
+static uint64_t hash_of_waiters(const struct waiters *waiters)
+{
+    const size_t size = waiters_row_size(waiters);
+    uint8_t *row = sim_allocate(size);
+    waiters_row_write(waiters, row);
+    const uint64_t hash = storage_hash_chain(0, row, size);
+    free(row);
+    return hash;
+}
+
 /* Nodes that have applied the same entries hold the same (State Machine Safety). */
 static void check_same_content(struct sim_node *node, const struct map *map)
 {
@@ -413,9 +425,9 @@ static void check_same_content(struct sim_node *node, const struct map *map)
     const struct map_meta *meta = map_get_meta(map);
     check->contents =
         sim_grow_to(check->contents, meta->applied_index, &check->contents_count, sizeof *check->contents);
-    uint64_t content = meta->digest;
+    uint64_t content = meta->digest ^ hash_of_waiters(node->replica->waiters);
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
-        if (kind == MAP_ROW_DATABASES) { /* of the last checkpoint; the digest says what they hold */
+        if (kind == MAP_ROW_DATABASES || kind == MAP_ROW_WAITERS) { /* as of the last checkpoint */
             continue;
         }
         const struct map_row row = map_get_row(map, (enum map_row_kind)kind);

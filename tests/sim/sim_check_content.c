@@ -20,14 +20,18 @@ struct walk {
     bool checks_trees;
 };
 
-/* One of its arguments is the key, or one of those of the commands inside. */
+/* One of its arguments is the key, or one of those of the commands inside. What fills one queue (q...) may
+ * serve waiters, who change others. */
 static bool is_about(const struct command *command, const struct argument *arguments, uint32_t count,
                      const uint8_t *key, size_t key_size)
 {
-    bool names_it = false;
+    const bool is_queue = key_size > 0 && key[0] == 'q';
+    bool names_it =
+        is_queue && (command->opcode == COMMAND_OPCODE_SETTLE || strcmp(command->name, "swapdb") == 0);
     for (uint32_t i = 1; i < count; i++) {
-        names_it =
-            names_it || (arguments[i].size == key_size && memcmp(arguments[i].bytes, key, key_size) == 0);
+        names_it = names_it ||
+                   (arguments[i].size == key_size && memcmp(arguments[i].bytes, key, key_size) == 0) ||
+                   (is_queue && arguments[i].size > 0 && arguments[i].bytes[0] == 'q');
     }
     if (transaction_is(command)) {
         struct transaction_walk walk = transaction_begin_walk(arguments, count);

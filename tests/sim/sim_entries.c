@@ -5,7 +5,6 @@
 #include "sim_members.h"
 
 #include "entry_codec.h"
-#include "transaction_walk.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -96,14 +95,7 @@ static void walk_entry(struct sim *sim, const struct raft_entry *entry, sim_entr
     for (uint32_t i = 0; i < header.commands_count; i++) {
         struct command_call call;
         at += command_call_read(entry->payload->bytes + at, entry->payload->size - at, &arguments, &call);
-        if (!transaction_is(call.command)) {
-            visit(context, entry->id.index, &call);
-            continue;
-        }
-        struct transaction_walk walk = transaction_begin_walk(call.arguments, call.count);
-        while (transaction_walk_next(&walk)) {
-            visit(context, entry->id.index, &walk.call);
-        }
+        visit(context, entry->id.index, &call);
     }
     argument_list_deinit(&arguments);
 }

@@ -18,7 +18,7 @@ void sim_entries_check(struct sim_node *node, const struct raft_entry *entry, ui
 const struct raft_entry *sim_entries_find(struct sim *sim, struct raft_entry_id id);
 
 typedef void sim_entries_visit(void *context, uint64_t index, const struct command_call *call);
-/* All committed commands in their order; in the place of a transaction or a script, those inside. */
+/* All committed commands in their order. */
 void sim_entries_walk(struct sim *sim, sim_entries_visit *visit, void *context);
 
 #endif

@@ -74,6 +74,7 @@ SIM_KNOB(plain_workers_percent, 100, 30, 90, 500, "of their connections and thos
 SIM_KNOB(push_ms, 60, 10, 600, 700, "mean pause of a pusher")
 SIM_KNOB(worker_breaks_percent, 0, 5, 60, 700, "items before which a worker leaves or is unblocked")
 SIM_KNOB(doubts, 0, 1, 1, 300, "1: pops-in-doubt put-back; and a node is killed while it answers a worker")
+SIM_KNOB(old_rules, 0, 1, 1, 200, "1: without subscribers, nodes know only rules version 8")
 
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")

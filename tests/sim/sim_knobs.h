@@ -39,4 +39,9 @@ bool sim_knobs_parse(struct sim_knobs *knobs, const char *text);
 void sim_knobs_print(const struct sim_knobs *knobs, FILE *out);
 void sim_knobs_print_help(FILE *out);
 
+static inline bool sim_knobs_have_old_rules(const struct sim_knobs *knobs)
+{
+    return knobs->old_rules != 0 && knobs->workers > 0 && knobs->subscribers == 0;
+}
+
 #endif

@@ -1,9 +1,10 @@
 /* sim_queue_history.c: see sim_queue_history.h. */
 #include "sim_queue_history.h"
 
-#include "data_call.h"
+#include "sim_check.h"
 #include "sim_check_trees.h"
 #include "sim_entries.h"
+#include "sim_queue_model.h"
 
 #include <inttypes.h>
 #include <stdarg.h>
@@ -11,7 +12,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { SCORES = 5, WORDS_MAX = 5, TEXT_BYTES = 200 };
+enum { SCORES = 5, TEXT_BYTES = 200 };
 
 struct item_fate {
     uint32_t taker;         /* the pop that has taken it out last; 0: it is not out */
@@ -27,6 +28,7 @@ struct fate {
     struct item_fate items[SIM_QUEUE_ITEMS_MAX]; /* of a push */
     bool is_overtaken;                           /* what was sent behind it has happened */
     bool is_forgotten;                           /* its token has gone with its database: it may get more */
+    bool is_returned;                            /* what it got is back */
     bool is_heard;
 };
 
@@ -35,8 +37,8 @@ struct replay {
     const struct sim_queue_request *requests;
     struct fate *fates;
     size_t count;
-    struct data_model model;
-    uint64_t index, step;  /* steps count commands */
+    struct sim_queue_model model;
+    uint64_t index, step;  /* steps count what happens to items */
     char text[TEXT_BYTES]; /* of the command */
 };
 
@@ -90,54 +92,6 @@ static void __attribute__((noreturn)) blame_nobody(const struct replay *replay)
              replay->text);
 }
 
-/* ---- the model ----------------------------------------------------------------------------------- */
-
-static struct answer run(struct replay *replay, const struct argument *arguments, uint32_t count)
-{
-    struct answer answer;
-    if (!data_model_write(&replay->model, arguments, count, (struct data_asker){0}, &answer)) {
-        blame_nobody(replay);
-    }
-    return answer;
-}
-
-/* The words end with NULL. */
-static struct answer run_words(struct replay *replay, const char *const words[])
-{
-    struct argument arguments[WORDS_MAX];
-    uint32_t count = 0;
-    for (; words[count] != NULL; count++) {
-        arguments[count] = (struct argument){(const uint8_t *)words[count], strlen(words[count])};
-    }
-    return run(replay, arguments, count);
-}
-
-#define RUN(replay, ...) run_words(replay, (const char *const[]){__VA_ARGS__, NULL})
-
-static void drop(struct answer answer)
-{
-    answer_deinit(&answer);
-}
-
-/* From the first key that has any. */
-static struct sim_queue_items take_items(struct replay *replay, const struct sim_queue_pop *pop)
-{
-    static const char *const names[2][2] = {{"rpop", "lpop"}, {"zpopmax", "zpopmin"}};
-    const char count[] = {(char)('0' + pop->items_max), '\0'};
-    struct sim_queue_items items = {0};
-    for (uint32_t i = 0; i < pop->keys_count && items.count == 0; i++) {
-        const char *key = pop->keys[i];
-        struct answer answer =
-            pop->destination[0] != '\0'
-                ? RUN(replay, "lmove", key, pop->destination, pop->is_left ? "left" : "right", "right")
-                : RUN(replay, names[pop->is_sorted][pop->is_left], key, count);
-        (void)sim_queue_read_items(&answer, &items);
-        memcpy(items.key, key, sizeof items.key);
-        answer_deinit(&answer);
-    }
-    return items;
-}
-
 /* ---- the log ------------------------------------------------------------------------------------- */
 
 static struct fate *fate_of(const struct replay *replay, uint32_t number)
@@ -175,39 +129,53 @@ static uint32_t number_of_pop(const struct replay *replay)
     return (uint32_t)strtoul(zero != NULL ? zero + strlen(" 0e") : point + strlen(".000"), NULL, 10);
 }
 
-static void replay_pop(struct replay *replay)
+static void replay_pop(struct replay *replay, const struct command_call *whole)
 {
     const uint32_t number = number_of_pop(replay);
     const struct sim_queue_request *request = find_request(replay, number);
-    const struct sim_queue_pop *pop = &request->pop;
-    struct fate *fate = fate_of(replay, number);
-    char token[SIM_QUEUE_KEY_BYTES];
-    (void)snprintf(token, sizeof token, "qo%" PRIu32, pop->token);
+    struct pop_content content;
     if (replay->fates[number].is_overtaken && request->told != SIM_QUEUE_UNKNOWN) {
         blame(replay, number, "what was sent behind a pop is before it, which is in entry %" PRIu64,
               replay->index);
     }
-    if (pop->token != 0 && RUN(replay, "llen", token).integer > 0) {
-        return;
+    if (pop_ticket_read(&content, whole) == NULL &&
+        content.news.is_v8 == sim_knobs_have_old_rules(&replay->sim->knobs)) {
+        sim_queue_model_pop(&replay->model, number, &content);
     }
-    const struct sim_queue_items items = take_items(replay, pop);
-    if (items.count == 0) {
-        return;
+    pop_ticket_end(&content);
+}
+
+static void on_returned(void *owner, uint32_t number, const struct sim_queue_items *items)
+{
+    struct replay *replay = owner;
+    replay->fates[number].is_returned = true;
+    replay->step++;
+    for (uint32_t i = 0; i < items->count; i++) {
+        fate_of_item(replay, items->numbers[i])->put_back_step = replay->step;
     }
-    if (fate->index != 0 && pop->token == 0) {
+}
+
+static void on_claimed(void *owner, uint32_t number, const struct sim_queue_items *claimed)
+{
+    struct replay *replay = owner;
+    const struct sim_queue_request *request = &replay->requests[number];
+    const struct sim_queue_pop *pop = &request->pop;
+    const struct sim_queue_items items = *claimed;
+    struct fate *fate = fate_of(replay, number);
+    const bool may_return =
+        pop->token == 0 && pop->destination[0] == '\0' && !sim_knobs_have_old_rules(&replay->sim->knobs);
+    if (fate->index != 0 && pop->token == 0 && !fate->is_returned) {
         blame(replay, number, "one pop takes items in entry %" PRIu64 " and in entry %" PRIu64, fate->index,
               replay->index);
     }
-    if (request->told == SIM_QUEUE_NOTHING) {
+    if (request->told == SIM_QUEUE_NOTHING && !may_return) {
         blame(replay, number, "a pop that was told of no item takes i%" PRIu32 " in entry %" PRIu64,
               items.numbers[0], replay->index);
     }
-    if (pop->token != 0) {
-        drop(RUN(replay, "rpush", token, "kept"));
-    }
-    fate->is_forgotten = fate->index != 0;
+    fate->is_forgotten = fate->index != 0 && pop->token != 0;
+    fate->is_returned = false;
     fate->index = replay->index;
-    fate->step = replay->step;
+    fate->step = ++replay->step;
     fate->got = items;
     for (uint32_t i = 0; i < items.count; i++) {
         struct item_fate *item = fate_of_item(replay, items.numbers[i]);
@@ -226,6 +194,7 @@ static uint32_t number_of(const struct argument *word, const char *prefix)
                                                       : 0;
 }
 
+/* Under rules version 8, items go back by pushes. */
 static void check_put_back(struct replay *replay, const struct command_call *call, uint32_t argument)
 {
     const uint32_t item = number_of(&call->arguments[argument], "i");
@@ -262,9 +231,12 @@ static void check_put_back(struct replay *replay, const struct command_call *cal
 static void replay_push(struct replay *replay, const struct command_call *call)
 {
     const uint32_t number = number_of(&call->arguments[call->count - 1], "i") / SIM_QUEUE_ITEMS_MAX;
-    const int64_t found = (int64_t)data_find_key(&replay->model, &call->arguments[1])->items_count;
-    const int64_t length = run(replay, call->arguments, call->count).integer;
+    const int64_t found = (int64_t)data_find_key(&replay->model.data, &call->arguments[1])->items_count;
+    const int64_t length = sim_queue_model_write(&replay->model, call).integer;
     if (number < replay->count && replay->fates[number].index != 0) {
+        if (!sim_knobs_have_old_rules(&replay->sim->knobs)) {
+            blame(replay, number, "a push is in entry %" PRIu64 " again", replay->index);
+        }
         for (uint32_t i = 2; i < call->count; i++) {
             if (number_of(&call->arguments[i], "i") != 0) {
                 check_put_back(replay, call, i);
@@ -304,11 +276,12 @@ static void write_text(struct replay *replay, const struct command_call *call)
     }
 }
 
-static void replay_command(void *context, uint64_t index, const struct command_call *call)
+/* `call` is `whole`, or is inside it. */
+static void replay_part(struct replay *replay, const struct command_call *whole,
+                        const struct command_call *call)
 {
     static const char *const pushes[] = {"lpush", "rpush", "zadd", NULL};
     static const char *const of_databases[] = {"flushall", "flushdb", "swapdb", NULL};
-    struct replay *replay = context;
     const char *name = call->command->name;
     const bool is_pop = name[0] == 'b'; /* nobody else asks such a command */
     const bool is_of_queue = call->command->opcode < COMMAND_OPCODE_PURGE && call->count > 1 &&
@@ -316,17 +289,29 @@ static void replay_command(void *context, uint64_t index, const struct command_c
     if (!is_pop && (!is_of_queue || strcmp(name, "once") == 0) && !is_among(name, of_databases)) {
         return;
     }
-    replay->index = index;
     replay->step++;
-    replay->model.database = call->database;
     write_text(replay, call);
     if (is_pop) {
-        replay_pop(replay);
+        replay_pop(replay, whole);
     } else if (is_among(name, pushes)) {
         replay_push(replay, call);
     } else {
-        drop(run(replay, call->arguments, call->count));
+        struct answer answer = sim_queue_model_write(&replay->model, call);
+        answer_deinit(&answer);
     }
+}
+
+static void replay_command(void *context, uint64_t index, const struct command_call *call)
+{
+    struct replay *replay = context;
+    replay->index = index;
+    if (call->command->opcode == COMMAND_OPCODE_SETTLE) {
+        sim_queue_model_settle(&replay->model, &call->arguments[1]);
+    }
+    FOR_EACH_COMMAND (walk, call) {
+        replay_part(replay, call, &walk.call);
+    }
+    sim_queue_model_serve(&replay->model, sim_check_committed_term(replay->sim, index));
 }
 
 /* ---- the end ------------------------------------------------------------------------------------- */
@@ -343,6 +328,9 @@ static void check_answer(const struct replay *replay, uint32_t number)
     if (fate->index == 0 || fate->index > request->committed_after) {
         blame(replay, number, "nothing that was committed by then explains an answer");
     }
+    if (fate->is_returned && !request->may_be_doubted) {
+        blame(replay, number, "i%" PRIu32 " is put back, though it has arrived", fate->got.numbers[0]);
+    }
     if (items->count != fate->got.count ||
         memcmp(items->numbers, fate->got.numbers, sizeof items->numbers) != 0 ||
         (items->count > 0 && request->pop.destination[0] == '\0' && strcmp(items->key, fate->got.key) != 0)) {
@@ -356,8 +344,7 @@ static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
 {
     const struct sim_queue_request *request = &replay->requests[number];
     const struct fate *fate = &replay->fates[number];
-    const bool may_be_lost =
-        request->told == SIM_QUEUE_DONE || (request->is_node_gone && request->may_be_hidden);
+    const bool may_be_lost = request->told == SIM_QUEUE_DONE || request->may_be_lost;
     for (uint32_t i = 0; i < fate->got.count; i++) {
         const bool is_back = fate_of_item(replay, fate->got.numbers[i])->put_back_step > fate->step;
         if (request->pop.token != 0 ? !fate->is_heard
@@ -372,7 +359,7 @@ static void check_what_is_left(const struct replay *replay)
 {
     struct sim_node *leader = sim_find_leader(replay->sim);
     struct map *map = replica_map(leader->replica);
-    for (const struct data_key *key = replay->model.keys; key != NULL; key = key->next) {
+    for (const struct data_key *key = replay->model.data.keys; key != NULL; key = key->next) {
         const uint8_t *name = byte_buffer_front(&key->name);
         const size_t size = byte_buffer_size(&key->name);
         struct map_value value;
@@ -393,7 +380,12 @@ void sim_queue_history_check(struct sim *sim, const struct sim_queue_request *re
                             .requests = requests,
                             .count = count,
                             .fates = sim_allocate(count * sizeof *replay.fates)};
+    replay.model = (struct sim_queue_model){
+        .requests = requests, .owner = &replay, .on_claimed = on_claimed, .on_returned = on_returned};
     sim_entries_walk(sim, replay_command, &replay);
+    if (sim_queue_model_find_offer(&replay.model) != 0) {
+        blame(&replay, sim_queue_model_find_offer(&replay.model), "items are held for ever");
+    }
     for (uint32_t number = 1; number < count; number++) {
         if (requests[number].told == SIM_QUEUE_DONE) {
             check_answer(&replay, number);
@@ -403,6 +395,6 @@ void sim_queue_history_check(struct sim *sim, const struct sim_queue_request *re
         check_nothing_is_lost(&replay, number);
     }
     check_what_is_left(&replay);
-    data_model_deinit(&replay.model);
+    sim_queue_model_deinit(&replay.model);
     free(replay.fates);
 }

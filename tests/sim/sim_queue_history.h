@@ -1,16 +1,15 @@
 /* sim_queue_history.h: what workers and pushers asked and were told, and whether the log explains it.
  *
  * Each item is pushed by one request only, and has that one's number in its name. Each pop has its number in
- * the last digits of its time-out. So the log says who pushed and who popped, and the model of the data
- * (data_model.h) says what came out. What must hold:
+ * the last digits of its time-out. So the log says who pushed and who popped, and the model
+ * (sim_queue_model.h) says what came out. What must hold:
  * - A push that was acknowledged is in the log once, one that was refused never, any other once at most.
  * - A push behind WATCH finds as many items as its client counted.
  * - A pop gets items once at most, however often it is in the log, and its client is told just these. Under
  *   ONCE that holds for all requests with one token together.
  * - Items whose reply did not leave are put back, once, at the same end and in their old order. They may be
- *   lost only if the client's node has died or has loaded a snapshot.
- * - With pops-in-doubt put-back they are not lost with their node either, unless the others forget them.
- *   Items that were taken while there were faults may then come again.
+ *   lost only if the client's node has died.
+ * - With pops-in-doubt put-back they are never lost. They may come again, but only after a failure.
  * - Under ONCE nothing is put back, and nothing is lost.
  * - What was sent behind a pop comes after it.
  * - The keys hold what the model has at the end.
@@ -60,9 +59,8 @@ struct sim_queue_request {
     uint64_t lives[SIM_NODES_MAX]; /* of the nodes then: each start and each snapshot begins one */
     enum sim_queue_told told;
     bool is_heard;
-    bool is_node_gone;   /* it has died since, or has loaded a snapshot */
-    bool may_be_doubted; /* by other nodes: its own may be silent for long */
-    bool may_be_hidden; /* from other nodes: one has died since, or has loaded a snapshot, or there is none */
+    bool may_be_lost;             /* with its node */
+    bool may_be_doubted;          /* by other nodes: its own may be silent for long */
     struct sim_queue_items items; /* of the answer */
     int64_t length;               /* of the answer to a push; 0: it had none */
     uint32_t answers_before; /* that are still to come: of WATCH, and of the count of the key behind it */

@@ -27,22 +27,45 @@ static uint64_t life_of(const struct sim_node *node)
     return node->log == NULL ? 0 : node->incarnation << 32 | log_store_map_generation(node->log);
 }
 
+/* Nodes may have been stopped, added or removed, and leaders may have handed over. */
+static bool nothing_has_failed(const struct sim *sim)
+{
+    bool is_calm = sim->counts.crashes == 0;
+    for (size_t i = SIM_KNOB_delay_us; i < SIM_KNOBS_COUNT; i++) {
+        const bool is_planned = i == SIM_KNOB_shutdowns_per_minute || i == SIM_KNOB_transfers_per_minute ||
+                                i == SIM_KNOB_snapshots || i == SIM_KNOB_short_tail_bytes ||
+                                i == SIM_KNOB_changes_per_minute;
+        is_calm = is_calm && (is_planned || sim_knob_get(&sim->knobs, i) == sim_knob_neutral(i));
+    }
+    return is_calm;
+}
+
+/* Under rules version 8, a snapshot loses items too, and nodes forget those that are in doubt. */
+static bool may_be_lost_by_old_rules(struct sim *sim, const struct sim_queue_request *request, bool has_ended)
+{
+    const struct sim_node *own = request->connection->node;
+    const bool has_loaded = life_of(own) != request->lives[own->number];
+    bool is_forgotten =
+        sim->knobs.doubts == 0 || sim_find_leader(sim) == own || own->snapshot_us > request->asked_us;
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        is_forgotten = is_forgotten || (sim->nodes[i] != own && life_of(sim->nodes[i]) != request->lives[i]);
+    }
+    return (has_ended || has_loaded) && is_forgotten;
+}
+
 void sim_queue_note_lives(struct sim *sim)
 {
+    const bool has_old_rules = sim_knobs_have_old_rules(&sim->knobs);
+    const bool is_calm = !has_old_rules && nothing_has_failed(sim);
     for (size_t number = 1; number < sim->queue_requests->count; number++) {
         struct sim_queue_request *request = &sim->queue_requests->all[number];
         const struct sim_node *own = request->connection->node;
-        request->is_node_gone = !own->counts || own->incarnation != request->connection->incarnation ||
-                                life_of(own) != request->lives[own->number];
-        /* A removal may end after the last fault (seed 299). That node can settle nothing any more. */
-        request->may_be_doubted =
-            request->may_be_doubted || (sim->knobs.doubts != 0 && (own->was_cut_off || !own->counts));
-        request->may_be_hidden = sim->knobs.doubts == 0 || sim_find_leader(sim) == own;
-        for (uint32_t i = 0; i < sim->nodes_count; i++) {
-            const struct sim_node *node = sim->nodes[i];
-            request->may_be_hidden =
-                request->may_be_hidden || (node != own && life_of(node) != request->lives[i]);
-        }
+        const bool has_ended = !own->counts || own->incarnation != request->connection->incarnation;
+        /* A removal may end after the last fault. */
+        request->may_be_doubted = !is_calm && (request->may_be_doubted ||
+                                               (sim->knobs.doubts != 0 && (own->was_cut_off || has_ended)));
+        request->may_be_lost = has_old_rules ? may_be_lost_by_old_rules(sim, request, has_ended)
+                                             : has_ended && !is_calm && sim->knobs.doubts == 0;
     }
 }
 

@@ -16,7 +16,7 @@ enum {
     PATIENCE_US = 3000000,
     AGAIN_US = 40000,
     PUT_BACK_TIMEOUTS = 3, /* election time-outs */
-    DOUBT_TIMEOUTS = 2,    /* of commands */
+    DOUBT_TIMEOUTS = 3,    /* two, by the slowest clock */
 };
 
 struct worker {
@@ -360,6 +360,7 @@ void sim_queues_create(struct sim *sim)
         caller.owner = worker;
         *worker = (struct worker){.caller = caller, .unblocker = caller, .number = i};
         worker->caller.functions = &of_worker;
+        worker->caller.is_slow = i % 3 == 2 && !sim_knobs_have_old_rules(&sim->knobs);
         worker->unblocker.functions = &of_unblocker;
     }
     caller.functions = &of_pusher;
@@ -417,7 +418,8 @@ void sim_queues_end(struct sim *sim)
     if (sim->knobs.workers == 0) {
         return;
     }
-    const uint64_t doubts_ms = sim->knobs.doubts * DOUBT_TIMEOUTS * sim->knobs.command_timeout_ms;
+    const uint64_t doubts_ms =
+        sim->knobs.doubts * DOUBT_TIMEOUTS * (sim->knobs.command_timeout_ms + sim->knobs.election_timeout_ms);
     sim_run_until(sim, sim->now_us + (PUT_BACK_TIMEOUTS * sim->knobs.election_timeout_ms + doubts_ms) * 1000);
     sim_queue_note_lives(sim);
 }

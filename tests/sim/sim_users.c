@@ -9,6 +9,8 @@
 #include "command_codec.h"
 #include "user_change.h"
 
+#include "transaction_walk.h"
+
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -366,6 +368,13 @@ static void read_command(void *context, uint64_t index, const struct command_cal
     }
 }
 
+static void read_commands(void *context, uint64_t index, const struct command_call *call)
+{
+    FOR_EACH_COMMAND (walk, call) {
+        read_command(context, index, &walk.call);
+    }
+}
+
 void sim_users_check(struct sim *sim)
 {
     struct reading reading = {.sim = sim, .lives_max = 1};
@@ -376,7 +385,7 @@ void sim_users_check(struct sim *sim)
     }
     reading.removed = sim_allocate((size_t)sim->users->count * reading.lives_max * sizeof(bool));
     if (sim->users->count > 0) {
-        sim_entries_walk(sim, read_command, &reading);
+        sim_entries_walk(sim, read_commands, &reading);
     }
     free(reading.removed);
 }

@@ -103,7 +103,7 @@ static const struct command SEED = {
 };
 
 /* It changes nothing: whoever applies the entry looks at it. */
-static void command_origin(struct command_context *context)
+static void command_note(struct command_context *context)
 {
     (void)context;
 }
@@ -113,9 +113,19 @@ static const struct command ORIGIN = {
     .opcode = COMMAND_OPCODE_ORIGIN,
     .arity = 2,
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_origin,
+    .run = command_note,
     .group = GROUP_GENERIC,
     .rules = 5,
+};
+
+/* It names no rules: only a node that has seen them in force sends it, so they are earlier in the log. */
+static const struct command SETTLE = {
+    .name = "kvd.settle",
+    .opcode = COMMAND_OPCODE_SETTLE,
+    .arity = 2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = command_note,
+    .group = GROUP_GENERIC,
 };
 
 static const struct command EFFECTS = {
@@ -208,7 +218,7 @@ static const struct command *const INTERNAL[] = {
     &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
     &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
     &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP,       &SEED};
+    &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

@@ -310,9 +310,7 @@ static void run_one(struct command_context *context, const struct transaction_wa
     context->counts.keys_found += inner.counts.keys_found;
     context->counts.keys_missed += inner.counts.keys_missed;
     context->counts.keys_expired += inner.counts.keys_expired;
-    if (context->pause.maybe != NULL) {
-        context->pause.maybe(context->pause.context);
-    }
+    command_maybe_pause(context);
 }
 
 static bool takes_long(const struct command_call *call)

@@ -1,9 +1,8 @@
-/* blocking_pop.h: BLPOP and its like, as functions of the map. They pop, or find nothing. The waiting is the
- * session's (server/session/blocking/blocking.c).
+/* blocking_pop.h: BLPOP and its like, as functions of the map. They pop, or find nothing. For the waiting, see
+ * server/waiters.
  *
  * One that may wait goes into the log inside COMMAND_OPCODE_POP, which has the form of a transaction
- * (transaction_walk.h). Its first argument is a ticket. Then comes the command, or ONCE and the command. If
- * none comes, the ticket's client waits no more.
+ * (transaction_walk.h). Its first argument is a ticket. Then comes the command, or ONCE and the command.
  */
 #ifndef BLOCKING_POP_H
 #define BLOCKING_POP_H

@@ -6,7 +6,6 @@
 #include "errands.h"
 #include "minimum.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "statistics.h"
 
 #include <inttypes.h>
@@ -22,7 +21,6 @@ struct doubt {
     struct doubt *next;
     uint64_t process_id, index, since_ms;
     uint8_t database;
-    bool is_hidden;          /* from its node, by a snapshot; then so are the earlier ones of that process */
     struct blocking_pop pop; /* without its keys */
     struct byte_buffer reply;
 };
@@ -35,32 +33,28 @@ struct doubts {
     uint64_t answered_index; /* its replies have left up to here */
     uint64_t settled_index;  /* ... and the log says so up to here */
     uint64_t settle_ms;      /* when an errand says it */
-    uint64_t undone_index;   /* the last insured pop of this process that it has put back itself */
-    uint64_t hidden_index;   /* of a snapshot that the log has not told of yet; 0: there is none */
-    bool has_insured;        /* this process has sent such a ticket */
 };
 
 void doubts_fill_ticket(struct replica *replica, struct ticket_news *news)
 {
     news->answered_index = replica->sessions->doubts->answered_index;
-    news->is_insured = replica->options.puts_doubts_back;
-    replica->sessions->doubts->has_insured |= news->is_insured;
+    news->puts_back = replica->options.puts_doubts_back;
 }
 
 bool doubts_are_unsettled(const struct replica *replica)
 {
     const struct doubts *doubts = replica->sessions->doubts;
-    return doubts->settled_index < doubts->own_index || doubts->hidden_index != 0;
+    return doubts->settled_index < doubts->own_index;
 }
 
 /* Removes those of this process, or of all (0), up to this entry. */
-static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index, bool hidden_too)
+static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index)
 {
     struct doubt **link = &doubts->first;
     struct doubt *kept = NULL;
     while (*link != NULL && (*link)->index <= index) { /* they are in the order of the log */
         struct doubt *doubt = *link;
-        if ((process_id == 0 || doubt->process_id == process_id) && (hidden_too || !doubt->is_hidden)) {
+        if (process_id == 0 || doubt->process_id == process_id) {
             *link = doubt->next;
             doubts->count--;
             byte_buffer_deinit(&doubt->reply);
@@ -75,41 +69,30 @@ static void drop(struct doubts *doubts, uint64_t process_id, uint64_t index, boo
 
 static void doubts_forget(struct replica *replica)
 {
-    drop(replica->sessions->doubts, 0, UINT64_MAX, true);
+    drop(replica->sessions->doubts, 0, UINT64_MAX);
 }
 
-static void hide(struct doubts *doubts, uint64_t process_id, uint64_t index)
-{
-    for (struct doubt *doubt = doubts->first; doubt != NULL && doubt->index <= index; doubt = doubt->next) {
-        doubt->is_hidden = doubt->is_hidden || doubt->process_id == process_id;
-    }
-}
-
-void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
+void doubts_on_pop(struct replica *replica, const struct pop_content *content,
                    const struct byte_buffer *reply)
 {
     struct doubts *doubts = replica->sessions->doubts;
     const struct ticket_news *news = &content->news;
     const uint64_t index = map_get_meta(replica->map)->applied_index + 1;
-    const bool is_in_doubt = reply != NULL && news->is_insured;
-    const bool is_settlement = content->ticket.number == 0;
-    const uint64_t hidden_index = is_settlement ? news->left_ms : 0;
+    const bool is_in_doubt = reply != NULL && news->puts_back;
     if (content->ticket.process_id == replica->process_id) {
         doubts->settled_index =
             news->answered_index > doubts->settled_index ? news->answered_index : doubts->settled_index;
         doubts->settle_ms = doubts_are_unsettled(replica) ? doubts->settle_ms : replica->now_ms + SETTLE_MS;
         doubts->own_index = is_in_doubt ? index : doubts->own_index;
-        doubts->hidden_index = hidden_index >= doubts->hidden_index ? 0 : doubts->hidden_index;
         return;
     }
-    drop(doubts, content->ticket.process_id, news->answered_index, is_settlement && news->is_insured);
-    hide(doubts, content->ticket.process_id, hidden_index);
+    drop(doubts, content->ticket.process_id, news->answered_index);
     if (is_in_doubt) {
         struct doubt *doubt = allocate(sizeof *doubt);
         *doubt = (struct doubt){.process_id = content->ticket.process_id,
                                 .index = index,
                                 .since_ms = replica->now_ms,
-                                .database = database,
+                                .database = content->database,
                                 .pop = {.type = content->pop.type, .takes_last = content->pop.takes_last}};
         byte_buffer_append(&doubt->reply, byte_buffer_front(reply), byte_buffer_size(reply));
         *(doubts->first == NULL ? &doubts->first : &doubts->last->next) = doubt;
@@ -118,13 +101,9 @@ void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_c
     }
 }
 
-static bool all_know_hidden_pops(const struct replica *replica)
+static void settle(struct replica *replica, uint64_t process_id, uint64_t index)
 {
-    return rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_HIDDEN_POPS;
-}
-
-static void settle(struct replica *replica, uint64_t process_id, struct ticket_news news)
-{
+    const struct ticket_news news = {.is_v8 = true, .answered_index = index};
     struct ticketed_pop settlement;
     pop_ticket_write(&settlement, (struct ticket){.process_id = process_id}, &news, NULL, NULL);
     errands_add(replica, &settlement.call);
@@ -134,31 +113,11 @@ static void settle(struct replica *replica, uint64_t process_id, struct ticket_n
 static void settle_own(struct replica *replica)
 {
     struct doubts *doubts = replica->sessions->doubts;
-    settle(replica, replica->process_id,
-           (struct ticket_news){.left_ms = doubts->hidden_index, .answered_index = doubts->answered_index});
+    settle(replica, replica->process_id, doubts->answered_index);
     doubts->settle_ms = replica->now_ms + SETTLE_MS;
 }
 
-void doubts_on_undone(struct replica *replica)
-{
-    replica->sessions->doubts->undone_index = replica->sessions->doubts->own_index;
-}
-
-static void note_snapshot(struct replica *replica)
-{
-    struct doubts *doubts = replica->sessions->doubts;
-    doubts_forget(replica);
-    if (!doubts->has_insured || !all_know_hidden_pops(replica)) {
-        return;
-    }
-    if (doubts->undone_index > doubts->settled_index) { /* nobody knows what became of that errand */
-        doubts->answered_index = doubts->settled_index;
-    }
-    doubts->hidden_index = map_get_meta(replica->map)->applied_index;
-    settle_own(replica);
-}
-
-/* All of the first one's process, or its hidden ones. What was taken last goes back first. */
+/* All of the first one's process. What was taken last goes back first. */
 static void put_back(struct replica *replica)
 {
     struct doubts *doubts = replica->sessions->doubts;
@@ -167,7 +126,7 @@ static void put_back(struct replica *replica)
     uint64_t index = 0;
     size_t count = 0;
     for (const struct doubt *doubt = doubts->first; doubt != NULL; doubt = doubt->next) {
-        if (doubt->process_id == process_id && doubt->is_hidden == doubts->first->is_hidden) {
+        if (doubt->process_id == process_id) {
             found[count++] = doubt;
             index = doubt->index;
         }
@@ -177,9 +136,8 @@ static void put_back(struct replica *replica)
         errands_put_back(replica, found[count]->database, &found[count]->pop, &found[count]->reply);
     }
     free(found);
-    settle(replica, process_id,
-           (struct ticket_news){.answered_index = index, .is_insured = all_know_hidden_pops(replica)});
-    drop(doubts, process_id, index, true);
+    settle(replica, process_id, index);
+    drop(doubts, process_id, index);
 }
 
 /* A leader that is new has to hear of the others first. */
@@ -217,9 +175,7 @@ static void end_turn(struct replica *replica)
     while (doubts->first != NULL && replica->now_ms >= put_back_ms(replica)) {
         put_back(replica);
     }
-    if (doubts->hidden_index == 0) {
-        doubts->answered_index = meta->applied_index;
-    }
+    doubts->answered_index = meta->applied_index;
 }
 
 static uint64_t deadline_ms(const struct replica *replica)
@@ -231,4 +187,4 @@ const struct feature doubts_feature = {.node_bytes = sizeof(struct doubts),
                                        .destroy = doubts_forget,
                                        .end_turn = end_turn,
                                        .deadline_ms = deadline_ms,
-                                       .note_snapshot = note_snapshot};
+                                       .note_snapshot = doubts_forget};

@@ -1,13 +1,11 @@
-/* doubts.h: items that were taken for clients of a node that died. Only with `pops-in-doubt put-back`.
+/* doubts.h: items that were taken for clients of a node that died. Only with `pops-in-doubt put-back`,
+ * under rules version 8 (turns.h).
  *
  * Nobody can know whether their replies had left. So such a node marks its tickets, and says in later ones up
  * to which entry its replies have left. Until then, all other nodes keep a copy of each item. What is not
  * settled after some seconds, the leader puts back, and settles in that node's name.
  *
- * A node that is sent a snapshot does not see its pops in it. It says so before it settles anything later.
- * Those pops stay in doubt, whatever it says then, until the leader puts them back.
- *
- * A job is then never lost with a node, but may come twice.
+ * The copies are only in memory: a restart or a snapshot forgets them.
  */
 #ifndef DOUBTS_H
 #define DOUBTS_H
@@ -19,10 +17,8 @@ struct replica;
 /* Of a ticket of this node that leaves now. */
 void doubts_fill_ticket(struct replica *replica, struct ticket_news *news);
 /* A ticket of any node is applied. `reply`: what its pop took and could put back; NULL: nothing. */
-void doubts_on_pop(struct replica *replica, uint8_t database, const struct pop_content *content,
+void doubts_on_pop(struct replica *replica, const struct pop_content *content,
                    const struct byte_buffer *reply);
-/* This node puts back what its pop has just taken. */
-void doubts_on_undone(struct replica *replica);
 /* Others would put back what this node has answered. */
 bool doubts_are_unsettled(const struct replica *replica);
 

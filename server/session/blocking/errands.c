@@ -2,12 +2,10 @@
 #include "errands.h"
 
 #include "client.h"
+#include "put_back.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "statistics.h"
-
-#include <stdlib.h>
-#include <string.h>
 
 struct errands {
     struct replica_client *client; /* NULL: there are none */
@@ -60,50 +58,14 @@ static void on_close(struct replica *replica, struct replica_client *client)
 const struct feature errands_feature = {
     .node_bytes = sizeof(struct errands), .close = on_close, .end_turn = end_turn};
 
-/* ---- putting back ---- */
-
-/* The strings and scores in a reply of this node, in their order. */
-static void gather_words(const struct byte_buffer *reply, struct byte_buffer *words)
+static void add_push(void *replica, const struct command_call *call)
 {
-    const uint8_t *at = byte_buffer_front(reply), *end = at + byte_buffer_size(reply);
-    while (at < end) {
-        const uint8_t kind = at[0], *line_end = memchr(at, '\r', (size_t)(end - at));
-        assert(line_end != NULL);
-        struct argument word = {.bytes = at + 1, .size = (size_t)(line_end - at - 1)};
-        if (kind == '$') {
-            word = (struct argument){.bytes = line_end + 2, .size = strtoull((const char *)at + 1, NULL, 10)};
-        }
-        if (kind == '$' || kind == ',') {
-            byte_buffer_append(words, &word, sizeof word);
-        }
-        at = word.bytes + word.size + 2;
-    }
+    errands_add(replica, call);
 }
 
 void errands_put_back(struct replica *replica, uint8_t database, const struct blocking_pop *pop,
                       const struct byte_buffer *reply)
 {
-    enum { ARGUMENTS_MAX = 256, BYTES_MAX = 1024 * 1024 }; /* of one command, and one item more */
-    const bool is_list = pop->type == MAP_VALUE_LIST;
-    struct byte_buffer gathered = {0};
-    gather_words(reply, &gathered);
-    const struct argument *words = (const struct argument *)(const void *)byte_buffer_front(&gathered);
-    struct argument arguments[ARGUMENTS_MAX + 1];
-    size_t left = byte_buffer_size(&gathered) / sizeof *words;
-    while (left > 1) { /* behind the key; what was taken last goes back first */
-        arguments[0] = argument_of_text(!is_list ? "zadd" : pop->takes_last ? "rpush" : "lpush");
-        arguments[1] = words[0];
-        arguments[2] = argument_of_text("nx"); /* a member that was added again keeps its new score */
-        uint32_t count = is_list ? 2 : 3;
-        for (size_t bytes = 0; left > 1 && count < ARGUMENTS_MAX && bytes < BYTES_MAX;) {
-            for (int i = is_list ? 1 : 2; i > 0; i--) {
-                arguments[count++] = words[--left];
-                bytes += words[left].size;
-            }
-            replica->statistics->counts.items_put_back_total++;
-        }
-        const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
-        errands_add(replica, &(struct command_call){command, arguments, count, database});
-    }
-    byte_buffer_deinit(&gathered);
+    replica->statistics->counts.items_put_back_total +=
+        put_back_by_commands(database, pop, reply, add_push, replica);
 }

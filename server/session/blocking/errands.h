@@ -1,4 +1,4 @@
-/* errands.h: writes that this node has to make for clients that are gone.
+/* errands.h: writes that this node has to make for clients that are gone, under rules version 8 (turns.h).
  *
  * They are the requests of a client without a connection. So they keep their order, travel to the leader, and
  * are carried out once, as those of any plain client. Nothing refuses them, and they wait for as long as it

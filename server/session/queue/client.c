@@ -479,6 +479,10 @@ struct byte_buffer *replica_client_output(struct replica_client *client)
 void replica_client_sent(struct replica *replica, struct replica_client *client, size_t bytes)
 {
     client_take_output(replica, client, bytes);
+    client->sent_bytes += client->is_deaf ? 0 : bytes;
+    if (client->tells_of_sent) {
+        CALL_FEATURES(note_sent, replica, client);
+    }
     client_count_output(replica, client);
     byte_buffer_shrink(&client->output, OUTPUT_KEEP_BYTES);
     trim_slots(client);
@@ -489,6 +493,12 @@ void replica_client_sent(struct replica *replica, struct replica_client *client,
     if (client->next_slot < client->end_slot) {
         replica_wake(replica, WAKE_REPLY_ROOM);
     }
+}
+
+void replica_client_end_of_output(struct replica_client *client, size_t doubted_bytes)
+{
+    client->doubted_bytes = client->is_deaf ? client->doubted_bytes : doubted_bytes;
+    client->is_deaf = true;
 }
 
 bool replica_client_is_closing(const struct replica_client *client)

@@ -151,6 +151,10 @@ struct replica_client {
     uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
     size_t output_open;       /* its first bytes, which the runtime may be sending */
     struct client_mail *mail; /* NULL: it has never needed any, or is not open */
+    uint64_t sent_bytes;      /* that its socket has taken so far */
+    size_t doubted_bytes;     /* with `is_deaf`: it may have taken so many more */
+    bool is_deaf;             /* nothing reaches it any more */
+    bool tells_of_sent;       /* a feature waits for `sent_bytes` */
 
 #define CLIENT_STATE(name) struct client_##name *name;
     SESSION_FEATURES(CLIENT_STATE)

@@ -34,7 +34,10 @@
     ROW(monitors)                                                                                            \
     ROW(subscribers)                                                                                         \
     ROW(output_limits)                                                                                       \
-    ROW(blocking) /* after all that end connections */
+    ROW(blocking) /* after all that end connections */                                                       \
+    ROW(turns)                                                                                               \
+    ROW(tickets)                                                                                             \
+    ROW(ticket_reports)
 
 struct key_change;
 struct replica;
@@ -48,6 +51,8 @@ struct feature {
     void (*open)(struct replica *replica, struct replica_client *client);
     /* Its connection is gone. Its state stays until nothing in flight refers to the client. */
     void (*close)(struct replica *replica, struct replica_client *client);
+    /* While the client has `tells_of_sent`: its socket has taken replies. */
+    void (*note_sent)(struct replica *replica, struct replica_client *client);
     void (*tick)(struct replica *replica);     /* before waiting requests begin; several times in a turn */
     void (*end_turn)(struct replica *replica); /* before replies leave */
     /* When one of these two has work. UINT64_MAX: only after something else has happened. */

@@ -16,9 +16,6 @@
 #include "statistics.h"
 #include "watching.h"
 
-static const char UNKNOWN_ERROR[] = "UNKNOWN the write may or may not have happened: its outcome was not "
-                                    "known in time; do not retry it blindly";
-
 static uint64_t due_ms(const struct replica *replica, struct requester requester)
 {
     return patience_due_ms(replica, requester.client, requester.number);
@@ -94,7 +91,7 @@ static void leave_unknown(struct replica *replica, struct requester requester, b
         refuse(replica, requester);
     } else {
         replica->statistics->counts.unknown_total++;
-        client_answer_error(replica, client, requester.number, UNKNOWN_ERROR);
+        client_answer_error(replica, client, requester.number, REPLICA_UNKNOWN_ERROR);
         client_maybe_free(replica, client);
     }
 }

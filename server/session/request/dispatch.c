@@ -317,9 +317,11 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
         return WAIT_ORDER;
     }
     dispatch_keep(client_slot(client, request->number), request);
-    return blocking_begin(replica, client, &request->call, &pop)
-               ? begin_write(replica, &(struct request){client, request->number, pop.call})
-               : BEGUN;
+    const enum blocking_step step = blocking_begin(replica, client, &request->call, &pop);
+    if (step == BLOCKING_POPS) {
+        return begin_write(replica, &(struct request){client, request->number, pop.call});
+    }
+    return step == BLOCKING_IS_OVER ? BEGUN : step == BLOCKING_SLEEPS ? WAIT_ORDER : WAIT_LEADER;
 }
 
 static enum begin_result await_read_index(struct replica *replica, const struct request *request)

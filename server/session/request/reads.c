@@ -16,13 +16,12 @@
 #include "reads.h"
 
 #include "allocate.h"
-#include "blocking.h"
 #include "client.h"
 #include "cold_reads.h"
 #include "page_reads.h"
-#include "pops_first.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "turns.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -287,8 +286,7 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
                (reader.cold != NULL && cold_reads_wait(replica, &reader)) ||
-               (replica->sessions->blocking->turns_count > 0 &&
-                pops_go_first(replica, reader.client, slot, replica->sessions->reads->known_index)) ||
+               turns_go_first(replica, reader.client, slot, replica->sessions->reads->known_index) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
     }
     if (reader.client->kind == CLIENT_REMOTE && !replica_leads(replica)) {

@@ -19,6 +19,7 @@
 #include "redirect.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "ticket_reports.h"
 
 #include <stdlib.h>
 
@@ -168,7 +169,7 @@ bool sessions_have_requests(const struct replica *replica)
         }
     }
     return replica->channels->is_behind || relay_has_unsent(&replica->channels->relay) ||
-           doubts_are_unsettled(replica);
+           doubts_are_unsettled(replica) || ticket_reports_are_due(replica);
 }
 
 void sessions_check(const struct replica *replica)

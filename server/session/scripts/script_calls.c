@@ -156,6 +156,10 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .write.version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                           .command = scripting->writes.count},
         .write.draws = &scripting->round.draws,
+        .write.events =
+            waiters_are_in_line(scripting->replica->waiters) && (call->command->flags & COMMAND_WRITE) != 0
+                ? &scripting->round.events
+                : NULL,
         .memory = &scripting->memory,
         .session.handle = scripting->client,
         .pause.maybe = script_time_maybe_pause_command,

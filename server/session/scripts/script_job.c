@@ -125,6 +125,25 @@ static void run_command(struct scripting *scripting)
     }
 }
 
+/* The next job of the round must not find the items that blocked clients will get. False: it would. */
+static bool serve_waiters(struct scripting *scripting)
+{
+    struct replica *replica = scripting->replica;
+    if (!ready_keys_are_left(&scripting->round.waiters.ready)) {
+        return true;
+    }
+    if (scripting->was_stopped || scripting->job.is_lost || replica->is_within_entry) {
+        return false;
+    }
+    const struct command_call call = {.command = command_by_opcode(COMMAND_OPCODE_EFFECTS)};
+    struct command_context context = script_calls_context(scripting, &call, NULL);
+    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(replica->map, &nobody_waits);
+    context.pause.maybe = NULL;
+    const bool is_exact = hand_over_on_draft(replica->waiters, &context, &scripting->round.waiters);
+    (void)map_set_waiter(replica->map, before);
+    return is_exact && !nobody_waits.has_missed;
+}
+
 void scripting_run_job(void *context)
 {
     struct scripting *scripting = context;
@@ -143,6 +162,7 @@ void scripting_run_job(void *context)
     } else {
         run_command(scripting);
     }
+    scripting->round.lacks_pops = !serve_waiters(scripting);
 }
 
 /* Nothing of what it asked was done: it is run again, or forgotten if its client is gone. */

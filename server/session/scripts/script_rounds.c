@@ -90,6 +90,11 @@ bool scripting_follows_scripts(const struct replica *replica, const struct repli
            !transaction_is(command) && client->proposed_count < TRAVELLING_SCRIPTS_MAX;
 }
 
+static void note_change(struct replica *replica, const struct key_change *change)
+{
+    ready_keys_note(&replica->sessions->scripting->round.waiters.ready, &replica->waiters->lines, change);
+}
+
 bool script_rounds_enter(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
@@ -98,6 +103,8 @@ bool script_rounds_enter(struct replica *replica)
         scripting->round.number++;
         scripting->round.clock_ms = clocks_stamp_ms(replica);
         scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));
+        scripting->round.waiters = (struct hand_over_draft){.number = scripting->round.number};
+        scripting->round.events = (struct key_events){.note_change = note_change, .listener = replica};
         script_state_follow(&scripting->state, &row);
     }
     return scripting->round.is_on;
@@ -106,12 +113,14 @@ bool script_rounds_enter(struct replica *replica)
 void script_rounds_leave(struct replica *replica, bool is_proposed)
 {
     struct scripting *scripting = replica->sessions->scripting;
+    ready_keys_deinit(&scripting->round.waiters.ready);
+    byte_buffer_deinit(&scripting->round.events.waiting);
     scripting->round.is_on = scripting->round.is_on || is_proposed;
     if (!scripting->round.is_on) {
         map_draft_drop(replica->map);
     } else {
         /* The draft is not what the entry will do. */
         scripting->round.is_over = (scripting->was_stopped && scripting->has_written) || scripting->is_once ||
-                                   scripting->job.is_lost;
+                                   scripting->job.is_lost || scripting->round.lacks_pops;
     }
 }

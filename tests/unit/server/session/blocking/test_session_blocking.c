@@ -1,5 +1,6 @@
-/* test_session_blocking.c: clients that wait for items, at all nodes and through failures. */
-#include "replica_cluster.h"
+/* test_session_blocking.c: clients that wait for items, at all nodes and through failures. Each test runs
+ * under the newest rules and under version 8. */
+#include "blocked_clients.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -9,21 +10,16 @@
 
 #include <cmocka.h>
 
-#define POPPED(key, item) "*2\r\n$1\r\n" key "\r\n$1\r\n" item "\r\n"
-#define NIL               "*-1\r\n"
-
-static struct cluster_client *connect_plain(struct cluster_node *node)
+static int use_old_rules(void **state)
 {
-    return cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    static uint32_t rules = 8;
+    *state = &rules;
+    return 0;
 }
 
-/* A plain client that has sent this, and waits. */
-static struct cluster_client *waiting(struct cluster_node *node, const char *line)
+static struct cluster *create(void **state, uint32_t nodes_count, uint64_t seed)
 {
-    struct cluster_client *client = connect_plain(node);
-    cluster_send(client, line);
-    cluster_expect_nothing(client, 50);
-    return client;
+    return create_with_rules(nodes_count, seed, *state == NULL ? 0 : *(const uint32_t *)*state);
 }
 
 static const char *ask_leader(struct cluster *cluster, const char *line)
@@ -51,10 +47,9 @@ static uint64_t push_for(struct cluster *cluster, struct cluster_client *client)
 
 static void the_longest_waiter_of_the_cluster_is_served_first(void **state)
 {
-    (void)state;
     enum { CLIENTS = 7 };
     static const uint64_t NODES[CLIENTS] = {2, 3, 1, 1, 3, 2, 2};
-    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster *cluster = create(state, 3, 1);
     struct cluster_client *clients[CLIENTS];
     for (int i = 0; i < CLIENTS; i++) {
         clients[i] = waiting(cluster_node(cluster, NODES[i]), i % 2 == 0 ? "BLPOP q 0" : "BRPOP p q 100");
@@ -65,15 +60,18 @@ static void the_longest_waiter_of_the_cluster_is_served_first(void **state)
         cluster_send(clients[i % CLIENTS], "BLPOP q 0");
         cluster_run(cluster, 50);
     }
-    /* A push, one pop, and the next command: nobody has asked in vain. */
-    assert_int_equal(cluster_last_index(cluster_find_leader(cluster)) - last_index, 3 * 3 * CLIENTS);
+    /* A push, a pop or claim, and the next command: nobody has asked in vain. The leader needs no claim. */
+    uint64_t entries = 0;
+    for (int i = 0; i < CLIENTS; i++) {
+        entries += *state == NULL && NODES[i] == cluster_find_leader(cluster)->id ? 2 : 3;
+    }
+    assert_int_equal(cluster_last_index(cluster_find_leader(cluster)) - last_index, 3 * entries);
     cluster_destroy(cluster);
 }
 
 static void waiting_writes_nothing_and_ends_at_its_time(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 2);
+    struct cluster *cluster = create(state, 3, 2);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *client = waiting(node, "BLMOVE q p LEFT RIGHT 20");
     cluster_send_lines(client, (const char *const[]){"SET k v", "PING", NULL});
@@ -90,8 +88,7 @@ static void waiting_writes_nothing_and_ends_at_its_time(void **state)
 
 static void nobody_waits_for_one_that_has_left(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 3);
+    struct cluster *cluster = create(state, 3, 3);
     struct cluster_node *leader = cluster_find_leader(cluster), *other = cluster_follower(cluster, 0);
     const uint64_t usual_ms = push_for(cluster, waiting(leader, "BLPOP q 0"));
     struct cluster_client *closes = waiting(other, "BLPOP q 0"), *ends = waiting(other, "BLPOP q 0.2");
@@ -104,8 +101,7 @@ static void nobody_waits_for_one_that_has_left(void **state)
 
 static void waiters_of_a_dead_node_cost_one_moment(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 4);
+    struct cluster *cluster = create(state, 3, 4);
     struct cluster_node *dies = cluster_follower(cluster, 0), *lives = cluster_follower(cluster, 1);
     for (int i = 0; i < 30; i++) {
         (void)waiting(dies, "BLPOP q 0");
@@ -118,8 +114,7 @@ static void waiters_of_a_dead_node_cost_one_moment(void **state)
 
 static void waiters_of_a_node_that_was_late_keep_their_places(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 21);
+    struct cluster *cluster = create(state, 3, 21);
     struct cluster_node *leader = cluster_find_leader(cluster), *late = cluster_follower(cluster, 0);
     struct cluster_client *clients[] = {waiting(late, "BLPOP q 0"), waiting(late, "BLPOP q 0"),
                                         waiting(leader, "BLPOP q 0"), waiting(leader, "BLPOP q 0")};
@@ -134,7 +129,6 @@ static void waiters_of_a_node_that_was_late_keep_their_places(void **state)
 
 static void whatever_fills_a_key_wakes_its_waiters(void **state)
 {
-    (void)state;
     static const char *const WAYS[][5] = {
         {"RPUSH p x", "RENAME p q"},
         {"RPUSH p x", "LMOVE p q LEFT LEFT"},
@@ -147,7 +141,7 @@ static void whatever_fills_a_key_wakes_its_waiters(void **state)
         {"EVAL \"redis.call('rpush', 'q', 'x')\" 0"},
         {"ONCE token 10 RPUSH q x"},
     };
-    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster *cluster = create(state, 3, 5);
     for (size_t i = 0; i < sizeof WAYS / sizeof WAYS[0]; i++) {
         cluster_tell_leader(cluster, "FLUSHALL", "+OK");
         struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
@@ -159,8 +153,7 @@ static void whatever_fills_a_key_wakes_its_waiters(void **state)
 
 static void another_type_or_database_wakes_nobody(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(1, 6);
+    struct cluster *cluster = create(state, 1, 6);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = waiting(node, "BZPOPMIN q 0"), *other = connect_plain(node);
     cluster_send_lines(other, (const char *const[]){"RPUSH q x", "SET q v", "SELECT 1", "ZADD q 1 x", NULL});
@@ -173,8 +166,7 @@ static void another_type_or_database_wakes_nobody(void **state)
 
 static void who_has_pushed_does_not_find_the_item_again(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *first = waiting(node, "BRPOPLPUSH q p 0"), *second = waiting(node, "BLPOP p 0");
     assert_string_equal(cluster_ask(node, "RPUSH q x"), ":1\r\n");
@@ -186,8 +178,7 @@ static void who_has_pushed_does_not_find_the_item_again(void **state)
 
 static void who_has_pushed_finds_the_item_where_it_is_moved_to(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *mover = waiting(node, "BRPOPLPUSH q p 0"),
                           *back = waiting(node, "BRPOPLPUSH p q 0");
@@ -200,8 +191,7 @@ static void who_has_pushed_finds_the_item_where_it_is_moved_to(void **state)
 
 static void an_exec_that_came_before_the_push_does_not_wait_for_the_move(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *mover = waiting(node, "BRPOPLPUSH q p 0"), *watcher = connect_plain(node);
     struct cluster_client *pusher = connect_plain(node);
@@ -216,8 +206,7 @@ static void an_exec_that_came_before_the_push_does_not_wait_for_the_move(void **
 
 static void a_pop_counts_once_in_the_whole_cluster(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster *cluster = create(state, 3, 7);
     struct cluster_node *node = cluster_find_leader(cluster);
     (void)push_for(cluster, waiting(node, "BLPOP q 0"));
     cluster_settle(cluster);
@@ -234,8 +223,7 @@ static void a_pop_counts_once_in_the_whole_cluster(void **state)
 
 static void plain_clients_go_on_waiting_and_others_are_redirected(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster *cluster = create(state, 3, 8);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *plain = waiting(leader, "BLPOP q 0"), *knowing = cluster_connect(leader, 0);
     struct cluster_client *far = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
@@ -251,8 +239,7 @@ static void plain_clients_go_on_waiting_and_others_are_redirected(void **state)
 
 static void a_pop_on_its_way_outlasts_a_long_failover(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 9);
+    struct cluster *cluster = create(state, 3, 9);
     struct cluster_node *leader = cluster_find_leader(cluster), *slow = cluster_follower(cluster, 1);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
     cluster_tell_leader(cluster, "RPUSH q x", ":1");
@@ -276,8 +263,7 @@ static void hold_disks(struct cluster *cluster, bool hold)
 
 static void the_time_does_not_end_while_a_pop_is_on_its_way(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 10);
+    struct cluster *cluster = create(state, 3, 10);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
     cluster_tell_leader(cluster, "RPUSH q x", ":1");
     hold_disks(cluster, true);
@@ -308,14 +294,13 @@ static void pop_for_nobody(struct cluster *cluster, struct cluster_node *node, c
 
 static void what_nobody_takes_goes_back_to_its_place(void **state)
 {
-    (void)state;
     static const char *const POPS[] = {"BLPOP p q 0",
                                        "BRPOP q 0",
                                        "BLMPOP 0 1 q LEFT COUNT 2",
                                        "BZPOPMAX z 0",
                                        "BLMPOP 0 1 q RIGHT COUNT 9",
                                        "BZMPOP 0 1 z MIN COUNT 9"};
-    struct cluster *cluster = cluster_create_led(3, 11);
+    struct cluster *cluster = create(state, 3, 11);
     cluster_tell_leader(cluster, "RPUSH q a \"\" \"$1\\r\\n\"", ":3");
     cluster_tell_leader(cluster, "ZADD z 0.1 a -inf b 1e300 c", ":3");
     char *list = strdup(ask_leader(cluster, "LRANGE q 0 -1"));
@@ -334,8 +319,7 @@ static void what_nobody_takes_goes_back_to_its_place(void **state)
 
 static void many_items_go_back_even_if_there_is_no_room(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 12);
+    struct cluster *cluster = create(state, 3, 12);
     cluster_tell_leader(cluster, "EVAL \"for i = 1, 1000 do redis.call('rpush', 'q', i) end\" 0", "$-1");
     char *list = strdup(ask_leader(cluster, "LRANGE q 0 -1"));
     replica_options(cluster_find_leader(cluster)->replica)->data_bytes_max = 1;
@@ -350,8 +334,7 @@ static void many_items_go_back_even_if_there_is_no_room(void **state)
 
 static void an_item_goes_back_after_its_client_was_told_unknown(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 13);
+    struct cluster *cluster = create(state, 3, 13);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
     cluster_tell_leader(cluster, "RPUSH q x", ":1");
     cluster_run(cluster, 100);
@@ -365,9 +348,9 @@ static void an_item_goes_back_after_its_client_was_told_unknown(void **state)
     cluster_destroy(cluster);
 }
 
-static struct cluster *create_insured(uint64_t seed)
+static struct cluster *create_insured(void **state, uint64_t seed)
 {
-    struct cluster *cluster = cluster_create_led(3, seed);
+    struct cluster *cluster = create(state, 3, seed);
     for (uint64_t id = 1; id <= 3; id++) {
         replica_options(cluster_node(cluster, id)->replica)->puts_doubts_back = true;
     }
@@ -377,9 +360,8 @@ static struct cluster *create_insured(uint64_t seed)
 
 static void insured_items_come_back_when_their_node_dies(void **state)
 {
-    (void)state;
     for (int leads = 0; leads < 2; leads++) {
-        struct cluster *cluster = create_insured(19);
+        struct cluster *cluster = create_insured(state, 19);
         struct cluster_node *node = leads ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
         assert_string_equal(cluster_ask(node, "PING"), "+PONG\r\n");
         struct cluster_client *clients[] = {connect_plain(node), connect_plain(node)};
@@ -410,8 +392,7 @@ static void insured_items_come_back_when_their_node_dies(void **state)
 
 static void insured_items_of_a_node_that_is_stopped_stay_out(void **state)
 {
-    (void)state;
-    struct cluster *cluster = create_insured(20);
+    struct cluster *cluster = create_insured(state, 20);
     struct cluster_node *node = cluster_follower(cluster, 0);
     struct cluster_client *client = connect_plain(node);
     replica_begin_shutdown(node->replica);
@@ -426,8 +407,7 @@ static void insured_items_of_a_node_that_is_stopped_stay_out(void **state)
 
 static void once_gives_the_same_item_again(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 14);
+    struct cluster *cluster = create(state, 3, 14);
     struct cluster_client *ends = waiting(cluster_node(cluster, 1), "ONCE t 60 BLPOP q 0.1");
     cluster_expect(ends, NIL); /* which is not kept */
     struct cluster_client *old = waiting(cluster_node(cluster, 2), "ONCE t 60 BLPOP q 0");
@@ -447,8 +427,7 @@ static void once_gives_the_same_item_again(void **state)
 
 static void a_node_that_stops_or_is_cut_off_lets_its_waiters_go(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(5, 15);
+    struct cluster *cluster = create(state, 5, 15);
     struct cluster_node *stops = cluster_follower(cluster, 0), *alone = cluster_follower(cluster, 1);
     struct cluster_client *clients[] = {waiting(stops, "BLPOP q 0"), waiting(alone, "BLPOP q 0"),
                                         connect_plain(alone)};
@@ -463,8 +442,7 @@ static void a_node_that_stops_or_is_cut_off_lets_its_waiters_go(void **state)
 
 static void waiters_cannot_take_all_memory_for_requests(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(1, 16);
+    struct cluster *cluster = create(state, 1, 16);
     struct cluster_node *node = cluster_find_leader(cluster);
     replica_options(node->replica)->pending_bytes_max = 100 * 1000;
     struct cluster_client *modest = waiting(node, "BLPOP q 0"), *greedy = waiting(node, "BLPOP q 0");
@@ -474,12 +452,41 @@ static void waiters_cannot_take_all_memory_for_requests(void **state)
     cluster_destroy(cluster);
 }
 
+static void waiters_of_a_dead_node_are_passed_over_in_all_their_lines(void **state)
+{
+    struct cluster *cluster = create(state, 3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster), *dies = cluster_follower(cluster, 0);
+    (void)waiting(dies, "BLPOP p q 0");
+    (void)waiting(dies, "BLPOP p q 0");
+    struct cluster_client *clients[] = {waiting(leader, "BLPOP p 0"), waiting(leader, "BLPOP q 0")};
+    cluster_crash(dies);
+    cluster_send_lines(cluster_connect(leader, 0), (const char *const[]){"RPUSH p x", "RPUSH q y", NULL});
+    cluster_run(cluster, 100);
+    assert_string_equal(cluster_received(clients[0]), "*2\r\n$1\r\np\r\n$1\r\nx\r\n");
+    assert_string_equal(cluster_received(clients[1]), "*2\r\n$1\r\nq\r\n$1\r\ny\r\n");
+    cluster_destroy(cluster);
+}
+
+static void places_in_lines_count_as_memory_of_requests(void **state)
+{
+    struct cluster *cluster = create(state, 1, 3);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    replica_options(node->replica)->pending_bytes_max = 100 * 1000;
+    char line[8000] = "BLPOP";
+    for (int i = 1000; i >= 0; i--) { /* the last one is the time-out */
+        (void)snprintf(line + strlen(line), sizeof line - strlen(line), " %d", i);
+    }
+    struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    cluster_send(client, line);
+    cluster_expect_prefix(client, "-UNBLOCKED too many");
+    cluster_destroy(cluster);
+}
+
 /* ---- CLIENT UNBLOCK, WAIT ---- */
 
 static void client_unblock_ends_the_waiting(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(1, 17);
+    struct cluster *cluster = create(state, 1, 17);
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *client = waiting(node, "BLPOP q 0");
     char line[64];
@@ -498,8 +505,7 @@ static void client_unblock_ends_the_waiting(void **state)
 
 static void wait_waits_for_more_than_a_majority(void **state)
 {
-    (void)state;
-    struct cluster *cluster = cluster_create_led(3, 18);
+    struct cluster *cluster = create(state, 3, 18);
     struct cluster_node *slow = cluster_follower(cluster, 1);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     for (int i = 0; i < 2; i++) {
@@ -514,7 +520,7 @@ static void wait_waits_for_more_than_a_majority(void **state)
         cluster_expect(client, ":2\r\n");
     }
     cluster_destroy(cluster);
-    cluster = cluster_create_led(1, 18);
+    cluster = create(state, 1, 18);
     assert_string_equal(ask_leader(cluster, "WAIT 1 0"), ":0\r\n");
     cluster_destroy(cluster);
 }
@@ -544,8 +550,11 @@ int main(void)
         cmocka_unit_test(once_gives_the_same_item_again),
         cmocka_unit_test(a_node_that_stops_or_is_cut_off_lets_its_waiters_go),
         cmocka_unit_test(waiters_cannot_take_all_memory_for_requests),
+        cmocka_unit_test(waiters_of_a_dead_node_are_passed_over_in_all_their_lines),
+        cmocka_unit_test(places_in_lines_count_as_memory_of_requests),
         cmocka_unit_test(client_unblock_ends_the_waiting),
         cmocka_unit_test(wait_waits_for_more_than_a_majority),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL) +
+           cmocka_run_group_tests_name("rules 8", tests, use_old_rules, NULL);
 }

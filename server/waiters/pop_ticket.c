@@ -1,7 +1,6 @@
 /* pop_ticket.c: see pop_ticket.h. */
 #include "pop_ticket.h"
 
-#include "once.h"
 #include "storage_bytes.h"
 
 #include <string.h>
@@ -30,11 +29,14 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
     const struct command *command = command_by_opcode(COMMAND_OPCODE_POP);
     storage_put_u64(pop->ticket, ticket.process_id);
     storage_put_u64(pop->ticket + 8, ticket.number);
-    storage_put_u64(pop->ticket + 16, news->left_ms);
-    storage_put_u64(pop->ticket + 24, news->answered_index);
-    pop->ticket[32] = news->is_insured;
+    storage_put_u64(pop->ticket + 16, news->is_v8 ? news->left_ms : news->led_term);
+    storage_put_u64(pop->ticket + 24, news->is_v8 ? news->answered_index : news->confirmed);
+    pop->ticket[32] = news->puts_back;
+    pop->ticket[33] = news->protocol;
+    storage_put_u64(pop->ticket + 34, news->node_id);
     pop->arguments[0] = command_name_argument(command);
-    pop->arguments[1] = (struct argument){.bytes = pop->ticket, .size = sizeof pop->ticket};
+    pop->arguments[1] =
+        (struct argument){.bytes = pop->ticket, .size = news->is_v8 ? POP_TICKET_V8_BYTES : POP_TICKET_BYTES};
     pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND,
                                       call == NULL ? 0 : call->database};
     if (call != NULL && transaction_is(call->command)) {
@@ -46,24 +48,40 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
     }
 }
 
+static struct ticket_news read_news(const uint8_t *ticket, size_t size)
+{
+    struct ticket_news news = {.puts_back = ticket[32] != 0, .is_v8 = size == POP_TICKET_V8_BYTES};
+    if (news.is_v8) {
+        news.left_ms = storage_get_u64(ticket + 16);
+        news.answered_index = storage_get_u64(ticket + 24);
+    } else {
+        news.led_term = storage_get_u64(ticket + 16);
+        news.confirmed = storage_get_u64(ticket + 24);
+        news.protocol = ticket[33] == 3 ? 3 : 2;
+        news.node_id = storage_get_u64(ticket + 34);
+    }
+    return news;
+}
+
 const char *pop_ticket_read(struct pop_content *content, const struct command_call *call)
 {
     static const char NO_COMMAND[] = "ERR no blocking command";
-    *content = (struct pop_content){.walk = transaction_begin_walk(call->arguments, call->count)};
+    *content = (struct pop_content){.database = call->database,
+                                    .walk = transaction_begin_walk(call->arguments, call->count)};
     const struct command_call *inner = &content->walk.call;
-    if (call->count < TRANSACTION_FIRST_COMMAND || call->arguments[1].size != POP_TICKET_BYTES) {
+    const size_t size = call->count < TRANSACTION_FIRST_COMMAND ? 0 : call->arguments[1].size;
+    if (size != POP_TICKET_BYTES && size != POP_TICKET_V8_BYTES) {
         return NO_COMMAND;
     }
     const uint8_t *ticket = call->arguments[1].bytes;
     content->ticket = (struct ticket){storage_get_u64(ticket), storage_get_u64(ticket + 8)};
-    content->news =
-        (struct ticket_news){storage_get_u64(ticket + 16), storage_get_u64(ticket + 24), ticket[32] != 0};
+    content->news = read_news(ticket, size);
     while (transaction_walk_next(&content->walk) && command_arity_fits(inner->command->arity, inner->count)) {
         if ((inner->command->flags & COMMAND_BLOCKS) != 0) {
             return blocking_pop_read(&content->pop, inner->command, inner->arguments, inner->count);
         }
-        content->is_once = once_is(inner->command);
-        content->token = content->is_once ? inner->arguments[1] : (struct argument){0};
+        content->is_once =
+            once_is(inner->command) && once_read(&content->once, inner->arguments, inner->count) == NULL;
     }
     return NO_COMMAND;
 }

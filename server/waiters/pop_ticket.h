@@ -1,27 +1,38 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
- * The ticket is u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 is_insured;
- * little-endian. One with the number 0 has no command, and settles pops of its process (doubts.h). From rules
- * version 9 on, two of its fields say more:
- * - left_ms, unless 0, is an index: a snapshot may have hidden the pops behind answered_index up to there;
- * - is_insured: the leader has sent it, and has put the items back.
+ * The ticket's size tells its form. Numbers are little-endian:
+ * - from rules version 9 on: u64 process id | u64 number | u64 led_term | u64 confirmed | u8 puts_back |
+ *   u8 protocol | u64 node id;
+ * - under version 8: u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 puts_back. Without a
+ *   command, its client waits no more. With the number 0, it only settles pops of its process (doubts.h).
  */
 #ifndef POP_TICKET_H
 #define POP_TICKET_H
 
 #include "blocking_pop.h"
 #include "command_call.h"
+#include "once.h"
 #include "transaction_walk.h"
-#include "waiting_lines.h"
 
-enum { POP_TICKET_BYTES = 33 };
+enum { POP_TICKET_BYTES = 42, POP_TICKET_V8_BYTES = 33 };
+
+/* Names one blocking command in the whole cluster. */
+struct ticket {
+    uint64_t process_id, number;
+};
 
 /* What a ticket tells beside its name. */
 struct ticket_news {
-    uint64_t left_ms; /* that its client may still wait */
-    /* For doubts.h: */
+    bool puts_back; /* pops-in-doubt */
+    bool is_v8;
+    /* From version 9 on: */
+    uint8_t protocol; /* of its client */
+    uint64_t node_id;
+    uint64_t led_term;  /* its process leads in this term; 0: it does not */
+    uint64_t confirmed; /* the number of an earlier ticket whose reply has left; 0: none */
+    /* Under version 8: */
+    uint64_t left_ms;        /* that its client may still wait */
     uint64_t answered_index; /* the replies of its process have left, up to this entry */
-    bool is_insured;         /* its item goes back if that is never said of it */
 };
 
 /* `call` borrows the rest, and the arguments that it was made of. It must not move. */
@@ -31,14 +42,15 @@ struct ticketed_pop {
     uint8_t ticket[POP_TICKET_BYTES];
 };
 
-/* What is in one. It borrows its arguments. */
+/* What is in one. It borrows the bytes of its arguments. */
 struct pop_content {
     struct ticket ticket;
     struct ticket_news news;
+    uint8_t database;
     struct blocking_pop pop;
-    struct argument token; /* of ONCE */
     bool is_once;
-    struct transaction_walk walk;
+    struct once once;
+    struct transaction_walk walk; /* its `call` is the blocking command */
 };
 
 bool pop_ticket_is_needed_inside(const struct command_call *call);
@@ -50,7 +62,13 @@ static inline bool pop_ticket_is_needed(const struct command_call *call)
                                          : (call->command->flags & COMMAND_BLOCKS) != 0;
 }
 
-/* `call`: such a one, and `encoded` is the same as bytes. NULL: the ticket's client waits no more. */
+/* True: what the pop has taken is nowhere but in this reply. It was not moved, nor kept by ONCE. */
+static inline bool pop_ticket_reply_has_items(const struct pop_content *content, const uint8_t *reply)
+{
+    return reply[0] != '-' && !content->is_once && content->pop.destination == NULL;
+}
+
+/* `call`: one that needs a ticket, or NULL. `encoded` is the same as bytes. */
 void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const struct ticket_news *news,
                       const struct command_call *call, const uint8_t *encoded);
 /* NULL: it has a sound command. Otherwise an error, and only the ticket is known. Either way

@@ -1,0 +1,56 @@
+/* apply_waiters.c: see apply_waiters.h. */
+#include "apply_waiters.h"
+
+#include "hand_over.h"
+#include "replica_state.h"
+#include "requester.h"
+#include "rules.h"
+#include "settlement.h"
+#include "statistics.h"
+
+bool apply_waiters_are_elsewhere(const struct replica *replica)
+{
+    FOR_EACH_PROCESS (process, replica->waiters) {
+        if (process->id != replica->process_id) {
+            return true;
+        }
+    }
+    return replica->has_blocked_clients;
+}
+
+void apply_waiters_note_change(struct replica *replica, const struct key_change *change)
+{
+    ready_keys_note(&replica->waiters->ready, &replica->waiters->lines, change);
+    if (replica->key_listeners_count > 0) {
+        replica->requesters->note_change(replica, change);
+    }
+}
+
+bool apply_waiters_begin_pop(struct replica *replica, struct command_context *context,
+                             struct applied_pop *pop)
+{
+    const struct command_call call = command_call_of(context);
+    pop->has_command = pop_ticket_read(&pop->content, &call) == NULL;
+    pop->is_void = pop->content.news.is_v8 && rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS;
+    pop->runs = pop->has_command && !pop->is_void &&
+                (pop->content.news.is_v8 || hand_over_admit(replica->waiters, context, &pop->content));
+    return pop->runs;
+}
+
+void apply_waiters_end_command(struct replica *replica, const struct command_context *context,
+                               struct applied_pop *pop, uint64_t term)
+{
+    struct waiters *waiters = replica->waiters;
+    if (pop != NULL && pop->runs && !pop->content.news.is_v8) {
+        pop->reply = hand_over_keep(waiters, context, &pop->content);
+    } else if (pop != NULL) {
+        pop->reply =
+            context->write.blocks || byte_buffer_size(context->reply->out) == 0 ? NULL : context->reply->out;
+    } else if (context->command->opcode == COMMAND_OPCODE_SETTLE) {
+        const uint64_t put_back_count = settlement_apply(waiters, context);
+        replica->statistics->counts.items_put_back_total += replica_leads(replica) ? put_back_count : 0;
+    }
+    if (ready_keys_are_left(&waiters->ready)) {
+        hand_over_serve(waiters, context, term);
+    }
+}

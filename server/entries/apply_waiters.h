@@ -1,0 +1,30 @@
+/* apply_waiters.h: what a command of an entry does to the table of waiters (server/waiters). */
+#ifndef APPLY_WAITERS_H
+#define APPLY_WAITERS_H
+
+#include "pop_ticket.h"
+
+struct key_change;
+struct replica;
+
+/* A COMMAND_OPCODE_POP while it is applied. */
+struct applied_pop {
+    struct pop_content content;
+    bool has_command;
+    bool is_void; /* its ticket is of rules that are over: it does nothing, and its node sends it again */
+    bool runs;
+    const struct byte_buffer *reply; /* NULL: there was nothing to pop */
+};
+
+/* Clients of other nodes may wait for what an entry does. */
+bool apply_waiters_are_elsewhere(const struct replica *replica);
+/* For struct key_events. */
+void apply_waiters_note_change(struct replica *replica, const struct key_change *change);
+/* Before the pop runs. False: it must not. pop_ticket_end() follows. */
+bool apply_waiters_begin_pop(struct replica *replica, struct command_context *context,
+                             struct applied_pop *pop);
+/* After any command, and before anybody sees the map. `pop` is NULL for all others. */
+void apply_waiters_end_command(struct replica *replica, const struct command_context *context,
+                               struct applied_pop *pop, uint64_t term);
+
+#endif

@@ -1,0 +1,76 @@
+/* blocked.c: see blocked.h. */
+#include "blocked.h"
+
+#include "copies.h"
+#include "replica_state.h"
+#include "statistics.h"
+
+bool blocked_time_is_over(const struct blocked *blocked)
+{
+    return blocked->client->replica->now_ms >= blocked->ends_ms || blocked->unblocking != BLOCKED_GOES_ON;
+}
+
+bool blocked_is_misplaced(const struct blocked *blocked)
+{
+    return !blocked->client->info.is_plain && !replica_leads(blocked->client->replica) &&
+           blocked->wait.kind == WAITS_FOR_ITEMS;
+}
+
+void blocked_look_at(struct blocked *blocked, uint64_t due_ms)
+{
+    timers_set(&blocked->client->replica->sessions->blocking->timers, &blocked->timer, due_ms);
+}
+
+void blocked_wake(struct blocked *blocked)
+{
+    struct replica *replica = blocked->client->replica;
+    if (blocked->wait.is_asleep) {
+        blocked->wait.is_asleep = false;
+        client_give_new_time(replica, blocked->client);
+        client_mark_parked(replica, blocked->client);
+        replica_wake(replica, WAKE_ORDER);
+    }
+}
+
+void blocked_fall_asleep(struct blocked *blocked)
+{
+    struct replica *replica = blocked->client->replica;
+    client_requeue_slot(replica, blocked->client, blocked->client->first_slot, NULL);
+    blocked->wait.kind = WAITS_FOR_ITEMS;
+    blocked->wait.is_asleep = true;
+    replica->sessions->blocking->leads |= replica_leads(replica);
+    blocked_look_at(blocked, blocked_time_is_over(blocked) || blocked_is_misplaced(blocked)
+                                 ? replica->now_ms
+                                 : blocked->ends_ms);
+}
+
+void blocked_answer(struct replica_client *client, const struct byte_buffer *reply)
+{
+    struct byte_buffer *out = client_reply_target(client, client->first_slot);
+    if (out != NULL) {
+        byte_buffer_append(out, byte_buffer_front(reply), byte_buffer_size(reply));
+    }
+    client->info.written_index = copies_index_now(client->replica);
+    client_finish_slot(client->replica, client, client->first_slot);
+    client_limit_output(client->replica, client);
+}
+
+void blocked_time_out(struct replica_client *client)
+{
+    const uint64_t number = client->first_slot;
+    if (blocked_of(client)->unblocking == BLOCKED_ENDS_WITH_ERROR) {
+        client_answer_error(client->replica, client, number, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        return;
+    }
+    struct reply reply = {client_reply_target(client, number), client->info.protocol};
+    reply_null_array(&reply);
+    statistics_note_done(client->replica, client_slot(client, number)->command);
+    client_finish_slot(client->replica, client, number);
+}
+
+void blocked_disconnect(struct replica_client *client)
+{
+    client_drop_behind(client->replica, client, client->first_slot);
+    client->closing = true;
+    client_finish_slot(client->replica, client, client->first_slot);
+}

@@ -1,0 +1,303 @@
+/* ticket_reports.c: see ticket_reports.h. */
+#include "ticket_reports.h"
+
+#include "allocate.h"
+#include "batch.h"
+#include "membership.h"
+#include "minimum.h"
+#include "replica_state.h"
+#include "settling.h"
+
+#include <stdlib.h>
+
+enum {
+    /* For so long a confirmation waits for a pop that takes it along. */
+    CONFIRM_IN_DOUBT_MS = 10,      /* the job comes again if this node dies meanwhile */
+    CONFIRM_MS = 1000,             /* it only frees memory */
+    LARGE_REPLY_BYTES = 64 * 1024, /* ... but much of it */
+    AGAIN_MS = 200,
+    REPORT_TICKETS_MAX = 100 * 1000,
+};
+
+struct ticket_reports {
+    struct hash_chains by_number;
+    struct own_tickets ended;     /* cancelled or abandoned. Each report has them, before it claims offers */
+    struct own_tickets confirmed; /* not reported yet */
+    struct own_tickets reported;  /* confirmed, and on their way */
+    uint64_t seen;                /* the sequence in the last report */
+    uint64_t term;                /* in which that left */
+    uint64_t ended_ms, confirm_ms, again_ms; /* when each list needs a report; UINT64_MAX: never */
+};
+
+struct client_ticket_reports {
+    struct own_tickets unsent; /* their replies are in its output */
+};
+
+static void move_to(struct own_ticket *ticket, struct own_tickets *list)
+{
+    if (ticket->list != NULL) {
+        TAILQ_REMOVE(ticket->list, ticket, of_list);
+    }
+    ticket->list = list;
+    if (list != NULL) {
+        TAILQ_INSERT_TAIL(list, ticket, of_list);
+    }
+}
+
+struct own_ticket *ticket_reports_add(struct replica *replica, uint64_t number)
+{
+    struct own_ticket *ticket = allocate_zeroed(1, sizeof *ticket);
+    hash_chains_add(&replica->sessions->ticket_reports->by_number, &ticket->link, number);
+    return ticket;
+}
+
+struct own_ticket *ticket_reports_find(const struct replica *replica, uint64_t number)
+{
+    struct hash_link *link = hash_chains_first(&replica->sessions->ticket_reports->by_number, number);
+    while (link != NULL && link->hash != number) {
+        link = link->next;
+    }
+    return link == NULL ? NULL : HASH_CHAINS_ITEM(link, struct own_ticket, link);
+}
+
+void ticket_reports_remove(struct replica *replica, struct own_ticket *ticket)
+{
+    move_to(ticket, NULL);
+    hash_chains_remove(&replica->sessions->ticket_reports->by_number, &ticket->link);
+    free(ticket);
+}
+
+const struct pop_waiter *ticket_reports_waiter(const struct replica *replica, const struct own_ticket *ticket)
+{
+    return waiters_find(replica->waiters, (struct ticket){replica->process_id, ticket->link.hash});
+}
+
+void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket, enum ticket_fate fate)
+{
+    struct ticket_reports *reports = replica->sessions->ticket_reports;
+    ticket->fate = fate;
+    if (fate != TICKET_CONFIRMED) {
+        move_to(ticket, &reports->ended);
+        reports->ended_ms = replica->now_ms;
+        return;
+    }
+    const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
+    const bool is_urgent =
+        waiter != NULL && (waiter->is_in_doubt || byte_buffer_size(&waiter->reply) > LARGE_REPLY_BYTES);
+    const uint64_t due_ms = replica->now_ms + (is_urgent ? CONFIRM_IN_DOUBT_MS : CONFIRM_MS);
+    reports->confirm_ms = TAILQ_EMPTY(&reports->confirmed) ? due_ms : min_u64(reports->confirm_ms, due_ms);
+    move_to(ticket, &reports->confirmed);
+}
+
+/* ---- replies ---- */
+
+void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size)
+{
+    ticket->fate = TICKET_OPEN;
+    ticket->reply_end =
+        client->sent_bytes + client_mail_bytes(client) + byte_buffer_size(&client->output) + reply_size;
+    move_to(ticket, &client->ticket_reports->unsent);
+    client->tells_of_sent = true;
+}
+
+static void note_sent(struct replica *replica, struct replica_client *client)
+{
+    struct own_ticket *first;
+    while ((first = TAILQ_FIRST(&client->ticket_reports->unsent)) != NULL &&
+           first->reply_end <= client->sent_bytes) {
+        ticket_reports_set_fate(replica, first, TICKET_CONFIRMED);
+    }
+    client->tells_of_sent = first != NULL;
+}
+
+static void on_open(struct replica *replica, struct replica_client *client)
+{
+    (void)replica;
+    TAILQ_INIT(&client->ticket_reports->unsent);
+}
+
+static void on_close(struct replica *replica, struct replica_client *client)
+{
+    const uint64_t doubted_bytes = replica->options.puts_doubts_back ? 0 : client->doubted_bytes;
+    struct own_ticket *first;
+    while ((first = TAILQ_FIRST(&client->ticket_reports->unsent)) != NULL) {
+        const bool counts_as_sent = first->reply_end <= client->sent_bytes + doubted_bytes;
+        ticket_reports_set_fate(replica, first, counts_as_sent ? TICKET_CONFIRMED : TICKET_ABANDONED);
+    }
+}
+
+/* ---- reports ---- */
+
+/* The sequence that this process has to report: of its last offer, or of a verdict. 0: none. A removed node
+ * would not see what it claims. */
+static uint64_t sequence_to_report(const struct replica *replica)
+{
+    const struct pop_process *own = waiters_find_process(replica->waiters, replica->process_id);
+    if (own == NULL || replica->membership->left) {
+        return 0;
+    }
+    const struct pop_waiter *last = TAILQ_LAST(&own->offers, pop_offers);
+    return max_u64(last == NULL ? 0 : last->taken, waiters_are_late(own) ? own->late : 0);
+}
+
+static bool awaits_log(const struct replica *replica)
+{
+    const struct ticket_reports *reports = replica->sessions->ticket_reports;
+    return !TAILQ_EMPTY(&reports->ended) || !TAILQ_EMPTY(&reports->reported) ||
+           sequence_to_report(replica) != 0;
+}
+
+static void note_on_way(const struct replica *replica, struct ticket_reports *reports)
+{
+    if (reports->again_ms == UINT64_MAX) {
+        reports->again_ms = replica->now_ms + min_u64(AGAIN_MS, replica->options.election_timeout_ms / 2);
+        reports->term = raft_get_term(replica->raft);
+    }
+}
+
+static uint64_t again_ms(const struct replica *replica)
+{
+    const struct ticket_reports *reports = replica->sessions->ticket_reports;
+    if (reports->again_ms == UINT64_MAX || !awaits_log(replica)) {
+        return UINT64_MAX;
+    }
+    return reports->term == raft_get_term(replica->raft) ? reports->again_ms : replica->now_ms;
+}
+
+uint64_t ticket_reports_take_confirmed(struct replica *replica)
+{
+    struct ticket_reports *reports = replica->sessions->ticket_reports;
+    struct own_ticket *first = TAILQ_FIRST(&reports->confirmed);
+    if (first == NULL) {
+        return 0;
+    }
+    move_to(first, &reports->reported);
+    note_on_way(replica, reports);
+    return first->link.hash;
+}
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    const struct ticket_reports *reports = replica->sessions->ticket_reports;
+    if (reports->by_number.count == 0 || !settling_can_send(replica)) {
+        return UINT64_MAX;
+    }
+    const bool has_confirmed = !TAILQ_EMPTY(&reports->confirmed);
+    if (sequence_to_report(replica) > reports->seen || (has_confirmed && replica->shutting_down)) {
+        return replica->now_ms;
+    }
+    return min_u64(min_u64(TAILQ_EMPTY(&reports->ended) ? UINT64_MAX : reports->ended_ms,
+                           has_confirmed ? reports->confirm_ms : UINT64_MAX),
+                   again_ms(replica));
+}
+
+static void add_all(struct byte_buffer *report, const struct own_tickets *list)
+{
+    for (const struct own_ticket *ticket = TAILQ_FIRST(list);
+         ticket != NULL && byte_buffer_size(report) / SETTLEMENT_TICKET_BYTES < REPORT_TICKETS_MAX;
+         ticket = TAILQ_NEXT(ticket, of_list)) {
+        settlement_add(report, ticket->fate, ticket->link.hash);
+    }
+}
+
+static void tick(struct replica *replica)
+{
+    struct ticket_reports *reports = replica->sessions->ticket_reports;
+    if (reports->again_ms != UINT64_MAX && !awaits_log(replica)) {
+        reports->again_ms = UINT64_MAX;
+    }
+    if (deadline_ms(replica) > replica->now_ms) {
+        return;
+    }
+    struct byte_buffer report = {0};
+    reports->seen = replica->membership->left ? 0 : replica->waiters->sequence;
+    reports->ended_ms = UINT64_MAX;
+    settlement_begin(&report, SETTLEMENT_REPORT, replica->process_id, reports->seen);
+    add_all(&report, &reports->ended);
+    add_all(&report, &reports->confirmed);
+    if (again_ms(replica) <= replica->now_ms) {
+        reports->again_ms = UINT64_MAX;
+        add_all(&report, &reports->reported);
+    }
+    while (!TAILQ_EMPTY(&reports->confirmed)) {
+        move_to(TAILQ_FIRST(&reports->confirmed), &reports->reported);
+    }
+    note_on_way(replica, reports);
+    settling_send(replica, &report);
+    byte_buffer_deinit(&report);
+}
+
+/* These could serve the waiters of this node without a claim. */
+static bool has_writes_in_flight(const struct replica *replica)
+{
+    const struct batch *batch = replica->batches->in_flight.first;
+    while (batch != NULL && batch->clients_writes == 0 && batch->origin.end == 0) {
+        batch = batch->next;
+    }
+    return batch != NULL;
+}
+
+/* Without the report of one of them, a job could be lost or come again. */
+static bool has_job_at_stake(const struct replica *replica, const struct own_tickets *list)
+{
+    for (const struct own_ticket *ticket = TAILQ_FIRST(list); ticket != NULL;
+         ticket = TAILQ_NEXT(ticket, of_list)) {
+        const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
+        const bool may_be_claimed =
+            waiter == NULL || waiter->state != POP_WAITING || has_writes_in_flight(replica);
+        if (ticket->fate == TICKET_CONFIRMED ? waiter != NULL && waiter->is_in_doubt : may_be_claimed) {
+            return true;
+        }
+    }
+    return false;
+}
+
+bool ticket_reports_are_due(const struct replica *replica)
+{
+    const struct ticket_reports *reports = replica->sessions->ticket_reports;
+    if (reports->by_number.count == 0) {
+        return false;
+    }
+    const bool is_quick =
+        (replica_leads(replica) || replica_has_fresh_leader(replica)) && !replica->membership->left;
+    return is_quick || has_job_at_stake(replica, &reports->ended) ||
+           has_job_at_stake(replica, &reports->confirmed) || has_job_at_stake(replica, &reports->reported);
+}
+
+static void start(struct replica *replica)
+{
+    struct ticket_reports *reports = replica->sessions->ticket_reports;
+    TAILQ_INIT(&reports->ended);
+    TAILQ_INIT(&reports->confirmed);
+    TAILQ_INIT(&reports->reported);
+    reports->ended_ms = reports->confirm_ms = reports->again_ms = UINT64_MAX;
+}
+
+static void remove_all(struct replica *replica, struct own_tickets *list)
+{
+    for (struct own_ticket *ticket = TAILQ_FIRST(list), *next; ticket != NULL; ticket = next) {
+        next = TAILQ_NEXT(ticket, of_list);
+        ticket_reports_remove(replica, ticket);
+    }
+}
+
+static void destroy(struct replica *replica)
+{
+    struct ticket_reports *reports = replica->sessions->ticket_reports;
+    remove_all(replica, &reports->ended);
+    remove_all(replica, &reports->confirmed);
+    remove_all(replica, &reports->reported);
+    assert(reports->by_number.count == 0);
+}
+
+const struct feature ticket_reports_feature = {
+    .node_bytes = sizeof(struct ticket_reports),
+    .client_bytes = sizeof(struct client_ticket_reports),
+    .start = start,
+    .destroy = destroy,
+    .open = on_open,
+    .close = on_close,
+    .note_sent = note_sent,
+    .tick = tick,
+    .deadline_ms = deadline_ms,
+};

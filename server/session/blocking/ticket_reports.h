@@ -1,0 +1,39 @@
+/* ticket_reports.h: the tickets of this process, and what it reports of them to the log (settlement.h).
+ *
+ * A ticket outlives its request. It is confirmed when the socket has taken its reply, and abandoned if that
+ * will never happen. Its fate is reported again and again, until the table of waiters does not have it.
+ */
+#ifndef TICKET_REPORTS_H
+#define TICKET_REPORTS_H
+
+#include "client.h"
+#include "settlement.h"
+
+TAILQ_HEAD(own_tickets, own_ticket);
+
+struct own_ticket {
+    struct hash_link link;   /* its hash is the ticket's number */
+    struct blocked *blocked; /* NULL: its request is over */
+    bool is_in_line;         /* its pop was applied, and has found nothing */
+    enum ticket_fate fate;
+    uint64_t reply_end;       /* its reply has left when its client's sent_bytes have come so far */
+    struct own_tickets *list; /* that it is on; NULL: none */
+    TAILQ_ENTRY(own_ticket) of_list;
+};
+
+struct own_ticket *ticket_reports_add(struct replica *replica, uint64_t number);
+struct own_ticket *ticket_reports_find(const struct replica *replica, uint64_t number); /* NULL: none */
+void ticket_reports_remove(struct replica *replica, struct own_ticket *ticket);
+/* NULL: the table does not have it. */
+const struct pop_waiter *ticket_reports_waiter(const struct replica *replica,
+                                               const struct own_ticket *ticket);
+
+void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket, enum ticket_fate fate);
+/* Its reply, of this size, is the next one that the client gets. */
+void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size);
+/* The number of a ticket that the next pop can confirm; 0: none. */
+uint64_t ticket_reports_take_confirmed(struct replica *replica);
+/* A node that stops should wait for them. */
+bool ticket_reports_are_due(const struct replica *replica);
+
+#endif

@@ -1,0 +1,168 @@
+/* tickets.c: see tickets.h. */
+#include "tickets.h"
+
+#include "patience.h"
+#include "replica_state.h"
+#include "statistics.h"
+#include "ticket_reports.h"
+
+enum { CANCEL_MS = 100 }; /* that a timeout waits for the log. Those of Redis may be as late */
+
+uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
+{
+    struct replica *replica = blocked->client->replica;
+    if (blocked->ticket == NULL) {
+        blocked->ticket = ticket_reports_add(replica, ++replica->sessions->blocking->last_number);
+        blocked->ticket->blocked = blocked;
+        blocked->wait.was_sent = false;
+    }
+    *news = (struct ticket_news){
+        .puts_back = replica->options.puts_doubts_back != 0,
+        .protocol = (uint8_t)blocked->client->info.protocol,
+        .node_id = replica->options.node_id,
+        .led_term = replica_leads(replica) ? raft_get_term(replica->raft) : 0,
+        .confirmed = ticket_reports_take_confirmed(replica),
+    };
+    return blocked->ticket->link.hash;
+}
+
+bool tickets_is_in_line(const struct blocked *blocked)
+{
+    return blocked->ticket != NULL && blocked->ticket->is_in_line;
+}
+
+bool tickets_has_offer(const struct blocked *blocked)
+{
+    const struct pop_waiter *waiter =
+        tickets_is_in_line(blocked) ? ticket_reports_waiter(blocked->client->replica, blocked->ticket) : NULL;
+    return waiter != NULL && waiter->state != POP_WAITING;
+}
+
+static struct own_ticket *take_ticket(struct blocked *blocked)
+{
+    struct own_ticket *ticket = blocked->ticket;
+    blocked->ticket = NULL;
+    ticket->blocked = NULL;
+    return ticket;
+}
+
+void tickets_abandon(struct blocked *blocked)
+{
+    if (blocked->ticket != NULL && blocked->wait.was_sent) {
+        ticket_reports_set_fate(blocked->client->replica, take_ticket(blocked), TICKET_ABANDONED);
+    } else if (blocked->ticket != NULL) {
+        ticket_reports_remove(blocked->client->replica, take_ticket(blocked));
+    }
+}
+
+static void deliver(struct blocked *blocked, const struct byte_buffer *reply)
+{
+    struct replica_client *client = blocked->client;
+    struct own_ticket *ticket = take_ticket(blocked);
+    if (ticket_reports_waiter(client->replica, ticket) == NULL) {
+        ticket_reports_remove(client->replica, ticket);
+    } else if (client_slot(client, client->first_slot)->is_silent) {
+        ticket_reports_set_fate(client->replica, ticket, TICKET_CONFIRMED);
+    } else {
+        ticket_reports_await_socket(client, ticket, byte_buffer_size(reply));
+    }
+    blocked_answer(client, reply);
+}
+
+void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply)
+{
+    if (blocked->ticket == NULL ||
+        (reply == NULL && blocked->was_dropped && blocked->ends_ms == UINT64_MAX)) {
+        blocked_disconnect(blocked->client); /* it could wait for ever for a signal that it has missed */
+    } else if (reply != NULL) {
+        deliver(blocked, reply);
+    } else {
+        blocked->ticket->is_in_line = true;
+        blocked_fall_asleep(blocked);
+    }
+}
+
+/* It has no ticket any more. If it has time left, it asks again or is redirected. */
+static void leave_line(struct blocked *blocked)
+{
+    if (blocked_time_is_over(blocked)) {
+        blocked_time_out(blocked->client);
+    } else {
+        blocked_look_at(blocked, blocked->ends_ms);
+        blocked_wake(blocked);
+    }
+}
+
+static void follow_in_line(struct blocked *blocked, const struct pop_waiter *waiter)
+{
+    struct replica_client *client = blocked->client;
+    if (waiter == NULL) {
+        blocked->was_dropped = blocked->ticket->fate != TICKET_CANCELLED;
+        ticket_reports_remove(client->replica, take_ticket(blocked));
+        leave_line(blocked);
+    } else if (blocked_is_gone(client)) {
+        blocked_disconnect(client);
+    } else if (waiter->state == POP_CLAIMED) {
+        statistics_note_reply(client->replica, client_slot(client, client->first_slot)->command,
+                              &waiter->reply);
+        deliver(blocked, &waiter->reply);
+    }
+}
+
+void tickets_follow(struct replica *replica, struct ticket name)
+{
+    if (name.process_id != replica->process_id) {
+        return;
+    }
+    struct own_ticket *ticket = ticket_reports_find(replica, name.number);
+    const struct pop_waiter *waiter = waiters_find(replica->waiters, name);
+    if (ticket == NULL && waiter != NULL) { /* its report has overtaken its pop */
+        ticket_reports_set_fate(replica, ticket_reports_add(replica, name.number), TICKET_ABANDONED);
+    } else if (ticket != NULL && ticket->blocked == NULL && waiter == NULL) {
+        ticket_reports_remove(replica, ticket);
+    } else if (ticket != NULL && ticket->blocked != NULL && ticket->is_in_line) {
+        follow_in_line(ticket->blocked, waiter);
+    }
+}
+
+void tickets_on_due(struct blocked *blocked)
+{
+    struct replica_client *client = blocked->client;
+    struct replica *replica = client->replica;
+    const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
+    if (!tickets_has_offer(blocked) && (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
+        tickets_abandon(blocked);
+        leave_line(blocked);
+    } else if (!is_cancelled) {
+        ticket_reports_set_fate(replica, blocked->ticket, TICKET_CANCELLED);
+        client_give_new_time(replica, client);
+        blocked_look_at(blocked, replica->now_ms + CANCEL_MS);
+    } else if (patience_due_ms(replica, client, client->first_slot) > replica->now_ms) {
+        blocked_look_at(blocked, replica->now_ms + CANCEL_MS);
+    } else {
+        replica->statistics->counts.unknown_total++;
+        client_answer_error(replica, client, client->first_slot, REPLICA_UNKNOWN_ERROR);
+    }
+}
+
+/* The entries that it covers were not applied here. */
+static void note_snapshot(struct replica *replica)
+{
+    FOR_EACH_CLIENT (client, replica) {
+        struct blocked *blocked = blocked_of(client);
+        if (blocked != NULL && tickets_is_in_line(blocked)) {
+            follow_in_line(blocked, ticket_reports_waiter(replica, blocked->ticket));
+        }
+    }
+    FOR_EACH_WAITER (waiter, replica->waiters) {
+        tickets_follow(replica, waiter->member.ticket);
+    }
+}
+
+static void start(struct replica *replica)
+{
+    replica->waiters->note_ticket = tickets_follow;
+    replica->waiters->listener = replica;
+}
+
+const struct feature tickets_feature = {.start = start, .note_snapshot = note_snapshot};

@@ -1,0 +1,26 @@
+/* tickets.h: a blocked client follows its ticket in the table of waiters (server/waiters/README.md).
+ *
+ * It gets its reply when the ticket is claimed. Its timeout goes through the log, so that a push is either
+ * before it or after it. Only if the log is slow does it get its nil at once: a late item then goes back.
+ */
+#ifndef TICKETS_H
+#define TICKETS_H
+
+#include "blocked.h"
+
+/* Its pop is about to leave. Returns the number of its ticket. */
+uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news);
+/* Its pop is applied. `reply`: NULL if it has found nothing. */
+void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply);
+/* The table may have news of this ticket, which is of any process. */
+void tickets_follow(struct replica *replica, struct ticket name);
+/* Of one that is in line: its timer is due. */
+void tickets_on_due(struct blocked *blocked);
+/* It will take no reply for its ticket, if it has one. */
+void tickets_abandon(struct blocked *blocked);
+
+bool tickets_is_in_line(const struct blocked *blocked);
+/* Items were taken for it, and the claim is on its way. */
+bool tickets_has_offer(const struct blocked *blocked);
+
+#endif

@@ -1,0 +1,188 @@
+/* hand_over.c: see hand_over.h. */
+#include "hand_over.h"
+
+#include "key_access.h"
+#include "put_back.h"
+
+enum { DRAFT_ITEMS_MAX = 1000 }; /* that one script's waiters may ask for */
+
+/* ---- a pop of a client ---- */
+
+bool hand_over_admit(struct waiters *waiters, struct command_context *context,
+                     const struct pop_content *content)
+{
+    _Static_assert(WAITERS_BYTES_MAX == 512 << 20, "as the text says");
+    const struct ticket confirmed = {content->ticket.process_id, content->news.confirmed};
+    struct pop_waiter *answered = waiters_find(waiters, confirmed);
+    if (answered != NULL && answered->state == POP_CLAIMED) {
+        waiters_remove(waiters, answered);
+        waiters->note_ticket(waiters->listener, confirmed);
+    }
+    context->reply->protocol = content->news.protocol;
+    if (waiters->bytes >= WAITERS_BYTES_MAX) {
+        reply_error(
+            context->reply,
+            "OOM blocking commands and their unsent replies take 512 MiB in this cluster: try again later");
+        return false;
+    }
+    if (waiters_find(waiters, content->ticket) != NULL) { /* two processes have drawn the same id */
+        reply_error(context->reply, "TRYAGAIN another blocking command has the same id");
+        return false;
+    }
+    return true;
+}
+
+const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct command_context *context,
+                                         const struct pop_content *content)
+{
+    const struct command_call call = command_call_of(context);
+    struct byte_buffer *reply = context->reply->out;
+    const bool waits = context->write.blocks || byte_buffer_size(reply) == 0; /* the map may be broken */
+    if (!waits && !pop_ticket_reply_has_items(content, byte_buffer_front(reply))) {
+        return reply;
+    }
+    struct pop_waiter *waiter = waiters_add(waiters, &call, content);
+    waiters_set_state(waiters, waiter, content, waits ? POP_WAITING : POP_CLAIMED, reply);
+    return waits ? NULL : &waiter->reply;
+}
+
+/* ---- who is next ---- */
+
+/* Those of late processes come last. `draft`: passes over those that were served on it; 0: none. */
+static struct pop_waiter *first_in_line(const struct waiting_line *line, enum map_value_type type,
+                                        uint64_t draft)
+{
+    struct pop_waiter *late = NULL;
+    for (const struct waiting_place *place = TAILQ_FIRST(&line->places); place != NULL;
+         place = TAILQ_NEXT(place, of_line)) {
+        struct pop_waiter *waiter = (struct pop_waiter *)place->member;
+        if (place->type != type || (draft != 0 && waiter->draft == draft)) {
+            continue;
+        }
+        if (!waiters_are_late(waiter->process)) {
+            return waiter;
+        }
+        late = late == NULL ? waiter : late;
+    }
+    return late;
+}
+
+/* NULL: the key has nothing that anybody waits for. */
+static struct pop_waiter *find_next(const struct waiters *waiters, const struct command_context *context,
+                                    const struct ready_key *ready, uint64_t draft)
+{
+    const struct waiting_line *line = waiting_lines_of_key(&waiters->lines, ready->database, &ready->key);
+    const struct command_call call = {.command = context->command, .database = ready->database};
+    struct command_context look = command_call_caused_by(context, &call, NULL);
+    struct map_value value;
+    return line != NULL && key_look(&look, &ready->key, &value) ? first_in_line(line, value.type, draft)
+                                                                : NULL;
+}
+
+bool hand_over_is_wanted(const struct waiters *waiters, const struct pop_waiter *offered)
+{
+    struct pop_content content;
+    waiters_read(offered, &content);
+    const struct argument key = put_back_key(&content.pop, &offered->reply);
+    const struct waiting_line *line = waiting_lines_of_key(&waiters->lines, content.database, &key);
+    const struct pop_waiter *first = line == NULL ? NULL : first_in_line(line, content.pop.type, 0);
+    pop_ticket_end(&content);
+    return first != NULL && !waiters_are_late(first->process);
+}
+
+/* ---- serving ---- */
+
+/* Runs a waiter's command again. A reply that has taken nothing needs no claim. ONCE keeps its answer only
+ * with the claim. */
+static enum pop_state run_pop(const struct command_context *context, const struct pop_content *content,
+                              struct byte_buffer *out)
+{
+    struct reply reply = {out, content->news.protocol};
+    struct command_context pop = command_call_caused_by(context, &content->walk.call, &reply);
+    if (content->is_once && once_answer(&pop, &content->once)) {
+        return POP_CLAIMED;
+    }
+    reply.protocol = content->is_once ? REPLY_PROTOCOL_KEPT : reply.protocol;
+    pop.write.may_block = true;
+    command_run(&pop);
+    if (pop.write.blocks || byte_buffer_size(out) == 0) { /* the map is broken, or lacks a page */
+        return POP_WAITING;
+    }
+    return byte_buffer_front(out)[0] == '-' ? POP_CLAIMED : POP_OFFERED;
+}
+
+/* False: it still waits. */
+static bool serve_one(struct waiters *waiters, const struct command_context *context,
+                      struct pop_waiter *waiter, uint64_t term)
+{
+    const struct ticket ticket = waiter->member.ticket;
+    if (waiters->bytes >= WAITERS_BYTES_MAX) { /* its node asks again, and gets the error */
+        waiters_remove(waiters, waiter);
+        waiters->note_ticket(waiters->listener, ticket);
+        return true;
+    }
+    struct pop_content content;
+    struct byte_buffer reply = {0};
+    waiters_read(waiter, &content);
+    enum pop_state state = run_pop(context, &content, &reply);
+    /* Its process has proposed this entry, which proves as well as a claim that it is alive. */
+    if (state == POP_OFFERED && content.news.led_term == term &&
+        pop_ticket_reply_has_items(&content, byte_buffer_front(&reply))) {
+        state = POP_CLAIMED;
+    }
+    waiter->taken = ++waiters->sequence;
+    waiters_set_state(waiters, waiter, &content, state, &reply);
+    if (state == POP_CLAIMED) {
+        waiters->note_ticket(waiters->listener, ticket);
+    }
+    pop_ticket_end(&content);
+    byte_buffer_deinit(&reply);
+    return state != POP_WAITING;
+}
+
+void hand_over_serve(struct waiters *waiters, const struct command_context *context, uint64_t term)
+{
+    struct ready_key ready;
+    while (ready_keys_take(&waiters->ready, &waiters->lines, &ready)) {
+        struct pop_waiter *waiter;
+        while ((waiter = find_next(waiters, context, &ready, 0)) != NULL &&
+               serve_one(waiters, context, waiter, term)) {
+            command_maybe_pause(context);
+        }
+    }
+}
+
+/* ---- drafts ---- */
+
+static bool serve_on_draft(const struct command_context *context, struct pop_waiter *waiter,
+                           struct hand_over_draft *draft, uint64_t *items_left)
+{
+    struct pop_content content;
+    struct byte_buffer reply = {0};
+    waiters_read(waiter, &content);
+    const bool is_served =
+        content.pop.count <= *items_left && run_pop(context, &content, &reply) != POP_WAITING;
+    *items_left -= is_served ? content.pop.count : 0;
+    waiter->draft = draft->number;
+    draft->bytes += byte_buffer_size(&reply);
+    pop_ticket_end(&content);
+    byte_buffer_deinit(&reply);
+    return is_served;
+}
+
+bool hand_over_on_draft(struct waiters *waiters, const struct command_context *context,
+                        struct hand_over_draft *draft)
+{
+    uint64_t items_left = DRAFT_ITEMS_MAX;
+    bool is_exact = !draft->ready.are_all; /* their order depends on who has left the lines */
+    struct ready_key ready;
+    while (is_exact && ready_keys_take(&draft->ready, &waiters->lines, &ready)) {
+        struct pop_waiter *waiter;
+        while (is_exact && (waiter = find_next(waiters, context, &ready, draft->number)) != NULL) {
+            is_exact = draft->bytes < MAP_VALUE_BYTES_MAX &&
+                       waiters->bytes + draft->bytes < WAITERS_BYTES_MAX &&
+                       serve_on_draft(context, waiter, draft, &items_left);
+        }
+    }
+    return is_exact;
+}

@@ -1,0 +1,225 @@
+/* settlement.c: see settlement.h. */
+#include "settlement.h"
+
+#include "allocate.h"
+#include "hand_over.h"
+#include "minimum.h"
+#include "put_back.h"
+#include "storage_bytes.h"
+
+#include <stdlib.h>
+
+/* A waiter that is to be removed. */
+struct leaver {
+    uint64_t taken, number;
+};
+
+struct settling {
+    struct waiters *waiters;
+    const struct command_context *context;
+    uint64_t process_id, sequence;
+    struct leaver *leavers;
+    uint32_t leavers_count, leavers_capacity;
+    uint64_t put_back_count;
+};
+
+void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,
+                      uint64_t sequence)
+{
+    uint8_t head[SETTLEMENT_HEAD_BYTES] = {(uint8_t)kind};
+    storage_put_u64(head + 1, process_id);
+    storage_put_u64(head + 9, sequence);
+    byte_buffer_append(bytes, head, sizeof head);
+}
+
+void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t number)
+{
+    uint8_t ticket[SETTLEMENT_TICKET_BYTES] = {(uint8_t)fate};
+    storage_put_u64(ticket + 1, number);
+    byte_buffer_append(bytes, ticket, sizeof ticket);
+}
+
+/* ---- waiters that leave ---- */
+
+static void add_leaver(struct settling *settling, const struct pop_waiter *waiter)
+{
+    settling->leavers = allocate_reserve(settling->leavers, &settling->leavers_capacity,
+                                         settling->leavers_count + 1, sizeof *settling->leavers);
+    settling->leavers[settling->leavers_count++] =
+        (struct leaver){waiter->taken, waiter->member.ticket.number};
+}
+
+static int last_taken_first(const void *left, const void *right)
+{
+    const uint64_t of_left = ((const struct leaver *)left)->taken,
+                   of_right = ((const struct leaver *)right)->taken;
+    return (of_left < of_right) - (of_left > of_right);
+}
+
+/* `is_unsent`: it is known that the reply has not left. */
+static void maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, bool is_unsent)
+{
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    if (waiter->state == POP_OFFERED || waiter->is_in_doubt ||
+        (waiter->state == POP_CLAIMED && is_unsent &&
+         pop_ticket_reply_has_items(&content, byte_buffer_front(&waiter->reply)))) {
+        settling->put_back_count += put_back(settling->context, &content, &waiter->reply);
+    }
+    pop_ticket_end(&content);
+}
+
+static void remove_leavers(struct settling *settling, bool are_unsent)
+{
+    struct waiters *waiters = settling->waiters;
+    if (settling->leavers_count > 1) {
+        qsort(settling->leavers, settling->leavers_count, sizeof *settling->leavers, last_taken_first);
+    }
+    for (uint32_t i = 0; i < settling->leavers_count; i++) {
+        const struct ticket ticket = {settling->process_id, settling->leavers[i].number};
+        struct pop_waiter *waiter = waiters_find(waiters, ticket);
+        if (waiter != NULL) {
+            maybe_put_back(settling, waiter, are_unsent);
+            waiters_remove(waiters, waiter);
+            waiters->note_ticket(waiters->listener, ticket);
+        }
+    }
+}
+
+/* ---- reports ---- */
+
+/* If a retry with the same token was quicker, its answer counts. */
+static void keep_answer(struct settling *settling, const struct pop_waiter *waiter,
+                        const struct pop_content *content, struct byte_buffer *answer)
+{
+    struct reply reply = {answer, content->news.protocol};
+    struct command_context pop = command_call_caused_by(settling->context, &content->walk.call, &reply);
+    const struct once once = {.token = content->once.token, .milliseconds = content->once.milliseconds};
+    pop.write.may_block = true;
+    if (once_answer(&pop, &once)) {
+        settling->put_back_count += put_back(settling->context, content, &waiter->reply);
+    } else {
+        once_keep(&pop, &once, &waiter->reply, true);
+    }
+}
+
+static void claim(struct settling *settling, struct pop_waiter *waiter)
+{
+    struct waiters *waiters = settling->waiters;
+    struct pop_content content;
+    struct byte_buffer answer = {0};
+    waiters_read(waiter, &content);
+    if (content.is_once &&
+        waiters->bytes >= WAITERS_BYTES_MAX) { /* the answer may be larger than the offer */
+        maybe_put_back(settling, waiter, true);
+        waiters_remove(waiters, waiter);
+    } else if (content.is_once) {
+        keep_answer(settling, waiter, &content, &answer);
+        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, &answer);
+    } else {
+        waiters_set_state(waiters, waiter, &content, POP_CLAIMED, NULL);
+    }
+    waiters->note_ticket(waiters->listener, content.ticket);
+    pop_ticket_end(&content);
+}
+
+static void apply_fate(struct settling *settling, uint8_t fate, uint64_t number)
+{
+    struct waiters *waiters = settling->waiters;
+    const struct ticket ticket = {settling->process_id, number};
+    struct pop_waiter *waiter = waiters_find(waiters, ticket);
+    if (waiter == NULL) {
+        waiters->note_ticket(waiters->listener, ticket);
+    } else if (fate == TICKET_ABANDONED) {
+        add_leaver(settling, waiter);
+    } else if (waiter->state == (fate == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING)) {
+        waiters_remove(waiters, waiter);
+        waiters->note_ticket(waiters->listener, ticket);
+    }
+}
+
+static void apply_report(struct settling *settling, const struct argument *report)
+{
+    for (size_t at = SETTLEMENT_HEAD_BYTES; at + SETTLEMENT_TICKET_BYTES <= report->size;
+         at += SETTLEMENT_TICKET_BYTES) {
+        apply_fate(settling, report->bytes[at], storage_get_u64(report->bytes + at + 1));
+    }
+    remove_leavers(settling, true);
+    struct pop_process *process;
+    while ((process = waiters_find_process(settling->waiters, settling->process_id)) != NULL) {
+        struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
+        process->seen = max_u64(process->seen, settling->sequence);
+        if (offered == NULL || offered->taken > settling->sequence) {
+            return;
+        }
+        claim(settling, offered);
+        command_maybe_pause(settling->context);
+    }
+}
+
+/* ---- verdicts ---- */
+
+/* Its waiters return to their places. */
+static void pass_offers_on(const struct settling *settling, struct pop_process *process)
+{
+    for (struct pop_waiter *waiter = TAILQ_LAST(&process->offers, pop_offers), *older; waiter != NULL;
+         waiter = older) {
+        struct pop_content content;
+        older = TAILQ_PREV(waiter, pop_offers, of_offers);
+        waiters_read(waiter, &content);
+        if (hand_over_is_wanted(settling->waiters, waiter) &&
+            put_back(settling->context, &content, &waiter->reply) > 0) {
+            waiters_set_state(settling->waiters, waiter, &content, POP_WAITING, NULL);
+            for (uint32_t i = 0; i < waiter->member.places_count;
+                 i++) { /* its other keys may have items by now */
+                ready_keys_add(&settling->waiters->ready, waiter->member.places[i].line);
+            }
+        }
+        pop_ticket_end(&content);
+    }
+}
+
+static void apply_verdict(struct settling *settling, struct pop_process *process, uint8_t kind)
+{
+    process->watch.verdict_ms = 0;
+    if (process->seen >= settling->sequence) {
+        return;
+    }
+    if (!waiters_are_late(process)) {
+        process->late = ++settling->waiters->sequence;
+    }
+    if (kind == SETTLEMENT_LATE) {
+        pass_offers_on(settling, process);
+        return;
+    }
+    FOR_EACH_WAITER (waiter, settling->waiters) {
+        const uint8_t removed_by = waiter->state != POP_CLAIMED ? SETTLEMENT_ABSENT
+                                   : waiter->is_in_doubt        ? SETTLEMENT_FAILED
+                                                                : SETTLEMENT_DEAD;
+        if (waiter->process == process && kind >= removed_by) {
+            add_leaver(settling, waiter);
+        }
+    }
+    remove_leavers(settling, false);
+}
+
+uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context)
+{
+    if (context->arguments_count != 2 || context->arguments[1].size < SETTLEMENT_HEAD_BYTES) {
+        return 0;
+    }
+    const uint8_t *head = context->arguments[1].bytes;
+    struct settling settling = {.waiters = waiters,
+                                .context = context,
+                                .process_id = storage_get_u64(head + 1),
+                                .sequence = storage_get_u64(head + 9)};
+    struct pop_process *process = waiters_find_process(waiters, settling.process_id);
+    waiters->has_changed |= process != NULL;
+    if (head[0] == SETTLEMENT_REPORT) {
+        apply_report(&settling, &context->arguments[1]);
+    } else if (process != NULL) {
+        apply_verdict(&settling, process, head[0]);
+    }
+    free(settling.leavers);
+    return settling.put_back_count;
+}

@@ -1,0 +1,39 @@
+/* settlement.h: COMMAND_OPCODE_SETTLE: what a process reports of its waiters, or what the leader decides about
+ * those of a process that does not report. It may be lost, repeated or overtaken.
+ *
+ * Its argument is u8 kind | u64 process id | u64 sequence, and in a report {u8 fate | u64 number of a ticket}*.
+ * Numbers are little-endian.
+ */
+#ifndef SETTLEMENT_H
+#define SETTLEMENT_H
+
+#include "waiters.h"
+
+enum settlement_kind {
+    /* The process has seen the table up to `sequence`, and claims its offers up to there. */
+    SETTLEMENT_REPORT,
+    /* Verdicts. They are void if the process has seen `sequence`. Each goes further than the one before. */
+    SETTLEMENT_LATE,   /* its waiters come last, and others get their offers */
+    SETTLEMENT_ABSENT, /* its waiters are removed, and their offers go back */
+    SETTLEMENT_FAILED, /* with put-back, what it has claimed goes back */
+    SETTLEMENT_DEAD,   /* all else that it has claimed is forgotten */
+};
+
+enum ticket_fate {
+    TICKET_OPEN,      /* in no report */
+    TICKET_CANCELLED, /* it is removed if it still waits */
+    TICKET_CONFIRMED, /* its reply has left */
+    TICKET_ABANDONED, /* its reply will never leave: its items go back */
+};
+
+enum { SETTLEMENT_HEAD_BYTES = 17, SETTLEMENT_TICKET_BYTES = 9 };
+
+/* These write the argument. */
+void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,
+                      uint64_t sequence);
+void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t number);
+
+/* hand_over_serve() follows. Returns how many items were put back. */
+uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context);
+
+#endif

@@ -1,0 +1,155 @@
+/* waiters.c: see waiters.h. */
+#include "waiters.h"
+
+#include "allocate.h"
+
+#include <assert.h>
+#include <stdlib.h>
+
+void waiters_init(struct waiters *waiters, uint64_t seed)
+{
+    waiting_lines_init(&waiters->lines, seed);
+    TAILQ_INIT(&waiters->processes);
+}
+
+struct pop_waiter *waiters_find(const struct waiters *waiters, struct ticket ticket)
+{
+    return (struct pop_waiter *)waiting_lines_find(&waiters->lines, ticket);
+}
+
+struct pop_process *waiters_find_process(const struct waiters *waiters, uint64_t id)
+{
+    FOR_EACH_PROCESS (process, waiters) {
+        if (process->id == id) {
+            return process;
+        }
+    }
+    return NULL;
+}
+
+void waiters_read(const struct pop_waiter *waiter, struct pop_content *content)
+{
+    struct argument_list arguments = {0};
+    struct command_call call;
+    const size_t size =
+        command_call_read(waiter->encoded, command_codec_whole_size(waiter->encoded), &arguments, &call);
+    assert(size > 0);
+    const char *error = pop_ticket_read(content, &call);
+    assert(error == NULL);
+    argument_list_deinit(&arguments);
+}
+
+struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, uint64_t node_id)
+{
+    struct pop_process *process = allocate(sizeof *process);
+    *process = (struct pop_process){.id = id, .node_id = node_id, .seen = waiters->sequence};
+    TAILQ_INIT(&process->offers);
+    TAILQ_INSERT_TAIL(&waiters->processes, process, of_all);
+    return process;
+}
+
+static uint64_t bytes_of(const struct pop_waiter *waiter)
+{
+    return WAITER_HEAD_BYTES + command_codec_whole_size(waiter->encoded) + byte_buffer_size(&waiter->reply);
+}
+
+static void add_offer(struct pop_process *process, struct pop_waiter *waiter)
+{
+    struct pop_waiter *older = TAILQ_LAST(&process->offers, pop_offers);
+    while (older != NULL && older->taken > waiter->taken) { /* only while a row is read */
+        older = TAILQ_PREV(older, pop_offers, of_offers);
+    }
+    if (older == NULL) {
+        TAILQ_INSERT_HEAD(&process->offers, waiter, of_offers);
+    } else {
+        TAILQ_INSERT_AFTER(&process->offers, older, waiter, of_offers);
+    }
+}
+
+static void enter_state(struct waiters *waiters, struct pop_waiter *waiter)
+{
+    waiters->bytes += bytes_of(waiter);
+    waiter->process->counts[waiter->state]++;
+    waiter->process->in_doubt_count += waiter->is_in_doubt;
+    if (waiter->state == POP_OFFERED) {
+        add_offer(waiter->process, waiter);
+    }
+}
+
+static void leave_state(struct waiters *waiters, struct pop_waiter *waiter)
+{
+    waiters->has_changed = true;
+    waiters->bytes -= bytes_of(waiter);
+    waiter->process->counts[waiter->state]--;
+    waiter->process->in_doubt_count -= waiter->is_in_doubt;
+    if (waiter->state == POP_OFFERED) {
+        TAILQ_REMOVE(&waiter->process->offers, waiter, of_offers);
+    }
+    waiting_lines_leave(&waiters->lines, &waiter->member);
+}
+
+struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_call *call,
+                               const struct pop_content *content)
+{
+    struct pop_waiter *waiter = allocate(sizeof *waiter + command_call_size(call));
+    *waiter = (struct pop_waiter){.member = {.ticket = content->ticket, .order = ++waiters->sequence},
+                                  .process = waiters_find_process(waiters, content->ticket.process_id)};
+    waiter->taken = waiter->member.order;
+    if (waiter->process == NULL) {
+        waiter->process = waiters_add_process(waiters, content->ticket.process_id, content->news.node_id);
+    }
+    command_call_write(waiter->encoded, call);
+    waiting_lines_add(&waiters->lines, &waiter->member);
+    enter_state(waiters, waiter);
+    return waiter;
+}
+
+void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const struct pop_content *content,
+                       enum pop_state state, struct byte_buffer *reply)
+{
+    leave_state(waiters, waiter);
+    if (state == POP_WAITING) {
+        byte_buffer_deinit(&waiter->reply);
+        waiting_lines_join(&waiters->lines, &waiter->member, content);
+    } else if (reply != NULL) {
+        byte_buffer_deinit(&waiter->reply);
+        waiter->reply = *reply;
+        *reply = (struct byte_buffer){0};
+    }
+    assert((state == POP_WAITING) == (byte_buffer_size(&waiter->reply) == 0));
+    waiter->state = state;
+    waiter->is_in_doubt = state == POP_CLAIMED && content->news.puts_back &&
+                          pop_ticket_reply_has_items(content, byte_buffer_front(&waiter->reply));
+    enter_state(waiters, waiter);
+}
+
+static void maybe_remove_process(struct waiters *waiters, struct pop_process *process)
+{
+    if (process->counts[POP_WAITING] + process->counts[POP_OFFERED] + process->counts[POP_CLAIMED] == 0) {
+        TAILQ_REMOVE(&waiters->processes, process, of_all);
+        free(process);
+    }
+}
+
+void waiters_remove(struct waiters *waiters, struct pop_waiter *waiter)
+{
+    leave_state(waiters, waiter);
+    waiting_lines_remove(&waiters->lines, &waiter->member);
+    maybe_remove_process(waiters, waiter->process);
+    byte_buffer_deinit(&waiter->reply);
+    free(waiter);
+}
+
+void waiters_clear(struct waiters *waiters)
+{
+    while (!TAILQ_EMPTY(&waiters->lines.all)) {
+        waiters_remove(waiters, (struct pop_waiter *)TAILQ_FIRST(&waiters->lines.all));
+    }
+    for (struct pop_process *process = TAILQ_FIRST(&waiters->processes), *next; process != NULL;
+         process = next) {
+        next = TAILQ_NEXT(process, of_all);
+        maybe_remove_process(waiters, process); /* of a row that was read in part */
+    }
+    ready_keys_deinit(&waiters->ready);
+    waiters->sequence = 0;
+}

@@ -1,0 +1,104 @@
+/* waiters.h: the blocking pops of the whole cluster that are not over, with the items that are held for them.
+ *
+ * The table is a part of the replicated state: only applying an entry changes it, but for the fields that say
+ * otherwise. This file keeps it consistent. README.md says what it means.
+ */
+#ifndef WAITERS_H
+#define WAITERS_H
+
+#include "ready_keys.h"
+
+/* Of commands and replies. Beyond that, nobody else is taken or served. */
+enum { WAITERS_BYTES_MAX = 512 << 20 };
+
+/* On-disk numbers. */
+enum pop_state {
+    POP_WAITING, /* it stands in its lines */
+    POP_OFFERED, /* items were taken for it. Its node must not send them yet, so they can be taken back */
+    POP_CLAIMED, /* its node may have sent the reply */
+    POP_STATES,
+};
+
+struct pop_waiter {
+    struct line_member member; /* first. Its `order` is the table's sequence when it came */
+    struct pop_process *process;
+    enum pop_state state;
+    uint64_t taken;           /* the table's sequence when it got its reply */
+    struct byte_buffer reply; /* in its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is claimed */
+    bool is_in_doubt;         /* it is claimed, and its items go back if its node fails */
+    TAILQ_ENTRY(pop_waiter) of_offers;
+    uint64_t draft;    /* not replicated: it was served on this draft (hand_over.h) */
+    uint8_t encoded[]; /* its COMMAND_OPCODE_POP */
+};
+
+/* A process of a node. It is in the table while it has waiters. */
+struct pop_process {
+    uint64_t id, node_id;
+    uint64_t seen; /* it has said that it knows the table up to this sequence */
+    uint64_t late; /* until it has seen this sequence, the waiters of others go first */
+    uint32_t counts[POP_STATES], in_doubt_count;
+    TAILQ_HEAD(pop_offers, pop_waiter) offers; /* the oldest first */
+    TAILQ_ENTRY(pop_process) of_all;
+    /* Not replicated: what the leader notes (late_nodes.c). */
+    struct process_watch {
+        uint64_t term, alive_ms;
+        uint64_t offer, offer_ms; /* the oldest offer that it has not seen, and since when */
+        uint64_t verdict_ms;      /* when a verdict was proposed that is not applied yet; 0: there is none */
+    } watch;
+};
+
+struct waiters {
+    struct waiting_lines lines;
+    TAILQ_HEAD(, pop_process) processes;
+    uint64_t sequence; /* counts what happens to waiters */
+    uint64_t bytes;    /* of the waiters, as the row has them */
+    /* Not replicated: */
+    struct ready_keys ready; /* empty between two commands */
+    bool has_changed;        /* since the row was written */
+    uint64_t look_ms;        /* when the leader has looked at the processes last */
+    /* A waiter was claimed, or may be gone. It must not use the map, nor change the table. */
+    void (*note_ticket)(struct replica *listener, struct ticket ticket);
+    struct replica *listener;
+};
+
+enum { WAITER_HEAD_BYTES = 21 }; /* in the row */
+
+#define FOR_EACH_WAITER(waiter, waiters)                                                                     \
+    for (struct pop_waiter *waiter = (struct pop_waiter *)TAILQ_FIRST(&(waiters)->lines.all);                \
+         waiter != NULL; waiter = (struct pop_waiter *)TAILQ_NEXT(&waiter->member, of_all))
+
+#define FOR_EACH_PROCESS(process, waiters)                                                                   \
+    for (struct pop_process *process = TAILQ_FIRST(&(waiters)->processes); process != NULL;                  \
+         process = TAILQ_NEXT(process, of_all))
+
+void waiters_init(struct waiters *waiters, uint64_t seed);
+/* Frees all, and tells nobody. The table is empty then. */
+void waiters_clear(struct waiters *waiters);
+
+/* Both: NULL if there is none. */
+struct pop_waiter *waiters_find(const struct waiters *waiters, struct ticket ticket);
+struct pop_process *waiters_find_process(const struct waiters *waiters, uint64_t id);
+/* Its command. pop_ticket_end() follows. */
+void waiters_read(const struct pop_waiter *waiter, struct pop_content *content);
+
+static inline bool waiters_are_in_line(const struct waiters *waiters)
+{
+    return waiters->lines.by_key.count > 0;
+}
+
+static inline bool waiters_are_late(const struct pop_process *process)
+{
+    return process->seen < process->late;
+}
+
+struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, uint64_t node_id);
+/* `content` is that of `call`. waiters_set_state() follows. */
+struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_call *call,
+                               const struct pop_content *content);
+/* `reply` is moved into the waiter; NULL: it keeps its own, unless it waits again. */
+void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const struct pop_content *content,
+                       enum pop_state state, struct byte_buffer *reply);
+/* Frees it, and its process with its last waiter. */
+void waiters_remove(struct waiters *waiters, struct pop_waiter *waiter);
+
+#endif

@@ -1,0 +1,130 @@
+/* waiting_lines.c: see waiting_lines.h. */
+#include "waiting_lines.h"
+
+#include "allocate.h"
+#include "storage_hash.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+void waiting_lines_init(struct waiting_lines *lines, uint64_t seed)
+{
+    *lines = (struct waiting_lines){.seed = seed, .all = TAILQ_HEAD_INITIALIZER(lines->all)};
+}
+
+/* ---- by key ---- */
+
+static uint64_t hash_of_key(const struct waiting_lines *lines, uint8_t database, const struct argument *key)
+{
+    return storage_hash_key(lines->seed + database, key->bytes, key->size);
+}
+
+struct waiting_line *waiting_lines_of_key(const struct waiting_lines *lines, uint8_t database,
+                                          const struct argument *key)
+{
+    const uint64_t hash = hash_of_key(lines, database, key);
+    for (struct hash_link *link = hash_chains_first(&lines->by_key, hash); link != NULL; link = link->next) {
+        struct waiting_line *line = HASH_CHAINS_ITEM(link, struct waiting_line, link);
+        if (link->hash == hash && line->database == database && line->key.size == key->size &&
+            (key->size == 0 || memcmp(line->key.bytes, key->bytes, key->size) == 0)) {
+            return line;
+        }
+    }
+    return NULL;
+}
+
+static struct waiting_line *create_line(struct waiting_lines *lines, uint8_t database,
+                                        const struct argument *key)
+{
+    struct waiting_line *line = allocate(sizeof *line + key->size);
+    *line = (struct waiting_line){.key = {.bytes = (const uint8_t *)(line + 1), .size = key->size},
+                                  .database = database};
+    if (key->size > 0) {
+        memcpy(line + 1, key->bytes, key->size);
+    }
+    TAILQ_INIT(&line->places);
+    hash_chains_add(&lines->by_key, &line->link, hash_of_key(lines, database, key));
+    return line;
+}
+
+/* A new member belongs at the end, and one that comes back near the front. */
+static void insert(struct waiting_line *line, struct waiting_place *place)
+{
+    const struct waiting_place *last = TAILQ_LAST(&line->places, waiting_places);
+    if (last == NULL || last->member->order <= place->member->order) {
+        TAILQ_INSERT_TAIL(&line->places, place, of_line);
+        return;
+    }
+    struct waiting_place *later = TAILQ_FIRST(&line->places);
+    while (later->member->order <= place->member->order) {
+        later = TAILQ_NEXT(later, of_line);
+    }
+    TAILQ_INSERT_BEFORE(later, place, of_line);
+}
+
+void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,
+                        const struct pop_content *content)
+{
+    const struct blocking_pop *pop = &content->pop;
+    assert(member->places == NULL && pop->keys_count > 0);
+    member->places_count = pop->keys_count + (content->is_once ? 1 : 0);
+    member->places = allocate(member->places_count * sizeof *member->places);
+    for (uint32_t i = 0; i < member->places_count; i++) {
+        const bool is_token = i == pop->keys_count;
+        const struct argument *key = is_token ? &content->once.token : &pop->keys[i];
+        struct waiting_line *line = waiting_lines_of_key(lines, content->database, key);
+        line = line != NULL ? line : create_line(lines, content->database, key);
+        member->places[i] = (struct waiting_place){
+            .line = line, .member = member, .type = is_token ? MAP_VALUE_ANSWER : pop->type};
+        insert(line, &member->places[i]);
+    }
+}
+
+void waiting_lines_leave(struct waiting_lines *lines, struct line_member *member)
+{
+    for (uint32_t i = 0; i < member->places_count; i++) {
+        struct waiting_line *line = member->places[i].line;
+        TAILQ_REMOVE(&line->places, &member->places[i], of_line);
+        if (TAILQ_EMPTY(&line->places)) {
+            hash_chains_remove(&lines->by_key, &line->link);
+            free(line);
+        }
+    }
+    free(member->places);
+    member->places = NULL;
+    member->places_count = 0;
+}
+
+/* ---- by ticket ---- */
+
+static uint64_t hash_of_ticket(struct ticket ticket)
+{
+    return ticket.process_id + ticket.number;
+}
+
+struct line_member *waiting_lines_find(const struct waiting_lines *lines, struct ticket ticket)
+{
+    for (struct hash_link *link = hash_chains_first(&lines->by_ticket, hash_of_ticket(ticket)); link != NULL;
+         link = link->next) {
+        struct line_member *member = HASH_CHAINS_ITEM(link, struct line_member, link);
+        if (member->ticket.process_id == ticket.process_id && member->ticket.number == ticket.number) {
+            return member;
+        }
+    }
+    return NULL;
+}
+
+void waiting_lines_add(struct waiting_lines *lines, struct line_member *member)
+{
+    assert(waiting_lines_find(lines, member->ticket) == NULL && member->places == NULL);
+    hash_chains_add(&lines->by_ticket, &member->link, hash_of_ticket(member->ticket));
+    TAILQ_INSERT_TAIL(&lines->all, member, of_all);
+}
+
+void waiting_lines_remove(struct waiting_lines *lines, struct line_member *member)
+{
+    waiting_lines_leave(lines, member);
+    hash_chains_remove(&lines->by_ticket, &member->link);
+    TAILQ_REMOVE(&lines->all, member, of_all);
+}
