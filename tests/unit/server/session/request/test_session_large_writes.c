@@ -20,12 +20,13 @@ static struct cluster *make(uint64_t seed)
     cluster->defaults.checkpoint_idle_ms = 50;
     cluster_start_all(cluster);
     (void)cluster_await_leader(cluster);
-    cluster_tell_leader(
-        cluster,
-        "EVAL \"for i = 1, 15000 do local m = string.format('%099d', i):rep(2) redis.call('RPUSH', 'l', m) "
-        "redis.call('ZADD', 'z', i, m) end "
-        "for i = 1, 3 do redis.call('SETBIT', 'b' .. i, 7999999, 1) end return 1\" 0",
-        ":1");
+    cluster_tell_leader(cluster,
+                        "EVAL \"for first = 0, 14500, 500 do local l, z = {}, {} "
+                        "for i = 1, 500 do l[i] = string.format('%099d', first + i):rep(2) "
+                        "z[2 * i - 1], z[2 * i] = first + i, l[i] end "
+                        "redis.call('RPUSH', 'l', unpack(l)) redis.call('ZADD', 'z', unpack(z)) end "
+                        "for i = 1, 3 do redis.call('SETBIT', 'b' .. i, 7999999, 1) end return 1\" 0",
+                        ":1");
     cluster_run(cluster, 500);
     for (uint64_t id = 1; id <= 3; id++) {
         replica_options(cluster_node(cluster, id)->replica)->request_bytes_max = 2 << 20;
