@@ -292,6 +292,37 @@ static void slow_patterns_take_many_turns_and_lose_nothing(void **state)
     cluster_destroy(cluster);
 }
 
+/* The events take many turns, and steady writes would never let them end. */
+static void publish_does_not_wait_for_events_that_meet_many_patterns(void **state)
+{
+    enum { PATTERNS = 2000, EVENTS = 1000 };
+    char line[64];
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 13);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *subscriber = plain_client(node);
+    for (int i = 0; i < PATTERNS; i++) {
+        (void)snprintf(line, sizeof line, "PSUBSCRIBE __keyspace@0__:user:%d:*", i);
+        cluster_send(subscriber, line);
+    }
+    cluster_run(cluster, 100);
+    for (int i = 0; i < EVENTS; i++) {
+        (void)snprintf(line, sizeof line, "__keyspace@0__:item:%d", i);
+        channels_tell_here(node->replica, &(struct published){CHANNEL_PLAIN, argument_of_text(line),
+                                                              argument_of_text("set")});
+    }
+    replica_end_turn(node->replica);
+    const struct argument words[] = {argument_of_text("PUBLISH"), argument_of_text("c"),
+                                     argument_of_text("m")};
+    struct cluster_client *publisher = plain_client(node);
+    replica_client_request(node->replica, publisher->client, words, 3);
+    replica_end_turn(node->replica);
+    assert_int_equal(node->replica->channels->published_total, 1);
+    assert_true(node->replica->channels->delivery.logged_count > EVENTS / 2);
+    cluster_expect(publisher, ":0\r\n");
+    cluster_destroy(cluster);
+}
+
 static void applying_does_not_wait_for_the_messages_of_the_bus(void **state)
 {
     (void)state;
@@ -347,6 +378,7 @@ int main(void)
         cmocka_unit_test(a_subscriber_that_does_not_read_is_closed_at_its_limit),
         cmocka_unit_test(all_subscribers_together_have_a_limit),
         cmocka_unit_test(slow_patterns_take_many_turns_and_lose_nothing),
+        cmocka_unit_test(publish_does_not_wait_for_events_that_meet_many_patterns),
         cmocka_unit_test(applying_does_not_wait_for_the_messages_of_the_bus),
         cmocka_unit_test(names_and_subscriptions_have_limits),
     };
