@@ -2,6 +2,7 @@
 """Delivered messages a second beside Redis: one publisher, and five or 10,000 subscribers of its channel.
 
     make bench-programs && tests/bench/messages.py
+    tests/bench/messages.py --subscribers 5 --pipelines 1 32 256 --beside /tmp/before/build     # see two_builds.py
 
 kvd has three nodes. Its subscribers are at the publisher's node, or spread over all three. The runs alternate. A ratio is kvd's
 figure to Redis': the median of the rounds, with the smallest and the largest in brackets. Processor time is that of all nodes.
@@ -57,24 +58,36 @@ def compare(fans: list[Fan], cell: str, pipeline: int, options: argparse.Namespa
     for fan, own in zip(fans, runs):
         ratios = [ours[0] / theirs[0] for ours, theirs in zip(own, runs[0])]
         ratio = statistics.median(ratios)
-        target = TARGET_OF_ONE_BY_ONE if pipeline == 1 and fan is fans[-1] else TARGET
+        target = TARGET_OF_ONE_BY_ONE if pipeline == 1 and fan.title.endswith("three nodes") else TARGET
         verdict = "%.2f (%.2f-%.2f) %s" % (ratio, min(ratios), max(ratios), "met" if ratio >= target else "NOT met")
         rate, nanoseconds = map(statistics.median, zip(*own))
-        print("%-34s %-16s %11.0f a second %7.0f ns each  %s" % (
+        print("%-34s %-20s %11.0f a second %7.0f ns each  %s" % (
             cell, fan.title, rate, nanoseconds, "" if fan is fans[0] else verdict), flush=True)
 
 
-def measure(kvd: Kvd, redis: Redis, subscribers: int, options: argparse.Namespace) -> None:
-    ports = [node.client_port for node in kvd.cluster.nodes]
+def measure(builds: dict[str, Kvd], redis: Redis, subscribers: int, options: argparse.Namespace) -> None:
+    cases: list[tuple[str, System, list[int]]] = [("Redis", redis, [redis.port()])]
+    for name, kvd in builds.items():
+        ports = [node.client_port for node in kvd.cluster.nodes]
+        cases += [(name + ", one node", kvd, ports[:1]), (name + ", three nodes", kvd, ports)]
     with contextlib.ExitStack() as stack:
         fans = []
-        for title, system, used in (("Redis", redis, [redis.port()]), ("kvd, one node", kvd, ports[:1]), ("kvd, three nodes", kvd, ports)):
+        for title, system, used in cases:
             fans.append(Fan(title, system, [os.path.join(options.build, "bench", "fan_out"), "news:%d:%d" % (subscribers, len(used)),
                                             *map(str, [subscribers, options.bytes, *used])]))
             stack.callback(fans[-1].close)
             fans[-1].read()
         for pipeline in options.pipelines:
             compare(fans, "%d subscribers, pipelines of %d" % (subscribers, pipeline), pipeline, options)
+
+
+def start_kvd(stack: contextlib.ExitStack, directory: str, build: str, options: argparse.Namespace) -> Kvd:
+    kvd = Kvd(directory, options, {"max-clients": max(options.subscribers) * 3 // 2 + 100})
+    for node in kvd.cluster.nodes:
+        node.binary = os.path.abspath(os.path.join(build, "kvd"))
+    stack.callback(kvd.stop)
+    kvd.start()
+    return kvd
 
 
 def main() -> int:
@@ -85,6 +98,7 @@ def main() -> int:
     parser.add_argument("--rounds", type=int, default=5, help="how often each cell is measured (5)")
     parser.add_argument("--seconds", type=float, default=1.0, help="for how long a run publishes (1)")
     parser.add_argument("--build", default="build", help="where kvd and bench/fan_out are (build)")
+    parser.add_argument("--beside", metavar="FOLDER", help="where another build of kvd is, to measure it too")
     parser.add_argument("--directory", default="/var/tmp", help="data goes into a directory under this one, on a disk")
     parser.add_argument("--kvd-option", action="append", default=[], metavar="NAME=VALUE", help="a setting of the nodes")
     options = parser.parse_args()
@@ -93,12 +107,13 @@ def main() -> int:
     try:
         with contextlib.ExitStack() as stack:
             directory = stack.enter_context(tempfile.TemporaryDirectory(prefix="kvd-bench-", dir=options.directory))
-            kvd, redis = Kvd(directory, options, {"max-clients": max(options.subscribers) * 3 // 2 + 100}), Redis(directory, options)
-            for system in (kvd, redis):
-                stack.callback(system.stop)
-                system.start()
+            builds = {name: start_kvd(stack, os.path.join(directory, name), build, options)
+                      for name, build in (("kvd", options.build), ("other", options.beside)) if build}
+            redis = Redis(directory, options)
+            stack.callback(redis.stop)
+            redis.start()
             for subscribers in options.subscribers:
-                measure(kvd, redis, subscribers, options)
+                measure(builds, redis, subscribers, options)
     except BenchError as error:
         print("messages: %s" % error, file=sys.stderr)
         return 1
