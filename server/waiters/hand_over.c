@@ -2,6 +2,7 @@
 #include "hand_over.h"
 
 #include "key_access.h"
+#include "minimum.h"
 #include "put_back.h"
 
 enum { DRAFT_ITEMS_MAX = 1000 }; /* that one script's waiters may ask for */
@@ -32,6 +33,23 @@ bool hand_over_admit(struct waiters *waiters, struct command_context *context,
     return true;
 }
 
+/* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its process. */
+static void claim_oldest_offer(struct waiters *waiters, struct pop_process *process)
+{
+    struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
+    if (offered == NULL || waiters_are_late(process)) {
+        return;
+    }
+    struct pop_content content;
+    waiters_read(offered, &content);
+    if (!content.is_once) {
+        process->seen = max_u64(process->seen, offered->taken);
+        waiters_set_state(waiters, offered, &content, POP_CLAIMED, NULL);
+        waiters->note_ticket(waiters->listener, content.ticket);
+    }
+    pop_ticket_end(&content);
+}
+
 const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct command_context *context,
                                          const struct pop_content *content)
 {
@@ -43,6 +61,9 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
     }
     struct pop_waiter *waiter = waiters_add(waiters, &call, content);
     waiters_set_state(waiters, waiter, content, waits ? POP_WAITING : POP_CLAIMED, reply);
+    if (waits) {
+        claim_oldest_offer(waiters, waiter->process);
+    }
     return waits ? NULL : &waiter->reply;
 }
 
@@ -126,8 +147,7 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
     waiters_read(waiter, &content);
     enum pop_state state = run_pop(context, &content, &reply);
     /* Its process has proposed this entry, which proves as well as a claim that it is alive. */
-    if (state == POP_OFFERED && content.news.led_term == term &&
-        pop_ticket_reply_has_items(&content, byte_buffer_front(&reply))) {
+    if (state == POP_OFFERED && content.news.led_term == term && !content.is_once) {
         state = POP_CLAIMED;
     }
     waiter->taken = ++waiters->sequence;

@@ -12,6 +12,7 @@
 /* A waiter that is to be removed. */
 struct leaver {
     uint64_t taken, number;
+    enum ticket_fate fate; /* TICKET_OPEN: its node has not told */
 };
 
 struct settling {
@@ -41,12 +42,12 @@ void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t n
 
 /* ---- waiters that leave ---- */
 
-static void add_leaver(struct settling *settling, const struct pop_waiter *waiter)
+static void add_leaver(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
 {
     settling->leavers = allocate_reserve(settling->leavers, &settling->leavers_capacity,
                                          settling->leavers_count + 1, sizeof *settling->leavers);
     settling->leavers[settling->leavers_count++] =
-        (struct leaver){waiter->taken, waiter->member.ticket.number};
+        (struct leaver){waiter->taken, waiter->member.ticket.number, fate};
 }
 
 static int last_taken_first(const void *left, const void *right)
@@ -56,20 +57,30 @@ static int last_taken_first(const void *left, const void *right)
     return (of_left < of_right) - (of_left > of_right);
 }
 
-/* `is_unsent`: it is known that the reply has not left. */
-static void maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, bool is_unsent)
+static bool goes_back(const struct pop_waiter *waiter, const struct pop_content *content,
+                      enum ticket_fate fate)
+{
+    if (waiter->state != POP_CLAIMED) {
+        return waiter->state == POP_OFFERED;
+    }
+    if (content->is_once || byte_buffer_front(&waiter->reply)[0] == '-') {
+        return false;
+    }
+    return waiter->is_in_doubt || fate == TICKET_WITHDRAWN ||
+           (fate == TICKET_ABANDONED && content->pop.destination == NULL);
+}
+
+static void maybe_put_back(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
 {
     struct pop_content content;
     waiters_read(waiter, &content);
-    if (waiter->state == POP_OFFERED || waiter->is_in_doubt ||
-        (waiter->state == POP_CLAIMED && is_unsent &&
-         pop_ticket_reply_has_items(&content, byte_buffer_front(&waiter->reply)))) {
+    if (goes_back(waiter, &content, fate)) {
         settling->put_back_count += put_back(settling->context, &content, &waiter->reply);
     }
     pop_ticket_end(&content);
 }
 
-static void remove_leavers(struct settling *settling, bool are_unsent)
+static void remove_leavers(struct settling *settling)
 {
     struct waiters *waiters = settling->waiters;
     if (settling->leavers_count > 1) {
@@ -79,7 +90,7 @@ static void remove_leavers(struct settling *settling, bool are_unsent)
         const struct ticket ticket = {settling->process_id, settling->leavers[i].number};
         struct pop_waiter *waiter = waiters_find(waiters, ticket);
         if (waiter != NULL) {
-            maybe_put_back(settling, waiter, are_unsent);
+            maybe_put_back(settling, waiter, settling->leavers[i].fate);
             waiters_remove(waiters, waiter);
             waiters->note_ticket(waiters->listener, ticket);
         }
@@ -111,7 +122,7 @@ static void claim(struct settling *settling, struct pop_waiter *waiter)
     waiters_read(waiter, &content);
     if (content.is_once &&
         waiters->bytes >= WAITERS_BYTES_MAX) { /* the answer may be larger than the offer */
-        maybe_put_back(settling, waiter, true);
+        maybe_put_back(settling, waiter, TICKET_OPEN);
         waiters_remove(waiters, waiter);
     } else if (content.is_once) {
         keep_answer(settling, waiter, &content, &answer);
@@ -130,8 +141,8 @@ static void apply_fate(struct settling *settling, uint8_t fate, uint64_t number)
     struct pop_waiter *waiter = waiters_find(waiters, ticket);
     if (waiter == NULL) {
         waiters->note_ticket(waiters->listener, ticket);
-    } else if (fate == TICKET_ABANDONED) {
-        add_leaver(settling, waiter);
+    } else if (fate == TICKET_ABANDONED || fate == TICKET_WITHDRAWN) {
+        add_leaver(settling, waiter, fate);
     } else if (waiter->state == (fate == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING)) {
         waiters_remove(waiters, waiter);
         waiters->note_ticket(waiters->listener, ticket);
@@ -144,7 +155,7 @@ static void apply_report(struct settling *settling, const struct argument *repor
          at += SETTLEMENT_TICKET_BYTES) {
         apply_fate(settling, report->bytes[at], storage_get_u64(report->bytes + at + 1));
     }
-    remove_leavers(settling, true);
+    remove_leavers(settling);
     struct pop_process *process;
     while ((process = waiters_find_process(settling->waiters, settling->process_id)) != NULL) {
         struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
@@ -197,10 +208,10 @@ static void apply_verdict(struct settling *settling, struct pop_process *process
                                    : waiter->is_in_doubt        ? SETTLEMENT_FAILED
                                                                 : SETTLEMENT_DEAD;
         if (waiter->process == process && kind >= removed_by) {
-            add_leaver(settling, waiter);
+            add_leaver(settling, waiter, TICKET_OPEN);
         }
     }
-    remove_leavers(settling, false);
+    remove_leavers(settling);
 }
 
 uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context)

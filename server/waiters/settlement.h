@@ -24,6 +24,7 @@ enum ticket_fate {
     TICKET_CANCELLED, /* it is removed if it still waits */
     TICKET_CONFIRMED, /* its reply has left */
     TICKET_ABANDONED, /* its reply will never leave: its items go back */
+    TICKET_WITHDRAWN, /* the same, and its client may have been told nil: a claimed move is undone, too */
 };
 
 enum { SETTLEMENT_HEAD_BYTES = 17, SETTLEMENT_TICKET_BYTES = 9 };

@@ -34,7 +34,7 @@ struct pop_waiter {
 /* A process of a node. It is in the table while it has waiters. */
 struct pop_process {
     uint64_t id, node_id;
-    uint64_t seen; /* it has said that it knows the table up to this sequence */
+    uint64_t seen; /* it has claimed its offers up to this sequence */
     uint64_t late; /* until it has seen this sequence, the waiters of others go first */
     uint32_t counts[POP_STATES], in_doubt_count;
     TAILQ_HEAD(pop_offers, pop_waiter) offers; /* the oldest first */

@@ -57,9 +57,9 @@ def flow(push: tuple[str, ...], system: Kvd, workers: Workers, seconds: float) -
                     pushers[number].send(*push, workers.key, number)
                 else:
                     in_flight -= 1
-        jobs = workers.jobs.total()
-        return {"jobs a second": jobs / (time.perf_counter() - begun),
-                "processor microseconds": 1e6 * (system.usage().cpu_seconds - before) / jobs}
+    jobs = workers.jobs.total()
+    return {"jobs a second": jobs / (time.perf_counter() - begun),
+            "processor microseconds": 1e6 * (system.usage().cpu_seconds - before) / jobs}
 
 
 MEASURES: dict[str, Measure] = {"start": start, "flow": functools.partial(flow, ("RPUSH",)),

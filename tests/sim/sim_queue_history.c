@@ -162,8 +162,7 @@ static void on_claimed(void *owner, uint32_t number, const struct sim_queue_item
     const struct sim_queue_pop *pop = &request->pop;
     const struct sim_queue_items items = *claimed;
     struct fate *fate = fate_of(replay, number);
-    const bool may_return =
-        pop->token == 0 && pop->destination[0] == '\0' && !sim_knobs_have_old_rules(&replay->sim->knobs);
+    const bool may_return = pop->token == 0 && !sim_knobs_have_old_rules(&replay->sim->knobs);
     if (fate->index != 0 && pop->token == 0 && !fate->is_returned) {
         blame(replay, number, "one pop takes items in entry %" PRIu64 " and in entry %" PRIu64, fate->index,
               replay->index);
@@ -345,10 +344,11 @@ static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
     const struct sim_queue_request *request = &replay->requests[number];
     const struct fate *fate = &replay->fates[number];
     const bool may_be_lost = request->told == SIM_QUEUE_DONE || request->may_be_lost;
+    const bool stays_moved = request->pop.destination[0] != '\0' &&
+                             (request->told != SIM_QUEUE_NOTHING || request->has_node_failed);
     for (uint32_t i = 0; i < fate->got.count; i++) {
         const bool is_back = fate_of_item(replay, fate->got.numbers[i])->put_back_step > fate->step;
-        if (request->pop.token != 0 ? !fate->is_heard
-                                    : !is_back && !may_be_lost && request->pop.destination[0] == '\0') {
+        if (request->pop.token != 0 ? !fate->is_heard : !is_back && !may_be_lost && !stays_moved) {
             blame(replay, number, "i%" PRIu32 " is lost, which entry %" PRIu64 " takes out",
                   fate->got.numbers[i], fate->index);
         }

@@ -59,6 +59,7 @@ struct sim_queue_request {
     uint64_t lives[SIM_NODES_MAX]; /* of the nodes then: each start and each snapshot begins one */
     enum sim_queue_told told;
     bool is_heard;
+    bool has_node_failed;
     bool may_be_lost;             /* with its node */
     bool may_be_doubted;          /* by other nodes: its own may be silent for long */
     struct sim_queue_items items; /* of the answer */

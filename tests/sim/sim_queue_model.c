@@ -20,6 +20,7 @@ struct model_waiter {
     struct sim_queue_items items;
     uint64_t seen, late; /* of its process: the same in all its waiters */
     bool is_chosen;
+    uint8_t fate; /* for which it was chosen */
 };
 
 /* ---- the data ---- */
@@ -189,6 +190,28 @@ static void claim(struct sim_queue_model *model, struct model_waiter *waiter)
     model->on_claimed(model->owner, waiter->request, &waiter->items);
 }
 
+static void note_seen(struct sim_queue_model *model, uint64_t process_id, uint64_t seen)
+{
+    for (size_t i = 0; i < model->count; i++) {
+        struct model_waiter *waiter = &model->waiters[i];
+        waiter->seen = waiter->ticket.process_id == process_id ? max_u64(waiter->seen, seen) : waiter->seen;
+    }
+}
+
+/* NULL: it has none. */
+static struct model_waiter *oldest_offer(const struct sim_queue_model *model, uint64_t process_id)
+{
+    struct model_waiter *oldest = NULL;
+    for (size_t i = 0; i < model->count; i++) {
+        struct model_waiter *waiter = &model->waiters[i];
+        if (waiter->ticket.process_id == process_id && waiter->state == POP_OFFERED &&
+            (oldest == NULL || waiter->taken < oldest->taken)) {
+            oldest = waiter;
+        }
+    }
+    return oldest;
+}
+
 void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const struct pop_content *content)
 {
     struct model_waiter waiter = {.request = request,
@@ -213,6 +236,12 @@ void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const 
         model->waiters = sim_grow(model->waiters, model->count, &model->capacity, sizeof waiter);
         model->waiters[model->count++] = waiter;
     }
+    struct model_waiter *offered = oldest_offer(model, waiter.ticket.process_id);
+    if (waiter.items.count == 0 && offered != NULL && offered->seen >= offered->late &&
+        offered->pop->token == 0) {
+        note_seen(model, waiter.ticket.process_id, offered->taken);
+        claim(model, offered);
+    }
 }
 
 static void serve_key(struct sim_queue_model *model, const char *key, uint64_t term)
@@ -226,7 +255,7 @@ static void serve_key(struct sim_queue_model *model, const char *key, uint64_t t
         }
         waiter->items = take_items(model, waiter->pop);
         waiter->state = POP_OFFERED;
-        if (waiter->news.led_term == term && is_only_in_reply(waiter->pop)) {
+        if (waiter->news.led_term == term && waiter->pop->token == 0) {
             claim(model, waiter);
         }
     }
@@ -258,14 +287,13 @@ void sim_queue_model_serve(struct sim_queue_model *model, uint64_t term)
 
 /* ---- settlements ---- */
 
-/* The chosen one that got its items last, or first. NULL: none is left. */
-static struct model_waiter *take_chosen(const struct sim_queue_model *model, bool takes_last)
+/* The chosen one that got its items last. NULL: none is left. */
+static struct model_waiter *take_chosen(const struct sim_queue_model *model)
 {
     struct model_waiter *best = NULL;
     for (size_t i = 0; i < model->count; i++) {
         struct model_waiter *waiter = &model->waiters[i];
-        best = waiter->is_chosen && (best == NULL || (waiter->taken > best->taken) == takes_last) ? waiter
-                                                                                                  : best;
+        best = waiter->is_chosen && (best == NULL || waiter->taken > best->taken) ? waiter : best;
     }
     if (best != NULL) {
         best->is_chosen = false;
@@ -273,12 +301,14 @@ static struct model_waiter *take_chosen(const struct sim_queue_model *model, boo
     return best;
 }
 
-static void remove_chosen(struct sim_queue_model *model, bool are_unsent)
+static void remove_chosen(struct sim_queue_model *model)
 {
     struct model_waiter *waiter;
-    while ((waiter = take_chosen(model, true)) != NULL) {
-        const bool returns_claimed = waiter->state == POP_CLAIMED && is_only_in_reply(waiter->pop) &&
-                                     (are_unsent || waiter->news.puts_back);
+    while ((waiter = take_chosen(model)) != NULL) {
+        const bool may_return = is_only_in_reply(waiter->pop)
+                                    ? waiter->fate != TICKET_OPEN || waiter->news.puts_back
+                                    : waiter->fate == TICKET_WITHDRAWN && waiter->pop->token == 0;
+        const bool returns_claimed = waiter->state == POP_CLAIMED && may_return;
         if (returns_claimed || waiter->state == POP_OFFERED) {
             (void)return_items(model, waiter);
         }
@@ -295,21 +325,16 @@ static void follow_report(struct sim_queue_model *model, uint64_t process_id, ui
     struct model_waiter *waiter;
     for (size_t at = SETTLEMENT_HEAD_BYTES; at < report->size; at += SETTLEMENT_TICKET_BYTES) {
         waiter = find(model, process_id, storage_get_u64(report->bytes + at + 1));
-        if (report->bytes[at] != TICKET_ABANDONED) {
+        if (report->bytes[at] < TICKET_ABANDONED) {
             remove_in_state(model, waiter, report->bytes[at] == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING);
         } else if (waiter != NULL) {
             waiter->is_chosen = true;
+            waiter->fate = report->bytes[at];
         }
     }
-    remove_chosen(model, true);
-    for (size_t i = 0; i < model->count; i++) {
-        waiter = &model->waiters[i];
-        if (waiter->ticket.process_id == process_id) {
-            waiter->seen = max_u64(waiter->seen, seen);
-            waiter->is_chosen = waiter->state == POP_OFFERED && waiter->taken <= seen;
-        }
-    }
-    while ((waiter = take_chosen(model, false)) != NULL) {
+    remove_chosen(model);
+    note_seen(model, process_id, seen);
+    while ((waiter = oldest_offer(model, process_id)) != NULL && waiter->taken <= seen) {
         claim(model, waiter);
     }
 }
@@ -336,9 +361,9 @@ static void follow_verdict(struct sim_queue_model *model, const struct model_wai
         }
     }
     if (verdict != SETTLEMENT_LATE) {
-        remove_chosen(model, false);
+        remove_chosen(model);
     }
-    while ((waiter = take_chosen(model, true)) != NULL) {
+    while ((waiter = take_chosen(model)) != NULL) {
         if (first_for(model, waiter->items.key, false) != NULL && return_items(model, waiter)) {
             waiter->state = POP_WAITING;
             for (uint32_t k = 0; key_of(waiter->pop, k, key); k++) {

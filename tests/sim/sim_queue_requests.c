@@ -64,8 +64,9 @@ void sim_queue_note_lives(struct sim *sim)
         /* A removal may end after the last fault. */
         request->may_be_doubted = !is_calm && (request->may_be_doubted ||
                                                (sim->knobs.doubts != 0 && (own->was_cut_off || has_ended)));
+        request->has_node_failed = has_ended && !is_calm;
         request->may_be_lost = has_old_rules ? may_be_lost_by_old_rules(sim, request, has_ended)
-                                             : has_ended && !is_calm && sim->knobs.doubts == 0;
+                                             : request->has_node_failed && sim->knobs.doubts == 0;
     }
 }
 

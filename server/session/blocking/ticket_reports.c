@@ -21,11 +21,11 @@ enum {
 
 struct ticket_reports {
     struct hash_chains by_number;
-    struct own_tickets ended;     /* cancelled or abandoned. Each report has them, before it claims offers */
-    struct own_tickets confirmed; /* not reported yet */
-    struct own_tickets reported;  /* confirmed, and on their way */
-    uint64_t seen;                /* the sequence in the last report */
-    uint64_t term;                /* in which that left */
+    struct own_tickets ended;                /* not answered. Each report has them, before it claims offers */
+    struct own_tickets confirmed;            /* not reported yet */
+    struct own_tickets reported;             /* confirmed, and on their way */
+    uint64_t seen;                           /* the sequence in the last report */
+    uint64_t term;                           /* in which that left */
     uint64_t ended_ms, confirm_ms, again_ms; /* when each list needs a report; UINT64_MAX: never */
 };
 

@@ -49,7 +49,9 @@ static struct own_ticket *take_ticket(struct blocked *blocked)
 void tickets_abandon(struct blocked *blocked)
 {
     if (blocked->ticket != NULL && blocked->wait.was_sent) {
-        ticket_reports_set_fate(blocked->client->replica, take_ticket(blocked), TICKET_ABANDONED);
+        const bool still_waits = tickets_is_in_line(blocked) && !tickets_has_offer(blocked);
+        ticket_reports_set_fate(blocked->client->replica, take_ticket(blocked),
+                                still_waits ? TICKET_WITHDRAWN : TICKET_ABANDONED);
     } else if (blocked->ticket != NULL) {
         ticket_reports_remove(blocked->client->replica, take_ticket(blocked));
     }

@@ -206,6 +206,21 @@ static void an_item_goes_back_if_the_timeout_could_not_wait_for_the_log(void **s
     end_with(cluster, "x");
 }
 
+static void a_move_is_undone_that_was_claimed_unseen_after_its_nil(void **state)
+{
+    struct cluster *cluster = create(state, 23);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *client = waiting(node, "BLMOVE q p LEFT LEFT 0.2");
+    cluster_hold_links_to(cluster, node->id);
+    pipeline(cluster, LINES("RPUSH q x"), ":1\r\n");
+    (void)waiting(node, "BLPOP other 1");
+    assert_int_equal(
+        TAILQ_FIRST(&cluster_find_leader(cluster)->replica->waiters->processes)->counts[POP_CLAIMED], 1);
+    cluster_expect(client, NIL);
+    cluster_heal(cluster);
+    end_with(cluster, "x");
+}
+
 /* ---- replies ---- */
 
 static struct cluster_client *pop_unread(struct cluster *cluster, struct cluster_node *node)
@@ -458,6 +473,7 @@ int main(void)
         cmocka_unit_test(a_signal_that_expires_reaches_the_waiter_of_a_frozen_leader),
         cmocka_unit_test(a_waiter_that_may_have_missed_its_signal_does_not_wait_for_ever),
         cmocka_unit_test(an_item_goes_back_if_the_timeout_could_not_wait_for_the_log),
+        cmocka_unit_test(a_move_is_undone_that_was_claimed_unseen_after_its_nil),
         cmocka_unit_test(replies_that_the_socket_has_not_taken_go_back),
         cmocka_unit_test(the_setting_decides_about_a_reply_that_an_io_thread_has),
         cmocka_unit_test(what_is_held_outlasts_a_restart_of_all_nodes),
