@@ -16,10 +16,11 @@
 #include "key_event_classes.h"
 
 enum key_change_kind {
-    KEY_STORED,   /* it has a new value, or a new expiry */
-    KEY_REMOVED,  /* also by the purge, but not at the moment when it expires */
-    KEYS_FLUSHED, /* all keys of the database are removed */
-    KEYS_SWAPPED, /* it has the keys of another database now */
+    KEY_STORED,       /* it has a new value, or a new expiry */
+    KEY_REMOVED,      /* also by the purge, but not at the moment when it expires */
+    KEYS_FLUSHED,     /* all keys of the database are removed, if it had any */
+    KEYS_ALL_FLUSHED, /* ... and those of all others */
+    KEYS_SWAPPED,     /* it has the keys of another database now */
 };
 
 struct key_change {

@@ -116,8 +116,7 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     replica->is_within_command = true;
     (void)map_set_waiter(replica->map, &application->wait.waiter);
     application->events.note_change =
-        replica->key_listeners_count > 0 || waiters_are_in_line(replica->waiters) ? apply_waiters_note_change
-                                                                                  : NULL;
+        replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
     if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
         run_counted(replica, context, info, is_counted);
     }

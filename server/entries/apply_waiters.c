@@ -21,6 +21,11 @@ bool apply_waiters_are_elsewhere(const struct replica *replica)
 void apply_waiters_note_change(struct replica *replica, const struct key_change *change)
 {
     ready_keys_note(&replica->waiters->ready, &replica->waiters->lines, change);
+    if (change->kind == KEYS_FLUSHED) {
+        waiters_note_flush(replica->waiters, change->database, change->database);
+    } else if (change->kind == KEYS_ALL_FLUSHED) {
+        waiters_note_flush(replica->waiters, 0, MAP_DATABASES - 1);
+    }
     if (replica->key_listeners_count > 0) {
         replica->requesters->note_change(replica, change);
     }
@@ -47,7 +52,7 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
         pop->reply =
             context->write.blocks || byte_buffer_size(context->reply->out) == 0 ? NULL : context->reply->out;
     } else if (context->command->opcode == COMMAND_OPCODE_SETTLE) {
-        const uint64_t put_back_count = settlement_apply(waiters, context);
+        const uint64_t put_back_count = settlement_apply(waiters, context, term);
         replica->statistics->counts.items_put_back_total += replica_leads(replica) ? put_back_count : 0;
     }
     if (ready_keys_are_left(&waiters->ready)) {

@@ -12,7 +12,7 @@
 
 enum {
     LOOK_MS = 10,     /* while there are offers; else heartbeats bring enough turns */
-    LATE_PARTS = 4,   /* of the election timeout: so long a claim may take */
+    LATE_PARTS = 4,   /* of the election timeout: so long a claim may take; a reconnect twice as long */
     SILENT_TIMES = 2, /* of command-timeout, or of the election timeout if that is longer */
 };
 
@@ -22,7 +22,7 @@ struct signs {
     bool is_replaced; /* its node runs as another process */
     bool is_member;
     bool is_silent;
-    bool has_no_clients;   /* if it still runs, it has closed them for lack of a leader */
+    uint64_t disconnected_ms;
     uint64_t unclaimed_ms; /* how long it has left offers unclaimed */
 };
 
@@ -54,13 +54,18 @@ static struct signs watch_process(const struct replica *replica, struct pop_proc
         peer != NULL && !peer->is_self && peer->hello_known && peer->hello.process_id == process->id;
     const bool node_is_there = peer != NULL && (peer->is_self || peer->dialled || peer->accepted);
     if (watch->term != raft_get_term(replica->raft)) { /* a new leader has to hear of the others first */
-        *watch = (struct process_watch){.term = raft_get_term(replica->raft), .alive_ms = replica->now_ms};
+        *watch = (struct process_watch){.term = raft_get_term(replica->raft),
+                                        .alive_ms = replica->now_ms,
+                                        .connected_ms = replica->now_ms};
     }
     if (is_same) {
         watch->alive_ms = max_u64(watch->alive_ms, answered_ms(replica, peer));
+        watch->connected_ms = node_is_there ? replica->now_ms : watch->connected_ms;
     }
-    if (offered != NULL && process->seen >= watch->offer) {
-        watch->offer = offered->taken;
+    /* The offers of a late process come and go, while its time runs on. */
+    const uint64_t oldest = offered == NULL ? 0 : offered->taken;
+    if (process->seen >= watch->offer || (oldest != watch->offer && !waiters_are_late(process))) {
+        watch->offer = oldest;
         watch->offer_ms = replica->now_ms;
     }
     return (struct signs){
@@ -68,7 +73,7 @@ static struct signs watch_process(const struct replica *replica, struct pop_proc
         .is_replaced = node_is_there && !is_same,
         .is_member = peer != NULL && peer->standing == PEER_MEMBER,
         .is_silent = replica->now_ms - watch->alive_ms >= silence_ms(replica),
-        .has_no_clients = !node_is_there && (peer == NULL || peers_has_failed(replica, peer)),
+        .disconnected_ms = replica->now_ms - watch->connected_ms,
         .unclaimed_ms = offered == NULL ? 0 : replica->now_ms - watch->offer_ms,
     };
 }
@@ -96,8 +101,8 @@ static enum settlement_kind judge(const struct replica *replica, const struct po
     if (process->counts[POP_WAITING] + process->counts[POP_OFFERED] == 0) {
         return SETTLEMENT_REPORT;
     }
-    if (signs->is_replaced || signs->has_no_clients ||
-        signs->unclaimed_ms > (signs->is_connected ? silence_ms(replica) : late_ms)) {
+    if (signs->is_replaced || signs->disconnected_ms > 2 * late_ms ||
+        signs->unclaimed_ms > silence_ms(replica)) {
         return SETTLEMENT_ABSENT;
     }
     const bool is_late = waiters_are_late(process) ? has_wanted_offer(replica->waiters, process)

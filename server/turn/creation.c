@@ -121,10 +121,11 @@ static struct raft_config make_raft_config(const struct replica *replica)
 static void note_raft_started(struct replica *replica, const struct raft_restore *restore)
 {
     replica_log(replica, REPLICA_LOG_INFO, "raft-started",
-                "term=%llu first=%llu last=%llu commit=%llu applied=%llu",
+                "term=%llu first=%llu last=%llu commit=%llu applied=%llu keys=%llu digest=%016llx",
                 (unsigned long long)restore->hard_state.term, (unsigned long long)restore->base.index + 1,
                 (unsigned long long)restore->last_index, (unsigned long long)restore->commit,
-                (unsigned long long)restore->applied);
+                (unsigned long long)restore->applied, (unsigned long long)map_all_keys(replica->map),
+                (unsigned long long)replica->shown_digest);
 }
 
 /* Opens the map, and creates the Raft core from what the log holds. */

@@ -69,35 +69,50 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
 
 /* ---- who is next ---- */
 
-/* Those of late processes come last. `draft`: passes over those that were served on it; 0: none. */
-static struct pop_waiter *first_in_line(const struct waiting_line *line, enum map_value_type type,
-                                        uint64_t draft)
+static bool is_late(const struct waiting_place *place)
 {
-    struct pop_waiter *late = NULL;
-    for (const struct waiting_place *place = TAILQ_FIRST(&line->places); place != NULL;
-         place = TAILQ_NEXT(place, of_line)) {
-        struct pop_waiter *waiter = (struct pop_waiter *)place->member;
-        if (place->type != type || (draft != 0 && waiter->draft == draft)) {
-            continue;
-        }
-        if (!waiters_are_late(waiter->process)) {
-            return waiter;
-        }
-        late = late == NULL ? waiter : late;
-    }
-    return late;
+    return waiters_are_late(((const struct pop_waiter *)place->member)->process);
 }
 
-/* NULL: the key has nothing that anybody waits for. */
+/* The first place that is not late. A frozen node may have thousands at the front, so the line remembers them. */
+static const struct waiting_place *skip_late(const struct waiters *waiters, struct waiting_line *line)
+{
+    line->skipped = line->skipped_version == waiters->recoveries ? line->skipped : NULL;
+    line->skipped_version = waiters->recoveries;
+    struct waiting_place *place = line->skipped == NULL ? TAILQ_FIRST(&line->places) : line->skipped;
+    for (; place != NULL && is_late(place); place = TAILQ_NEXT(place, of_line)) {
+        line->skipped = place;
+    }
+    return place;
+}
+
+/* From this place on. `draft`: passes over those that were served on it; 0: none. */
+static struct pop_waiter *search(const struct waiting_place *place, enum map_value_type type, uint64_t draft,
+                                 bool takes_late)
+{
+    for (; place != NULL; place = TAILQ_NEXT(place, of_line)) {
+        struct pop_waiter *waiter = (struct pop_waiter *)place->member;
+        if (place->type == type && (draft == 0 || waiter->draft != draft) &&
+            (takes_late || !is_late(place))) {
+            return waiter;
+        }
+    }
+    return NULL;
+}
+
+/* Those of late processes come last. NULL: the key has nothing that anybody waits for. */
 static struct pop_waiter *find_next(const struct waiters *waiters, const struct command_context *context,
                                     const struct ready_key *ready, uint64_t draft)
 {
-    const struct waiting_line *line = waiting_lines_of_key(&waiters->lines, ready->database, &ready->key);
+    struct waiting_line *line = waiting_lines_of_key(&waiters->lines, ready->database, &ready->key);
     const struct command_call call = {.command = context->command, .database = ready->database};
     struct command_context look = command_call_caused_by(context, &call, NULL);
     struct map_value value;
-    return line != NULL && key_look(&look, &ready->key, &value) ? first_in_line(line, value.type, draft)
-                                                                : NULL;
+    if (line == NULL || !key_look(&look, &ready->key, &value)) {
+        return NULL;
+    }
+    struct pop_waiter *prompt = search(skip_late(waiters, line), value.type, draft, false);
+    return prompt != NULL ? prompt : search(TAILQ_FIRST(&line->places), value.type, draft, true);
 }
 
 bool hand_over_is_wanted(const struct waiters *waiters, const struct pop_waiter *offered)
@@ -105,10 +120,10 @@ bool hand_over_is_wanted(const struct waiters *waiters, const struct pop_waiter 
     struct pop_content content;
     waiters_read(offered, &content);
     const struct argument key = put_back_key(&content.pop, &offered->reply);
-    const struct waiting_line *line = waiting_lines_of_key(&waiters->lines, content.database, &key);
-    const struct pop_waiter *first = line == NULL ? NULL : first_in_line(line, content.pop.type, 0);
+    struct waiting_line *line = waiting_lines_of_key(&waiters->lines, content.database, &key);
     pop_ticket_end(&content);
-    return first != NULL && !waiters_are_late(first->process);
+    return !offered->is_flushed && line != NULL &&
+           search(skip_late(waiters, line), content.pop.type, 0, false) != NULL;
 }
 
 /* ---- serving ---- */

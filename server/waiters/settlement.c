@@ -18,7 +18,7 @@ struct leaver {
 struct settling {
     struct waiters *waiters;
     const struct command_context *context;
-    uint64_t process_id, sequence;
+    uint64_t term, process_id, sequence;
     struct leaver *leavers;
     uint32_t leavers_count, leavers_capacity;
     uint64_t put_back_count;
@@ -74,7 +74,7 @@ static void maybe_put_back(struct settling *settling, const struct pop_waiter *w
 {
     struct pop_content content;
     waiters_read(waiter, &content);
-    if (goes_back(waiter, &content, fate)) {
+    if (!waiter->is_flushed && goes_back(waiter, &content, fate)) {
         settling->put_back_count += put_back(settling->context, &content, &waiter->reply);
     }
     pop_ticket_end(&content);
@@ -108,7 +108,7 @@ static void keep_answer(struct settling *settling, const struct pop_waiter *wait
     const struct once once = {.token = content->once.token, .milliseconds = content->once.milliseconds};
     pop.write.may_block = true;
     if (once_answer(&pop, &once)) {
-        settling->put_back_count += put_back(settling->context, content, &waiter->reply);
+        maybe_put_back(settling, waiter, TICKET_OPEN);
     } else {
         once_keep(&pop, &once, &waiter->reply, true);
     }
@@ -159,6 +159,7 @@ static void apply_report(struct settling *settling, const struct argument *repor
     struct pop_process *process;
     while ((process = waiters_find_process(settling->waiters, settling->process_id)) != NULL) {
         struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
+        settling->waiters->recoveries += waiters_are_late(process);
         process->seen = max_u64(process->seen, settling->sequence);
         if (offered == NULL || offered->taken > settling->sequence) {
             return;
@@ -170,23 +171,31 @@ static void apply_report(struct settling *settling, const struct argument *repor
 
 /* ---- verdicts ---- */
 
-/* Its waiters return to their places. */
-static void pass_offers_on(const struct settling *settling, struct pop_process *process)
+/* The waiter returns to its places. */
+static void pass_on(const struct settling *settling, struct pop_waiter *waiter)
 {
-    for (struct pop_waiter *waiter = TAILQ_LAST(&process->offers, pop_offers), *older; waiter != NULL;
-         waiter = older) {
-        struct pop_content content;
-        older = TAILQ_PREV(waiter, pop_offers, of_offers);
-        waiters_read(waiter, &content);
-        if (hand_over_is_wanted(settling->waiters, waiter) &&
-            put_back(settling->context, &content, &waiter->reply) > 0) {
-            waiters_set_state(settling->waiters, waiter, &content, POP_WAITING, NULL);
-            for (uint32_t i = 0; i < waiter->member.places_count;
-                 i++) { /* its other keys may have items by now */
-                ready_keys_add(&settling->waiters->ready, waiter->member.places[i].line);
-            }
+    struct waiters *waiters = settling->waiters;
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    if (put_back(settling->context, &content, &waiter->reply) > 0) {
+        waiters_set_state(waiters, waiter, &content, POP_WAITING, NULL);
+        for (uint32_t i = 0; i < waiter->member.places_count; i++) { /* its other keys may have items */
+            ready_keys_add(&waiters->ready, waiter->member.places[i].line);
         }
-        pop_ticket_end(&content);
+    }
+    pop_ticket_end(&content);
+    hand_over_serve(waiters, settling->context, settling->term);
+}
+
+static void pass_offers_on(const struct settling *settling, const struct pop_process *process)
+{
+    const uint64_t last = settling->waiters->sequence; /* new offers may follow */
+    for (struct pop_waiter *waiter = TAILQ_FIRST(&process->offers), *next;
+         waiter != NULL && waiter->taken <= last; waiter = next) {
+        next = TAILQ_NEXT(waiter, of_offers);
+        if (hand_over_is_wanted(settling->waiters, waiter)) {
+            pass_on(settling, waiter);
+        }
     }
 }
 
@@ -214,7 +223,7 @@ static void apply_verdict(struct settling *settling, struct pop_process *process
     remove_leavers(settling);
 }
 
-uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context)
+uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context, uint64_t term)
 {
     if (context->arguments_count != 2 || context->arguments[1].size < SETTLEMENT_HEAD_BYTES) {
         return 0;
@@ -222,6 +231,7 @@ uint64_t settlement_apply(struct waiters *waiters, const struct command_context 
     const uint8_t *head = context->arguments[1].bytes;
     struct settling settling = {.waiters = waiters,
                                 .context = context,
+                                .term = term,
                                 .process_id = storage_get_u64(head + 1),
                                 .sequence = storage_get_u64(head + 9)};
     struct pop_process *process = waiters_find_process(waiters, settling.process_id);

@@ -34,7 +34,7 @@ void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint
                       uint64_t sequence);
 void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t number);
 
-/* hand_over_serve() follows. Returns how many items were put back. */
-uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context);
+/* `term` is that of its entry. hand_over_serve() follows. Returns how many items were put back. */
+uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context, uint64_t term);
 
 #endif

@@ -123,6 +123,15 @@ void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const
     enter_state(waiters, waiter);
 }
 
+void waiters_note_flush(struct waiters *waiters, uint8_t first, uint8_t last)
+{
+    FOR_EACH_WAITER (waiter, waiters) {
+        const uint8_t database = command_codec_database(waiter->encoded);
+        waiter->is_flushed |= waiter->state != POP_WAITING && database >= first && database <= last;
+        waiters->has_changed = true;
+    }
+}
+
 static void maybe_remove_process(struct waiters *waiters, struct pop_process *process)
 {
     if (process->counts[POP_WAITING] + process->counts[POP_OFFERED] + process->counts[POP_CLAIMED] == 0) {

@@ -26,6 +26,7 @@ struct pop_waiter {
     uint64_t taken;           /* the table's sequence when it got its reply */
     struct byte_buffer reply; /* in its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is claimed */
     bool is_in_doubt;         /* it is claimed, and its items go back if its node fails */
+    bool is_flushed;          /* its database was flushed since it got its items: they never go back */
     TAILQ_ENTRY(pop_waiter) of_offers;
     uint64_t draft;    /* not replicated: it was served on this draft (hand_over.h) */
     uint8_t encoded[]; /* its COMMAND_OPCODE_POP */
@@ -41,7 +42,7 @@ struct pop_process {
     TAILQ_ENTRY(pop_process) of_all;
     /* Not replicated: what the leader notes (late_nodes.c). */
     struct process_watch {
-        uint64_t term, alive_ms;
+        uint64_t term, alive_ms, connected_ms;
         uint64_t offer, offer_ms; /* the oldest offer that it has not seen, and since when */
         uint64_t verdict_ms;      /* when a verdict was proposed that is not applied yet; 0: there is none */
     } watch;
@@ -54,6 +55,7 @@ struct waiters {
     uint64_t bytes;    /* of the waiters, as the row has them */
     /* Not replicated: */
     struct ready_keys ready; /* empty between two commands */
+    uint64_t recoveries;     /* how often a process has stopped being late */
     bool has_changed;        /* since the row was written */
     uint64_t look_ms;        /* when the leader has looked at the processes last */
     /* A waiter was claimed, or may be gone. It must not use the map, nor change the table. */
@@ -98,6 +100,8 @@ struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_cal
 /* `reply` is moved into the waiter; NULL: it keeps its own, unless it waits again. */
 void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const struct pop_content *content,
                        enum pop_state state, struct byte_buffer *reply);
+/* The databases from `first` to `last` were flushed. */
+void waiters_note_flush(struct waiters *waiters, uint8_t first, uint8_t last);
 /* Frees it, and its process with its last waiter. */
 void waiters_remove(struct waiters *waiters, struct pop_waiter *waiter);
 

@@ -5,7 +5,7 @@
 
 #include <stdio.h>
 
-enum { HEAD_BYTES = 12, PROCESS_BYTES = 32 };
+enum { HEAD_BYTES = 12, PROCESS_BYTES = 32, IS_FLUSHED = 128 };
 _Static_assert(WAITERS_BYTES_MAX + 4 * COMMAND_REPLY_BYTES_MAX < MAP_ROW_BYTES_MAX,
                "the last reply fits, too");
 
@@ -39,7 +39,7 @@ void waiters_row_write(const struct waiters *waiters, uint8_t *bytes)
         const size_t reply_size = byte_buffer_size(&waiter->reply);
         storage_put_u64(at, waiter->member.order);
         storage_put_u64(at + 8, waiter->taken);
-        at[16] = (uint8_t)waiter->state;
+        at[16] = (uint8_t)(waiter->state + (waiter->is_flushed ? IS_FLUSHED : 0));
         storage_put_u32(at + 17, (uint32_t)reply_size);
         at += WAITER_HEAD_BYTES;
         if (reply_size > 0) {
@@ -67,7 +67,7 @@ static bool read_process(struct waiters *waiters, struct storage_reader *reader)
 static bool add_waiter(struct waiters *waiters, const uint8_t *head, const struct command_call *call)
 {
     const uint32_t reply_size = storage_get_u32(head + 17);
-    const uint8_t state = head[16];
+    const uint8_t state = head[16] % IS_FLUSHED;
     struct pop_content content;
     const bool is_sound = pop_ticket_read(&content, call) == NULL && !content.news.is_v8 &&
                           state < POP_STATES && (state == POP_WAITING) == (reply_size == 0) &&
@@ -78,6 +78,7 @@ static bool add_waiter(struct waiters *waiters, const uint8_t *head, const struc
         struct byte_buffer reply = {0};
         waiter->member.order = storage_get_u64(head);
         waiter->taken = storage_get_u64(head + 8);
+        waiter->is_flushed = head[16] >= IS_FLUSHED;
         byte_buffer_append(&reply, head + WAITER_HEAD_BYTES, reply_size);
         waiters_set_state(waiters, waiter, &content, state, &reply);
         byte_buffer_deinit(&reply);

@@ -4,6 +4,8 @@
  *     u64 sequence | u32 number of processes | the processes | the waiters, the oldest first
  *     a process: u64 id | u64 node id | u64 seen | u64 late
  *     a waiter:  u64 order | u64 taken | u8 state | u32 size of the reply | reply | command (command_codec.h)
+ *
+ * The state has 128 added if the waiter `is_flushed`.
  */
 #ifndef WAITERS_ROW_H
 #define WAITERS_ROW_H

@@ -85,6 +85,9 @@ void waiting_lines_leave(struct waiting_lines *lines, struct line_member *member
 {
     for (uint32_t i = 0; i < member->places_count; i++) {
         struct waiting_line *line = member->places[i].line;
+        if (line->skipped == &member->places[i]) {
+            line->skipped = TAILQ_PREV(line->skipped, waiting_places, of_line);
+        }
         TAILQ_REMOVE(&line->places, &member->places[i], of_line);
         if (TAILQ_EMPTY(&line->places)) {
             hash_chains_remove(&lines->by_key, &line->link);

@@ -21,6 +21,9 @@ struct waiting_line {
     struct argument key;
     uint8_t database;
     TAILQ_HEAD(waiting_places, waiting_place) places;
+    /* Its owner may note how far a search can skip, and for how long that holds. NULL: not at all. */
+    struct waiting_place *skipped;
+    uint64_t skipped_version;
     struct hash_link link;
 };
 

@@ -5,7 +5,8 @@
     make build/kvd && tests/bench/queues_beside.py /tmp/before/build
 
 start   One job at a time: from the sending of its push at the leader until a worker has it.
-flow    16 pushers at the leader and 48 workers. A pusher sends its next job when a worker has its last one.
+flow    16 pushers at the leader and 48 workers. A pusher sends its next job when its last push is answered.
+chain   The same, but only when a worker has its last job.
 
 A ratio is this build's figure to the other's: the median of the rounds, with the smallest and the largest in brackets.
 """
@@ -13,6 +14,7 @@ import argparse
 import contextlib
 import functools
 import os
+import selectors
 import statistics
 import sys
 import tempfile
@@ -21,7 +23,7 @@ from collections.abc import Callable
 
 from loads import BenchError
 from queues import PATIENCE_S, Workers, connect, rounds, time_of_set
-from systems import Kvd, end_on_sigterm
+from systems import Connection, Kvd, end_on_sigterm
 from two_builds import Figures, ratio
 
 PUSHERS, WORKERS = 16, 48
@@ -41,29 +43,42 @@ def start(system: Kvd, workers: Workers, seconds: float) -> Figures:
     return {"microseconds": 1e6 * statistics.median(times)}
 
 
-def flow(push: tuple[str, ...], system: Kvd, workers: Workers, seconds: float) -> Figures:
+def carry(push: tuple[str, ...], is_chain: bool, workers: Workers, pushers: list[Connection], seconds: float) -> int:
+    """Returns the number of jobs."""
+    end, jobs, awaited = time.perf_counter() + seconds, len(pushers), 2 * len(pushers)  # a reply to each push, and its job
+    for number, pusher in enumerate(pushers):
+        workers.selector.register(pusher.socket, selectors.EVENT_READ, pusher)
+        pusher.send(*push, workers.key, number)
+    open_steps = [2 if is_chain else 1] * len(pushers)
+    while awaited > 0:
+        if time.perf_counter() > end + PATIENCE_S:
+            raise BenchError("a job does not start, though a worker is free")
+        for event, _ in workers.selector.select(1):
+            reply, awaited = event.data.read_reply(), awaited - 1
+            if event.data in workers.node:
+                workers.ask(event.data)
+                if not is_chain:
+                    continue
+            number = int(reply[1]) if event.data in workers.node else pushers.index(event.data)
+            open_steps[number] -= 1
+            if open_steps[number] == 0 and time.perf_counter() < end:
+                pushers[number].send(*push, workers.key, number)
+                open_steps[number], jobs, awaited = 2 if is_chain else 1, jobs + 1, awaited + 2
+    return jobs
+
+
+def flow(push: tuple[str, ...], is_chain: bool, system: Kvd, workers: Workers, seconds: float) -> Figures:
     with contextlib.ExitStack() as stack:
         pushers = [stack.enter_context(connect(system.port())) for _ in range(PUSHERS)]
-        before, begun, in_flight = system.usage().cpu_seconds, time.perf_counter(), PUSHERS
-        for number, pusher in enumerate(pushers):
-            pusher.send(*push, workers.key, number)
-        while in_flight > 0:
-            if time.perf_counter() > begun + seconds + PATIENCE_S:
-                raise BenchError("a job does not start, though a worker is free")
-            for worker, number, now in workers.arrivals(1):
-                workers.ask(worker)
-                pushers[number].read_reply()
-                if now < begun + seconds:
-                    pushers[number].send(*push, workers.key, number)
-                else:
-                    in_flight -= 1
-    jobs = workers.jobs.total()
+        before, begun = system.usage().cpu_seconds, time.perf_counter()
+        jobs = carry(push, is_chain, workers, pushers, seconds)
     return {"jobs a second": jobs / (time.perf_counter() - begun),
             "processor microseconds": 1e6 * (system.usage().cpu_seconds - before) / jobs}
 
 
-MEASURES: dict[str, Measure] = {"start": start, "flow": functools.partial(flow, ("RPUSH",)),
-                                "flow by scripts": functools.partial(flow, SCRIPT)}
+MEASURES: dict[str, Measure] = {"start": start, "flow": functools.partial(flow, ("RPUSH",), False),
+                                "flow by scripts": functools.partial(flow, SCRIPT, False),
+                                "chain": functools.partial(flow, ("RPUSH",), True)}
 
 
 def launch(stack: contextlib.ExitStack, build: str, options: argparse.Namespace) -> Kvd:

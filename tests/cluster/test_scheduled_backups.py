@@ -8,6 +8,8 @@ from pathlib import Path
 import pytest
 from kvcli import KVCLI, environment
 from kvd_cluster import Cluster, kvd_binary
+from resp import Connection
+from test_blocking import await_blocked
 
 SCRIPT = Path(__file__).resolve().parents[2] / "deploy" / "kvd-backup"
 KEPT = 2
@@ -71,6 +73,21 @@ def test_a_drill_finds_all_keys_also_when_some_have_expired(cluster, installed):
     drilled = installed.run("drill")
     assert (drilled.returncode, drilled.stderr) == (0, "")
     assert "can be restored: 10 keys" in drilled.stdout and "and 10 keys that have expired since" in drilled.stdout
+
+
+def test_a_drill_passes_when_a_held_job_returns(tmp_path):
+    with Cluster(settings={"command-timeout": "30s"}, plain=True) as three:
+        leader, frozen = three.wait_for_leader(), three.followers()[0]
+        installed = Installed(tmp_path, os.path.join(leader.directory, "admin.sock"))
+        with Connection("127.0.0.1:%d" % frozen.plain_port, 10) as worker:
+            worker.send("BLPOP", "jobs", 0)
+            await_blocked(frozen, 1)
+            frozen.pause()
+            assert (leader.command("RPUSH", "jobs", 1), leader.command("LLEN", "jobs")) == (1, 0)
+            assert installed.run("make").returncode == 0
+            frozen.resume()
+    drilled = installed.run("drill")
+    assert (drilled.returncode, drilled.stderr) == (0, "")
 
 
 def test_a_drill_fails_when_the_last_backup_is_damaged(installed):

@@ -303,14 +303,15 @@ static void replay_part(struct replay *replay, const struct command_call *whole,
 static void replay_command(void *context, uint64_t index, const struct command_call *call)
 {
     struct replay *replay = context;
+    const uint64_t term = sim_check_committed_term(replay->sim, index);
     replay->index = index;
     if (call->command->opcode == COMMAND_OPCODE_SETTLE) {
-        sim_queue_model_settle(&replay->model, &call->arguments[1]);
+        sim_queue_model_settle(&replay->model, &call->arguments[1], term);
     }
     FOR_EACH_COMMAND (walk, call) {
         replay_part(replay, call, &walk.call);
     }
-    sim_queue_model_serve(&replay->model, sim_check_committed_term(replay->sim, index));
+    sim_queue_model_serve(&replay->model, term);
 }
 
 /* ---- the end ------------------------------------------------------------------------------------- */

@@ -19,7 +19,7 @@ struct model_waiter {
     uint64_t taken;
     struct sim_queue_items items;
     uint64_t seen, late; /* of its process: the same in all its waiters */
-    bool is_chosen;
+    bool is_flushed, is_chosen;
     uint8_t fate; /* for which it was chosen */
 };
 
@@ -104,6 +104,11 @@ struct answer sim_queue_model_write(struct sim_queue_model *model, const struct 
         data_model_write(&model->data, call->arguments, call->count, (struct data_asker){0}, &answer);
     assert(is_known);
     model->data.database = 0;
+    const bool flushes = strcmp(call->command->name, "flushall") == 0 ||
+                         (strcmp(call->command->name, "flushdb") == 0 && call->database == 0);
+    for (size_t i = 0; i < model->count && flushes; i++) {
+        model->waiters[i].is_flushed = model->waiters[i].state != POP_WAITING;
+    }
     model->are_all_ready |= strcmp(call->command->name, "swapdb") == 0;
     for (uint32_t i = 1; i < call->count; i++) {
         char key[SIM_QUEUE_KEY_BYTES];
@@ -135,10 +140,13 @@ static struct sim_queue_items take_items(struct sim_queue_model *model, const st
     return items;
 }
 
-/* False: the item of a move has gone on. */
+/* False: they were flushed, or the item of a move has gone on. */
 static bool return_items(struct sim_queue_model *model, const struct model_waiter *waiter)
 {
     const struct sim_queue_pop *pop = waiter->pop;
+    if (waiter->is_flushed) {
+        return false;
+    }
     for (uint32_t i = waiter->items.count; i-- > 0;) {
         char item[SIM_QUEUE_KEY_BYTES], score[SIM_QUEUE_KEY_BYTES];
         (void)snprintf(item, sizeof item, "i%" PRIu32, waiter->items.numbers[i]);
@@ -287,13 +295,14 @@ void sim_queue_model_serve(struct sim_queue_model *model, uint64_t term)
 
 /* ---- settlements ---- */
 
-/* The chosen one that got its items last. NULL: none is left. */
-static struct model_waiter *take_chosen(const struct sim_queue_model *model)
+/* The chosen one that got its items last, or first. NULL: none is left. */
+static struct model_waiter *take_chosen(const struct sim_queue_model *model, bool takes_last)
 {
     struct model_waiter *best = NULL;
     for (size_t i = 0; i < model->count; i++) {
         struct model_waiter *waiter = &model->waiters[i];
-        best = waiter->is_chosen && (best == NULL || waiter->taken > best->taken) ? waiter : best;
+        best = waiter->is_chosen && (best == NULL || (waiter->taken > best->taken) == takes_last) ? waiter
+                                                                                                  : best;
     }
     if (best != NULL) {
         best->is_chosen = false;
@@ -304,7 +313,7 @@ static struct model_waiter *take_chosen(const struct sim_queue_model *model)
 static void remove_chosen(struct sim_queue_model *model)
 {
     struct model_waiter *waiter;
-    while ((waiter = take_chosen(model)) != NULL) {
+    while ((waiter = take_chosen(model, true)) != NULL) {
         const bool may_return = is_only_in_reply(waiter->pop)
                                     ? waiter->fate != TICKET_OPEN || waiter->news.puts_back
                                     : waiter->fate == TICKET_WITHDRAWN && waiter->pop->token == 0;
@@ -348,7 +357,8 @@ static bool is_meant(const struct model_waiter *waiter, uint8_t verdict)
            (verdict == SETTLEMENT_FAILED && waiter->news.puts_back && is_only_in_reply(waiter->pop));
 }
 
-static void follow_verdict(struct sim_queue_model *model, const struct model_waiter *any, uint8_t verdict)
+static void follow_verdict(struct sim_queue_model *model, const struct model_waiter *any, uint8_t verdict,
+                           uint64_t term)
 {
     const uint64_t late = any->seen < any->late ? any->late : ++model->sequence;
     struct model_waiter *waiter;
@@ -363,17 +373,18 @@ static void follow_verdict(struct sim_queue_model *model, const struct model_wai
     if (verdict != SETTLEMENT_LATE) {
         remove_chosen(model);
     }
-    while ((waiter = take_chosen(model)) != NULL) {
+    while ((waiter = take_chosen(model, false)) != NULL) {
         if (first_for(model, waiter->items.key, false) != NULL && return_items(model, waiter)) {
             waiter->state = POP_WAITING;
             for (uint32_t k = 0; key_of(waiter->pop, k, key); k++) {
                 add_ready(model, key);
             }
+            serve_ready(model, term);
         }
     }
 }
 
-void sim_queue_model_settle(struct sim_queue_model *model, const struct argument *settlement)
+void sim_queue_model_settle(struct sim_queue_model *model, const struct argument *settlement, uint64_t term)
 {
     const uint64_t process_id = storage_get_u64(settlement->bytes + 1),
                    sequence = storage_get_u64(settlement->bytes + 9);
@@ -381,7 +392,7 @@ void sim_queue_model_settle(struct sim_queue_model *model, const struct argument
     if (settlement->bytes[0] == SETTLEMENT_REPORT) {
         follow_report(model, process_id, sequence, settlement);
     } else if (any != NULL && any->seen < sequence) {
-        follow_verdict(model, any, settlement->bytes[0]);
+        follow_verdict(model, any, settlement->bytes[0], term);
     }
 }
 

@@ -30,7 +30,7 @@ struct sim_queue_model {
 /* A write that is no blocking pop. */
 struct answer sim_queue_model_write(struct sim_queue_model *model, const struct command_call *call);
 void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const struct pop_content *content);
-void sim_queue_model_settle(struct sim_queue_model *model, const struct argument *settlement);
+void sim_queue_model_settle(struct sim_queue_model *model, const struct argument *settlement, uint64_t term);
 /* After each command of an entry of this term. */
 void sim_queue_model_serve(struct sim_queue_model *model, uint64_t term);
 /* A request for which items are held that its node has not claimed; 0: none. */

@@ -72,11 +72,7 @@ static void flush(struct command_context *context, bool all)
         reply_error(context->reply, error);
         return;
     }
-    for (unsigned database = 0; database < MAP_DATABASES; database++) {
-        if ((all || database == context->database) && map_keys(context->map, database) > 0) {
-            key_changed(context, KEYS_FLUSHED, (uint8_t)database, NULL);
-        }
-    }
+    key_changed(context, all ? KEYS_ALL_FLUSHED : KEYS_FLUSHED, context->database, NULL);
     if (all) {
         map_clear_all(context->map);
     } else {

@@ -53,6 +53,7 @@ bool blocking_unblock(struct replica *replica, struct replica_client *client, bo
     }
     blocked->unblocking = with_error ? BLOCKED_ENDS_WITH_ERROR : BLOCKED_ENDS_WITH_NIL;
     client->patient_until_ms = 0;
+    replica->sessions->has_leavers = true;
     blocked_look_at(blocked, replica->now_ms);
     replica_wake(replica, WAKE_ORDER);
     return true;

@@ -5,6 +5,7 @@
 #include "batch.h"
 #include "membership.h"
 #include "minimum.h"
+#include "peers.h"
 #include "replica_state.h"
 #include "settling.h"
 
@@ -16,17 +17,18 @@ enum {
     CONFIRM_MS = 1000,             /* it only frees memory */
     LARGE_REPLY_BYTES = 64 * 1024, /* ... but much of it */
     AGAIN_MS = 200,
+    UNSENT_MS_MAX = 1000, /* that a node which stops waits for a worker to read its job */
     REPORT_TICKETS_MAX = 100 * 1000,
 };
 
 struct ticket_reports {
     struct hash_chains by_number;
-    struct own_tickets ended;                /* not answered. Each report has them, before it claims offers */
-    struct own_tickets confirmed;            /* not reported yet */
-    struct own_tickets reported;             /* confirmed, and on their way */
-    uint64_t seen;                           /* the sequence in the last report */
-    uint64_t term;                           /* in which that left */
-    uint64_t ended_ms, confirm_ms, again_ms; /* when each list needs a report; UINT64_MAX: never */
+    struct own_tickets confirmed, ended; /* not reported yet; `ended` has all other fates */
+    struct own_tickets confirmed_on_way, ended_on_way;
+    uint64_t seen;       /* the sequence in the last report that has claimed */
+    uint64_t term;       /* of what is on its way */
+    uint64_t confirm_ms; /* when `confirmed` needs a report */
+    uint64_t again_ms;   /* when what is on its way is sent again; UINT64_MAX: never */
 };
 
 struct client_ticket_reports {
@@ -78,7 +80,7 @@ void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket,
     ticket->fate = fate;
     if (fate != TICKET_CONFIRMED) {
         move_to(ticket, &reports->ended);
-        reports->ended_ms = replica->now_ms;
+        replica->sessions->has_leavers = true;
         return;
     }
     const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
@@ -143,7 +145,7 @@ static uint64_t sequence_to_report(const struct replica *replica)
 static bool awaits_log(const struct replica *replica)
 {
     const struct ticket_reports *reports = replica->sessions->ticket_reports;
-    return !TAILQ_EMPTY(&reports->ended) || !TAILQ_EMPTY(&reports->reported) ||
+    return !TAILQ_EMPTY(&reports->ended_on_way) || !TAILQ_EMPTY(&reports->confirmed_on_way) ||
            sequence_to_report(replica) != 0;
 }
 
@@ -171,7 +173,7 @@ uint64_t ticket_reports_take_confirmed(struct replica *replica)
     if (first == NULL) {
         return 0;
     }
-    move_to(first, &reports->reported);
+    move_to(first, &reports->confirmed_on_way);
     note_on_way(replica, reports);
     return first->link.hash;
 }
@@ -183,12 +185,11 @@ static uint64_t deadline_ms(const struct replica *replica)
         return UINT64_MAX;
     }
     const bool has_confirmed = !TAILQ_EMPTY(&reports->confirmed);
-    if (sequence_to_report(replica) > reports->seen || (has_confirmed && replica->shutting_down)) {
+    if (sequence_to_report(replica) > reports->seen || !TAILQ_EMPTY(&reports->ended) ||
+        (has_confirmed && replica->shutting_down)) {
         return replica->now_ms;
     }
-    return min_u64(min_u64(TAILQ_EMPTY(&reports->ended) ? UINT64_MAX : reports->ended_ms,
-                           has_confirmed ? reports->confirm_ms : UINT64_MAX),
-                   again_ms(replica));
+    return min_u64(has_confirmed ? reports->confirm_ms : UINT64_MAX, again_ms(replica));
 }
 
 static void add_all(struct byte_buffer *report, const struct own_tickets *list)
@@ -200,31 +201,61 @@ static void add_all(struct byte_buffer *report, const struct own_tickets *list)
     }
 }
 
-static void tick(struct replica *replica)
+static void add_new(struct byte_buffer *report, struct own_tickets *list, struct own_tickets *on_way)
+{
+    add_all(report, list);
+    while (!TAILQ_EMPTY(list)) {
+        move_to(TAILQ_FIRST(list), on_way);
+    }
+}
+
+static void send_report(struct replica *replica)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
-    if (reports->again_ms != UINT64_MAX && !awaits_log(replica)) {
-        reports->again_ms = UINT64_MAX;
-    }
-    if (deadline_ms(replica) > replica->now_ms) {
-        return;
-    }
+    const bool repeats = again_ms(replica) <= replica->now_ms;
+    const bool claims = sequence_to_report(replica) > (repeats ? 0 : reports->seen);
     struct byte_buffer report = {0};
-    reports->seen = replica->membership->left ? 0 : replica->waiters->sequence;
-    reports->ended_ms = UINT64_MAX;
-    settlement_begin(&report, SETTLEMENT_REPORT, replica->process_id, reports->seen);
-    add_all(&report, &reports->ended);
-    add_all(&report, &reports->confirmed);
-    if (again_ms(replica) <= replica->now_ms) {
+    reports->seen = claims ? replica->waiters->sequence : reports->seen;
+    settlement_begin(&report, SETTLEMENT_REPORT, replica->process_id, claims ? reports->seen : 0);
+    if (repeats || claims) { /* nothing is claimed for those who have left, even if their report was lost */
+        add_all(&report, &reports->ended_on_way);
+    }
+    if (repeats) {
+        add_all(&report, &reports->confirmed_on_way);
         reports->again_ms = UINT64_MAX;
-        add_all(&report, &reports->reported);
     }
-    while (!TAILQ_EMPTY(&reports->confirmed)) {
-        move_to(TAILQ_FIRST(&reports->confirmed), &reports->reported);
-    }
+    add_new(&report, &reports->ended, &reports->ended_on_way);
+    add_new(&report, &reports->confirmed, &reports->confirmed_on_way);
     note_on_way(replica, reports);
     settling_send(replica, &report);
     byte_buffer_deinit(&report);
+}
+
+/* A node that stops has to return their jobs while it is still heard. */
+static void cut_off_slow_workers(struct replica *replica)
+{
+    const uint64_t grace_ms = min_u64(UNSENT_MS_MAX, replica->options.election_timeout_ms);
+    if (replica->now_ms < replica->input_ends_ms || replica->now_ms - replica->input_ends_ms < grace_ms) {
+        return;
+    }
+    FOR_EACH_CLIENT (client, replica) {
+        if (!TAILQ_EMPTY(&client->ticket_reports->unsent) && !client->cut_off) {
+            client_cut_off(replica, client);
+        }
+    }
+}
+
+static void tick(struct replica *replica)
+{
+    struct ticket_reports *reports = replica->sessions->ticket_reports;
+    replica->sessions->has_leavers = false;
+    if (reports->again_ms != UINT64_MAX && !awaits_log(replica)) {
+        reports->again_ms = UINT64_MAX;
+    }
+    if (deadline_ms(replica) <= replica->now_ms) {
+        send_report(replica);
+    }
+    cut_off_slow_workers(replica);
 }
 
 /* These could serve the waiters of this node without a claim. */
@@ -252,25 +283,44 @@ static bool has_job_at_stake(const struct replica *replica, const struct own_tic
     return false;
 }
 
+/* False for the last node of a cluster that is stopped. */
+static bool can_be_heard(const struct replica *replica)
+{
+    bool has_peer = false;
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        has_peer = has_peer || replica->peers->list[i].dialled;
+    }
+    return has_peer || replica_can_propose(replica);
+}
+
 bool ticket_reports_are_due(const struct replica *replica)
 {
     const struct ticket_reports *reports = replica->sessions->ticket_reports;
     if (reports->by_number.count == 0) {
         return false;
     }
-    const bool is_quick =
-        (replica_leads(replica) || replica_has_fresh_leader(replica)) && !replica->membership->left;
-    return is_quick || has_job_at_stake(replica, &reports->ended) ||
-           has_job_at_stake(replica, &reports->confirmed) || has_job_at_stake(replica, &reports->reported);
+    FOR_EACH_CLIENT (client, replica) {
+        if (!TAILQ_EMPTY(&client->ticket_reports->unsent)) {
+            return true;
+        }
+    }
+    if ((replica_leads(replica) || replica_has_fresh_leader(replica)) && !replica->membership->left) {
+        return true; /* it takes only a moment */
+    }
+    return can_be_heard(replica) &&
+           (has_job_at_stake(replica, &reports->ended) || has_job_at_stake(replica, &reports->ended_on_way) ||
+            has_job_at_stake(replica, &reports->confirmed) ||
+            has_job_at_stake(replica, &reports->confirmed_on_way));
 }
 
 static void start(struct replica *replica)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
     TAILQ_INIT(&reports->ended);
+    TAILQ_INIT(&reports->ended_on_way);
     TAILQ_INIT(&reports->confirmed);
-    TAILQ_INIT(&reports->reported);
-    reports->ended_ms = reports->confirm_ms = reports->again_ms = UINT64_MAX;
+    TAILQ_INIT(&reports->confirmed_on_way);
+    reports->again_ms = UINT64_MAX;
 }
 
 static void remove_all(struct replica *replica, struct own_tickets *list)
@@ -285,8 +335,9 @@ static void destroy(struct replica *replica)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
     remove_all(replica, &reports->ended);
+    remove_all(replica, &reports->ended_on_way);
     remove_all(replica, &reports->confirmed);
-    remove_all(replica, &reports->reported);
+    remove_all(replica, &reports->confirmed_on_way);
     assert(reports->by_number.count == 0);
 }
 

@@ -14,8 +14,8 @@ uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
     if (blocked->ticket == NULL) {
         blocked->ticket = ticket_reports_add(replica, ++replica->sessions->blocking->last_number);
         blocked->ticket->blocked = blocked;
-        blocked->wait.was_sent = false;
     }
+    blocked->wait.was_sent = false; /* an earlier try is in no log */
     *news = (struct ticket_news){
         .puts_back = replica->options.puts_doubts_back != 0,
         .protocol = (uint8_t)blocked->client->info.protocol,

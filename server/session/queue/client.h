@@ -169,6 +169,7 @@ struct sessions {
     struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
     uint64_t parked_next_ms;                /* when the time of the first parked command is over */
     bool anybody_throttled;
+    bool has_leavers; /* a blocked client may have left: writes wait for the next tick, which reports that */
     uint64_t gathered_bytes; /* commands between MULTI and EXEC */
     uint64_t reach_on_way;   /* of the slots that are proposed */
     uint64_t output_bytes;   /* replies that are not sent yet */

@@ -7,6 +7,7 @@
 
 void client_mark_ready(struct replica *replica, struct replica_client *client)
 {
+    replica->sessions->has_leavers |= client->wait != NULL && (client->closing || client->has_hung_up);
     if (client->open && !client->ready) {
         client->ready = true;
         TAILQ_INSERT_TAIL(&replica->sessions->ready, client, of_ready);

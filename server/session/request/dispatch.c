@@ -529,6 +529,10 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
                                         : begin_local(replica, request);
     }
     if ((request->call.command->flags & COMMAND_WRITE) != 0) {
+        if (replica->sessions->has_leavers) {
+            replica_wake(replica, WAKE_ORDER);
+            return WAIT_ORDER;
+        }
         client->writes_end = request->number + 1;
         return pop_ticket_is_needed(&request->call) ? begin_blocking(replica, request)
                                                     : begin_write(replica, request);
