@@ -6,8 +6,9 @@
  *   removing alone: `new`, `del` and `expired`. The commands tell all other names, after the change. They
  *   wait in a list until their command has ended.
  *
- * Drafts tell only of changes, and trials of nothing. Changes decide which blocked clients are served, so they
- * and their order are a part of the rules. Notifications are not: one node may make them, and another one not.
+ * Drafts tell only of changes, and trials of nothing. Changes decide which blocked clients are served, so
+ * they and their order are a part of the rules. Notifications are not: one node may make them, and another
+ * one not.
  */
 #ifndef KEY_EVENTS_H
 #define KEY_EVENTS_H

@@ -33,7 +33,8 @@ bool hand_over_admit(struct waiters *waiters, struct command_context *context,
     return true;
 }
 
-/* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its process. */
+/* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its
+ * process. */
 static void claim_oldest_offer(struct waiters *waiters, struct pop_process *process)
 {
     struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
@@ -74,7 +75,8 @@ static bool is_late(const struct waiting_place *place)
     return waiters_are_late(((const struct pop_waiter *)place->member)->process);
 }
 
-/* The first place that is not late. A frozen node may have thousands at the front, so the line remembers them. */
+/* The first place that is not late. A frozen node may have thousands at the front, so the line remembers
+ * them. */
 static const struct waiting_place *skip_late(const struct waiters *waiters, struct waiting_line *line)
 {
     line->skipped = line->skipped_version == waiters->recoveries ? line->skipped : NULL;

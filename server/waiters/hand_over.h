@@ -16,7 +16,8 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
 /* After any command: runs the pops of those who wait for the ready keys. `term` is that of the entry. */
 void hand_over_serve(struct waiters *waiters, const struct command_context *context, uint64_t term);
 
-/* Scripts run before the log, on a draft of the map. Each must see the pops that the earlier ones will cause. */
+/* Scripts run before the log, on a draft of the map. Each must see the pops that the earlier ones will
+ * cause. */
 struct hand_over_draft {
     uint64_t number; /* not 0, and new for each draft */
     uint64_t bytes;  /* of the replies so far */

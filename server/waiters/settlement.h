@@ -1,8 +1,8 @@
-/* settlement.h: COMMAND_OPCODE_SETTLE: what a process reports of its waiters, or what the leader decides about
- * those of a process that does not report. It may be lost, repeated or overtaken.
+/* settlement.h: COMMAND_OPCODE_SETTLE: what a process reports of its waiters, or what the leader decides
+ * about those of a process that does not report. It may be lost, repeated or overtaken.
  *
- * Its argument is u8 kind | u64 process id | u64 sequence, and in a report {u8 fate | u64 number of a ticket}*.
- * Numbers are little-endian.
+ * Its argument is u8 kind | u64 process id | u64 sequence, and in a report {u8 fate | u64 number of a
+ * ticket}*. Numbers are little-endian.
  */
 #ifndef SETTLEMENT_H
 #define SETTLEMENT_H

@@ -1,7 +1,7 @@
 /* sim_queue_model.h: queues and blocked clients as Redis has them, by plain searches in one array.
  *
- * After each command, whoever has waited longest for a key that has items pops, before any other write. Reports
- * and verdicts in the log decide whether the items stay out (server/waiters/README.md).
+ * After each command, whoever has waited longest for a key that has items pops, before any other write.
+ * Reports and verdicts in the log decide whether the items stay out (server/waiters/README.md).
  */
 #ifndef SIM_QUEUE_MODEL_H
 #define SIM_QUEUE_MODEL_H

@@ -1,5 +1,5 @@
-/* blocking_pop.h: BLPOP and its like, as functions of the map. They pop, or find nothing. For the waiting, see
- * server/waiters.
+/* blocking_pop.h: BLPOP and its like, as functions of the map. They pop, or find nothing. For the waiting,
+ * see server/waiters.
  *
  * One that may wait goes into the log inside COMMAND_OPCODE_POP, which has the form of a transaction
  * (transaction_walk.h). Its first argument is a ticket. Then comes the command, or ONCE and the command.

@@ -1,5 +1,5 @@
-/* blocked.h: a client of this node whose first request waits, for items or for disks: its sleep, its timer, and
- * the ways in which it ends. blocking.c decides what happens when.
+/* blocked.h: a client of this node whose first request waits, for items or for disks: its sleep, its timer,
+ * and the ways in which it ends. blocking.c decides what happens when.
  */
 #ifndef BLOCKED_H
 #define BLOCKED_H
@@ -62,7 +62,8 @@ void blocked_wake(struct blocked *blocked);
 /* Its pop has found nothing. */
 void blocked_fall_asleep(struct blocked *blocked);
 
-/* Each of these ends the client's first request. The last one ends the connection there, without an answer. */
+/* Each of these ends the client's first request. The last one ends the connection there, without an
+ * answer. */
 void blocked_answer(struct replica_client *client, const struct byte_buffer *reply);
 void blocked_time_out(struct replica_client *client);
 void blocked_disconnect(struct replica_client *client);

@@ -1,7 +1,7 @@
 /* blocking.c: clients that wait for items: BLPOP and its like.
  *
- * A blocking command is a write with a ticket. If it finds nothing, its client sleeps, and tickets.h brings the
- * reply. Under rules version 8, turns.h does.
+ * A blocking command is a write with a ticket. If it finds nothing, its client sleeps, and tickets.h brings
+ * the reply. Under rules version 8, turns.h does.
  *
  * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
  * - Its time ends only while no pop or claim is in flight.
