@@ -3,9 +3,14 @@
 
 #include "key_access.h"
 #include "minimum.h"
+#include "open_key.h"
 #include "put_back.h"
 
-enum { DRAFT_ITEMS_MAX = 1000 }; /* that one script's waiters may ask for */
+enum {
+    DRAFT_ITEMS_MAX = 1000,   /* that one script's waiters may ask for */
+    POP_BYTES_MAX = 16 << 20, /* that a waiter takes without asking its node */
+    ITEM_BYTES = 128,         /* that an item takes beside its own */
+};
 
 /* ---- a pop of a client ---- */
 
@@ -149,19 +154,38 @@ static enum pop_state run_pop(const struct command_context *context, const struc
     return byte_buffer_front(out)[0] == '-' ? POP_CLAIMED : POP_OFFERED;
 }
 
+/* Items are taken to be of their mean size. */
+static bool takes_too_much(const struct command_context *context, const struct pop_content *content)
+{
+    const struct blocking_pop *pop = &content->pop;
+    struct reply nobody = {.protocol = 2};
+    struct command_context look = command_call_caused_by(context, &content->walk.call, &nobody);
+    struct open_key open;
+    uint64_t count = 0, bytes = 0;
+    for (uint32_t i = 0; pop->count > 1 && count == 0 && i < pop->keys_count &&
+                         open_key_begin(&open, &look, &pop->keys[i], (enum collection_type)pop->type);
+         i++) {
+        count = open_key_count(&open);
+        bytes = open.it.items.bytes;
+        open_key_end(&open);
+    }
+    return count > 0 && min_u64(pop->count, count) * (bytes / count + ITEM_BYTES) > POP_BYTES_MAX;
+}
+
 /* False: it still waits. */
 static bool serve_one(struct waiters *waiters, const struct command_context *context,
                       struct pop_waiter *waiter, uint64_t term)
 {
     const struct ticket ticket = waiter->member.ticket;
-    if (waiters->bytes >= WAITERS_BYTES_MAX) { /* its node asks again, and gets the error */
-        waiters_remove(waiters, waiter);
-        waiters->note_ticket(waiters->listener, ticket);
-        return true;
-    }
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
+    if (waiters->bytes >= WAITERS_BYTES_MAX || takes_too_much(context, &content)) {
+        pop_ticket_end(&content);
+        waiters_remove(waiters, waiter); /* its node asks again, and so meets the limits of a new request */
+        waiters->note_ticket(waiters->listener, ticket);
+        return true;
+    }
     enum pop_state state = run_pop(context, &content, &reply);
     /* Its process has proposed this entry, which proves as well as a claim that it is alive. */
     if (state == POP_OFFERED && content.news.led_term == term && !content.is_once) {
@@ -197,8 +221,8 @@ static bool serve_on_draft(const struct command_context *context, struct pop_wai
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
-    const bool is_served =
-        content.pop.count <= *items_left && run_pop(context, &content, &reply) != POP_WAITING;
+    const bool is_served = content.pop.count <= *items_left && !takes_too_much(context, &content) &&
+                           run_pop(context, &content, &reply) != POP_WAITING;
     *items_left -= is_served ? content.pop.count : 0;
     waiter->draft = draft->number;
     draft->bytes += byte_buffer_size(&reply);

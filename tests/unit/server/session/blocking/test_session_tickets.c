@@ -53,6 +53,21 @@ static void a_pop_that_is_too_large_for_a_draft_ends_the_round(void **state)
     end_with(cluster, "b");
 }
 
+static void a_waiter_that_would_take_very_much_keeps_to_request_memory(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_rules(1, 31, 0);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    pipeline(cluster, LINES("EVAL \"for i = 1, 18 do redis.call('rpush', 'p', string.rep('x', 1e6)) end\" 0"),
+             "$-1\r\n");
+    replica_options(node->replica)->request_bytes_max = 8 << 20;
+    struct cluster_client *client = waiting(node, "BLMPOP 0 1 q LEFT COUNT 100");
+    pipeline(cluster, LINES("RENAME p q"), "+OK\r\n");
+    cluster_expect_prefix(client, "-ERR the request needs more than 8 MiB");
+    pipeline(cluster, LINES("LLEN q"), ":18\r\n");
+    cluster_destroy(cluster);
+}
+
 static void a_waiter_that_gets_an_error_leaves_the_item_to_the_next(void **state)
 {
     struct cluster *cluster = create(state, 5);
@@ -273,6 +288,7 @@ int main(void)
         cmocka_unit_test(a_transaction_serves_nobody_before_its_end),
         cmocka_unit_test(scripts_of_one_entry_see_the_pops_between_them),
         cmocka_unit_test(a_pop_that_is_too_large_for_a_draft_ends_the_round),
+        cmocka_unit_test(a_waiter_that_would_take_very_much_keeps_to_request_memory),
         cmocka_unit_test(a_waiter_that_gets_an_error_leaves_the_item_to_the_next),
         cmocka_unit_test(a_waiter_that_loses_its_permission_gets_no_item),
         cmocka_unit_test(waiters_of_a_dead_node_swallow_nothing),
