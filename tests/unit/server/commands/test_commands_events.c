@@ -197,7 +197,8 @@ static void each_change_of_a_key_is_told_with_its_database(void **state)
         {"LPOP l", "-0:l"},
         {"SWAPDB 0 2", "*0 *2"},
         {"FLUSHDB", "_0"},
-        {"FLUSHALL", "_1"},
+        {"FLUSHDB", "_0"}, /* it is empty, but items may be held for its waiters */
+        {"FLUSHALL", "=0"},
         {"SET k v PX 5", "+0:k"},
     };
     struct commands_testing *testing = *state;
