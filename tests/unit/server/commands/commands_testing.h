@@ -39,11 +39,12 @@ struct commands_testing {
     struct byte_buffer out; /* the last reply; ends with a zero byte that is not counted */
     bool met_due_key;       /* by the last command */
     bool close_client;
-    struct key_events events;   /* there are none until a test sets their classes */
-    struct byte_buffer changes; /* of the last write: "+0:stored -0:removed"; _1: flushed; *1: swapped */
-    enum command_login login;   /* what comes of one */
-    uint32_t logins;            /* that were tried */
-    char user[32];              /* who logged in last, with `password`; "-": everybody is new */
+    struct key_events events; /* there are none until a test sets their classes */
+    /* Of the last write: "+0:stored -0:removed". _1: flushed; =0: all were flushed; *1: swapped. */
+    struct byte_buffer changes;
+    enum command_login login; /* what comes of one */
+    uint32_t logins;          /* that were tried */
+    char user[32];            /* who logged in last, with `password`; "-": everybody is new */
     char password[32];
 };
 
