@@ -43,6 +43,7 @@ enum {
     COMMAND_RULES_VERSION_OF_SAVING = 9,          /* WAITAOF, BGSAVE and their like within an entry */
     COMMAND_RULES_VERSION_OF_WAITERS = 9,         /* a write serves blocked clients: server/waiters */
     COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES = 9, /* each node takes the messages of an entry from its log */
+    COMMAND_RULES_VERSION_OF_SCRIPT_READS = 9,    /* the leader records them for CLIENT TRACKING */
     COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
@@ -276,11 +277,12 @@ struct command_context {
 
     /* Commands with COMMAND_LOCAL. */
     struct {
-        const struct node_view *node;           /* with COMMAND_NEEDS_VIEW */
-        struct command_copies copies;           /* WAIT, WAITAOF, SAVE */
-        const struct pubsub_functions *pubsub;  /* NULL: there are no channels here */
-        void (*begin_checkpoint)(void *handle); /* BGSAVE */
-        void (*release_memory)(void *handle);   /* MEMORY PURGE */
+        const struct node_view *node;                          /* with COMMAND_NEEDS_VIEW */
+        struct command_copies copies;                          /* WAIT, WAITAOF, SAVE */
+        const struct pubsub_functions *pubsub;                 /* NULL: there are no channels here */
+        void (*begin_checkpoint)(void *handle);                /* BGSAVE */
+        void (*release_memory)(void *handle);                  /* MEMORY PURGE */
+        void (*run_tracking)(struct command_context *context); /* CLIENT TRACKING and its like, RESET */
         struct command_change change; /* out: to be done instead of a reply, which was not written */
         bool wants_backup;            /* out: RAFT BACKUP: to be streamed instead of a reply */
         bool close_client;            /* out: QUIT: close after the reply */
@@ -439,7 +441,7 @@ void command_run(struct command_context *context);
 void command_help(struct command_context *context);
 
 /* A number of its own for each command of the table, and each subcommand (or NULL). */
-enum { COMMAND_SUBCOMMANDS_MAX = 15, COMMAND_NUMBERS_MAX = 320 * (COMMAND_SUBCOMMANDS_MAX + 1) };
+enum { COMMAND_SUBCOMMANDS_MAX = 19, COMMAND_NUMBERS_MAX = 320 * (COMMAND_SUBCOMMANDS_MAX + 1) };
 uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand);
 
 /* Adds the line of CLIENT LIST. */

@@ -28,6 +28,7 @@ struct key_change {
     enum key_change_kind kind;
     uint8_t database;
     const struct argument *key; /* NULL for a whole database */
+    void *writer;               /* session.handle of the command; NULL: no client of this node has sent it */
 };
 
 struct replica;
@@ -55,8 +56,9 @@ static inline void key_changed(struct command_context *context, enum key_change_
                                const struct argument *key)
 {
     if (context->write.events != NULL && context->write.events->note_change != NULL) {
-        context->write.events->note_change(context->write.events->listener,
-                                           &(struct key_change){kind, database, key});
+        context->write.events->note_change(
+            context->write.events->listener,
+            &(struct key_change){kind, database, key, context->session.handle});
     }
 }
 

@@ -88,7 +88,7 @@ static void end_request(struct replica *replica, struct requester requester, con
         replica->requesters->give_back(replica, requester, NULL);
         return;
     }
-    if (replica->has_monitors) {
+    if (replica->has_monitors || replica->key_listeners_count > 0) {
         replica->requesters->was_run(replica, requester, call, replica->application->batch != NULL);
     }
     replica->requesters->end_answer(replica, requester);

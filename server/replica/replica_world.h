@@ -151,6 +151,7 @@ struct replica_options {
     uint64_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
     uint64_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
     uint64_t script_timeout_ms;     /* how long a script may run, or an EXEC with some. 0: kvd's own */
+    uint64_t tracked_keys_max;      /* for CLIENT TRACKING. 0: any number */
     uint64_t busy_reply_ms;         /* a script that runs longer makes others get -BUSY. 0: never */
     uint64_t entries_in_flight_max; /* proposed by this leader and not committed yet */
     /* After an entry was answered, the next one waits for the commands of those clients until so many turns

@@ -50,7 +50,8 @@ struct requester_functions {
     uint64_t (*due_ms)(const struct replica *replica, struct requester requester);
     /* The command is about to run. */
     struct answer (*begin_answer)(struct replica *replica, struct requester requester);
-    /* The command has run. Called only while there are monitors. `is_own`: this node has proposed it. */
+    /* The command has run. Called only with monitors or key listeners. `is_own`: this node has proposed
+     * it. */
     void (*was_run)(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_own);
     void (*end_answer)(struct replica *replica, struct requester requester);

@@ -145,6 +145,18 @@ bool rights_check(const struct user *user, const struct command *command, const 
     return true; /* there is no such command inside of ONCE, which says so */
 }
 
+bool rights_check_reading(const struct user *user, const struct argument *key)
+{
+    uint64_t steps = 0;
+    for (uint32_t i = 0; i < user->selectors_count; i++) {
+        const struct user_selector *selector = &user->selectors[i];
+        if (selector->all_keys || pattern_list_matches(&selector->keys, key, COMMAND_KEY_READ, &steps)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 bool rights_check_channel(const struct user *user, const struct argument *channel, bool is_pattern)
 {
     uint64_t steps = 0;

@@ -38,6 +38,10 @@ bool rights_check(const struct user *user, const struct command *command, const 
                   uint32_t count, uint64_t *steps, struct rights_denial *denial)
     __attribute__((warn_unused_result));
 
+/* Whether any of its selectors lets the user read this key, whatever the command. */
+bool rights_check_reading(const struct user *user, const struct argument *key)
+    __attribute__((warn_unused_result));
+
 /* For messages: a channel's name, or a pattern, which has to be among the user's as it is. */
 bool rights_check_channel(const struct user *user, const struct argument *channel, bool is_pattern)
     __attribute__((warn_unused_result));

@@ -63,6 +63,7 @@ void runtime_open_to_clients(struct runtime *runtime)
 
     connections_init(&runtime->connections, &runtime->loop, (uint32_t)config->io_threads,
                      startup->clients_max, config->client_memory_bytes, config->pipeline_memory_bytes);
+    runtime->connections.next_id = client_first_id(config->id);
     runtime->connections.tls = runtime->tls;
     runtime->connections.back_up = on_backup;
     runtime->connections.context = runtime;

@@ -100,7 +100,7 @@ static const char MEANINGLESS[] =
     "sanitize-dump-payload|save|set-proc-title|shutdown-on-*|shutdown-timeout|slave-ignore-*|"
     "slave-lazy-flush|slave-priority|slave-read-only|slave-serve-stale-data|stop-writes-on-bgsave-error|"
     "stream-node-*|supervised|syslog-facility|syslog-ident|tcp-backlog|tcp-keepalive|"
-    "tracking-table-max-keys|use-exit-on-panic|watchdog-period";
+    "use-exit-on-panic|watchdog-period";
 
 enum { PATTERN_BYTES_MAX = 64 };
 

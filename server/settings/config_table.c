@@ -155,6 +155,10 @@ const struct setting config_settings[] = {
      64 * GIB, NULL, "SIZE",
      "Memory that one command, transaction or script may take for its reply and its changes. Not set: four "
      "times write-buffer-bytes or 256MiB, whichever is more, but at most an eighth of the memory."},
+    {GROUP_CLIENTS, "tracking-table-max-keys", LIVE, SETTING_NUMBER, AT(replica.tracked_keys_max), "1000000",
+     0, INT64_MAX, NULL, "NUMBER",
+     "How many keys this node tracks for client-side caches. Beyond that, the oldest are invalidated. 0: "
+     "only their memory is limited."},
     {GROUP_CLIENTS, "follower-reads", LIVE, SETTING_CHOICE, AT(replica.follower_reads_stale), "linearizable",
      0, 0, follower_reads_choices, "linearizable|stale",
      "How a follower answers reads after READONLY. linearizable: after asking the leader. stale: at once, "

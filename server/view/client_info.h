@@ -24,8 +24,22 @@ struct selection {
     bool was_refused; /* SELECT of another one, because not all members know it: see databases.c */
 };
 
+/* As CLIENT TRACKING was told. Zeros while it is off. */
+struct tracking_options {
+    bool is_on, is_bcast, is_optin, is_optout, is_noloop;
+    bool has_broken_redirect; /* an invalidation has found that client gone */
+    uint64_t redirect_id;     /* 0: it gets its invalidations itself */
+};
+
+/* Ids differ between nodes, so that behind a load balancer REDIRECT and CLIENT KILL cannot name a stranger.
+ * They stay below 2^53, for clients whose numbers are doubles. */
+static inline uint64_t client_first_id(uint64_t node_id)
+{
+    return node_id % 9000 * 1000000000000 + 1;
+}
+
 struct client_info {
-    uint64_t id;                                  /* unique on this node since it started, from 1 */
+    uint64_t id;                                  /* from client_first_id() on; 0: it has no connection */
     char address[CLIENT_ADDRESS_BYTES_MAX];       /* "127.0.0.1:50412" or "[::1]:50412" */
     char local_address[CLIENT_ADDRESS_BYTES_MAX]; /* ours */
     int file_descriptor;
@@ -47,6 +61,7 @@ struct client_info {
     const char *user;      /* as whom it is logged in; NULL: nobody told */
     bool is_stranger;      /* it has to log in first */
     bool is_monitor;       /* MONITOR: it sees the commands of others */
+    struct tracking_options tracking;
     bool asking;
     bool no_evict, no_touch;                     /* as CLIENT was told; only shown */
     uint64_t written_index;                      /* the log entry of its last write; 0: it has none */
@@ -67,6 +82,12 @@ struct client_info {
 static inline bool client_info_is_subscriber(const struct client_info *client)
 {
     return client->channels > 0 || client->patterns > 0 || client->shard_channels > 0;
+}
+
+/* What CLIENT GETREDIR answers. */
+static inline int64_t client_info_redirect(const struct client_info *client)
+{
+    return client->tracking.is_on ? (int64_t)client->tracking.redirect_id : -1;
 }
 
 #endif

@@ -146,6 +146,12 @@ struct node_view_messages {
     uint64_t published_total, delivered_total, dropped_subscribers_total;
 };
 
+/* CLIENT TRACKING, at this node. */
+struct node_view_tracking {
+    uint64_t clients, keys, items, prefixes, bytes;
+    uint64_t invalidations_total, evicted_total, dropped_total;
+};
+
 /* As the system says. */
 struct node_view_usage {
     uint64_t memory_peak_bytes; /* resident */
@@ -241,6 +247,7 @@ struct node_view {
     uint32_t clients_blocked; /* by BLPOP and its like, or WAIT */
     uint32_t io_threads;      /* that serve clients' sockets; 0: the thread that carries out commands does */
     struct node_view_messages messages;
+    struct node_view_tracking tracking;
     uint64_t commands_parked, reads_pending, writes_pending;
     uint64_t entries_applied_total, elections_total;
     uint64_t memory_resident_bytes, client_memory_bytes, buffer_bytes;

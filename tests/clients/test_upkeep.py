@@ -154,12 +154,12 @@ def test_the_slow_log_hides_secrets_and_nothing_else(client):
 
 
 def test_each_command_of_redis_is_there_or_says_what_to_use(both):
-    """But for those of streams and of tracking."""
+    """But for those of streams."""
     ours, theirs = both
     missing = {name.decode() for name in set(theirs.command("COMMAND", "LIST")) - set(ours.command("COMMAND", "LIST"))}
     assert len(missing) > 30
     for name in sorted(missing | {"JSON.GET", "ft.search", "sentinel|failover"}):
-        if name.startswith(("x", "client|tracking", "client|caching", "client|getredir")):
+        if name.startswith("x"):
             continue
         words = name.split("|")
         told = ours.command(*words, "y" * 200)

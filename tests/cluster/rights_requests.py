@@ -17,6 +17,7 @@ REQUESTS = """
     client getname | client help | client id | client info | client kill id 999999 | client list | client no-evict off
     client no-touch off | client pause 0 | client unpause | client unblock 999999
     client reply on | client setinfo lib-name tests | client setname tests
+    client caching yes | client getredir | client tracking off | client trackinginfo
     cluster countkeysinslot 1 | cluster getkeysinslot 1 1 | cluster help | cluster info | cluster keyslot a | cluster myid
     cluster myshardid | cluster nodes | cluster replicas 1 | cluster shards | cluster slaves 1 | cluster slots
     command count | command docs get | command getkeys get a | command getkeysandflags get a | command help

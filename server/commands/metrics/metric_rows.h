@@ -108,6 +108,23 @@ METRIC_ROW(SUBSCRIBERS_DROPPED, COUNTER, PLAIN, node->messages.dropped_subscribe
            "subscribers_dropped_total",
            "Subscribers that were closed: they read too slowly, or may have missed messages")
 
+/* ---- client-side caching ---- */
+METRIC_ROW(TRACKING_CLIENTS, GAUGE, PLAIN, node->tracking.clients, "tracking_clients",
+           "Connections with CLIENT TRACKING on")
+METRIC_ROW(TRACKING_KEYS, GAUGE, PLAIN, node->tracking.keys, "tracking_keys", "Keys in the tracking table")
+METRIC_ROW(TRACKING_ITEMS, GAUGE, PLAIN, node->tracking.items, "tracking_items",
+           "These keys, counted for each connection that has read them")
+METRIC_ROW(TRACKING_PREFIXES, GAUGE, PLAIN, node->tracking.prefixes, "tracking_prefixes",
+           "Prefixes that are tracked with BCAST")
+METRIC_ROW(TRACKING_MEMORY, GAUGE, PLAIN, node->tracking.bytes, "tracking_memory_bytes",
+           "Memory of tracked keys and prefixes")
+METRIC_ROW(INVALIDATIONS, COUNTER, PLAIN, node->tracking.invalidations_total, "tracking_invalidations_total",
+           "Invalidation messages for clients")
+METRIC_ROW(TRACKING_EVICTIONS, COUNTER, PLAIN, node->tracking.evicted_total, "tracking_evictions_total",
+           "Keys that were invalidated because the tracking table was full")
+METRIC_ROW(TRACKING_DROPPED, COUNTER, PLAIN, node->tracking.dropped_total, "tracking_clients_dropped_total",
+           "Connections that were closed because their caches may be stale")
+
 /* ---- keys ---- */
 METRIC_ROW(KEYS, GAUGE, PLAIN, node->key_count, "keys", "Keys")
 METRIC_SERIES(GAUGE, metric_series_databases, "database_keys", "Keys of each database that has any")

@@ -1,7 +1,6 @@
 /* commands_client.c: the CLIENT command.
  *
- * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows; what it does not have
- * (tracking) says none.
+ * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows.
  */
 #include "command_text.h"
 #include "node_rows.h"
@@ -191,6 +190,21 @@ static void client_unblock(struct command_context *context)
     }
 }
 
+/* CLIENT TRACKING, CACHING and TRACKINGINFO: see server/session/tracking. */
+static void client_tracking(struct command_context *context)
+{
+    if (context->local.run_tracking != NULL) {
+        context->local.run_tracking(context);
+    } else {
+        reply_error(context->reply, "ERR keys cannot be tracked here");
+    }
+}
+
+static void client_getredir(struct command_context *context)
+{
+    reply_integer(context->reply, client_info_redirect(context->session.client));
+}
+
 /* ---- LIST, INFO ---- */
 
 /* Bits. kvd has no clients of Redis' other types. */
@@ -219,31 +233,31 @@ static const char *user_name(const struct client_info *client)
     return client->user == NULL ? "default" : client->user;
 }
 
-/* As in Redis: O monitor, P subscriber, x in a transaction, b blocked, r may read from a follower,
- * e NO-EVICT, T NO-TOUCH, N none of these. */
-static void write_flags(const struct client_info *client, char flags[8])
+enum { FLAGS_BYTES_MAX = 16 };
+
+/* The letters of Redis, in its order. N: none of them. */
+static void write_flags(const struct client_info *client, char flags[FLAGS_BYTES_MAX])
 {
+    const struct {
+        char letter;
+        bool is_set;
+    } all[] = {
+        {'O', client->is_monitor},
+        {'P', client_info_is_subscriber(client)},
+        {'x', client->transaction_commands >= 0},
+        {'b', client->is_blocked},
+        {'t', client->tracking.is_on},
+        {'R', client->tracking.has_broken_redirect},
+        {'B', client->tracking.is_bcast},
+        {'r', client->readonly},
+        {'e', client->no_evict},
+        {'T', client->no_touch},
+    };
     size_t size = 0;
-    if (client->is_monitor) {
-        flags[size++] = 'O';
-    }
-    if (client_info_is_subscriber(client)) {
-        flags[size++] = 'P';
-    }
-    if (client->transaction_commands >= 0) {
-        flags[size++] = 'x';
-    }
-    if (client->is_blocked) {
-        flags[size++] = 'b';
-    }
-    if (client->readonly) {
-        flags[size++] = 'r';
-    }
-    if (client->no_evict) {
-        flags[size++] = 'e';
-    }
-    if (client->no_touch) {
-        flags[size++] = 'T';
+    for (size_t i = 0; i < sizeof all / sizeof *all; i++) {
+        if (all[i].is_set) {
+            flags[size++] = all[i].letter;
+        }
     }
     if (size == 0) {
         flags[size++] = 'N';
@@ -253,7 +267,7 @@ static void write_flags(const struct client_info *client, char flags[8])
 
 void command_describe_client(struct byte_buffer *text, const struct client_info *client, uint64_t now_ms)
 {
-    char flags[8];
+    char flags[FLAGS_BYTES_MAX];
     write_flags(client, flags);
     command_text_append(
         text,
@@ -270,12 +284,12 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
         (unsigned long long)client->transaction_bytes, (unsigned long long)client->output_room_bytes,
         (unsigned long long)client->output_room_bytes, (unsigned long long)client->output_bytes);
     command_text_append(
-        text, " oll=0 omem=0 tot-mem=%llu events=r cmd=%s%s%s user=%s redir=-1 resp=%d",
+        text, " oll=0 omem=0 tot-mem=%llu events=r cmd=%s%s%s user=%s redir=%lld resp=%d",
         (unsigned long long)(client->query_bytes + client->query_room_bytes + client->memory_bytes),
         client->last_command == NULL ? "NULL" : client->last_command->name,
         client->last_subcommand == NULL ? "" : "|",
         client->last_subcommand == NULL ? "" : client->last_subcommand->name, user_name(client),
-        client->protocol);
+        (long long)client_info_redirect(client), client->protocol);
     command_text_append(text, " lib-name=%s lib-ver=%s queued=%llu\n", client->library_name,
                         client->library_version, (unsigned long long)client->queued_commands);
 }
@@ -470,12 +484,16 @@ static void client_kill(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
+    {"caching", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_tracking,
+     "Says whether the keys of the next command are tracked.", "<YES | NO>", NULL},
     {"getname", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_getname,
      "Returns the connection's name.", "", NULL},
+    {"getredir", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_getredir,
+     "Returns the id of the client that gets this connection's invalidations.", "", NULL},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, command_help, "Prints this help.", "",
      NULL},
     {"id", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_id,
-     "Returns the connection's number, unique on this node.", "", NULL},
+     "Returns the connection's number, unique in the cluster.", "", NULL},
     {"info", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_info_command,
      "Describes this connection.", "", "nondeterministic_output"},
     {"kill", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
@@ -499,6 +517,12 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
      "Stores the client library's name or version.", "<LIB-NAME libname | LIB-VER libver>", NULL},
     {"setname", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_setname,
      "Names the connection.", "connection-name", NULL},
+    {"tracking", -3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_tracking,
+     "Turns invalidation messages for a client-side cache on or off.",
+     "<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
+     NULL},
+    {"trackinginfo", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+     client_tracking, "Describes how this connection tracks keys.", "", NULL},
     {"unblock", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_unblock, "Ends the waiting of a client of this node.", "client-id [TIMEOUT | ERROR]", NULL},
     {"unpause", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,

@@ -179,6 +179,9 @@ void command_reset(struct command_context *context)
     if (context->local.pubsub != NULL) {
         context->local.pubsub->reset(context);
     }
+    if (context->local.run_tracking != NULL) {
+        context->local.run_tracking(context);
+    }
     struct client_info *client = context->session.client;
     client->name[0] = '\0';
     client->protocol = 2;

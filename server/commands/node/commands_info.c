@@ -2,7 +2,7 @@
  *
  * The role is that of Redis: the leader is the master, all others are slaves of it. Some checks fail if a
  * field is missing, so those of Redis 7.0 are all there (test_against_redis.py has the exceptions). What kvd
- * has not, as tracking of keys, is 0 or what an idle Redis says. The log stands for the append-only
+ * has not, as eviction of keys, is 0 or what an idle Redis says. The log stands for the append-only
  * file, and a checkpoint for an RDB file.
  *
  * Numbers that are metrics come from their table (metric_rows.h).
@@ -122,7 +122,8 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
                         (ull)largest.input, (ull)largest.output);
     command_text_append(text, "io_threads:%u\r\nblocked_clients:%u\r\n", node->io_threads,
                         node->clients_held + node->clients_blocked);
-    append_constants(text, "tracking_clients:0\r\nclients_in_timeout_table:0\r\n");
+    append(text, node, "tracking_clients", METRIC_TRACKING_CLIENTS);
+    append_constants(text, "clients_in_timeout_table:0\r\n");
     append(text, node, "pubsub_clients", METRIC_SUBSCRIBERS);
     append(text, node, "commands_parked", METRIC_REQUESTS_WAITING);
     append(text, node, "reads_pending", METRIC_READS_PENDING);
@@ -244,9 +245,12 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
               "expire_cycle_cpu_milliseconds:0\r\nevicted_clients:0\r\ntotal_eviction_exceeded_time:0\r\n"
               "current_eviction_exceeded_time:0\r\nslave_expires_tracked_keys:0\r\nactive_defrag_hits:0\r\n"
               "active_defrag_misses:0\r\nactive_defrag_key_hits:0\r\nactive_defrag_key_misses:0\r\n"
-              "total_active_defrag_time:0\r\ncurrent_active_defrag_time:0\r\ntracking_total_keys:0\r\n"
-              "tracking_total_items:0\r\ntracking_total_prefixes:0\r\nunexpected_error_replies:0\r\n"
+              "total_active_defrag_time:0\r\ncurrent_active_defrag_time:0\r\n"
+              "unexpected_error_replies:0\r\n"
               "dump_payload_sanitizations:0\r\nreply_buffer_shrinks:0\r\nreply_buffer_expands:0\r\n");
+    append(text, node, "tracking_total_keys", METRIC_TRACKING_KEYS);
+    append(text, node, "tracking_total_items", METRIC_TRACKING_ITEMS);
+    append(text, node, "tracking_total_prefixes", METRIC_TRACKING_PREFIXES);
     append(text, node, "total_connections_received", METRIC_CONNECTIONS);
     append(text, node, "total_commands_processed", METRIC_REQUESTS);
     command_text_append(text, "instantaneous_ops_per_sec:%llu\r\n", (ull)node->requests_per_second);

@@ -288,7 +288,8 @@ static void run_one(struct command_context *context, const struct transaction_wa
                     struct command_items *items)
 {
     struct command_context inner = *context;
-    if ((walk->call.command->flags & COMMAND_READ) != 0 && context->reply->out == NULL) {
+    if ((walk->call.command->flags & COMMAND_READ) != 0 && context->reply->out == NULL &&
+        context->session.run_inside == NULL) {
         return; /* nobody hears of it */
     }
     inner.command = walk->call.command;

@@ -230,6 +230,13 @@ bool access_allows(const struct replica_client *client, const struct command *co
            sentinel_access_is_free(client, command, arguments, count);
 }
 
+bool access_may_read(const struct replica_client *client, const struct argument *key)
+{
+    struct user_account *account = client->access->account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    return !client->access->is_limited || (user != NULL && rights_check_reading(user, key));
+}
+
 bool access_judge(struct replica_client *client, uint64_t number, const struct argument *arguments,
                   uint32_t count)
 {

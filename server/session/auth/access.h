@@ -57,6 +57,7 @@ bool access_judge(struct replica_client *client, uint64_t number, const struct a
 /* Whether it may, for who only asks: nobody is told, and ACL LOG neither. */
 bool access_allows(const struct replica_client *client, const struct command *command,
                    const struct argument *arguments, uint32_t count);
+bool access_may_read(const struct replica_client *client, const struct argument *key);
 
 /* For ACL LOG, which gets to know the client and the time here. */
 void access_log(struct replica_client *client, struct acl_log_event event);

@@ -32,6 +32,8 @@ enum slot_state {
 
 enum { SLOT_ROOM_BYTES = 48 }; /* most reads fit: a command with one key of 32 bytes */
 
+enum { CACHING_YES = 1, CACHING_NO = 2 }; /* bits: what CLIENT CACHING has said of a request */
+
 /* One request, from its arrival until its reply is in the client's output. */
 struct slot {
     /* In all states: */
@@ -50,6 +52,8 @@ struct slot {
     bool was_begun;            /* it has left SLOT_QUEUED, and may have come back */
     bool was_counted;          /* a script that runs again, because it only read */
     bool needs_entry;          /* a write that changes something: see trials.c */
+    bool hides_reads;          /* a script whose leader may be too old for script_reads.h */
+    uint8_t caching;           /* CACHING_ bits */
     uint32_t capitals;         /* in its name, as it was sent: see command_spell() */
     uint32_t judged;           /* its client's access->version when it was found to be allowed; 0: never */
     uint64_t waiting_since_ms; /* when its time began: see patience.c */
@@ -120,6 +124,7 @@ struct replica_client {
     size_t gathered_counted; /* the size of the transaction's commands, as counted in gathered_bytes */
     bool is_silent;          /* of the request that arrives now: its reply is thrown away, ... */
     uint32_t capitals;       /* ... and these are in its name: see command_spell() */
+    uint8_t caching;         /* ... and these are its CACHING_ bits */
 
     /* Its requests. Those from first_slot to before end_slot are unanswered, and the first is not SLOT_DONE
      * while the client is open. None before next_slot is SLOT_QUEUED: if one comes back, next_slot goes back
@@ -137,6 +142,10 @@ struct replica_client {
     uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
     uint64_t writes_end;     /* the number behind its last write that has begun */
     uint32_t shown_capitals; /* in the name of the request that runs */
+    struct {
+        uint64_t number;
+        uint8_t caching;
+    } running; /* see tracking_begin_run() */
 
     /* While it has requests, and is open: */
     bool awaits_room;          /* the next one waited for room when dispatch.c looked last */

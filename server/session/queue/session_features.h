@@ -32,6 +32,7 @@
     ROW(doubts)                                                                                              \
     ROW(audit)                                                                                               \
     ROW(monitors)                                                                                            \
+    ROW(tracking) /* before mailboxes are limited */                                                         \
     ROW(subscribers)                                                                                         \
     ROW(output_limits)                                                                                       \
     ROW(blocking) /* after all that end connections */                                                       \

@@ -6,6 +6,7 @@
 #include "client.h"
 #include "copies.h"
 #include "databases.h"
+#include "invalidations.h"
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
@@ -14,6 +15,7 @@
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "statistics.h"
+#include "tracking.h"
 #include "watching.h"
 
 static uint64_t due_ms(const struct replica *replica, struct requester requester)
@@ -38,6 +40,7 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
     if ((slot->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
         client->info.written_index = copies_index_now(replica);
     }
+    tracking_begin_run(client, requester.number, slot);
     return (struct answer){
         .reply = {client_reply_target(client, requester.number), client->info.protocol},
         .info = &client->info,
@@ -53,10 +56,29 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
     };
 }
 
+static void was_run(struct replica *replica, struct requester requester, const struct command_call *call,
+                    bool is_own)
+{
+    struct replica_client *client = requester.client;
+    if (replica->has_monitors) {
+        monitors_on_run(replica, requester, call, is_own);
+    }
+    if (client->info.tracking.is_on) {
+        invalidations_follow_reply(client);
+        tracking_note_read(client, call, false);
+        if (client_slot(client, requester.number)->hides_reads) {
+            tracking_note_unknown_reads(client);
+        }
+    }
+}
+
 static void end_answer(struct replica *replica, struct requester requester)
 {
     watching_maybe_begin(replica, requester.client);
     client_finish_slot(replica, requester.client, requester.number);
+    if (requester.client->info.tracking.is_on) {
+        invalidations_release(replica);
+    }
     client_limit_output(replica, requester.client);
     client_maybe_free(replica, requester.client);
 }
@@ -121,7 +143,7 @@ static void run_script(struct replica *replica, struct script_origin origin, str
 const struct requester_functions CLIENT_ANSWERS = {
     .due_ms = due_ms,
     .begin_answer = begin_answer,
-    .was_run = monitors_on_run,
+    .was_run = was_run,
     .end_answer = end_answer,
     .end_pop = blocking_on_pop,
     .note_change = note_change,

@@ -22,6 +22,7 @@
 #include "sentinel_access.h"
 #include "statistics.h"
 #include "subscribers.h"
+#include "tracking_commands.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -232,20 +233,21 @@ static void arrive(struct replica *replica, struct replica_client *client, const
             statistics_note_done(replica, command);
         }
         answer_at_arrival(replica, client, answer);
-        return;
-    }
-    const struct transaction *transaction = &client->transaction;
-    if (!transaction->is_open) {
-        pipeline_add(replica, client, command, arguments, count);
-        return;
-    }
-    if (transaction->is_aborted) { /* EXEC says so itself */
+    } else if (!client->transaction.is_open) {
         pipeline_add(replica, client, command, arguments, count);
     } else {
-        arrive_transaction(replica, client);
+        if (client->transaction.is_aborted) { /* EXEC says so itself */
+            pipeline_add(replica, client, command, arguments, count);
+        } else {
+            arrive_transaction(replica, client);
+        }
+        transaction_reset(&client->transaction);
+        client_count_gathered(replica, client);
     }
-    transaction_reset(&client->transaction);
-    client_count_gathered(replica, client);
+    if (client->caching != 0 || client->info.last_subcommand != NULL) {
+        tracking_commands_note_arrival(client, &(struct command_call){command, arguments, count, 0},
+                                       answer == NULL);
+    }
 }
 
 bool arrival_repeat(struct replica *replica, struct replica_client *client)
@@ -348,6 +350,7 @@ void replica_client_refuse_request(struct replica *replica, struct replica_clien
     client->is_silent = silence_covers(&client->silence, NULL, 0);
     client->transaction.is_aborted = client->transaction.is_open;
     answer_at_arrival(replica, client, line);
+    tracking_commands_note_arrival(client, &(struct command_call){0}, false);
 }
 
 static void answer_last(struct replica *replica, struct replica_client *client, const char *answer,

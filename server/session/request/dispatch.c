@@ -42,9 +42,11 @@
 #include "redirect.h"
 #include "replica_state.h"
 #include "request_memory.h"
+#include "script_reads.h"
 #include "scripting.h"
 #include "statistics.h"
 #include "subscribers.h"
+#include "tracking_commands.h"
 #include "transaction_walk.h"
 #include "trials.h"
 #include "versions.h"
@@ -421,7 +423,8 @@ static enum begin_result forward_script(struct replica *replica, const struct re
             (struct argument){.bytes = byte_buffer_front(watched), .size = byte_buffer_size(watched)};
     }
     struct byte_buffer description = {0};
-    client_description_write(&description, client);
+    client_description_write(&description, client, request->number);
+    client_slot(client, request->number)->hides_reads = !script_reads_are_known_to_leader(replica);
     arguments[request->call.count] =
         (struct argument){.bytes = byte_buffer_front(&description), .size = byte_buffer_size(&description)};
     dispatch_keep(client_slot(client, request->number), request);
@@ -525,6 +528,9 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
         return begin_script(replica, request);
     }
     if (command_is_local(request->call.command, request->call.arguments, request->call.count)) {
+        if (tracking_commands_answer_ahead(client, request->number, &request->call)) {
+            return BEGUN;
+        }
         return is_behind_write(request) ? begin_local_behind_write(replica, request)
                                         : begin_local(replica, request);
     }

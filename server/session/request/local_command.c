@@ -12,8 +12,11 @@
 #include "peers.h"
 #include "pubsub.h"
 #include "replica_state.h"
+#include "script_reads.h"
 #include "sentinel.h"
 #include "statistics.h"
+#include "tracking.h"
+#include "tracking_commands.h"
 #include "versions.h"
 
 #include <stdlib.h>
@@ -46,6 +49,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->users.log_in = login_run;
     context->users.run_acl = acl_run;
     context->local.pubsub = &PUBSUB_FUNCTIONS;
+    context->local.run_tracking = tracking_commands_run;
     context->session.handle = client;
     context->map = replica->map; /* for the settings of the cluster */
     context->session.watched = &client->transaction.watched;
@@ -103,12 +107,20 @@ void local_command_run_inside(struct command_context *context)
 {
     struct replica_client *client = context->session.handle;
     context->counts.sent = NULL;
-    if (command_is_local(context->command, context->arguments, context->arguments_count)) {
+    const struct command_call call = command_call_of(context);
+    if ((call.command->flags & COMMAND_READ) != 0 && context->reply->out == NULL) { /* it need not run */
+        if (client->info.tracking.is_on) {
+            script_reads_note(client, &call);
+        }
+    } else if (command_is_local(call.command, call.arguments, call.count)) {
         run_local(client, context);
     } else if (was_counted(client->replica, context->command)) {
         command_run(context);
     } else {
         statistics_run(client->replica, context, &client->info);
         context->counts.keys_found = context->counts.keys_missed = 0; /* they are counted */
+        if (client->info.tracking.is_on && !context->read.met_due_key) {
+            tracking_note_read(client, &call, context->write.version.index == 0);
+        }
     }
 }

@@ -42,6 +42,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     slot->has_order = (command->flags & COMMAND_CLEARS) != 0 ||
                       command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
                       (transaction_is(command) && client->transaction.has_clear);
+    slot->caching = client->caching;
     slot->selects = transaction_is(command) && client->transaction.has_select;
     client->blocking->pops_end =
         pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;

@@ -14,6 +14,7 @@
 #include "replica_state.h"
 #include "rules.h"
 #include "subscribers.h"
+#include "tracking.h"
 #include "watching.h"
 
 /* Old rules let no follower use the leader's log, and a read must not raise them. */
@@ -86,7 +87,9 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
                     const struct argument_list *arguments, struct byte_buffer *out)
 {
     struct replica_client *client = reader.client;
-    const struct command *command = client_slot(client, reader.slot)->command;
+    const struct slot *slot = client_slot(client, reader.slot);
+    const struct command *command = slot->command;
+    tracking_begin_run(client, reader.slot, slot);
     const char *refusal =
         access_refuses(client, command, arguments->items, arguments->count, RIGHTS_AT_COMMAND);
     if (refusal != NULL) {
@@ -156,6 +159,9 @@ void read_run_end(struct replica *replica, struct read_run *run)
     client->info.selection = run->selection;
     const struct command_call call = command_call_of(&run->context);
     monitors_tell(replica, client, &call);
+    if (client->info.tracking.is_on) {
+        tracking_note_read(client, &call, true);
+    }
     watching_maybe_begin(replica, client);
     client_finish_slot(replica, client, number);
 }

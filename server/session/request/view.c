@@ -20,6 +20,7 @@
 #include "snapshot.h"
 #include "statistics.h"
 #include "subscribers.h"
+#include "tracking.h"
 #include "vitals.h"
 
 #include <inttypes.h>
@@ -406,6 +407,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     fill_forced(replica, view);
     fill_members(replica, listener, &status, view);
     view->messages = describe_messages(replica);
+    view->tracking = tracking_describe(replica);
     view->history = &replica->history->shown;
     view->story = replica->story;
     scripting_fill_view(replica, view);

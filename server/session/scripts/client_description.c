@@ -12,6 +12,8 @@
 #include "client.h"
 #include "replica_state.h"
 #include "rules.h"
+#include "script_reads.h"
+#include "scripting.h"
 #include "shown_text.h"
 
 #include <endian.h>
@@ -21,26 +23,29 @@ enum {
     FLAG_OTHER_DATABASE = 1,
     FLAG_ADMINISTRATOR = 2,
     FLAG_LOGGED_IN = 4,
-    ACCOUNT_AT = 2, /* behind protocol and flags */
+    FLAG_TRACKED = 8, /* see script_reads.h */
+    ACCOUNT_AT = 2,   /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
     ADDRESS_AT,
 };
 _Static_assert(CLIENT_ADDRESS_BYTES_MAX <= UINT8_MAX, "its size is one byte");
 static const char OTHER_DATABASE[] = " other database";
 
-void client_description_write(struct byte_buffer *to, const struct replica_client *client)
+void client_description_write(struct byte_buffer *to, const struct replica_client *client, uint64_t request)
 {
     const bool other_database = client->info.selection.was_refused;
     const struct user_account *account = client->access->account;
+    const bool is_tracked =
+        script_reads_are_wanted(client, request) && script_reads_are_known_to_leader(client->replica);
     byte_buffer_append(to, client->info.protocol == 3 ? "3" : "2", 1);
-    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS) {
+    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS && !is_tracked) {
         byte_buffer_append(to, OTHER_DATABASE, other_database ? strlen(OTHER_DATABASE) : 0);
         return;
     }
     const bool is_administrator = access_is_administrator(client);
     const uint8_t flags =
         (uint8_t)((other_database ? FLAG_OTHER_DATABASE : 0) | (is_administrator ? FLAG_ADMINISTRATOR : 0) |
-                  (client->access->has_logged_in ? FLAG_LOGGED_IN : 0));
+                  (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0));
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
     const uint8_t address_size = (uint8_t)strlen(client->info.address);
@@ -98,5 +103,6 @@ void client_description_take(struct argument description, struct replica_client 
     client->info.is_administrator = (flags & FLAG_ADMINISTRATOR) != 0;
     access_become(client, client->info.is_administrator ? NULL : find_account(client->replica, description));
     client->access->has_logged_in = (flags & FLAG_LOGGED_IN) != 0;
+    client->scripting->is_tracked_elsewhere = (flags & FLAG_TRACKED) != 0;
     access_look(client);
 }

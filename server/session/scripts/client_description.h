@@ -8,7 +8,7 @@
 
 struct replica_client;
 
-void client_description_write(struct byte_buffer *to, const struct replica_client *client);
+void client_description_write(struct byte_buffer *to, const struct replica_client *client, uint64_t request);
 /* Makes a new client the one that was described. */
 void client_description_take(struct argument description, struct replica_client *client);
 

@@ -8,6 +8,7 @@
 #include "disk_space.h"
 #include "monitors.h"
 #include "replica_state.h"
+#include "script_reads.h"
 #include "shown_text.h"
 #include "statistics.h"
 #include "versions.h"
@@ -22,53 +23,8 @@
 
 enum {
     STEPS_MAX = 200 * 1000000, /* where there is no clock */
-    OUTPUT_KEEP_BYTES = 64 * 1024,
-    SAID_BYTES_MAX = 1000, /* of a text for the log */
+    SAID_BYTES_MAX = 1000,     /* of a text for the log */
 };
-
-size_t script_output_size(const struct script_output *output)
-{
-    return byte_buffer_size(&output->commands) +
-           output->count * command_codec_argument_size(&(struct argument){0});
-}
-
-void script_output_add(struct script_output *output, const struct command_call *call)
-{
-    output->keys_count = 0;
-    const size_t size = command_call_size(call);
-    command_call_write(byte_buffer_reserve(&output->commands, size), call);
-    byte_buffer_commit(&output->commands, size);
-    output->count++;
-    output->messages_count += (call->command->flags & COMMAND_PUBLISHES) != 0;
-}
-
-/* Whoever empties a cache removes one key after the other. In the log they share a command, which is shorter
- * and faster. Few of them, for other clients have their turn between two commands. */
-static void add_removal(struct script_output *output, const struct command_call *call)
-{
-    enum { KEYS_MAX = 64 };
-    const struct argument *key = &call->arguments[1];
-    if (output->keys_count == 0 || output->keys_count == KEYS_MAX ||
-        output->keys_database != call->database) {
-        output->keys_at = byte_buffer_size(&output->commands);
-        script_output_add(output, call);
-        output->keys_count = 1;
-        output->keys_database = call->database;
-        return;
-    }
-    const size_t size = command_codec_argument_size(key);
-    (void)byte_buffer_reserve(&output->commands, size);
-    command_codec_add_argument(output->commands.bytes + output->commands.start + output->keys_at, key);
-    byte_buffer_commit(&output->commands, size);
-    output->keys_count++;
-}
-
-void script_output_clear(struct script_output *output)
-{
-    byte_buffer_consume(&output->commands, byte_buffer_size(&output->commands));
-    byte_buffer_trim(&output->commands, OUTPUT_KEEP_BYTES);
-    output->count = output->messages_count = output->keys_count = 0;
-}
 
 /* ---- commands ------------------------------------------------------------------------------------ */
 
@@ -86,8 +42,9 @@ static const char *refuse_script(void *context, uint32_t flags)
 
 static const char *refuse_growth(const struct scripting *scripting)
 {
-    const bool is_first_write = (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 &&
-                                scripting->writes.count == scripting->writes.messages_count;
+    const bool is_first_write =
+        (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 &&
+        scripting->writes.count == scripting->writes.messages_count + scripting->writes.reads_count;
     return is_first_write && disk_space_is_over_maxmemory(scripting->replica)
                ? ERROR_MAXMEMORY
                : disk_space_refuses_growth(scripting->replica);
@@ -251,11 +208,14 @@ static void run_call(void *context, const struct script_call *asked)
     }
     if ((command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
         if (command->run == command_del && call.count == 2) {
-            add_removal(&scripting->writes, &call);
+            script_output_add_removal(&scripting->writes, &call);
         } else {
             script_output_add(&scripting->writes, &call);
         }
         scripting->has_written = true;
+    }
+    if (scripting->job.records_reads && (command->flags & COMMAND_READ) != 0) {
+        script_reads_record(scripting, &call);
     }
     if ((command->flags & COMMAND_CLEARS) != 0) {
         audit_order(scripting->replica, &scripting->client->info, command, call.arguments, call.count);

@@ -8,6 +8,7 @@
 #include "monitors.h"
 #include "patience.h"
 #include "replica_state.h"
+#include "script_reads.h"
 #include "statistics.h"
 
 #include <endian.h>
@@ -149,6 +150,7 @@ void scripting_run_job(void *context)
     struct scripting *scripting = context;
     struct script_job *job = &scripting->job;
     (void)client_begin_run(scripting->client, job->number);
+    job->records_reads = script_reads_are_wanted(scripting->client, job->number);
     scripting->round.draws.seed = script_run_next_seed(scripting);
     scripting->round.draws.of_writes = 0;
     /* All is applied, so these are the newest users. */
@@ -207,6 +209,9 @@ void scripting_end_job(struct scripting *scripting)
         client_slot(client, job->number)->was_counted = true;
         give_back_request(replica, client, job->number);
     } else {
+        if (client->info.tracking.is_on) {
+            script_reads_note_all(scripting);
+        }
         script_job_answer(replica, client, job->number, answer);
     }
     script_output_clear(&scripting->writes);

@@ -16,6 +16,7 @@
 #include "monitors.h"
 
 #include "command_cost.h"
+#include "command_rows.h"
 #include "commands_databases.h"
 #include "once.h"
 #include "transaction_walk.h"
@@ -64,6 +65,7 @@ static const char *run_next(struct scripting *scripting, const struct transactio
 {
     scripting->is_once = scripting->is_once || once_is(walk->call.command);
     monitors_tell(scripting->replica, scripting->client, &walk->call);
+    scripting->job.records_reads |= walk->call.command->opcode == OPCODE_client; /* it may turn tracking on */
     /* An older node's SELECT has selected nothing. */
     scripting->selection.was_refused |= scripting->selection.database != walk->call.database;
     scripting->selection.database = walk->call.database;

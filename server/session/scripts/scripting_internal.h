@@ -34,6 +34,7 @@ struct script_output {
     struct byte_buffer commands;
     uint32_t count;
     uint32_t messages_count; /* of these, PUBLISH and its like */
+    uint32_t reads_count;    /* ... and records of reads: see script_reads.h */
     size_t keys_at;          /* where the last one begins, if it removes keys */
     uint32_t keys_count;     /* that it has; 0: it is another command */
     uint8_t keys_database;
@@ -54,6 +55,8 @@ struct script_job {
     bool has_no_timeout;          /* an EXEC of commands that have limits of their own */
     bool is_exec;                 /* one that is to be carried out */
     uint64_t term;                /* in which this node leads */
+    bool records_reads;           /* see script_reads.h */
+    size_t read_records_bytes;
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;
     bool is_paused;
@@ -180,7 +183,11 @@ void script_calls_check_memory(struct scripting *scripting, struct command_conte
 struct command_context script_calls_context(struct scripting *scripting, const struct command_call *call,
                                             struct reply *reply);
 
+/* ---- script_output.c ---- */
+
 void script_output_add(struct script_output *output, const struct command_call *call);
+/* The same for a DEL or UNLINK of one key. */
+void script_output_add_removal(struct script_output *output, const struct command_call *call);
 /* In the log, as arguments of one command. */
 size_t script_output_size(const struct script_output *output);
 void script_output_clear(struct script_output *output);

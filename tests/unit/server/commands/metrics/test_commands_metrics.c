@@ -155,6 +155,10 @@ static const struct {
     {"blocked_clients", NULL, 0},
     {"commands_parked", "kvd_requests_waiting", 1},
     {"pubsub_clients", "kvd_subscribers", 1},
+    {"tracking_clients", "kvd_tracking_clients", 1},
+    {"tracking_total_keys", "kvd_tracking_keys", 1},
+    {"tracking_total_items", "kvd_tracking_items", 1},
+    {"tracking_total_prefixes", "kvd_tracking_prefixes", 1},
     {"reads_pending", "kvd_reads_pending", 1},
     {"writes_pending", "kvd_writes_pending", 1},
     {"used_memory", "kvd_memory_resident_bytes", 1},
@@ -247,7 +251,7 @@ static const struct {
 /* Numbers that programs for Redis ask for: constants here, or told otherwise. */
 static const char FOR_REDIS[] =
     " redis_git_sha1 redis_git_dirty redis_build_id hz configured_hz io_threads_active lru_clock "
-    "client_recent_max_input_buffer client_recent_max_output_buffer tracking_clients "
+    "client_recent_max_input_buffer client_recent_max_output_buffer "
     "clients_in_timeout_table used_memory_startup used_memory_overhead used_memory_dataset "
     "allocator_allocated allocator_active allocator_resident mem_fragmentation_ratio "
     "mem_fragmentation_bytes allocator_frag_ratio allocator_frag_bytes allocator_rss_ratio "
@@ -269,7 +273,7 @@ static const char FOR_REDIS[] =
     "expire_cycle_cpu_milliseconds evicted_clients total_eviction_exceeded_time "
     "current_eviction_exceeded_time slave_expires_tracked_keys active_defrag_hits active_defrag_misses "
     "active_defrag_key_hits active_defrag_key_misses total_active_defrag_time current_active_defrag_time "
-    "tracking_total_keys tracking_total_items tracking_total_prefixes unexpected_error_replies "
+    "unexpected_error_replies "
     "dump_payload_sanitizations reply_buffer_shrinks reply_buffer_expands replica_announced "
     "master_replid2 second_repl_offset repl_backlog_active repl_backlog_size "
     "repl_backlog_first_byte_offset repl_backlog_histlen ";
@@ -296,6 +300,10 @@ static void fill_with_numbers(struct node_view *node)
         &node->clients_max,
         &node->commands_parked,
         &node->messages.subscribers,
+        &node->tracking.clients,
+        &node->tracking.keys,
+        &node->tracking.items,
+        &node->tracking.prefixes,
         &node->reads_pending,
         &node->writes_pending,
         &node->memory_resident_bytes,

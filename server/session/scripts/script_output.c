@@ -1,0 +1,48 @@
+/* script_output.c: gathers the commands that a script leaves for the log. */
+#include "scripting_internal.h"
+
+enum { OUTPUT_KEEP_BYTES = 64 * 1024 };
+
+size_t script_output_size(const struct script_output *output)
+{
+    return byte_buffer_size(&output->commands) +
+           output->count * command_codec_argument_size(&(struct argument){0});
+}
+
+void script_output_add(struct script_output *output, const struct command_call *call)
+{
+    output->keys_count = 0;
+    const size_t size = command_call_size(call);
+    command_call_write(byte_buffer_reserve(&output->commands, size), call);
+    byte_buffer_commit(&output->commands, size);
+    output->count++;
+    output->messages_count += (call->command->flags & COMMAND_PUBLISHES) != 0;
+}
+
+/* Whoever empties a cache removes one key after the other. In the log they share a command, which is shorter
+ * and faster. Few of them, for other clients have their turn between two commands. */
+void script_output_add_removal(struct script_output *output, const struct command_call *call)
+{
+    enum { KEYS_MAX = 64 };
+    const struct argument *key = &call->arguments[1];
+    if (output->keys_count == 0 || output->keys_count == KEYS_MAX ||
+        output->keys_database != call->database) {
+        output->keys_at = byte_buffer_size(&output->commands);
+        script_output_add(output, call);
+        output->keys_count = 1;
+        output->keys_database = call->database;
+        return;
+    }
+    const size_t size = command_codec_argument_size(key);
+    (void)byte_buffer_reserve(&output->commands, size);
+    command_codec_add_argument(output->commands.bytes + output->commands.start + output->keys_at, key);
+    byte_buffer_commit(&output->commands, size);
+    output->keys_count++;
+}
+
+void script_output_clear(struct script_output *output)
+{
+    byte_buffer_consume(&output->commands, byte_buffer_size(&output->commands));
+    byte_buffer_trim(&output->commands, OUTPUT_KEEP_BYTES);
+    output->count = output->messages_count = output->reads_count = output->keys_count = 0;
+}

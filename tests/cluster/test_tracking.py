@@ -1,0 +1,98 @@
+"""CLIENT TRACKING with real processes: beside redis-server, between nodes, and without a majority."""
+
+import random
+import re
+import time
+
+import pytest
+
+from kvd_cluster import PATIENCE, STEADY, Cluster, wait_until
+from redis_reference import RedisReference
+from resp import Connection
+
+# To be drawn in any order. PING shows that nothing else has come.
+REQUESTS = [line.strip() for line in re.split(r"[|\n]", """\
+    client tracking on | client tracking on optin | client tracking on optout | client tracking on noloop | client trackinginfo
+    client caching yes; get a | client caching no; get b | client caching yes; client getredir; client trackinginfo; get b; get c
+    client caching yes; multi; get a; exists c; exec; get b | client caching no; multi; get a; exec | client caching maybe
+    multi; get a; client caching yes; get b; exec | multi; get a; client caching no; get b; incr c; exec
+    client caching yes; multi; discard; get a | client caching yes; nonsense; get a | watch a; unwatch | multi; get c; del c; exec
+    get a | mget b c | type c | llen a | set a 1 | set a 2 nx | incr b | del a b | mset a 1 b 2 c 3 | rename a b | expire c 1000
+    persist c | getdel c | copy a c replace | select 1; set a 1; ping x; select 0 | flushall | client tracking off; flushall""")]
+OPTIONS = ["", "on optin optout", "on prefix a", "on bcast optin", "on redirect 999", "on redirect x", "on redirect", "maybe", "off nonsense",
+           "on bcast prefix ab prefix a", "on bcast noloop prefix b prefix a", "on bcast prefix bc", "on", "on bcast", "off optin optout"]
+
+
+def connect(address):
+    connection = Connection(address)
+    assert connection.command("HELLO", 3)[b"proto"] == 3
+    return connection
+
+
+def plain(node):
+    return connect("127.0.0.1:%d" % node.plain_port)
+
+
+def exchange(connection, requests):
+    connection.send_raw(requests.replace("; ", "\r\n").encode() + b"\r\nping\r\n")
+    return connection.read_until(b"+PONG\r\n")
+
+
+@pytest.fixture(scope="module")
+def shared():
+    with Cluster(settings=STEADY, plain=True) as cluster:
+        cluster.wait_until_all_follow()
+        yield cluster
+
+
+@pytest.mark.parametrize("role", ["leader", "follower"])
+def test_replies_and_invalidations_are_those_of_redis(shared, scratch, role):
+    node = shared.wait_for_leader() if role == "leader" else shared.followers()[0]
+    draw, invalidations = random.Random(role), 0
+    with RedisReference(scratch) as reference, connect(reference.address) as theirs, plain(node) as ours:
+        assert ours.command("FLUSHALL") == "OK"
+        for options in OPTIONS:
+            requests = "client tracking %s; client trackinginfo" % options
+            assert exchange(ours, requests) == exchange(theirs, requests), requests
+            shown = [re.findall(rb"(?:flags|redir)=\S+", one.command("CLIENT", "INFO")) for one in (ours, theirs)]
+            assert shown[0] == shown[1]
+        for _ in range(150):
+            requests = "; ping x; ".join(draw.choices(REQUESTS, k=4))
+            expected = exchange(theirs, requests)
+            assert exchange(ours, requests) == expected, requests
+            invalidations += expected.count(b"invalidate")
+    assert invalidations > 30
+
+
+def test_redirect_cannot_name_a_client_of_another_node(shared):
+    with plain(shared.nodes[0]) as here, plain(shared.nodes[1]) as there:
+        ids = [one.command("CLIENT", "ID") for one in (here, there)]
+        assert [number // 10**12 for number in ids] == [1, 2]
+        assert "does not exist" in here.command("CLIENT", "TRACKING", "ON", "REDIRECT", ids[1])
+
+
+def test_prefixes_are_limited(shared):
+    def add(numbers):
+        return client.command("CLIENT", "TRACKING", "ON", "BCAST", *(word for number in numbers for word in ("PREFIX", "%d:" % number)))
+
+    with plain(shared.nodes[0]) as client:
+        assert "too many" in add(range(1025)) and add(range(1024)) == "OK"
+        assert "too many" in add([1024]) and "too many" in add([])
+    wait_until(lambda: b"tracking_total_prefixes:0\r" in shared.nodes[0].command("INFO", "stats"), 10, "the prefixes to go")
+
+
+def test_a_node_that_is_cut_off_empties_caches_within_three_seconds():
+    with Cluster(settings={"election-timeout": "1s"}, plain=True) as cluster:
+        cluster.wait_until_all_follow()
+        node = cluster.followers()[0]
+        others = [other for other in cluster.nodes if other is not node]
+        with connect(node.address) as client:
+            assert client.pipeline([("READONLY",), ("CLIENT", "TRACKING", "ON"), ("GET", "a")]) == ["OK", "OK", None]
+            time.sleep(0.3)  # leaves some room for a busy machine. The unit test has none
+            for other in others:
+                other.pause()
+            try:
+                assert client.read_until_closed(3 * PATIENCE) == b">2\r\n$10\r\ninvalidate\r\n_\r\n"
+            finally:
+                for other in others:
+                    other.resume()

@@ -1,0 +1,299 @@
+/* test_session_tracking.c: CLIENT TRACKING where a cluster makes it differ from one server. Its replies are
+ * compared with those of redis-server in tests/cluster/test_tracking.py. */
+#include "replica_cluster.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+#define OK                "+OK\r\n"
+#define QUEUED            "+QUEUED\r\n"
+#define NIL               "_\r\n"
+#define TEXT(letter)      "$1\r\n" letter "\r\n"
+#define PUSH              ">2\r\n$10\r\ninvalidate\r\n"
+#define INVALID(letter)   PUSH "*1\r\n" TEXT(letter)
+#define ALL_INVALID       PUSH NIL
+#define SEND(client, ...) cluster_send_lines(client, (const char *const[]){__VA_ARGS__, NULL})
+
+static struct cluster_client *connect_resp3(struct cluster_node *node, uint32_t listener)
+{
+    struct cluster_client *client = cluster_connect(node, listener);
+    cluster_send(client, "HELLO 3");
+    cluster_expect_prefix(client, "%7");
+    return client;
+}
+
+static void ask(struct cluster_client *client, const char *line, const char *reply)
+{
+    cluster_send(client, line);
+    cluster_expect(client, reply);
+}
+
+static struct cluster_client *track(struct cluster_node *node, const char *options)
+{
+    char line[128];
+    struct cluster_client *client = connect_resp3(node, CLUSTER_PLAIN_LISTENER);
+    (void)snprintf(line, sizeof line, "CLIENT TRACKING ON %s", options);
+    ask(client, line, OK);
+    return client;
+}
+
+/* Another client sends this to the leader. Exactly these messages follow. */
+static void expect_after(struct cluster_client *client, const char *line, const char *messages)
+{
+    cluster_tell_leader(client->node->cluster, line, "");
+    cluster_run(client->node->cluster, 300);
+    assert_string_equal(cluster_received(client), messages);
+    cluster_forget_received(client);
+}
+
+/* ---- at the leader, and at a follower ---- */
+
+static void a_read_is_invalidated_once(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "GET a", "WATCH b", "SREM c x");
+    cluster_expect(client, NIL OK ":0\r\n");
+    expect_after(client, "MSET a 1 b 1 c 1", INVALID("a"));
+    expect_after(client, "SET a 2", "");
+    SEND(client, "GET a", "RESET");
+    cluster_expect(client, TEXT("2") "+RESET\r\n");
+    assert_non_null(strstr(cluster_ask(*node, "INFO"), "tracking_clients:0\r"));
+    assert_non_null(strstr(cluster_ask(*node, "INFO"), "tracking_total_keys:0\r"));
+}
+
+static void reads_in_entries_are_tracked_and_answered_first(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "SET a 1", "GET a", "SET a 2", "GET a");
+    cluster_expect(client, OK TEXT("1") OK INVALID("a") TEXT("2"));
+    expect_after(client, "DEL a", INVALID("a"));
+    SEND(client, "MULTI", "GET b", "SET b 1", "GET c", "EXEC");
+    cluster_expect(client, OK QUEUED QUEUED QUEUED "*3\r\n" NIL OK NIL INVALID("b"));
+    expect_after(client, "MSET b 2 c 2", INVALID("c"));
+}
+
+static void tracking_may_begin_within_exec(void **node)
+{
+    struct cluster_client *client = connect_resp3(*node, CLUSTER_PLAIN_LISTENER);
+    SEND(client, "MULTI", "CLIENT TRACKING ON", "EVAL \"return redis.call('get', 'a')\" 0", "SET a 1",
+         "EXEC");
+    cluster_expect(client, OK QUEUED QUEUED QUEUED "*3\r\n" OK NIL OK INVALID("a"));
+}
+
+static void keys_and_fields_that_expire_are_invalidated(void **node)
+{
+    struct cluster_client *client = track(*node, "NOLOOP");
+    SEND(client, "SET a 1 PX 500", "HSET h f 1 g 2", "HPEXPIRE h 1000 FIELDS 1 f", "GET a", "HLEN h");
+    cluster_expect(client, OK ":2\r\n*1\r\n:1\r\n" TEXT("1") ":2\r\n");
+    cluster_expect(client, INVALID("a"));
+    cluster_expect(client, INVALID("h"));
+}
+
+static void what_scripts_read_is_tracked(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    ask(client, "EVAL \"return redis.call('get', 'a')\" 1 b", NIL);
+    ask(client, "EVAL \"redis.call('set', 'c', 1) return redis.call('get', 'c')\" 0", TEXT("1"));
+    ask(client, "EVAL \"redis.call('set', 'd', 1)\" 1 d", NIL);
+    ask(client, "EVAL \"redis.call('get', 'e') redis.call('set', 'e', 1)\" 0", NIL INVALID("e"));
+    expect_after(client, "MSET a 2 b 2 c 2 d 2 e 2", INVALID("a") INVALID("b") INVALID("c"));
+    ask(client, "EVAL \"for i = 1, 200 do redis.call('get', string.rep('k', 9000)) end\" 0", NIL ALL_INVALID);
+}
+
+static void noloop_spares_only_own_writes(void **node)
+{
+    struct cluster_client *client = track(*node, "NOLOOP"),
+                          *worker = cluster_connect(*node, CLUSTER_PLAIN_LISTENER);
+    SEND(client, "EXISTS a b q t", "SET a 1", "EVAL \"redis.call('set', 'b', 1)\" 0");
+    cluster_expect(client, ":0\r\n" OK NIL);
+    cluster_send(worker, "BLMOVE q t LEFT LEFT 0");
+    cluster_expect_nothing(client, 300);
+    ask(client, "RPUSH q x", ":1\r\n" INVALID("t"));
+}
+
+static void a_blocked_client_gets_its_invalidations(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "EXISTS a t", "BLMOVE q t LEFT LEFT 0");
+    cluster_expect(client, ":0\r\n");
+    cluster_expect_nothing(client, 100);
+    expect_after(client, "SET a 1", INVALID("a"));
+    expect_after(client, "RPUSH q x", TEXT("x") INVALID("t"));
+}
+
+static void broadcasts_name_only_keys_that_the_user_may_read(void **node)
+{
+    struct cluster_client *client = track(*node, "BCAST NOLOOP");
+    expect_after(client, "ACL SETUSER u on >p +@all %R~a %W~b (~c +get)", "");
+    ask(client, "AUTH u p", OK);
+    expect_after(client, "MSET a 1 a 2 b 1 c 1 d 1", PUSH "*2\r\n" TEXT("a") TEXT("c"));
+    expect_after(client, "SET d 2", "");
+}
+
+static uint64_t time_misses(struct cluster_client *client, int count)
+{
+    struct byte_buffer replies = {0};
+    const char *one = OK OK QUEUED QUEUED "*2\r\n:-2\r\n" NIL NIL;
+    const uint64_t begun_ms = client->node->cluster->now_ms;
+    for (int i = 0; i < count; i++) {
+        SEND(client, "CLIENT CACHING YES", "MULTI", "PTTL a", "GET a", "EXEC", "GET b");
+        byte_buffer_append(&replies, one, strlen(one) + (i + 1 == count));
+    }
+    cluster_expect(client, (const char *)byte_buffer_front(&replies));
+    byte_buffer_deinit(&replies);
+    return client->node->cluster->now_ms - begun_ms;
+}
+
+static void a_pipeline_of_misses_shares_a_read_index(void **node)
+{
+    struct cluster_client *client = track(*node, "OPTIN");
+    client->node->cluster->delay_ms_min = client->node->cluster->delay_ms_max = 10;
+    const uint64_t one_ms = time_misses(client, 1);
+    assert_in_range(time_misses(client, 100), 1, 2 * one_ms);
+    expect_after(client, "MSET a 1 b 1", INVALID("a"));
+}
+
+static void flushes_and_swaps_invalidate_all(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    expect_after(client, "FLUSHDB", ALL_INVALID);
+    expect_after(client, "FLUSHALL", ALL_INVALID);
+    expect_after(client, "SWAPDB 0 1", ALL_INVALID ALL_INVALID);
+}
+
+static void a_node_that_is_cut_off_empties_caches_in_three_seconds(void **state)
+{
+    struct cluster_node *node = *state;
+    struct cluster_client *client = connect_resp3(node, 0), *target = connect_resp3(node, 0),
+                          *redirecting = connect_resp3(node, 0), *other = connect_resp3(node, 0);
+    char line[64];
+    (void)snprintf(line, sizeof line, "CLIENT TRACKING ON REDIRECT %d",
+                   (int)replica_client_info(target->client)->id);
+    ask(redirecting, line, OK);
+    ask(client, "CLIENT TRACKING ON BCAST", OK);
+    cluster_expect_nothing(client, 10000);
+    cluster_isolate(node->cluster, node->id);
+    cluster_run(node->cluster, 3000);
+    assert_string_equal(cluster_received(client), ALL_INVALID);
+    assert_string_equal(cluster_received(target), ALL_INVALID);
+    assert_true(client->ended_by_node && target->ended_by_node && redirecting->ended_by_node);
+    assert_false(other->ended_by_node);
+}
+
+static void closed_clients_do_not_pile_up(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    ask(client, "GET a", NIL);
+    for (int i = 0; i < 40; i++) {
+        struct cluster_client *passing = track(*node, "");
+        ask(passing, "GET a", NIL);
+        cluster_disconnect(passing);
+    }
+    const char *items = strstr(cluster_ask(*node, "INFO stats"), "tracking_total_items:");
+    assert_in_range(strtoul(strchr(items, ':') + 1, NULL, 10), 1, 16);
+    expect_after(client, "SET a 1", INVALID("a"));
+}
+
+/* ---- with clusters of their own ---- */
+
+static void a_failover_keeps_caches(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 2);
+    struct cluster_client *client = track(cluster_follower(cluster, 0), "");
+    ask(client, "GET a", NIL);
+    cluster_run(cluster, 490);
+    cluster_crash(cluster_find_leader(cluster));
+    cluster_expect_nothing(client, 5000);
+    expect_after(client, "SET a 1", INVALID("a"));
+    cluster_destroy(cluster);
+}
+
+static struct cluster_client *start_and_track(struct cluster *cluster)
+{
+    cluster_start_all(cluster);
+    (void)cluster_await_leader(cluster);
+    return track(cluster_follower(cluster, 0), "");
+}
+
+static void a_full_table_invalidates_what_was_read_longest_ago(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 3);
+    cluster->defaults.tracked_keys_max = 2;
+    struct cluster_client *client = start_and_track(cluster);
+    ask(client, "EXISTS a b a c", ":0\r\n" INVALID("b"));
+    cluster_destroy(cluster);
+}
+
+static void a_script_at_an_older_leader_invalidates_all(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 4);
+    cluster->defaults.rules_version_max = 8;
+    ask(start_and_track(cluster), "EVAL \"return redis.call('get', 'a')\" 0", NIL ALL_INVALID);
+    cluster_destroy(cluster);
+}
+
+static void a_client_that_does_not_read_is_closed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 5);
+    cluster->defaults.client_pending_bytes_max = 1024;
+    struct cluster_client *client = start_and_track(cluster);
+    ask(client, "EVAL \"for i = 1, 1000 do redis.call('get', i) end\" 0", NIL);
+    client->takes_output = false;
+    expect_after(client, "EVAL \"for i = 1, 1000 do redis.call('set', i, i) end\" 0", "");
+    assert_true(client->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static int choose_leader(void **node)
+{
+    *node = cluster_find_leader(cluster_create_led(3, 1));
+    return 0;
+}
+
+static int choose_follower(void **node)
+{
+    *node = cluster_follower(cluster_create_led(3, 1), 0);
+    return 0;
+}
+
+static int destroy(void **node)
+{
+    cluster_destroy(((struct cluster_node *)*node)->cluster);
+    return 0;
+}
+
+#define AT_BOTH(test)                                                                                        \
+    cmocka_unit_test_setup_teardown(test, choose_leader, destroy),                                           \
+        cmocka_unit_test_setup_teardown(test, choose_follower, destroy)
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        AT_BOTH(a_read_is_invalidated_once),
+        AT_BOTH(reads_in_entries_are_tracked_and_answered_first),
+        AT_BOTH(tracking_may_begin_within_exec),
+        AT_BOTH(keys_and_fields_that_expire_are_invalidated),
+        AT_BOTH(what_scripts_read_is_tracked),
+        AT_BOTH(noloop_spares_only_own_writes),
+        AT_BOTH(a_blocked_client_gets_its_invalidations),
+        AT_BOTH(broadcasts_name_only_keys_that_the_user_may_read),
+        AT_BOTH(a_pipeline_of_misses_shares_a_read_index),
+        AT_BOTH(flushes_and_swaps_invalidate_all),
+        AT_BOTH(a_node_that_is_cut_off_empties_caches_in_three_seconds),
+        AT_BOTH(closed_clients_do_not_pile_up),
+        cmocka_unit_test(a_failover_keeps_caches),
+        cmocka_unit_test(a_full_table_invalidates_what_was_read_longest_ago),
+        cmocka_unit_test(a_script_at_an_older_leader_invalidates_all),
+        cmocka_unit_test(a_client_that_does_not_read_is_closed),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
