@@ -16,6 +16,7 @@ enum collection_type {
     COLLECTION_LIST = MAP_VALUE_LIST,
     COLLECTION_SET = MAP_VALUE_SET,
     COLLECTION_SORTED_SET = MAP_VALUE_SORTED_SET,
+    COLLECTION_STREAM = MAP_VALUE_STREAM, /* see server/streams */
 };
 
 struct value_type {
@@ -35,6 +36,7 @@ static const struct value_type VALUE_TYPES[MAP_VALUE_TYPES_END] = {
     [MAP_VALUE_LIST] = {"list", "LLEN", "element", TREE_BY_POSITION, 'l', true},
     [MAP_VALUE_SET] = {"set", "SCARD", "member", TREE_BY_HASH, 's', true},
     [MAP_VALUE_SORTED_SET] = {"zset", "ZCARD", "member", TREE_BY_BYTES, 'z', true},
+    [MAP_VALUE_STREAM] = {"stream", "XLEN", "entry", TREE_BY_BYTES, 't', false},
 };
 
 #endif

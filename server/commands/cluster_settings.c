@@ -1,13 +1,52 @@
 /* cluster_settings.c: see cluster_settings.h. */
 #include "cluster_settings.h"
 
+#include "command.h"
 #include "command_text.h"
 #include "key_event_classes.h"
+#include "minimum.h"
 #include "storage_bytes.h"
+#include "stream_tokens.h"
+
+static const char *read_within(const struct argument *text, int64_t min, int64_t max, const char *problem,
+                               uint64_t *value)
+{
+    int64_t number;
+    if (!number_parse_int64(text->bytes, text->size, &number)) {
+        return "argument couldn't be parsed into an integer";
+    }
+    *value = (uint64_t)number;
+    return number < min || number > max ? problem : NULL;
+}
+
+static const char *read_block(const struct argument *text, uint64_t *value)
+{
+    return read_within(text, 0, INT64_MAX, "argument must be between 0 and 9223372036854775807 inclusive",
+                       value);
+}
+
+static const char *read_token_seconds(const struct argument *text, uint64_t *value)
+{
+    return read_within(text, 1, STREAM_TOKEN_SECONDS_MAX, "argument must be between 1 and 86400 inclusive",
+                       value);
+}
+
+static const char *read_tokens_max(const struct argument *text, uint64_t *value)
+{
+    return read_within(text, 1, STREAM_TOKENS_MAX, "argument must be between 1 and 10000 inclusive", value);
+}
+
+static void write_number(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t value)
+{
+    text[number_write_uint64(text, value)] = '\0';
+}
 
 const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT] = {
-    [CLUSTER_SETTING_KEY_EVENTS] = {"notify-keyspace-events", key_event_classes_read,
-                                    key_event_classes_write},
+    [CLUSTER_SETTING_KEY_EVENTS] = {"notify-keyspace-events", key_event_classes_read, key_event_classes_write,
+                                    0},
+    [CLUSTER_SETTING_STREAM_BLOCK] = {"stream-node-max-entries", read_block, write_number, 100},
+    [CLUSTER_SETTING_TOKEN_SECONDS] = {"stream-idmp-duration", read_token_seconds, write_number, 100},
+    [CLUSTER_SETTING_TOKENS_MAX] = {"stream-idmp-maxsize", read_tokens_max, write_number, 100},
 };
 _Static_assert((int)KEY_EVENT_CLASSES_TEXT_BYTES_MAX <= CLUSTER_SETTING_TEXT_BYTES_MAX, "room for each");
 
@@ -24,7 +63,27 @@ uint64_t cluster_setting(const struct map *map, enum cluster_setting setting)
 {
     const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_SETTINGS);
     const size_t at = setting * sizeof(uint64_t);
-    return row.size < at + sizeof(uint64_t) ? 0 : storage_get_u64(row.bytes + at);
+    return row.size < at + sizeof(uint64_t) ? CLUSTER_SETTING_FORMS[setting].preset
+                                            : storage_get_u64(row.bytes + at);
+}
+
+/* 0 is no limit. But a block of Redis also ends at 4 KiB, which hold no more than this. */
+uint64_t cluster_setting_stream_block(const struct map *map)
+{
+    enum { ENTRIES_MAX = 400 };
+    const uint64_t entries = cluster_setting(map, CLUSTER_SETTING_STREAM_BLOCK);
+    return entries == 0 ? ENTRIES_MAX : min_u64(entries, ENTRIES_MAX);
+}
+
+uint32_t cluster_settings_rules(const struct argument *arguments, uint32_t count)
+{
+    for (uint32_t i = 2; i < count; i += 2) {
+        const enum cluster_setting setting = cluster_setting_find(&arguments[i]);
+        if (setting > CLUSTER_SETTING_KEY_EVENTS && setting < CLUSTER_SETTINGS_COUNT) {
+            return COMMAND_RULES_VERSION_OF_STREAMS;
+        }
+    }
+    return 0;
 }
 
 void cluster_setting_change(struct map *map, enum cluster_setting setting, uint64_t value)
@@ -34,5 +93,6 @@ void cluster_setting_change(struct map *map, enum cluster_setting setting, uint6
         storage_put_u64(bytes + each * sizeof(uint64_t),
                         each == setting ? value : cluster_setting(map, each));
     }
-    map_replace_row(map, MAP_ROW_SETTINGS, bytes, sizeof bytes);
+    const size_t size = max_u64(map_get_row(map, MAP_ROW_SETTINGS).size, (setting + 1) * sizeof(uint64_t));
+    map_replace_row(map, MAP_ROW_SETTINGS, bytes, min_u64(size, sizeof bytes));
 }

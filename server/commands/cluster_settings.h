@@ -2,8 +2,8 @@
  * themselves, at whichever node they reach.
  *
  * CONFIG SET of such a setting is a write (commands_config.c). The values are in the map's row
- * MAP_ROW_SETTINGS: 8 bytes each, little-endian, in the order of the enum. What the row lacks is 0, which is
- * the default of each.
+ * MAP_ROW_SETTINGS: 8 bytes each, little-endian, in the order of the enum. It ends with the last one that was
+ * ever set. What it lacks has its default.
  */
 #ifndef CLUSTER_SETTINGS_H
 #define CLUSTER_SETTINGS_H
@@ -14,6 +14,10 @@
 /* On-disk numbers. A new setting, or a new value of one, needs a rules version. */
 enum cluster_setting {
     CLUSTER_SETTING_KEY_EVENTS, /* bits of enum key_event_class */
+    /* Since COMMAND_RULES_VERSION_OF_STREAMS: */
+    CLUSTER_SETTING_STREAM_BLOCK,
+    CLUSTER_SETTING_TOKEN_SECONDS,
+    CLUSTER_SETTING_TOKENS_MAX,
     CLUSTER_SETTINGS_COUNT,
 };
 
@@ -24,6 +28,7 @@ struct cluster_setting_form {
     /* NULL, or what is wrong with the text. */
     const char *(*read)(const struct argument *text, uint64_t *value);
     void (*write)(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t value);
+    uint64_t preset; /* its default */
 };
 extern const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT];
 
@@ -31,6 +36,10 @@ extern const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_
 enum cluster_setting cluster_setting_find(const struct argument *name);
 /* `map` may be NULL: the node has none yet. */
 uint64_t cluster_setting(const struct map *map, enum cluster_setting setting);
+/* How many entries of a stream Redis would keep together: at least 1. */
+uint64_t cluster_setting_stream_block(const struct map *map);
+/* The rules version that a CONFIG SET with these arguments needs. */
+uint32_t cluster_settings_rules(const struct argument *arguments, uint32_t count);
 /* While an entry is applied. */
 void cluster_setting_change(struct map *map, enum cluster_setting setting, uint64_t value);
 

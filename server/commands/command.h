@@ -44,6 +44,7 @@ enum {
     COMMAND_RULES_VERSION_OF_WAITERS = 9,         /* a write serves blocked clients: server/waiters */
     COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES = 9, /* each node takes the messages of an entry from its log */
     COMMAND_RULES_VERSION_OF_SCRIPT_READS = 9,    /* the leader records them for CLIENT TRACKING */
+    COMMAND_RULES_VERSION_OF_STREAMS = 9,         /* and feeds */
     COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
@@ -87,13 +88,13 @@ enum command_flag {
     /* The session runs it on the leader, and only what it did goes into the log: EVAL and its like, SCRIPT,
      * FUNCTION, and an EXEC or ACL that needs this */
     COMMAND_RUNS_SCRIPT = 1 << 22,
-    COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets or sorted sets */
+    COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets, sorted sets or streams */
     /* A write that may change many more elements than it names, if it has arguments behind its key. It is
      * applied over several turns: LTRIM, SPOP, SUNIONSTORE, COPY. */
     COMMAND_TAKES_TURNS = 1 << 24,
     /* A write that often changes nothing, and then needs no entry in the log: SADD, HDEL. */
     COMMAND_MAY_CHANGE_NOTHING = 1 << 25,
-    COMMAND_BLOCKS = 1 << 26,     /* a pop that may wait for items: types/blocking_pop.h */
+    COMMAND_BLOCKS = 1 << 26,     /* may wait: types/blocking_pop.h, streams/stream_read.h */
     COMMAND_MAY_STORE = 1 << 27,  /* writes only if an option names a destination, its odd key: SORT */
     COMMAND_PUBSUB = 1 << 28,     /* is about channels (commands_pubsub.h) */
     COMMAND_SUBSCRIBES = 1 << 29, /* ... and changes what its connection listens to: also UNSUBSCRIBE */
@@ -102,6 +103,7 @@ enum command_flag {
     COMMAND_RENEWS_KEY = 1ULL << 32,       /* its key counts as new, also if there was one: COPY, RESTORE */
     COMMAND_CARRIES_DUMP = 1ULL << 33,     /* an argument may be the largest value, in the frame of DUMP */
     COMMAND_ALLOW_MULTI = 1ULL << 34,      /* may stand in a transaction, though it has COMMAND_ADMIN */
+    COMMAND_ALLOW_FEED = 1ULL << 48,       /* a write that may name a feed: XACK, XTRIM */
     /* Only told by COMMAND and COMMAND DOCS: */
     COMMAND_NO_MULTI = 1ULL << 35,
     COMMAND_NOT_WHILE_LOADING = 1ULL << 36,
@@ -137,6 +139,7 @@ enum command_cost_kind {
     COST_FIELDS,       /* a write that answers the values of the fields that it names */
     COST_ONCE,         /* all nodes make and keep the replies of the commands behind it */
     COST_INTERSECTION, /* looks up what its smallest source has */
+    COST_TRIM,         /* takes turns only if an option stands behind its key: XADD */
 };
 
 /* Which arguments may be passwords: see command_secrets.c. */
@@ -218,7 +221,8 @@ struct command_context {
         struct map_version version;  /* what a changed value gets */
         struct command_draws *draws; /* of its entry; NULL: they are not counted */
         struct key_events *events;   /* see key_events.h; NULL: nobody hears of them */
-        bool may_block, blocks; /* a pop whose client can wait. Out: it has found nothing, and runs again */
+        bool may_block, blocks;      /* its client can wait. Out: it has found nothing, and runs again */
+        bool has_waited;             /* it has blocked before */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
         bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
     } write;
@@ -366,7 +370,7 @@ struct command {
 struct command_subcommand {
     const char *name; /* "setname" */
     int16_t arity;    /* the two names included */
-    /* For COMMAND only, but COMMAND_LOCAL. COMMAND_READ: it has the keys of the command's row. */
+    /* For COMMAND only, but COMMAND_LOCAL and COMMAND_GROWS. A read or write has the keys of the row. */
     uint64_t flags;
     command_function run;
     const char *summary;
@@ -407,6 +411,8 @@ struct argument command_name_argument(const struct command *command);
 
 /* COMMAND_LOCAL, of the command or of the subcommand that the arguments name: MEMORY STATS. */
 bool command_is_local(const struct command *command, const struct argument *arguments, uint32_t count);
+/* The same for COMMAND_GROWS, of a write. */
+bool command_grows(const struct command *command, const struct argument *arguments, uint32_t count);
 /* The reply becomes a part of the map, by older rules than these: it must be as it was before them. */
 bool command_answers_as_before(const struct command_context *context, uint32_t rules);
 

@@ -44,6 +44,7 @@ enum command_category {
     ROW(GROUP_SET, "set", 1u << COMMAND_CATEGORY_SET)                                                        \
     ROW(GROUP_SORTED_SET, "sorted-set", 1u << COMMAND_CATEGORY_SORTEDSET)                                    \
     ROW(GROUP_GEO, "geo", 1u << COMMAND_CATEGORY_GEO)                                                        \
+    ROW(GROUP_STREAM, "stream", 1u << COMMAND_CATEGORY_STREAM)                                               \
     ROW(GROUP_TRANSACTIONS, "transactions", 1u << COMMAND_CATEGORY_TRANSACTION)                              \
     ROW(GROUP_SCRIPTING, "scripting", 1u << COMMAND_CATEGORY_SCRIPTING)                                      \
     ROW(GROUP_PUBSUB, "pubsub", 0)                                                                           \

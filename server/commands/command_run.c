@@ -18,13 +18,24 @@ bool command_arity_fits(int arity, uint32_t count)
     return arity >= 0 ? count == (uint32_t)arity : count >= (uint32_t)-arity;
 }
 
-bool command_is_local(const struct command *command, const struct argument *arguments, uint32_t count)
+static bool has_flag(const struct command *command, const struct argument *arguments, uint32_t count,
+                     uint64_t flag)
 {
-    if ((command->flags & COMMAND_LOCAL) != 0 || command->subcommands == NULL || count < 2) {
-        return (command->flags & COMMAND_LOCAL) != 0;
+    if ((command->flags & flag) != 0 || command->subcommands == NULL || count < 2) {
+        return (command->flags & flag) != 0;
     }
     const struct command_subcommand *subcommand = command_find_subcommand(command, &arguments[1]);
-    return subcommand != NULL && (subcommand->flags & COMMAND_LOCAL) != 0;
+    return subcommand != NULL && (subcommand->flags & flag) != 0;
+}
+
+bool command_is_local(const struct command *command, const struct argument *arguments, uint32_t count)
+{
+    return has_flag(command, arguments, count, COMMAND_LOCAL);
+}
+
+bool command_grows(const struct command *command, const struct argument *arguments, uint32_t count)
+{
+    return has_flag(command, arguments, (command->flags & COMMAND_WRITE) != 0 ? count : 1, COMMAND_GROWS);
 }
 
 bool command_answers_as_before(const struct command_context *context, uint32_t rules)

@@ -203,6 +203,12 @@ bool key_store_value(struct command_context *context, const struct argument *key
     return true;
 }
 
+void key_store_quietly(struct command_context *context, const struct argument *key,
+                       const struct map_value *value)
+{
+    map_put(context->map, context->database, key->bytes, key->size, value);
+}
+
 bool key_store(struct command_context *context, const struct argument *key, const void *bytes, size_t size,
                uint64_t expiry_ms)
 {

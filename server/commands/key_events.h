@@ -17,11 +17,12 @@
 #include "key_event_classes.h"
 
 enum key_change_kind {
-    KEY_STORED,       /* it has a new value, or a new expiry */
-    KEY_REMOVED,      /* also by the purge, but not at the moment when it expires */
-    KEYS_FLUSHED,     /* all keys of the database are removed, if it had any */
-    KEYS_ALL_FLUSHED, /* ... and those of all others */
-    KEYS_SWAPPED,     /* it has the keys of another database now */
+    KEY_STORED,         /* it has a new value, or a new expiry */
+    KEY_GROUPS_CHANGED, /* only the groups of its stream, and no blocked client gains by that */
+    KEY_REMOVED,        /* also by the purge, but not at the moment when it expires */
+    KEYS_FLUSHED,       /* all keys of the database are removed, if it had any */
+    KEYS_ALL_FLUSHED,   /* ... and those of all others */
+    KEYS_SWAPPED,       /* it has the keys of another database now */
 };
 
 struct key_change {
@@ -40,7 +41,8 @@ struct key_events {
     void (*note_message)(struct replica *listener, const struct command *command,
                          const struct argument *arguments);
     struct replica *listener;
-    uint64_t classes; /* of notifications that are wanted; 0: none, or they would go to no channel */
+    bool has_stream_entries; /* out: the entries of a stream have changed */
+    uint64_t classes;        /* of notifications that are wanted; 0: none, or they would go to no channel */
     struct byte_buffer waiting; /* for each a struct key_event, then the bytes of its key */
 };
 

@@ -12,11 +12,11 @@
 
 bool admission_grows(const struct command_call *call)
 {
-    bool grows = (call->command->flags & COMMAND_GROWS) != 0;
+    bool grows = command_grows(call->command, call->arguments, call->count);
     if (transaction_is(call->command)) {
         struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
         while (transaction_walk_next(&walk)) {
-            grows = grows || (walk.call.command->flags & COMMAND_GROWS) != 0;
+            grows = grows || command_grows(walk.call.command, walk.call.arguments, walk.call.count);
         }
     }
     return grows;

@@ -156,6 +156,8 @@ static void run_command(struct replica *replica, const struct command_call *call
         .clock_ms = application->log_time_ms,
         .write.version = {.index = application->entry.id.index, .command = number},
         .write.draws = &application->draws,
+        .write.may_block = is_read && answer.may_block,
+        .write.has_waited = is_read && answer.has_waited,
         .write.events = is_read ? NULL : &application->events,
         .session.watched = answer.watched,
         .session.selection = answer.selection,
@@ -185,6 +187,8 @@ static void run_command(struct replica *replica, const struct command_call *call
         pop.reply = application->wait.gives_up ? NULL : pop.reply;
         replica->requesters->end_pop(replica, requester, &pop);
         pop_ticket_end(&pop.content);
+    } else if (context.write.blocks) {
+        replica->requesters->block_read(replica, requester, &answer.reply, 0);
     } else if (requester.client != NULL) {
         if (application->parts_count != parts_count) { /* after a pause it may belong elsewhere */
             out = replica->requesters->begin_answer(replica, requester).reply.out;
@@ -403,6 +407,10 @@ static void end_commands(struct replica *replica)
         batch_release(replica, application->batch);
     }
     map_end_entry(replica->map, application->entry.payload->size);
+    if (application->events.has_stream_entries && replica_leads(replica)) {
+        raft_await_commit(replica->raft, application->entry.id.index); /* XREAD may wait at any node */
+    }
+    application->events.has_stream_entries = false;
     entry_commands_clear(&application->commands);
     raft_payload_unref(application->entry.payload);
     replica->is_within_entry = false;
@@ -449,7 +457,7 @@ static bool continue_entry(struct replica *replica)
             note_applied(replica);
             return true;
         }
-        if (!has_time(replica) ||
+        if (!has_time(replica) || replica->has_ready_readers ||
             (replica->channels->delivery.logged_count > 0 && notifications_are_far_behind(replica))) {
             return false;
         }

@@ -189,6 +189,22 @@ void reply_pair(struct reply *reply)
     }
 }
 
+void reply_keyed(struct reply *reply, size_t pairs)
+{
+    if (reply->protocol == REPLY_PROTOCOL_KEPT) {
+        reply_number(reply, '{', (int64_t)pairs);
+    } else {
+        (reply->protocol == 3 ? reply_map : reply_array)(reply, pairs);
+    }
+}
+
+void reply_keyed_pair(struct reply *reply)
+{
+    if (reply->protocol != 3) {
+        reply_literal(reply, reply->protocol == 2 ? "*2\r\n" : "}\r\n");
+    }
+}
+
 void reply_double_text(struct reply *reply, const char *text, size_t size)
 {
     if (reply->protocol >= 3) {
@@ -239,6 +255,36 @@ void reply_verbatim_text(struct reply *reply, const char *text, size_t size)
     }
 }
 
+/* ---- replies whose length is known only at their end ---- */
+
+void reply_cut(struct reply *reply, size_t mark)
+{
+    if (reply->out != NULL) {
+        reply->out->end = reply->out->start + mark;
+    }
+}
+
+void reply_move_back(struct reply *reply, size_t mark, size_t to)
+{
+    uint8_t moved[128];
+    const size_t size = reply_mark(reply) - mark;
+    assert(size <= sizeof moved && to <= mark);
+    if (reply->out != NULL) {
+        uint8_t *bytes = reply->out->bytes + reply->out->start;
+        memcpy(moved, bytes + mark, size);
+        memmove(bytes + to + size, bytes + to, mark - to);
+        memcpy(bytes + to, moved, size);
+    }
+}
+
+void reply_insert(struct reply *reply, size_t mark, void (*write)(struct reply *reply, size_t count),
+                  size_t count)
+{
+    const size_t end = reply_mark(reply);
+    write(reply, count);
+    reply_move_back(reply, end, mark);
+}
+
 /* ---- replies that were kept ---- */
 
 enum { VERBATIM_HEAD_BYTES = 4 }; /* "txt:" */
@@ -259,7 +305,7 @@ static bool read_part(const uint8_t *line, const uint8_t *end, struct kept_part 
     }
     *part = (struct kept_part){line, text_end + 2, line + 1, (size_t)(text_end - line - 1)};
     const bool has_bytes = line[0] == '$' || line[0] == '=';
-    if (!has_bytes && line[0] != '%' && line[0] != '~' && line[0] != '&') {
+    if (!has_bytes && line[0] != '%' && line[0] != '~' && line[0] != '&' && line[0] != '{') {
         return true;
     }
     int64_t count;
@@ -305,6 +351,10 @@ static void translate_part(struct reply *reply, const struct kept_part *part)
 {
     if (part->begin[0] == '&') {
         reply_pairs(reply, part->size);
+    } else if (part->begin[0] == '{') {
+        reply_keyed(reply, part->size);
+    } else if (part->begin[0] == '}') {
+        reply_keyed_pair(reply);
     } else if (part->begin[0] == '^') {
         reply_pair(reply);
     } else if (part->begin[0] == '*' && part->text[0] == '-') {

@@ -17,8 +17,8 @@
 #include <stdint.h>
 
 /* For answers that are kept, and later sent by reply_translate(). It is RESP3, but for what RESP2 cannot be
- * told from: a null array is "*-1", reply_pairs() is "&" and their number, reply_pair() is "^". These bytes
- * are on disk. */
+ * told from: a null array is "*-1", reply_pairs() is "&" and their number, reply_pair() is "^",
+ * reply_keyed() is "{" and its number, reply_keyed_pair() is "}". These bytes are on disk. */
 enum { REPLY_PROTOCOL_KEPT = 4 };
 
 struct reply {
@@ -42,6 +42,10 @@ void reply_push(struct reply *reply, size_t count); /* what comes unasked; an ar
 /* So many pairs follow, each behind reply_pair(). In RESP3 each is an array; in RESP2 all are one. */
 void reply_pairs(struct reply *reply, size_t pairs);
 void reply_pair(struct reply *reply);
+/* So many keys with their values follow, each behind reply_keyed_pair(). In RESP3 they are a map; in RESP2
+ * each is an array. */
+void reply_keyed(struct reply *reply, size_t pairs);
+void reply_keyed_pair(struct reply *reply);
 void reply_double(struct reply *reply, double value); /* see double_text_write() */
 /* As "%.17g": for scripts, and the log of the ACL. */
 void reply_double_of_17_digits(struct reply *reply, double value);
@@ -52,5 +56,21 @@ void reply_verbatim_text(struct reply *reply, const char *text, size_t size);
 /* Replies that were written in RESP3 or REPLY_PROTOCOL_KEPT, one or several whole ones, in the client's
  * protocol. */
 void reply_translate(struct reply *reply, const uint8_t *bytes, size_t size);
+
+/* ---- replies whose length is known only at their end ---- */
+
+/* The place where the next reply begins. */
+static inline size_t reply_mark(const struct reply *reply)
+{
+    return reply->out == NULL ? 0 : byte_buffer_size(reply->out);
+}
+
+/* Removes what was written since the mark. */
+void reply_cut(struct reply *reply, size_t mark);
+/* What was written since `mark`, at most 128 bytes, moves to the earlier mark `to`. */
+void reply_move_back(struct reply *reply, size_t mark, size_t to);
+/* Writes the head of an array, or its like, at the mark. */
+void reply_insert(struct reply *reply, size_t mark, void (*write)(struct reply *reply, size_t count),
+                  size_t count);
 
 #endif

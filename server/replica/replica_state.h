@@ -61,6 +61,7 @@ struct replica {
     uint64_t leaderless_since_ms;   /* 0: a leader is known */
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
     bool has_monitors;              /* somebody wants to see all commands: see monitors.h */
+    bool has_ready_readers;         /* blocked XREADs run before the next command is applied */
     bool has_blocked_clients;       /* one of any node has waited for items: see turns.h */
     uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
     uint32_t wakes;                 /* see replica_wake() */

@@ -39,7 +39,7 @@ struct answer {
     const struct command *sent; /* by the client; NULL: nobody waits */
     const struct command_subcommand *subcommand;
     uint32_t capitals;
-    bool replies_alone;
+    bool replies_alone, may_block, has_waited;
     bool *has_changed_users;
     void *session;
 };
@@ -57,6 +57,8 @@ struct requester_functions {
     void (*end_answer)(struct replica *replica, struct requester requester);
     /* In place of was_run() and end_answer(), for COMMAND_OPCODE_POP, whoever waits for it. */
     void (*end_pop)(struct replica *replica, struct requester requester, const struct applied_pop *pop);
+    /* The same for a read that has found nothing, and waits. */
+    void (*block_read)(struct replica *replica, struct requester requester, struct reply *reply, size_t mark);
     /* A key has changed; an entry is applied. Called only with replica.key_listeners_count. */
     void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);

@@ -68,6 +68,8 @@ static const struct replaced {
      "There are always 256 databases"},
     {"notify-keyspace-events", "",
      "It holds for the whole cluster, which keeps it: send CONFIG SET notify-keyspace-events once"},
+    {"stream-node-max-entries|stream-idmp-duration|stream-idmp-maxsize", "100",
+     "It holds for the whole cluster, which keeps it: send CONFIG SET once"},
     {"client-output-buffer-limit", "normal 0 0 0|replica *|slave *|pubsub 32mb 8mb 60",
      "client-pending-bytes and pending-bytes limit the replies that clients do not take"},
     {"maxmemory-clients", "0", "pending-bytes, client-memory and pipeline-memory limit what clients take"},
@@ -99,7 +101,7 @@ static const char MEANINGLESS[] =
     "replica-lazy-flush|replica-priority|replica-read-only|replica-serve-stale-data|req-res-logfile|"
     "sanitize-dump-payload|save|set-proc-title|shutdown-on-*|shutdown-timeout|slave-ignore-*|"
     "slave-lazy-flush|slave-priority|slave-read-only|slave-serve-stale-data|stop-writes-on-bgsave-error|"
-    "stream-node-*|supervised|syslog-facility|syslog-ident|tcp-backlog|tcp-keepalive|"
+    "stream-node-max-bytes|supervised|syslog-facility|syslog-ident|tcp-backlog|tcp-keepalive|"
     "use-exit-on-panic|watchdog-period";
 
 enum { PATTERN_BYTES_MAX = 64 };

@@ -130,9 +130,7 @@ static void work(struct replica *replica)
              * meanwhile. */
             send_now(replica); /* before the disk job: messages have the longer way */
             persist_submit(replica);
-            if (waiters_are_in_line(replica->waiters)) {
-                reads_serve(replica); /* an EXEC that came before a push is not to fail for a waiter's move */
-            }
+            reads_serve(replica); /* they came first: XREAD $ must not miss an XADD that was sent after it */
         }
         bool applied = apply_committed(replica);
         finished_jobs_catch_up(replica);

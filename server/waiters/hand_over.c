@@ -1,6 +1,7 @@
 /* hand_over.c: see hand_over.h. */
 #include "hand_over.h"
 
+#include "group_delivery.h"
 #include "key_access.h"
 #include "minimum.h"
 #include "open_key.h"
@@ -107,19 +108,70 @@ static struct pop_waiter *search(const struct waiting_place *place, enum map_val
     return NULL;
 }
 
-/* Those of late processes come last. NULL: the key has nothing that anybody waits for. */
-static struct pop_waiter *find_next(const struct waiters *waiters, const struct command_context *context,
-                                    const struct ready_key *ready, uint64_t draft)
+/* Those of late processes come last. NULL: the key has nothing that any pop waits for. */
+static struct pop_waiter *find_next_pop(const struct waiters *waiters, const struct command_context *context,
+                                        const struct ready_key *ready, uint64_t draft)
 {
     struct waiting_line *line = waiting_lines_of_key(&waiters->lines, ready->database, &ready->key);
     const struct command_call call = {.command = context->command, .database = ready->database};
     struct command_context look = command_call_caused_by(context, &call, NULL);
     struct map_value value;
-    if (line == NULL || !key_look(&look, &ready->key, &value)) {
+    if (line == NULL || !key_look(&look, &ready->key, &value) || value.type == MAP_VALUE_STREAM) {
         return NULL;
     }
     struct pop_waiter *prompt = search(skip_late(waiters, line), value.type, draft, false);
     return prompt != NULL ? prompt : search(TAILQ_FIRST(&line->places), value.type, draft, true);
+}
+
+/* Each group has its own entries, so the consumers in a line are looked at one by one: first those that are
+ * not late, then the others. Serving one leaves nothing more for those before it. */
+struct line_walk {
+    struct ready_key ready;
+    uint64_t draft;
+    unsigned passes_count;
+    const struct waiting_place *next;
+};
+
+static bool is_same_wish(const struct stream_wish *wish, const struct stream_wish *other)
+{
+    return other != NULL && wish->claim_idle_ms == other->claim_idle_ms &&
+           argument_compare(wish->group, other->group) == 0;
+}
+
+static struct pop_waiter *continue_pass(const struct command_context *context, struct line_walk *walk)
+{
+    const struct stream_wish *unmet = NULL;
+    while (walk->next != NULL) {
+        const struct waiting_place *place = walk->next;
+        struct pop_waiter *waiter = (struct pop_waiter *)place->member;
+        while (walk->next != NULL && walk->next->member == place->member) { /* it may name a key twice */
+            walk->next = TAILQ_NEXT(walk->next, of_line);
+        }
+        if (place->type == MAP_VALUE_STREAM && is_late(place) == (walk->passes_count == 2) &&
+            (walk->draft == 0 || waiter->draft != walk->draft) &&
+            !is_same_wish(&waiter->member.wish, unmet)) {
+            if (group_delivery_is_due(context, walk->ready.database, &walk->ready.key,
+                                      &waiter->member.wish)) {
+                return waiter;
+            }
+            unmet = &waiter->member.wish;
+        }
+    }
+    return NULL;
+}
+
+/* NULL: nobody else can be served from this key. */
+static struct pop_waiter *find_next(const struct waiters *waiters, const struct command_context *context,
+                                    struct line_walk *walk)
+{
+    struct pop_waiter *waiter;
+    while ((waiter = continue_pass(context, walk)) == NULL && walk->passes_count < 2) {
+        const struct waiting_line *line =
+            waiting_lines_of_key(&waiters->lines, walk->ready.database, &walk->ready.key);
+        walk->next = line == NULL || line->streams_count == 0 ? NULL : TAILQ_FIRST(&line->places);
+        walk->passes_count = walk->next == NULL ? 2 : walk->passes_count + 1;
+    }
+    return waiter != NULL ? waiter : find_next_pop(waiters, context, &walk->ready, walk->draft);
 }
 
 bool hand_over_is_wanted(const struct waiters *waiters, const struct pop_waiter *offered)
@@ -128,9 +180,13 @@ bool hand_over_is_wanted(const struct waiters *waiters, const struct pop_waiter 
     waiters_read(offered, &content);
     const struct argument key = put_back_key(&content.pop, &offered->reply);
     struct waiting_line *line = waiting_lines_of_key(&waiters->lines, content.database, &key);
+    const struct waiting_place *place = line == NULL || offered->is_flushed ? NULL : skip_late(waiters, line);
+    while (place != NULL && (place->type != content.pop.type || is_late(place) ||
+                             argument_compare(place->member->wish.group, content.read.wish.group) != 0)) {
+        place = TAILQ_NEXT(place, of_line);
+    }
     pop_ticket_end(&content);
-    return !offered->is_flushed && line != NULL &&
-           search(skip_late(waiters, line), content.pop.type, 0, false) != NULL;
+    return place != NULL;
 }
 
 /* ---- serving ---- */
@@ -146,7 +202,7 @@ static enum pop_state run_pop(const struct command_context *context, const struc
         return POP_CLAIMED;
     }
     reply.protocol = content->is_once ? REPLY_PROTOCOL_KEPT : reply.protocol;
-    pop.write.may_block = true;
+    pop.write.may_block = pop.write.has_waited = true;
     command_run(&pop);
     if (pop.write.blocks || byte_buffer_size(out) == 0) { /* the map is broken, or lacks a page */
         return POP_WAITING;
@@ -206,8 +262,9 @@ void hand_over_serve(struct waiters *waiters, const struct command_context *cont
     struct ready_key ready;
     while (ready_keys_take(&waiters->ready, &waiters->lines, &ready)) {
         struct pop_waiter *waiter;
-        while ((waiter = find_next(waiters, context, &ready, 0)) != NULL &&
-               serve_one(waiters, context, waiter, term)) {
+        struct line_walk walk = {.ready = ready};
+        while ((waiter = find_next(waiters, context, &walk)) != NULL &&
+               (serve_one(waiters, context, waiter, term) || walk.next != NULL)) {
             command_maybe_pause(context);
         }
     }
@@ -239,7 +296,8 @@ bool hand_over_on_draft(struct waiters *waiters, const struct command_context *c
     struct ready_key ready;
     while (is_exact && ready_keys_take(&draft->ready, &waiters->lines, &ready)) {
         struct pop_waiter *waiter;
-        while (is_exact && (waiter = find_next(waiters, context, &ready, draft->number)) != NULL) {
+        struct line_walk walk = {.ready = ready, .draft = draft->number};
+        while (is_exact && (waiter = find_next(waiters, context, &walk)) != NULL) {
             is_exact = draft->bytes < MAP_VALUE_BYTES_MAX &&
                        waiters->bytes + draft->bytes < WAITERS_BYTES_MAX &&
                        serve_on_draft(context, waiter, draft, &items_left);

@@ -18,7 +18,7 @@ bool pop_ticket_is_needed_inside(const struct command_call *call)
     }
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     const bool is_needed = transaction_walk_next(&walk) && is_once_alone(&walk.call) &&
-                           transaction_walk_next(&walk) && (walk.call.command->flags & COMMAND_BLOCKS) != 0;
+                           transaction_walk_next(&walk) && pop_ticket_may_wait(&walk.call);
     transaction_end_walk(&walk);
     return is_needed;
 }
@@ -63,6 +63,20 @@ static struct ticket_news read_news(const uint8_t *ticket, size_t size)
     return news;
 }
 
+const char *pop_content_read_command(struct pop_content *content, const struct command_call *call)
+{
+    if (call->command->group != GROUP_STREAM) {
+        return blocking_pop_read(&content->pop, call->command, call->arguments, call->count);
+    }
+    const char *error = stream_read_parse(&content->read, call);
+    content->pop = (struct blocking_pop){.keys = content->read.keys,
+                                         .keys_count = content->read.keys_count,
+                                         .type = MAP_VALUE_STREAM,
+                                         .count = 1,
+                                         .timeout_ms = content->read.timeout_ms};
+    return error;
+}
+
 const char *pop_ticket_read(struct pop_content *content, const struct command_call *call)
 {
     static const char NO_COMMAND[] = "ERR no blocking command";
@@ -78,7 +92,7 @@ const char *pop_ticket_read(struct pop_content *content, const struct command_ca
     content->news = read_news(ticket, size);
     while (transaction_walk_next(&content->walk) && command_arity_fits(inner->command->arity, inner->count)) {
         if ((inner->command->flags & COMMAND_BLOCKS) != 0) {
-            return blocking_pop_read(&content->pop, inner->command, inner->arguments, inner->count);
+            return pop_content_read_command(content, inner);
         }
         content->is_once =
             once_is(inner->command) && once_read(&content->once, inner->arguments, inner->count) == NULL;

@@ -11,7 +11,9 @@
 
 #include "blocking_pop.h"
 #include "command_call.h"
+#include "command_categories.h"
 #include "once.h"
+#include "stream_read.h"
 #include "transaction_walk.h"
 
 enum { POP_TICKET_BYTES = 42, POP_TICKET_V8_BYTES = 33 };
@@ -47,25 +49,34 @@ struct pop_content {
     struct ticket ticket;
     struct ticket_news news;
     uint8_t database;
-    struct blocking_pop pop;
+    struct blocking_pop pop; /* of a stream: only keys, type and timeout */
+    struct stream_read read; /* of a stream; else zeros */
     bool is_once;
     struct once once;
     struct transaction_walk walk; /* its `call` is the blocking command */
 };
 
-bool pop_ticket_is_needed_inside(const struct command_call *call);
-
-/* True: a blocking command by itself, or behind ONCE without MULTI. */
-static inline bool pop_ticket_is_needed(const struct command_call *call)
+/* True: a pop or a read that waits if it finds nothing. */
+static inline bool pop_ticket_may_wait(const struct command_call *call)
 {
-    return transaction_is(call->command) ? pop_ticket_is_needed_inside(call)
-                                         : (call->command->flags & COMMAND_BLOCKS) != 0;
+    return (call->command->flags & COMMAND_BLOCKS) != 0 &&
+           (call->command->group != GROUP_STREAM || stream_read_blocks(call));
 }
 
-/* True: what the pop has taken is nowhere but in this reply. It was not moved, nor kept by ONCE. */
+bool pop_ticket_is_needed_inside(const struct command_call *call);
+
+/* True: a blocking command by itself, or behind ONCE without MULTI. Only a write gets the ticket. */
+static inline bool pop_ticket_is_needed(const struct command_call *call)
+{
+    return transaction_is(call->command) ? pop_ticket_is_needed_inside(call) : pop_ticket_may_wait(call);
+}
+
+/* True: what the pop has taken is nowhere but in this reply. It was not moved, nor kept by ONCE, nor
+ * is it in a stream. */
 static inline bool pop_ticket_reply_has_items(const struct pop_content *content, const uint8_t *reply)
 {
-    return reply[0] != '-' && !content->is_once && content->pop.destination == NULL;
+    return reply[0] != '-' && !content->is_once && content->pop.destination == NULL &&
+           content->pop.type != MAP_VALUE_STREAM;
 }
 
 /* `call`: one that needs a ticket, or NULL. `encoded` is the same as bytes. */
@@ -74,6 +85,8 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
 /* NULL: it has a sound command. Otherwise an error, and only the ticket is known. Either way
  * pop_ticket_end() follows. */
 const char *pop_ticket_read(struct pop_content *content, const struct command_call *call);
+/* Fills in `pop` and `read` from the blocking command itself. NULL, or the error. */
+const char *pop_content_read_command(struct pop_content *content, const struct command_call *call);
 void pop_ticket_end(struct pop_content *content);
 
 #endif

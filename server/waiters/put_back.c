@@ -1,6 +1,7 @@
 /* put_back.c: see put_back.h. */
 #include "put_back.h"
 
+#include "group_delivery.h"
 #include "key_access.h"
 #include "number_parse.h"
 
@@ -105,9 +106,76 @@ static bool take_from_destination(const struct command_context *context, const s
     return was_there;
 }
 
+/* ---- streams ---- */
+
+/* The number in the line at *at, which is passed. */
+static int64_t read_number(const struct byte_buffer *reply, size_t *at)
+{
+    const uint8_t *line = byte_buffer_front(reply) + *at;
+    const uint8_t *end =
+        *at + 1 < byte_buffer_size(reply) ? memchr(line + 1, '\r', byte_buffer_size(reply) - *at - 1) : NULL;
+    int64_t number = 0;
+    if (end != NULL) {
+        (void)number_parse_int64(line + 1, (size_t)(end - line) - 1, &number);
+        *at += (size_t)(end - line) + 2;
+    }
+    return number;
+}
+
+/* Passes one entry. False: it was not new, but taken by CLAIM, and can be claimed again. */
+static bool read_new_entry(const struct byte_buffer *reply, size_t *at, struct stream_id *id)
+{
+    const bool tells_deliveries = read_number(reply, at) > 2;
+    struct argument word;
+    const bool has_id = read_word(reply, at, &word) && stream_id_read(word, 0, id);
+    for (int64_t left = read_number(reply, at); left > 0 && read_word(reply, at, &word); left--) {
+    }
+    if (tells_deliveries) {
+        (void)read_number(reply, at);
+    }
+    return (!tells_deliveries || read_number(reply, at) == 0) && has_id;
+}
+
+static uint64_t return_entries(const struct command_context *context, const struct pop_content *content,
+                               const struct argument *key, const struct byte_buffer *reply, size_t *at)
+{
+    struct command_context pop = command_call_caused_by(context, &content->walk.call, NULL);
+    struct stream_group group;
+    struct stream_id id;
+    uint64_t count = 0;
+    OPEN_STREAM(open);
+    const bool has_group =
+        open_stream_begin(&open, &pop, key) && stream_find_group(&open.it, content->read.wish.group, &group);
+    for (int64_t left = read_number(reply, at); left > 0 && *at < byte_buffer_size(reply); left--) {
+        if (read_new_entry(reply, at, &id) && has_group) {
+            count += group_delivery_undo(&open.it, &group, &content->read, id);
+            open_key_maybe_pause(&open.key);
+        }
+    }
+    if (count > 0) {
+        stream_put_group(&open.it, &group);
+        open_stream_save(&open, STREAM_GROUPS_CHANGED, NULL);
+    }
+    return count;
+}
+
+static uint64_t return_to_groups(const struct command_context *context, const struct pop_content *content,
+                                 const struct byte_buffer *reply)
+{
+    struct argument key;
+    uint64_t count = 0;
+    for (size_t at = 0; read_word(reply, &at, &key);) {
+        count += return_entries(context, content, &key, reply, &at);
+    }
+    return count;
+}
+
 uint64_t put_back(const struct command_context *context, const struct pop_content *content,
                   const struct byte_buffer *reply)
 {
+    if (content->pop.type == MAP_VALUE_STREAM) {
+        return return_to_groups(context, content, reply);
+    }
     const struct argument key = put_back_key(&content->pop, reply);
     struct command_context pop = command_call_caused_by(context, &content->walk.call, NULL);
     struct map_value value;

@@ -33,15 +33,17 @@ void ready_keys_add(struct ready_keys *ready, const struct waiting_line *line)
     ready->last_bytes = sizeof head + line->key.size;
 }
 
+/* Who waits for a stream also hears that it is gone. */
 void ready_keys_note(struct ready_keys *ready, const struct waiting_lines *lines,
                      const struct key_change *change)
 {
-    const struct waiting_line *line =
-        change->kind == KEY_STORED ? waiting_lines_of_key(lines, change->database, change->key) : NULL;
-    if (line != NULL) {
+    const struct waiting_line *line = change->kind == KEY_STORED || change->kind == KEY_REMOVED
+                                          ? waiting_lines_of_key(lines, change->database, change->key)
+                                          : NULL;
+    if (line != NULL && (change->kind == KEY_STORED || line->streams_count > 0)) {
         ready_keys_add(ready, line);
     }
-    ready->are_all |= change->kind == KEYS_SWAPPED;
+    ready->are_all |= change->key == NULL;
 }
 
 /* The key with the oldest waiter comes first. */

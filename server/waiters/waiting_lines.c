@@ -67,9 +67,14 @@ void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,
                         const struct pop_content *content)
 {
     const struct blocking_pop *pop = &content->pop;
+    const struct argument group = content->read.wish.group;
     assert(member->places == NULL && pop->keys_count > 0);
     member->places_count = pop->keys_count + (content->is_once ? 1 : 0);
-    member->places = allocate(member->places_count * sizeof *member->places);
+    member->places = allocate(member->places_count * sizeof *member->places + group.size);
+    member->wish = content->read.wish;
+    if (group.size > 0) {
+        member->wish.group.bytes = memcpy(member->places + member->places_count, group.bytes, group.size);
+    }
     for (uint32_t i = 0; i < member->places_count; i++) {
         const bool is_token = i == pop->keys_count;
         const struct argument *key = is_token ? &content->once.token : &pop->keys[i];
@@ -78,6 +83,7 @@ void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,
         member->places[i] = (struct waiting_place){
             .line = line, .member = member, .type = is_token ? MAP_VALUE_ANSWER : pop->type};
         insert(line, &member->places[i]);
+        line->streams_count += member->places[i].type == MAP_VALUE_STREAM;
     }
 }
 
@@ -89,6 +95,7 @@ void waiting_lines_leave(struct waiting_lines *lines, struct line_member *member
             line->skipped = TAILQ_PREV(line->skipped, waiting_places, of_line);
         }
         TAILQ_REMOVE(&line->places, &member->places[i], of_line);
+        line->streams_count -= member->places[i].type == MAP_VALUE_STREAM;
         if (TAILQ_EMPTY(&line->places)) {
             hash_chains_remove(&lines->by_key, &line->link);
             free(line);

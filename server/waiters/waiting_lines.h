@@ -21,6 +21,7 @@ struct waiting_line {
     struct argument key;
     uint8_t database;
     TAILQ_HEAD(waiting_places, waiting_place) places;
+    uint32_t streams_count; /* of these places wait for a stream */
     /* Its owner may note how far a search can skip, and for how long that holds. NULL: not at all. */
     struct waiting_place *skipped;
     uint64_t skipped_version;
@@ -32,6 +33,7 @@ struct line_member {
     uint64_t order;               /* the lowest stands first; equal ones stand as they came */
     struct waiting_place *places; /* NULL: it stands in no line */
     uint32_t places_count;
+    struct stream_wish wish; /* of XREADGROUP, while it has places */
     struct hash_link link;
     TAILQ_ENTRY(line_member) of_all;
 };

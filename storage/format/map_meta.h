@@ -39,6 +39,7 @@ enum map_value_type {
     MAP_VALUE_LIST = 4,
     MAP_VALUE_SET = 5,
     MAP_VALUE_SORTED_SET = 6,
+    MAP_VALUE_STREAM = 7, /* rules version 9 */
     MAP_VALUE_TYPES_END,
 };
 

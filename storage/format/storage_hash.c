@@ -35,3 +35,10 @@ uint64_t storage_hash_key(uint64_t seed, const uint8_t *key, size_t key_size)
 {
     return XXH3_64bits_withSeed(key, key_size, seed);
 }
+
+void storage_hash_wide(const uint8_t *bytes, size_t size, uint64_t hash[2])
+{
+    const XXH128_hash_t wide = XXH3_128bits(bytes, size);
+    hash[0] = wide.low64;
+    hash[1] = wide.high64;
+}

@@ -1,4 +1,4 @@
-/* storage_hash.h: the hashes that storage relies on, all XXH3-64.
+/* storage_hash.h: the hashes that storage relies on, all XXH3.
  *
  * - Checksums of records, against disk rot (LMDB 0.9 has no page checksums: pitfall 27). Not against malice.
  * - hash64 of a key: the order of SCAN and of the write buffer, seeded per cluster so that nobody outside
@@ -22,5 +22,8 @@ uint64_t storage_hash_blocks(uint64_t seed, const uint8_t *bytes, size_t size, s
 
 /* The place of a key in the order of SCAN. */
 uint64_t storage_hash_key(uint64_t seed, const uint8_t *key, size_t key_size);
+
+/* 128 bits: enough to take equal hashes for equal bytes. */
+void storage_hash_wide(const uint8_t *bytes, size_t size, uint64_t hash[2]);
 
 #endif

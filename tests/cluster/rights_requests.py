@@ -65,6 +65,11 @@ REQUESTS = """
     sadd KEY a | scard KEY | sdiff KEY | sdiffstore KEY KEY | sinter KEY | sintercard 1 KEY | sinterstore KEY KEY | sismember KEY a
     smembers KEY | smismember KEY a | smove KEY KEY a | spop KEY | srandmember KEY | srem KEY a | sscan KEY 0 | sunion KEY
     sunionstore KEY KEY | sort KEY | sort_ro KEY
+    xack KEY g 1 | xackdel KEY g ids 1 1 | xadd KEY * a 1 | xautoclaim KEY g c 0 0 | xcfgset KEY idmp-maxsize 1 | xclaim KEY g c 0 1
+    xdel KEY 1 | xdelex KEY ids 1 1 | xgroup create KEY g 0 | xgroup createconsumer KEY g c | xgroup delconsumer KEY g c
+    xgroup destroy KEY g | xgroup help | xgroup setid KEY g 0 | xidmprecord KEY p t 1 | xinfo consumers KEY g | xinfo groups KEY
+    xinfo help | xinfo stream KEY | xlen KEY | xnack KEY g fail ids 1 1 | xpending KEY g | xrange KEY - + | xread streams KEY 0
+    xreadgroup group g c streams KEY 0 | xrevrange KEY + - | xsetid KEY 1 | xtrim KEY maxlen 1
     zadd KEY 1 a | zcard KEY | zcount KEY 0 1 | zdiff 1 KEY | zdiffstore KEY 1 KEY | zincrby KEY 1 a | zinter 1 KEY
     zintercard 1 KEY | zinterstore KEY 1 KEY | zlexcount KEY - + | zmpop 1 KEY min | zmscore KEY a | zpopmax KEY | zpopmin KEY
     zrandmember KEY | zrange KEY 0 1 | zrangebylex KEY - + | zrangebyscore KEY 0 1 | zrangestore KEY KEY 0 1 | zrank KEY a

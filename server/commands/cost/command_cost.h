@@ -15,7 +15,9 @@
 /* It may come to many more elements than it names. */
 static inline bool command_cost_has_any_items(const struct command_call *call)
 {
-    return (call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2;
+    return (call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2 &&
+           (call->command->cost != COST_TRIM ||
+            (call->arguments[2].size > 0 && call->arguments[2].bytes[0] >= 'A'));
 }
 
 /* ---- the time of a write: command_cost.c ---- */

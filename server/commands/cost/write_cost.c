@@ -11,6 +11,7 @@
  */
 
 #include "blocking_pop.h"
+#include "command_categories.h"
 #include "command_cost.h"
 #include "commands_databases.h"
 #include "item_limits.h"
@@ -130,6 +131,9 @@ static uint64_t cost_of_pop(const struct guess *guess, const struct command_call
 {
     struct blocking_pop pop;
     uint64_t most = 0;
+    if (call->command->group == GROUP_STREAM) {
+        return 0; /* it ends its reply by itself */
+    }
     if (blocking_pop_read(&pop, call->command, call->arguments, call->count) != NULL || pop.count <= 1) {
         return 0;
     }
@@ -197,7 +201,7 @@ static uint64_t cost_of_any_number(struct guess *guess, const struct command_cal
 /* It may answer or move an element that it does not name. */
 static bool takes_item(const struct command *command)
 {
-    return (command->flags & COMMAND_COLLECTION) != 0 &&
+    return (command->flags & COMMAND_COLLECTION) != 0 && command->cost != COST_TRIM &&
            ((command->flags & (COMMAND_TAKES_TURNS | COMMAND_BLOCKS)) != 0 || command->cost == COST_MOVE ||
             command->cost == COST_FIELDS);
 }

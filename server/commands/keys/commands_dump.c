@@ -66,7 +66,7 @@ void command_dump(struct command_context *context)
         reply_null(context->reply);
         return;
     }
-    if (map_type_is_collection(value.type)) {
+    if (map_type_is_collection(value.type) && value.type != MAP_VALUE_STREAM) {
         struct open_key open;
         open_key_begin_found(&open, context, key, &value);
         dump_collection(&open, &value, &payload);

@@ -58,6 +58,8 @@ static const char *name_encoding(struct open_key *open, const struct encoding_se
         return fits(open, settings->set, false) ? "listpack" : "hashtable";
     case COLLECTION_SORTED_SET:
         return fits(open, settings->sorted_set, false) ? "listpack" : "skiplist";
+    case COLLECTION_STREAM:
+        return "stream";
     case COLLECTION_LIST:
         break;
     }

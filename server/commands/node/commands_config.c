@@ -44,6 +44,10 @@ static const struct {
     {"replicaof", ""},
     {"save", ""},
     {"slaveof", ""},
+    {"stream-idmp-duration", NULL},
+    {"stream-idmp-maxsize", NULL},
+    {"stream-node-max-bytes", "4096"},
+    {"stream-node-max-entries", NULL},
 };
 enum { ANSWERS_COUNT = sizeof ANSWERS / sizeof ANSWERS[0] };
 
@@ -322,7 +326,8 @@ bool command_config_is_for_cluster(const struct argument *arguments, uint32_t co
             return false;
         }
         has_one = has_one || setting < CLUSTER_SETTINGS_COUNT;
-        *has_only_defaults = *has_only_defaults && value == 0;
+        *has_only_defaults = *has_only_defaults && (setting == CLUSTER_SETTINGS_COUNT ||
+                                                    value == CLUSTER_SETTING_FORMS[setting].preset);
     }
     return has_one;
 }

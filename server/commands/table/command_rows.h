@@ -9,6 +9,7 @@
 #include "set_rows.h"
 #include "sort_rows.h"
 #include "sorted_set_rows.h"
+#include "stream_rows.h"
 #include "string_rows.h"
 #include "transaction_rows.h"
 

@@ -2,6 +2,7 @@
  *
  * Both ways are taken for every command on every node. Each is one look into an array, or nearly so.
  */
+#include "cluster_settings.h"
 #include "command_rows.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
@@ -212,6 +213,7 @@ static const struct command CLUSTER_CONFIG = {
     .group = GROUP_SERVER,
     .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
     .rules = 8,
+    .rules_of = cluster_settings_rules,
 };
 
 static const struct command *const INTERNAL[] = {

@@ -90,27 +90,44 @@ static void follow_tree(struct open_key *open)
     }
 }
 
-void open_key_save(struct open_key *open)
+/* False: nothing is to be stored. */
+static bool make_record(struct open_key *open, struct map_value *record)
 {
     struct command_context *context = open->context;
     context->trial.would_change = context->trial.is_on;
     if (context->trial.is_on || collection_is_damaged(&open->it)) {
-        return;
+        return false;
     }
     assert(context->refusal == NULL && context->database == open->home.database);
     follow_tree(open);
     open->stored_tree = open->last_tree;
     const struct collection_value value = collection_value(&open->it);
-    if (value.size == 0) {
-        (void)key_delete(context, open->key);
-        return;
+    *record = (struct map_value){.type = (enum map_value_type)open->it.type,
+                                 .has_nodes = value.has_nodes,
+                                 .expiry_ms = open->expiry_ms,
+                                 .bytes = value.bytes,
+                                 .size = value.size};
+    return true;
+}
+
+void open_key_save(struct open_key *open)
+{
+    struct map_value record;
+    if (make_record(open, &record)) {
+        (void)(record.size == 0 ? key_delete(open->context, open->key)
+                                : key_store_value(open->context, open->key, record));
     }
-    key_store_value(context, open->key,
-                    (struct map_value){.type = (enum map_value_type)open->it.type,
-                                       .has_nodes = value.has_nodes,
-                                       .expiry_ms = open->expiry_ms,
-                                       .bytes = value.bytes,
-                                       .size = value.size});
+}
+
+bool open_key_save_quietly(struct open_key *open, struct map_version version)
+{
+    struct map_value record;
+    if (!make_record(open, &record)) {
+        return false;
+    }
+    record.version = version;
+    key_store_quietly(open->context, open->key, &record);
+    return true;
 }
 
 void open_key_save_as(struct open_key *open, const char *event)
@@ -238,7 +255,8 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
         }
         return added;
     }
-    struct item *grouped = count > PIECE_ITEMS ? group_by_hash(open, items, count) : NULL;
+    struct item *grouped =
+        count > PIECE_ITEMS && open->it.type != COLLECTION_STREAM ? group_by_hash(open, items, count) : NULL;
     for (size_t done = 0; done < count; done += PIECE_ITEMS) {
         const struct item *piece = (grouped != NULL ? grouped : items) + done;
         added += collection_put_many(&open->it, piece, piece_of(count - done));
@@ -320,8 +338,8 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
         follow_tree(open);
         return true;
     }
-    const bool is_list = open->it.type == COLLECTION_LIST;
-    if (!items_may_remove(context, is_list ? count / ITEMS_OF_LIST_PER_REMOVED : count) ||
+    const bool are_neighbours = open->it.type == COLLECTION_LIST || open->it.type == COLLECTION_STREAM;
+    if (!items_may_remove(context, are_neighbours ? count / ITEMS_OF_LIST_PER_REMOVED : count) ||
         !open_key_may_remove_bytes(open, first, count, &(uint64_t){0})) {
         return false;
     }

@@ -40,6 +40,8 @@ void open_key_begin_new(struct open_key *open, struct command_context *context, 
 void open_key_save(struct open_key *open);
 /* The same, with an event of its type's class. `del` follows if nothing is left. */
 void open_key_save_as(struct open_key *open, const char *event);
+/* The key keeps this version, and nobody is told. False: nothing was stored. */
+bool open_key_save_quietly(struct open_key *open, struct map_version version);
 void open_key_end(struct open_key *open);
 
 static inline uint64_t open_key_count(const struct open_key *open)

@@ -2,6 +2,7 @@
 #include "blocked.h"
 
 #include "copies.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -13,12 +14,22 @@ bool blocked_time_is_over(const struct blocked *blocked)
 bool blocked_is_misplaced(const struct blocked *blocked)
 {
     return !blocked->client->info.is_plain && !replica_leads(blocked->client->replica) &&
-           blocked->wait.kind == WAITS_FOR_ITEMS;
+           blocked->wait.kind == WAITS_FOR_ITEMS && !(blocked->only_reads && blocked->client->info.readonly);
 }
 
 void blocked_look_at(struct blocked *blocked, uint64_t due_ms)
 {
     timers_set(&blocked->client->replica->sessions->blocking->timers, &blocked->timer, due_ms);
+}
+
+void blocked_sleep_on(struct blocked *blocked)
+{
+    enum { IDLE_LOOK_MS = 50 };
+    const uint64_t now_ms = blocked->client->replica->now_ms;
+    const uint64_t next_ms =
+        blocked->awaits_idle ? min_u64(now_ms + IDLE_LOOK_MS, blocked->ends_ms) : blocked->ends_ms;
+    blocked_look_at(blocked,
+                    blocked_time_is_over(blocked) || blocked_is_misplaced(blocked) ? now_ms : next_ms);
 }
 
 void blocked_wake(struct blocked *blocked)
@@ -39,9 +50,7 @@ void blocked_fall_asleep(struct blocked *blocked)
     blocked->wait.kind = WAITS_FOR_ITEMS;
     blocked->wait.is_asleep = true;
     replica->sessions->blocking->leads |= replica_leads(replica);
-    blocked_look_at(blocked, blocked_time_is_over(blocked) || blocked_is_misplaced(blocked)
-                                 ? replica->now_ms
-                                 : blocked->ends_ms);
+    blocked_sleep_on(blocked);
 }
 
 void blocked_answer(struct replica_client *client, const struct byte_buffer *reply)

@@ -14,6 +14,8 @@ struct blocked {
     struct timer timer;
     uint64_t ends_ms; /* its timeout; UINT64_MAX: none */
     enum { BLOCKED_GOES_ON, BLOCKED_ENDS_WITH_NIL, BLOCKED_ENDS_WITH_ERROR } unblocking;
+    bool only_reads;           /* XREAD: see blocked_reads.h */
+    bool awaits_idle;          /* XREADGROUP CLAIM: time alone may give it entries */
     bool was_dropped;          /* from its lines, so it may have missed an item */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */
     struct turn *turn;         /* the same under rules version 8 (turns.h) */
@@ -52,11 +54,13 @@ static inline bool blocked_has_pop_in_flight(const struct blocked *blocked)
 }
 
 bool blocked_time_is_over(const struct blocked *blocked);
-/* A cluster client waits only at the leader. */
+/* A cluster client waits only at the leader, unless it has asked to read elsewhere. */
 bool blocked_is_misplaced(const struct blocked *blocked);
 
 /* UINT64_MAX: never. */
 void blocked_look_at(struct blocked *blocked, uint64_t due_ms);
+/* It sleeps until it has to be looked at next. */
+void blocked_sleep_on(struct blocked *blocked);
 /* Its request begins again. */
 void blocked_wake(struct blocked *blocked);
 /* Its pop has found nothing. */

@@ -1,7 +1,7 @@
 /* blocking.c: clients that wait for items: BLPOP and its like.
  *
  * A blocking command is a write with a ticket. If it finds nothing, its client sleeps, and tickets.h brings
- * the reply. Under rules version 8, turns.h does.
+ * the reply. Under rules version 8, turns.h does. XREAD is a read: see blocked_reads.h.
  *
  * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
  * - Its time ends only while no pop or claim is in flight.
@@ -9,6 +9,7 @@
  */
 #include "blocking.h"
 
+#include "blocked_reads.h"
 #include "membership.h"
 #include "minimum.h"
 #include "monitors.h"
@@ -34,6 +35,7 @@ static void end_wait(struct replica *replica, struct replica_client *client)
     if (blocked != NULL) {
         tickets_abandon(blocked);
         turns_leave(blocked);
+        blocked_reads_end(blocked);
         blocked_look_at(blocked, UINT64_MAX);
         client_end_wait(replica, client);
         replica->sessions->blocking->count--;
@@ -90,7 +92,11 @@ static bool begin_wait_for_items(struct replica *replica, struct replica_client 
         return false;
     }
     client_count_slot(replica, client, slot, slot->bytes + (size_t)content.pop.keys_count * PLACE_BYTES);
-    const struct blocked *blocked = begin_wait(replica, client, content.pop.timeout_ms);
+    struct blocked *blocked = begin_wait(replica, client, content.pop.timeout_ms);
+    blocked->awaits_idle = content.read.has_group && content.read.wish.claim_idle_ms != STREAM_CLAIMS_NOTHING;
+    if ((call->command->flags & COMMAND_READ) != 0) {
+        blocked_reads_begin(blocked);
+    }
     client->patient_until_ms = client->info.is_plain ? blocked->ends_ms : 0;
     return true;
 }
@@ -120,6 +126,9 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
     if (client_is_blocked(client) && blocked_time_is_over(blocked)) { /* its pop was lost, or held up */
         blocked_time_out(client);
         return BLOCKING_IS_OVER;
+    }
+    if (blocked->only_reads) {
+        return BLOCKING_READS;
     }
     if (client->info.is_plain && !can_apply_pops(replica)) {
         replica->sessions->blocking->holds_pops = true;
@@ -252,7 +261,8 @@ static void look_at_all(struct replica *replica, bool sheds, bool has_other_user
                                 "blocking command");
         } else if (blocked_is_misplaced(blocked)) {
             blocked_look_at(blocked, replica->now_ms);
-        } else if (has_other_users && tickets_is_in_line(blocked) && !tickets_has_offer(blocked)) {
+        } else if (has_other_users &&
+                   (blocked->only_reads || (tickets_is_in_line(blocked) && !tickets_has_offer(blocked)))) {
             blocked_wake(blocked);
         }
     }

@@ -13,7 +13,8 @@ static inline bool blocking_holds(const struct replica_client *client, uint64_t 
 
 enum blocking_step {
     BLOCKING_IS_OVER,
-    BLOCKING_POPS, /* `pop` is to be sent */
+    BLOCKING_POPS,  /* `pop` is to be sent */
+    BLOCKING_READS, /* it is to run as a read */
     BLOCKING_SLEEPS,
     BLOCKING_AWAITS_CLUSTER,
 };

@@ -1,6 +1,9 @@
 /* tickets.c: see tickets.h. */
 #include "tickets.h"
 
+#include "clocks.h"
+#include "group_delivery.h"
+#include "map_pages.h"
 #include "patience.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -127,12 +130,36 @@ void tickets_follow(struct replica *replica, struct ticket name)
     }
 }
 
+/* No write tells that a pending entry has become idle. So the node looks, and the client then asks again. It
+ * also does if a page is missing. */
+static bool finds_idle_entry(const struct blocked *blocked)
+{
+    struct replica *replica = blocked->client->replica;
+    const struct pop_waiter *waiter = ticket_reports_waiter(replica, blocked->ticket);
+    if (waiter == NULL || replica->is_within_command) {
+        return false;
+    }
+    const struct command_context now = {.map = replica->map, .log_time_ms = clocks_stamp_ms(replica)};
+    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(replica->map, &nobody_waits);
+    bool finds = false;
+    for (uint32_t i = 0; i < waiter->member.places_count && !finds; i++) {
+        const struct waiting_place *place = &waiter->member.places[i];
+        finds = place->type == MAP_VALUE_STREAM &&
+                group_delivery_is_due(&now, place->line->database, &place->line->key, &waiter->member.wish);
+    }
+    (void)map_set_waiter(replica->map, before);
+    return finds || nobody_waits.has_missed;
+}
+
 void tickets_on_due(struct blocked *blocked)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
     const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
-    if (!tickets_has_offer(blocked) && (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
+    if (blocked->awaits_idle && !is_cancelled && !blocked_time_is_over(blocked) &&
+        !blocked_is_misplaced(blocked) && !finds_idle_entry(blocked)) {
+        blocked_sleep_on(blocked);
+    } else if (!tickets_has_offer(blocked) && (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
         tickets_abandon(blocked);
         leave_line(blocked);
     } else if (!is_cancelled) {

@@ -36,6 +36,7 @@
     ROW(subscribers)                                                                                         \
     ROW(output_limits)                                                                                       \
     ROW(blocking) /* after all that end connections */                                                       \
+    ROW(blocked_reads)                                                                                       \
     ROW(turns)                                                                                               \
     ROW(tickets)                                                                                             \
     ROW(ticket_reports)

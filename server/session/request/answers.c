@@ -2,6 +2,7 @@
 #include "answers.h"
 
 #include "access.h"
+#include "blocked_reads.h"
 #include "blocking.h"
 #include "client.h"
 #include "copies.h"
@@ -53,6 +54,8 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .replies_alone = slot->replies_alone,
         .has_changed_users = &client->access->has_changed_users,
         .session = client,
+        .may_block = client->wait != NULL,
+        .has_waited = client_is_blocked(client),
     };
 }
 
@@ -146,6 +149,7 @@ const struct requester_functions CLIENT_ANSWERS = {
     .was_run = was_run,
     .end_answer = end_answer,
     .end_pop = blocking_on_pop,
+    .block_read = blocked_reads_sleep,
     .note_change = note_change,
     .end_entry = end_entry,
     .note_snapshot = note_snapshot,

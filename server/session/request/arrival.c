@@ -285,7 +285,8 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
  * these needs no newer rules. */
 static bool sets_for_cluster(const struct replica *replica, const struct argument *arguments, uint32_t count)
 {
-    const uint32_t rules = command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG)->rules;
+    const uint32_t rules =
+        command_rules_needed(command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG), arguments, count);
     bool has_only_defaults;
     return command_config_is_for_cluster(arguments, count, &has_only_defaults) &&
            !(has_only_defaults && replica->map != NULL && rules_in_force(replica) < rules);

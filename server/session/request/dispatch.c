@@ -63,6 +63,7 @@ void dispatch_keep(struct slot *slot, const struct request *request)
 }
 
 static enum begin_result redirect(struct replica *replica, const struct request *request);
+static enum begin_result begin_read(struct replica *replica, const struct request *request);
 static enum begin_result await_read_index(struct replica *replica, const struct request *request);
 
 /* The refusal is answered, or waits while it is not known yet which rules all members know. */
@@ -320,6 +321,9 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
     }
     dispatch_keep(client_slot(client, request->number), request);
     const enum blocking_step step = blocking_begin(replica, client, &request->call, &pop);
+    if (step == BLOCKING_READS) {
+        return begin_read(replica, request);
+    }
     if (step == BLOCKING_POPS) {
         return begin_write(replica, &(struct request){client, request->number, pop.call});
     }
@@ -543,7 +547,8 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
         return pop_ticket_is_needed(&request->call) ? begin_blocking(replica, request)
                                                     : begin_write(replica, request);
     }
-    return begin_read(replica, request);
+    return pop_ticket_may_wait(&request->call) ? begin_blocking(replica, request)
+                                               : begin_read(replica, request);
 }
 
 enum begin_result dispatch_begin(struct replica *replica, const struct request *request)

@@ -3,6 +3,7 @@
 
 #include "access.h"
 #include "batch.h"
+#include "blocked_reads.h"
 #include "client.h"
 #include "clocks.h"
 #include "forwarding.h"
@@ -111,6 +112,8 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .session.selection = &run->selection,
         .map = replica->map,
         .read.draws = &run->draws,
+        .write.may_block = client->wait != NULL,
+        .write.has_waited = client_is_blocked(client),
         .memory = &run->memory,
         .encodings = replica->options.encodings,
         .session.watched = &client->transaction.watched,
@@ -149,6 +152,11 @@ void read_run_end(struct replica *replica, struct read_run *run)
         run_in_log(replica, client, number, &run->context);
         return;
     }
+    if (run->context.write.blocks) {
+        blocked_reads_sleep(replica, (struct requester){client, number}, &run->reply,
+                            run->memory.reply_begin);
+        return;
+    }
     if (client->subscribers->uses_channels) {
         pubsub_end_read(client, false);
     }
@@ -158,7 +166,9 @@ void read_run_end(struct replica *replica, struct read_run *run)
     }
     client->info.selection = run->selection;
     const struct command_call call = command_call_of(&run->context);
-    monitors_tell(replica, client, &call);
+    if (!run->context.write.has_waited) {
+        monitors_tell(replica, client, &call);
+    }
     if (client->info.tracking.is_on) {
         tracking_note_read(client, &call, true);
     }

@@ -16,6 +16,7 @@
 #include "reads.h"
 
 #include "allocate.h"
+#include "blocked_reads.h"
 #include "client.h"
 #include "cold_reads.h"
 #include "page_reads.h"
@@ -401,6 +402,15 @@ static bool serve_list(struct replica *replica, struct reader_list *list)
     return true;
 }
 
+static void serve_blocked(struct replica *replica)
+{
+    struct replica_client *client;
+    while (replica->has_ready_readers && !replica->is_within_command &&
+           (client = blocked_reads_take_ready(replica)) != NULL) {
+        run_or_wait(replica, (struct reader){.client = client, .slot = client->first_slot});
+    }
+}
+
 static void serve_all(struct replica *replica)
 {
     replica->scripts_wait = false; /* who waits still says so again */
@@ -420,6 +430,7 @@ static void serve_all(struct replica *replica)
 
 void reads_serve(struct replica *replica)
 {
+    serve_blocked(replica);
     serve_all(replica);
     reads_ask(replica); /* there may be room for another round */
 }

@@ -86,7 +86,7 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     if ((flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0 || refusal != NULL) {
         return refusal;
     }
-    if ((flags & COMMAND_GROWS) != 0) {
+    if (command_grows(call->command, call->arguments, call->count)) {
         refusal = refuse_growth(scripting);
     }
     if (refusal == NULL &&

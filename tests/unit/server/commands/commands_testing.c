@@ -174,7 +174,7 @@ static enum command_login log_in(struct command_context *context, const struct a
 
 static void note_change(struct replica *listener, const struct key_change *change)
 {
-    static const char SIGNS[] = "+-_=*";
+    static const char SIGNS[] = "+~-_=*";
     struct byte_buffer *text = &((struct commands_testing *)listener)->changes;
     command_text_append(text, "%s%c%u", byte_buffer_size(text) == 0 ? "" : " ", SIGNS[change->kind],
                         change->database);

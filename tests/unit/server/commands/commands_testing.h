@@ -40,7 +40,7 @@ struct commands_testing {
     bool met_due_key;       /* by the last command */
     bool close_client;
     struct key_events events; /* there are none until a test sets their classes */
-    /* Of the last write: "+0:stored -0:removed". _1: flushed; =0: all were flushed; *1: swapped. */
+    /* Of the last write: "+0:stored ~0:groups -0:removed". _1: flushed; =0: all were flushed; *1: swapped. */
     struct byte_buffer changes;
     enum command_login login; /* what comes of one */
     uint32_t logins;          /* that were tried */

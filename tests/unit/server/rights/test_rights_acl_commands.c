@@ -136,7 +136,8 @@ static void categories_have_commands(void **state)
     reply = run(*state, "ACL/CAT/SCRIPTING");
     assert_non_null(strstr(reply, "\r\nfunction|list\r\n"));
     assert_null(strstr(reply, "\r\nget\r\n"));
-    expect("ACL/CAT/stream", "*0\r\n");
+    expect("ACL/CAT/hyperloglog",
+           "*5\r\n$5\r\npfadd\r\n$7\r\npfcount\r\n$7\r\npfdebug\r\n$7\r\npfmerge\r\n$10\r\npfselftest\r\n");
     expect("ACL/CAT/what", "-ERR Unknown category 'what'\r\n");
     expect("ACL/CAT/a/b",
            "-ERR unknown subcommand or wrong number of arguments for 'CAT'. Try ACL HELP.\r\n");

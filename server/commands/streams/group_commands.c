@@ -1,0 +1,161 @@
+/* group_commands.c: XGROUP. */
+#include "item_limits.h"
+#include "open_stream.h"
+#include "stream_rows.h"
+#include "stream_words.h"
+
+#define ERROR_NEEDS_KEY                                                                                      \
+    "ERR The XGROUP subcommand requires the key to exist. Note that for CREATE you may want to use the "     \
+    "MKSTREAM option to create an empty stream automatically."
+
+enum { KEY_AT = 2, GROUP_AT = 3, ID_AT = 4, CONSUMER_AT = 4, OPTIONS_AT = 5 };
+
+static bool begin_with_group(struct open_stream *open, struct command_context *context,
+                             struct stream_group *group)
+{
+    return open_stream_begin_existing(open, context, &context->arguments[KEY_AT], ERROR_NEEDS_KEY) &&
+           open_stream_find_group(open, context->arguments[GROUP_AT], NO_GROUP, group);
+}
+
+/* `makes_stream`: NULL where MKSTREAM is no option. */
+static bool take_options(struct command_context *context, uint64_t *read_count, bool *makes_stream)
+{
+    *read_count = STREAM_READ_COUNT_UNKNOWN;
+    for (uint32_t at = OPTIONS_AT; at < context->arguments_count && context->refusal == NULL; at++) {
+        if (makes_stream != NULL && stream_option_is(context, at, "mkstream", 0)) {
+            *makes_stream = true;
+        } else if (stream_option_is(context, at, "entriesread", 1)) {
+            (void)stream_take_within(context, ++at, -1, INT64_MAX,
+                                     "ERR value for ENTRIESREAD must be positive or -1", read_count);
+        } else {
+            stream_reply_wrong_options(context, "XGROUP");
+            return false;
+        }
+    }
+    return context->refusal == NULL;
+}
+
+/* On a feed, 0 is the oldest entry of now. So the group hears of it if that is trimmed before it reads. */
+static bool take_position(struct open_stream *open, bool takes_ends, struct stream_id *id)
+{
+    const struct argument *word = &open->context->arguments[ID_AT];
+    const bool is_end = takes_ends && (stream_word_is(word, '-') || stream_word_is(word, '+'));
+    *id = open->it.head.last_id;
+    if (!stream_word_is(word, '$') &&
+        !(is_end ? stream_take_start : stream_take_id)(open->context, ID_AT, id)) {
+        return false;
+    }
+    *id = open->it.head.is_feed && stream_id_is(*id, STREAM_ID_MIN) ? open->it.head.trimmed_id : *id;
+    return true;
+}
+
+static void xgroup_create(struct command_context *context)
+{
+    struct stream_group group = {.name = context->arguments[GROUP_AT]}, present;
+    bool makes_stream = false;
+    if (!take_options(context, &group.read_count, &makes_stream)) {
+        return;
+    }
+    OPEN_STREAM(open);
+    if (!open_stream_begin(&open, context, &context->arguments[KEY_AT]) ||
+        !(open.exists || makes_stream || stream_refuse(context, ERROR_NEEDS_KEY)) ||
+        !take_position(&open, false, &group.last_id) || !open_stream_has_room(&open)) {
+        return;
+    }
+    if (stream_find_group(&open.it, group.name, &present)) {
+        reply_error(context->reply, "BUSYGROUP Consumer Group name already exists");
+        return;
+    }
+    stream_put_group(&open.it, &group);
+    open_stream_save(&open, STREAM_GROUPS_CHANGED, "xgroup-create");
+    reply_simple(context->reply, "OK");
+}
+
+static void xgroup_setid(struct command_context *context)
+{
+    struct stream_group group;
+    uint64_t read_count;
+    if (!take_options(context, &read_count, NULL)) {
+        return;
+    }
+    OPEN_STREAM(open);
+    if (begin_with_group(&open, context, &group) && take_position(&open, true, &group.last_id)) {
+        open_stream_remove_pendings(&open, &group, STREAM_RETURNED, STREAM_ID_MIN, STREAM_ID_MAX);
+        group.read_count = read_count;
+        stream_put_group(&open.it, &group);
+        open_stream_save(&open, STREAM_GROUPS_CHANGED, "xgroup-setid");
+        reply_simple(context->reply, "OK");
+    }
+}
+
+static void xgroup_destroy(struct command_context *context)
+{
+    struct stream_group group;
+    OPEN_STREAM(open);
+    if (!open_stream_begin_existing(&open, context, &context->arguments[KEY_AT], ERROR_NEEDS_KEY) ||
+        !stream_find_group(&open.it, context->arguments[GROUP_AT], &group)) {
+        reply_integer(context->reply, 0);
+        return;
+    }
+    const uint64_t count =
+        stream_pendings(&open.it, &group, STREAM_ANY_OWNER).count + stream_consumers(&open.it, &group).count;
+    if (!items_may_remove(context, count / ITEMS_OF_LIST_PER_REMOVED)) {
+        return;
+    }
+    for (unsigned part = 0; part < STREAM_GROUP_PARTS; part++) {
+        const struct stream_range range = stream_group_part(&open.it, &group, part);
+        open_key_remove_in_pieces(&open.key, range.first, range.count);
+    }
+    stream_remove_group(&open.it, &group);
+    open_stream_save(&open, STREAM_GROUPS_CHANGED, "xgroup-destroy");
+    reply_integer(context->reply, 1);
+}
+
+static void xgroup_createconsumer(struct command_context *context)
+{
+    struct stream_group group;
+    struct stream_consumer consumer;
+    OPEN_STREAM(open);
+    if (begin_with_group(&open, context, &group) && open_stream_has_room(&open)) {
+        const bool is_new =
+            open_stream_see_consumer(&open, &group, context->arguments[CONSUMER_AT], &consumer);
+        if (is_new) {
+            open_stream_save(&open, STREAM_PENDING_CHANGED, NULL);
+        }
+        reply_integer(context->reply, is_new);
+    }
+}
+
+static void xgroup_delconsumer(struct command_context *context)
+{
+    struct stream_group group;
+    struct stream_consumer consumer;
+    OPEN_STREAM(open);
+    if (!begin_with_group(&open, context, &group)) {
+        return;
+    }
+    const bool is_there = stream_find_consumer(&open.it, &group, context->arguments[CONSUMER_AT], &consumer);
+    const uint64_t count = is_there ? stream_pendings(&open.it, &group, consumer.number).count : 0;
+    if (is_there && items_may_remove(context, count)) {
+        open_stream_remove_pendings(&open, &group, consumer.number, STREAM_ID_MIN, STREAM_ID_MAX);
+        stream_remove_consumer(&open.it, &group, &consumer);
+        open_stream_save(&open, STREAM_PENDING_CHANGED, "xgroup-delconsumer");
+    }
+    reply_integer(context->reply, (int64_t)count);
+}
+
+const struct command_subcommand COMMAND_XGROUP_SUBCOMMANDS[] = {
+    {"create", -5, COMMAND_WRITE | COMMAND_GROWS, xgroup_create,
+     "Adds a consumer group, which reads after this ID.",
+     "key group <id | $> [MKSTREAM] [ENTRIESREAD entries-read]", NULL},
+    {"createconsumer", 5, COMMAND_WRITE | COMMAND_GROWS, xgroup_createconsumer, "Adds a consumer to a group.",
+     "key group consumer", NULL},
+    {"delconsumer", 5, COMMAND_WRITE, xgroup_delconsumer, "Removes a consumer with its pending entries.",
+     "key group consumer", NULL},
+    {"destroy", 4, COMMAND_WRITE, xgroup_destroy, "Removes a group with its consumers and pending entries.",
+     "key group", NULL},
+    {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"setid", -5, COMMAND_WRITE, xgroup_setid, "Lets a group go on after this ID.",
+     "key group <id | $> [ENTRIESREAD entries-read]", NULL},
+    {NULL, 0, 0, NULL, NULL, NULL, NULL},
+};

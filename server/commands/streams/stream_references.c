@@ -1,0 +1,65 @@
+/* stream_references.c: see stream_references.h. */
+#include "stream_references.h"
+
+#include "item_limits.h"
+#include "minimum.h"
+
+bool stream_references_may_look(struct open_stream *open, uint64_t calls_count)
+{
+    return items_may_look_up(open->context, calls_count * stream_groups(&open->it).count);
+}
+
+uint64_t stream_references_delivered(struct open_stream *open)
+{
+    struct stream_id passed = STREAM_ID_MAX;
+    struct stream_group group;
+    for (struct stream_range left = stream_groups(&open->it); stream_next_group(&open->it, &left, &group);) {
+        passed = stream_id_is_below(group.last_id, passed) ? group.last_id : passed;
+    }
+    return stream_entries_between(&open->it, STREAM_ID_MIN, passed).count;
+}
+
+uint64_t stream_references_distance(struct open_stream *open, struct stream_id from)
+{
+    struct stream_id to = STREAM_ID_MAX;
+    struct stream_group group;
+    struct stream_pending next;
+    for (struct stream_range left = stream_groups(&open->it); stream_next_group(&open->it, &left, &group);) {
+        if (stream_next_pending(&open->it, &group, STREAM_ANY_OWNER, from, &next) &&
+            stream_id_decrease(&next.id) && stream_id_is_below(next.id, to)) {
+            to = next.id;
+        }
+    }
+    return stream_entries_between(&open->it, from, to).count;
+}
+
+bool stream_references_need(struct open_stream *open, struct stream_id id)
+{
+    struct stream_group group;
+    struct stream_pending pending;
+    for (struct stream_range left = stream_groups(&open->it); stream_next_group(&open->it, &left, &group);) {
+        if (stream_id_is_below(group.last_id, id) || stream_find_pending(&open->it, &group, id, &pending)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+uint64_t stream_references_count(struct open_stream *open, struct stream_id from, struct stream_id to)
+{
+    uint64_t count = 0;
+    struct stream_group group;
+    for (struct stream_range left = stream_groups(&open->it); stream_next_group(&open->it, &left, &group);) {
+        count += stream_pendings_between(&open->it, &group, STREAM_ANY_OWNER, from, to).count;
+    }
+    return count;
+}
+
+/* Groups sort before pending entries, so they keep their positions. */
+void stream_references_remove(struct open_stream *open, struct stream_id from, struct stream_id to)
+{
+    struct stream_group group;
+    for (struct stream_range left = stream_groups(&open->it); stream_next_group(&open->it, &left, &group);) {
+        open_stream_remove_pendings(open, &group, STREAM_ANY_OWNER, from, to);
+    }
+}

@@ -1,0 +1,21 @@
+/* stream_references.h: what all groups of a stream together say of its entries, for DELREF and ACKED. */
+#ifndef STREAM_REFERENCES_H
+#define STREAM_REFERENCES_H
+
+#include "open_stream.h"
+
+/* Before so many of the calls below, which each look at every group. False: the command is refused. */
+bool stream_references_may_look(struct open_stream *open, uint64_t calls_count);
+
+/* How many of the oldest entries all groups have passed. */
+uint64_t stream_references_delivered(struct open_stream *open);
+/* How many entries, from this ID on, come before the next pending one. */
+uint64_t stream_references_distance(struct open_stream *open, struct stream_id from);
+/* True: a group has not passed this ID, or has it pending. */
+bool stream_references_need(struct open_stream *open, struct stream_id id);
+
+/* The pending entries from one ID to another. */
+uint64_t stream_references_count(struct open_stream *open, struct stream_id from, struct stream_id to);
+void stream_references_remove(struct open_stream *open, struct stream_id from, struct stream_id to);
+
+#endif

@@ -1,0 +1,143 @@
+/* stream.c: see stream.h. */
+#include "stream.h"
+
+#include "stream_items.h"
+
+void stream_open(struct stream *stream, struct collection *items)
+{
+    struct stream_item item = {.kind = ITEM_HEAD};
+    *stream = (struct stream){.items = items, .has_head = collection_count(items) > 0};
+    if (!stream->has_head) {
+        return;
+    }
+    if (stream_item_at(stream, 0, &item) && item.value[0] < collection_count(items)) {
+        memcpy(&stream->head, item.value, sizeof stream->head);
+        stream->stored_head = stream->head;
+    } else {
+        (void)tree_nodes_damaged(&items->nodes);
+    }
+}
+
+void stream_save_head(struct stream *stream)
+{
+    if (!stream->has_head || memcmp(&stream->head, &stream->stored_head, sizeof stream->head) != 0) {
+        struct stream_item item = {.kind = ITEM_HEAD};
+        memcpy(item.value, &stream->head, sizeof stream->head);
+        stream_item_put(stream, &item);
+        stream->stored_head = stream->head;
+        stream->has_head = true;
+    }
+}
+
+void stream_close(struct stream *stream)
+{
+    byte_buffer_deinit(&stream->room);
+}
+
+static struct stream_item item_of(struct stream_id id)
+{
+    return (struct stream_item){.kind = ITEM_ENTRY, .key = {id.ms, id.sequence}};
+}
+
+static struct stream_entry entry_of(const struct stream_item *item)
+{
+    return (struct stream_entry){{item->key[0], item->key[1]}, item->text};
+}
+
+struct stream_range stream_entries_behind(struct stream *stream, struct stream_id id)
+{
+    return stream_id_is_below(id, stream->head.last_id) && stream_id_increase(&id)
+               ? stream_entries_between(stream, id, STREAM_ID_MAX)
+               : (struct stream_range){collection_count(stream->items), 0};
+}
+
+struct stream_range stream_entries_between(struct stream *stream, struct stream_id from, struct stream_id to)
+{
+    const struct stream_item first = item_of(from), last = item_of(to);
+    return stream_items_between(stream, &first, &last);
+}
+
+bool stream_find_entry(struct stream *stream, struct stream_id id, struct stream_entry *entry)
+{
+    struct stream_item item = item_of(id);
+    const bool is_there = stream_item_find(stream, &item);
+    *entry = entry_of(&item);
+    return is_there;
+}
+
+bool stream_entry_at(struct stream *stream, uint64_t index, struct stream_entry *entry)
+{
+    struct stream_item item = {.kind = ITEM_ENTRY};
+    const bool is_there =
+        index < stream->head.length && stream_item_at(stream, stream_entries(stream).first + index, &item);
+    *entry = entry_of(&item);
+    return is_there;
+}
+
+struct stream_id stream_id_at(struct stream *stream, uint64_t index)
+{
+    struct stream_entry entry;
+    return stream_entry_at(stream, index, &entry) ? entry.id : STREAM_ID_MIN;
+}
+
+bool stream_walk_next(struct collection_walk *walk, struct stream_entry *entry)
+{
+    struct stream_item item = {.kind = ITEM_ENTRY};
+    const bool is_there = stream_item_next(walk, &item);
+    *entry = entry_of(&item);
+    return is_there;
+}
+
+bool stream_next_field(struct argument *fields, struct item *field)
+{
+    struct node_item read;
+    if (fields->size == 0 || !node_read_item(fields->bytes, fields->bytes + fields->size, &read)) {
+        return false;
+    }
+    *field = read.item;
+    *fields = (struct argument){read.end, fields->size - (size_t)(read.end - fields->bytes)};
+    return true;
+}
+
+uint64_t stream_count_fields(struct argument fields)
+{
+    uint64_t count = 0;
+    for (struct item field; stream_next_field(&fields, &field);) {
+        count++;
+    }
+    return count;
+}
+
+struct stream_id stream_next_id(const struct stream *stream, uint64_t wall_clock_ms)
+{
+    struct stream_id next = stream->head.last_id;
+    (void)stream_id_increase(&next);
+    return stream_id_higher(next, (struct stream_id){wall_clock_ms, 0});
+}
+
+void stream_append(struct stream *stream, const struct stream_entry *entry)
+{
+    struct stream_item item = item_of(entry->id);
+    item.text = entry->fields;
+    stream_item_append(stream, &item);
+    stream->head.length++;
+    stream->head.added_count++;
+    stream->head.last_id = entry->id;
+}
+
+bool stream_delete(struct stream *stream, struct stream_id id)
+{
+    const struct stream_item item = item_of(id);
+    if (!stream_item_remove(stream, &item)) {
+        return false;
+    }
+    stream->head.length--;
+    stream->head.deleted_id = stream_id_higher(stream->head.deleted_id, id);
+    return true;
+}
+
+void stream_note_trimmed(struct stream *stream, uint64_t count, struct stream_id highest)
+{
+    stream->head.length -= count;
+    stream->head.trimmed_id = stream_id_higher(stream->head.trimmed_id, highest);
+}
