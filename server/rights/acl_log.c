@@ -20,8 +20,9 @@ struct text {
 struct acl_log_entry {
     enum acl_log_reason reason;
     enum acl_log_context context;
-    uint64_t count;
+    uint64_t id, count;
     uint64_t time_ms;
+    uint64_t created_ms, updated_ms; /* by the wall clock */
     struct text object, user, client;
 };
 
@@ -99,11 +100,14 @@ void acl_log_add(struct acl_log *log, const struct acl_log_event *event)
         position = log->count++;
         newest = (struct acl_log_entry){.reason = event->reason,
                                         .context = event->context,
+                                        .id = log->next_id++,
+                                        .created_ms = event->wall_clock_ms,
                                         .object = keep(&event->object),
                                         .user = keep(&event->user)};
     }
     newest.count++;
     newest.time_ms = event->time_ms;
+    newest.updated_ms = event->wall_clock_ms;
     newest.client = keep(&event->client);
     memmove(&log->entries[1], &log->entries[0], position * sizeof *log->entries);
     log->entries[0] = newest;
@@ -134,6 +138,12 @@ static void reply_text(struct reply *reply, const char *field, const struct text
     reply_bulk(reply, text->bytes, text->size);
 }
 
+static void reply_number(struct reply *reply, const char *field, uint64_t number)
+{
+    reply_bulk_text(reply, field);
+    reply_integer(reply, (int64_t)number);
+}
+
 void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms, struct reply *reply)
 {
     static const char *const REASONS[] = {[ACL_LOG_COMMAND] = "command",
@@ -147,9 +157,8 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
     for (uint32_t i = 0; i < count; i++) {
         const struct acl_log_entry *entry = &log->entries[i];
         const uint64_t age_ms = now_ms > entry->time_ms ? now_ms - entry->time_ms : 0;
-        reply_map(reply, 7);
-        reply_bulk_text(reply, "count");
-        reply_integer(reply, (int64_t)entry->count);
+        reply_map(reply, 10);
+        reply_number(reply, "count", entry->count);
         reply_bulk_text(reply, "reason");
         reply_bulk_text(reply, REASONS[entry->reason]);
         reply_bulk_text(reply, "context");
@@ -159,5 +168,8 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
         reply_bulk_text(reply, "age-seconds");
         reply_double_of_17_digits(reply, (double)age_ms / 1000);
         reply_text(reply, "client-info", &entry->client);
+        reply_number(reply, "entry-id", entry->id);
+        reply_number(reply, "timestamp-created", entry->created_ms);
+        reply_number(reply, "timestamp-last-updated", entry->updated_ms);
     }
 }

@@ -18,7 +18,7 @@ struct acl_log_event {
     struct argument object; /* command, key, or channel; AUTH: the command's name as it was sent */
     struct argument user;   /* AUTH: the name that was given */
     struct argument client; /* as CLIENT LIST tells of it */
-    uint64_t time_ms;
+    uint64_t time_ms, wall_clock_ms;
 };
 
 struct acl_log_entry;
@@ -26,6 +26,7 @@ struct acl_log_entry;
 struct acl_log {
     struct acl_log_entry *entries; /* the newest first */
     uint32_t count;
+    uint64_t next_id;
     uint32_t entries_max; /* acllog-max-len; at most ACL_LOG_ENTRIES_MAX */
 };
 

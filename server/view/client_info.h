@@ -70,6 +70,7 @@ struct client_info {
     uint64_t query_room_bytes;                   /* memory that is kept for more of it */
     /* Filled when they are asked for: */
     bool is_blocked; /* BLPOP and its like, WAIT */
+    uint32_t watched_keys;
     uint64_t queued_commands;
     int64_t transaction_commands; /* since MULTI; -1: no transaction is open */
     uint64_t transaction_bytes;

@@ -86,11 +86,34 @@ def test_the_peak_of_memory_is_never_below_what_was_shown(client):
         assert memory["used_memory_peak"] >= shown
 
 
+def test_scripts_may_call_blocking_commands_which_do_not_wait(client):
+    def call(line):
+        return client.eval("return redis.call(unpack(ARGV))", 0, *line.split())
+
+    for line in ("blpop no 0", "brpop no 0", "brpoplpush no to 0", "blmove no to left left 0", "bzpopmin no 0", "bzpopmax no 0"):
+        assert call(line) is None
+    assert call("wait 9 0") <= 2
+    client.rpush("jobs", "a", "b")
+    assert call("blpop jobs 0") == [b"jobs", b"a"] and client.lpop("jobs", 9) == [b"b"]
+
+
+def test_watched_keys_and_denials_are_counted(client, both):
+    other = both[0]
+    other.command("WATCH", "a", "b", "a")
+    assert b" watch=2 " in other.command("CLIENT", "INFO") and client.info()["watching_clients"] == 1
+    client.execute_command("ACL", "SETUSER", "few", "on", ">secret", "+get", "+publish")
+    client.config_resetstat()
+    other.pipeline([("AUTH", "few", "wrong"), ("AUTH", "few", "secret")] + 2 * [("DEL", "a")] + 3 * [("GET", "a")] + 4 * [("PUBLISH", "a", 1)])
+    assert [client.info()["acl_access_denied_" + what] for what in ("auth", "cmd", "key", "channel")] == [1, 2, 3, 4]
+    assert abs(client.acl_log(1)[0]["timestamp-created"] / 1000 - time.time()) < 60
+
+
 def test_memory_stats_has_the_fields_of_redis_and_agrees_with_info(client, both):
     for server in both:
         server.command("SET", "any", 1)
     ours, theirs = (server.command("MEMORY", "STATS")[::2] for server in both)
-    assert ours == theirs
+    of_redis_7_4 = {b"overhead.db.hashtable.lut", b"overhead.db.hashtable.rehashing", b"allocator.muzzy"}
+    assert of_redis_7_4 < set(ours) and [name for name in ours if name not in of_redis_7_4] == theirs
     stats, memory = client.pipeline().memory_stats().info("memory").execute()
     assert stats["keys.count"] == client.dbsize()
     assert stats["total.allocated"] == memory["used_memory"] > stats["dataset.bytes"] == memory["used_memory_dataset"]

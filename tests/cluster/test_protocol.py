@@ -560,6 +560,8 @@ def test_every_known_command_says_the_same_about_itself_as_redis(leader, scratch
                 theirs, = reference.command("COMMAND", "INFO", row[0])
                 if row[0] in (b"zrank", b"zrevrank"):
                     theirs[1] = -3  # since Redis 7.2 they take WITHSCORE
+                if row[0] in b"blmove blpop brpop brpoplpush bzpopmax bzpopmin wait".split():
+                    theirs[2].remove("noscript")  # since Redis 7.2 scripts may call them
                 if theirs is not None:
                     assert description(row) == description(theirs), row[0]
                     compared += 1

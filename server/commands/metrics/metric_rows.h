@@ -60,6 +60,16 @@ METRIC_ROW(CONNECTIONS, COUNTER, PLAIN, COUNTED(clients_total), "connections_tot
            "Connections of clients that were accepted")
 METRIC_ROW(CONNECTIONS_REFUSED, COUNTER, PLAIN, COUNTED(clients_refused), "connections_refused_total",
            "Connections of clients that were refused, because there were too many")
+METRIC_ROW(SLOW_READERS, COUNTER, PLAIN, COUNTED(slow_readers_total), "output_limit_disconnections_total",
+           "Connections that were closed because they left too much output unread")
+METRIC_ROW(DENIED_LOGINS, COUNTER, PLAIN, COUNTED(denied_logins_total), "acl_denied_logins_total",
+           "Logins that failed")
+METRIC_ROW(DENIED_COMMANDS, COUNTER, PLAIN, COUNTED(denied_commands_total), "acl_denied_commands_total",
+           "Commands that an ACL denied")
+METRIC_ROW(DENIED_KEYS, COUNTER, PLAIN, COUNTED(denied_keys_total), "acl_denied_keys_total",
+           "Commands that an ACL denied because of a key")
+METRIC_ROW(DENIED_CHANNELS, COUNTER, PLAIN, COUNTED(denied_channels_total), "acl_denied_channels_total",
+           "Commands that an ACL denied because of a channel")
 METRIC_ROW(RECEIVED, COUNTER, PLAIN, COUNTED(input_bytes_total), "received_bytes_total",
            "Bytes that came from clients")
 METRIC_ROW(SENT, COUNTER, PLAIN, COUNTED(output_bytes_total), "sent_bytes_total",

@@ -1,6 +1,7 @@
 /* commands_client.c: the CLIENT command.
  *
- * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows.
+ * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows. Those that are newer than
+ * Redis 7.0 come last.
  */
 #include "command_text.h"
 #include "node_rows.h"
@@ -290,8 +291,9 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
         client->last_subcommand == NULL ? "" : "|",
         client->last_subcommand == NULL ? "" : client->last_subcommand->name, user_name(client),
         (long long)client_info_redirect(client), client->protocol);
-    command_text_append(text, " lib-name=%s lib-ver=%s queued=%llu\n", client->library_name,
-                        client->library_version, (unsigned long long)client->queued_commands);
+    command_text_append(text, " lib-name=%s lib-ver=%s watch=%u queued=%llu\n", client->library_name,
+                        client->library_version, (unsigned)client->watched_keys,
+                        (unsigned long long)client->queued_commands);
 }
 
 static void client_info_command(struct command_context *context)

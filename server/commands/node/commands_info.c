@@ -106,6 +106,11 @@ static void note_buffers(void *context, const struct client_info *client)
     largest->output = client->output_bytes > largest->output ? client->output_bytes : largest->output;
 }
 
+static void count_watching(void *count, const struct client_info *client)
+{
+    *(uint64_t *)count += client->watched_keys > 0;
+}
+
 static void write_clients(struct byte_buffer *text, const struct node_view *node)
 {
     append(text, node, "connected_clients", METRIC_CLIENTS);
@@ -125,6 +130,9 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
     append(text, node, "tracking_clients", METRIC_TRACKING_CLIENTS);
     append_constants(text, "clients_in_timeout_table:0\r\n");
     append(text, node, "pubsub_clients", METRIC_SUBSCRIBERS);
+    uint64_t watching = 0;
+    node->for_each_client(node->clients, count_watching, &watching);
+    command_text_append(text, "watching_clients:%llu\r\n", (ull)watching);
     append(text, node, "commands_parked", METRIC_REQUESTS_WAITING);
     append(text, node, "reads_pending", METRIC_READS_PENDING);
     append(text, node, "writes_pending", METRIC_WRITES_PENDING);
@@ -149,6 +157,7 @@ static void write_memory_parts(struct byte_buffer *text, const struct node_view 
                      "allocator_rss_bytes:0\r\nrss_overhead_ratio:1.00\r\nrss_overhead_bytes:0\r\n"
                      "mem_not_counted_for_evict:0\r\nmem_replication_backlog:0\r\n"
                      "mem_total_replication_buffers:0\r\nmem_clients_slaves:0\r\nmem_cluster_links:0\r\n"
+                     "allocator_muzzy:0\r\nmem_overhead_db_hashtable_rehashing:0\r\n"
                      "mem_aof_buffer:0\r\nactive_defrag_running:0\r\nlazyfree_pending_objects:0\r\n"
                      "lazyfreed_objects:0\r\n");
 }
@@ -263,6 +272,11 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
     append(text, node, "keyspace_hits", METRIC_KEYS_FOUND);
     append(text, node, "keyspace_misses", METRIC_KEYS_MISSED);
     append(text, node, "total_error_replies", METRIC_ERRORS);
+    append(text, node, "client_output_buffer_limit_disconnections", METRIC_SLOW_READERS);
+    append(text, node, "acl_access_denied_auth", METRIC_DENIED_LOGINS);
+    append(text, node, "acl_access_denied_cmd", METRIC_DENIED_COMMANDS);
+    append(text, node, "acl_access_denied_key", METRIC_DENIED_KEYS);
+    append(text, node, "acl_access_denied_channel", METRIC_DENIED_CHANNELS);
     append(text, node, "redirects_total", METRIC_REDIRECTS);
     append(text, node, "unknown_outcomes_total", METRIC_UNKNOWN_OUTCOMES);
     append(text, node, "entries_applied_total", METRIC_ENTRIES_APPLIED);

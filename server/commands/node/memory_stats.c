@@ -62,6 +62,7 @@ static void add_allocator(struct fields *fields, uint64_t used)
     add_number(fields, "allocator.allocated", used);
     add_number(fields, "allocator.active", used);
     add_number(fields, "allocator.resident", used);
+    add_number(fields, "allocator.muzzy", 0);
     for (size_t i = 0; i < sizeof LOSSES / sizeof LOSSES[0]; i++) {
         reply_double(add(fields, LOSSES[i][0]), 1);
         add_number(fields, LOSSES[i][1], 0);
@@ -86,6 +87,8 @@ void memory_stats_command(struct command_context *context)
     add_number(&fields, "lua.caches", node->scripts_bytes);
     add_number(&fields, "functions.caches", node->functions_bytes);
     add_databases(&fields, node);
+    add_number(&fields, "overhead.db.hashtable.lut", 0);
+    add_number(&fields, "overhead.db.hashtable.rehashing", 0);
     add_number(&fields, "overhead.total", stats.used - stats.data);
     add_number(&fields, "keys.count", node->key_count);
     add_number(&fields, "keys.bytes-per-key", node->key_count == 0 ? 0 : since_start / node->key_count);

@@ -5,7 +5,7 @@
 #include "command_row.h"
 
 /* What HELLO and INFO tell clients, which look at it to learn what a server can do. */
-#define COMMAND_REDIS_VERSION "7.0.15"
+#define COMMAND_REDIS_VERSION "7.4.0"
 
 void command_add_users(struct command_context *context);
 void command_replace_users(struct command_context *context);
@@ -134,8 +134,8 @@ COMMAND_ROW(time, 307, command_time,
             COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST, .arity = 1,
             .group = GROUP_SERVER, .since = "2.6.0", .complexity = "O(1)",
             .summary = "Tells this node's clock.", .syntax = "", .tips = "nondeterministic_output")
-COMMAND_ROW(wait, 415, command_wait, COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_CONNECTION, .arity = 3,
-            .group = GROUP_GENERIC, .since = "3.0.0", .complexity = "O(1)",
+COMMAND_ROW(wait, 415, command_wait, COMMAND_LOCAL | COMMAND_CONNECTION, .arity = 3, .group = GROUP_GENERIC,
+            .since = "3.0.0", .complexity = "O(1)",
             .summary = "Waits until so many other nodes have this connection's writes on disk.",
             .syntax = "numreplicas timeout", .tips = "request_policy:all_shards response_policy:agg_min")
 COMMAND_ROW(waitaof, 416, command_waitaof, COMMAND_LOCAL | COMMAND_CONNECTION, .arity = 4,

@@ -263,6 +263,16 @@ bool transaction_can_compare(const struct map *map, const struct byte_buffer *li
     return can_compare;
 }
 
+uint32_t transaction_count_watched(const struct byte_buffer *list)
+{
+    struct watched_key watched;
+    uint32_t count = 0;
+    for (size_t at = 0; read_watched(list, &at, &watched);) {
+        count += watched.version.command != IS_DATABASE;
+    }
+    return count;
+}
+
 void transaction_note_puts(const struct map *map, struct byte_buffer *list, uint64_t moment)
 {
     struct watched_key watched;

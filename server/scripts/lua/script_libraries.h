@@ -7,8 +7,8 @@
 #include <lua5.1/lua.h>
 
 /* What redis.REDIS_VERSION tells: the version whose scripts work here. */
-#define SCRIPT_REDIS_VERSION "7.0.15"
-enum { SCRIPT_REDIS_VERSION_NUMBER = 0x07000f };
+#define SCRIPT_REDIS_VERSION "7.4.0"
+enum { SCRIPT_REDIS_VERSION_NUMBER = 0x070400 };
 
 void lib_base_open(lua_State *L);      /* pcall, load, next, ...: those that have to know about limits */
 void lib_coroutine_open(lua_State *L); /* coroutine */

@@ -17,6 +17,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
+#include "statistics.h"
 #include "subscribers.h"
 #include "transaction_walk.h"
 #include "user_change.h"
@@ -162,6 +163,12 @@ void access_log(struct replica_client *client, struct acl_log_event event)
     command_describe_client(&text, client_describe(client), replica->now_ms);
     event.client = (struct argument){.bytes = byte_buffer_front(&text), .size = byte_buffer_size(&text) - 1};
     event.time_ms = replica->now_ms;
+    event.wall_clock_ms = replica->wall_clock_ms;
+    struct node_view_counts *counts = &replica->statistics->counts;
+    counts->denied_logins_total += event.reason == ACL_LOG_AUTH;
+    counts->denied_commands_total += event.reason == ACL_LOG_COMMAND;
+    counts->denied_keys_total += event.reason == ACL_LOG_KEY;
+    counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL;
     log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
     acl_log_add(log, &event);
     byte_buffer_deinit(&text);

@@ -4,6 +4,7 @@
 #include "client.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "statistics.h"
 #include "transaction_walk.h"
 
 #include <string.h>
@@ -65,6 +66,7 @@ void client_maybe_spare_error(struct replica *replica, struct replica_client *cl
 
 static void cut_off(struct replica *replica, struct replica_client *client)
 {
+    replica->statistics->counts.slow_readers_total++;
     replica_log(replica, REPLICA_LOG_WARNING, "client-output-limit", "client=%llu address=%s",
                 (unsigned long long)client->info.id, client->info.address);
     client_cut_off(replica, client);
@@ -214,6 +216,7 @@ void clients_shed_mail(struct replica *replica)
             }
         }
         replica->sessions->mail.dropped_total += count;
+        replica->statistics->counts.slow_readers_total += count;
         replica_log(replica, REPLICA_LOG_WARNING, "subscribers-too-slow", "closed=%llu",
                     (unsigned long long)count);
     }

@@ -177,14 +177,17 @@ static void refusals_are_listed(void **state)
                                   .object = rights_text("k"),
                                   .user = rights_text("a"),
                                   .client = rights_text("id=1"),
-                                  .time_ms = 998500};
+                                  .time_ms = 998500,
+                                  .wall_clock_ms = 7};
     expect("ACL/LOG", "*0\r\n");
     acl_log_add(&testing->log, &event);
+    event.wall_clock_ms = 9;
     acl_log_add(&testing->log, &event);
     expect("ACL/LOG",
-           "*1\r\n*14\r\n$5\r\ncount\r\n:2\r\n$6\r\nreason\r\n$3\r\nkey\r\n$7\r\ncontext\r\n$5\r\nmulti\r\n"
+           "*1\r\n*20\r\n$5\r\ncount\r\n:2\r\n$6\r\nreason\r\n$3\r\nkey\r\n$7\r\ncontext\r\n$5\r\nmulti\r\n"
            "$6\r\nobject\r\n$1\r\nk\r\n$8\r\nusername\r\n$1\r\na\r\n$11\r\nage-seconds\r\n$3\r\n1.5\r\n"
-           "$11\r\nclient-info\r\n$4\r\nid=1\r\n");
+           "$11\r\nclient-info\r\n$4\r\nid=1\r\n$8\r\nentry-id\r\n:0\r\n"
+           "$17\r\ntimestamp-created\r\n:7\r\n$22\r\ntimestamp-last-updated\r\n:9\r\n");
     event.object = rights_text("other");
     acl_log_add(&testing->log, &event);
     assert_memory_equal(run(testing, "ACL/LOG/1"), "*1\r\n", 4);

@@ -74,8 +74,6 @@ static const struct expected SCRIPTS_LANGUAGE[] = {
      NULL},
     {"redis.setresp(4)", "-ERR RESP version must be 2 or 3. @1.\r\n", NULL},
     {"redis.setresp()", "-ERR redis.setresp() requires one argument. @1.\r\n", NULL},
-    {"return redis.REDIS_VERSION_NUM", ":458767\r\n", NULL},
-    {"return redis.REDIS_VERSION", "$6\r\n7.0.15\r\n", NULL},
     {"return 3.99", ":3\r\n", NULL},
     {"return -3.99", ":-3\r\n", NULL},
     {"return 1e300", ":-9223372036854775808\r\n", NULL},

@@ -159,6 +159,11 @@ static const struct {
     {"tracking_total_keys", "kvd_tracking_keys", 1},
     {"tracking_total_items", "kvd_tracking_items", 1},
     {"tracking_total_prefixes", "kvd_tracking_prefixes", 1},
+    {"client_output_buffer_limit_disconnections", "kvd_output_limit_disconnections_total", 1},
+    {"acl_access_denied_auth", "kvd_acl_denied_logins_total", 1},
+    {"acl_access_denied_cmd", "kvd_acl_denied_commands_total", 1},
+    {"acl_access_denied_key", "kvd_acl_denied_keys_total", 1},
+    {"acl_access_denied_channel", "kvd_acl_denied_channels_total", 1},
     {"reads_pending", "kvd_reads_pending", 1},
     {"writes_pending", "kvd_writes_pending", 1},
     {"used_memory", "kvd_memory_resident_bytes", 1},
@@ -252,6 +257,7 @@ static const struct {
 static const char FOR_REDIS[] =
     " redis_git_sha1 redis_git_dirty redis_build_id hz configured_hz io_threads_active lru_clock "
     "client_recent_max_input_buffer client_recent_max_output_buffer "
+    "watching_clients allocator_muzzy mem_overhead_db_hashtable_rehashing "
     "clients_in_timeout_table used_memory_startup used_memory_overhead used_memory_dataset "
     "allocator_allocated allocator_active allocator_resident mem_fragmentation_ratio "
     "mem_fragmentation_bytes allocator_frag_ratio allocator_frag_bytes allocator_rss_ratio "
@@ -300,6 +306,11 @@ static void fill_with_numbers(struct node_view *node)
         &node->clients_max,
         &node->commands_parked,
         &node->messages.subscribers,
+        &node->counts.slow_readers_total,
+        &node->counts.denied_logins_total,
+        &node->counts.denied_commands_total,
+        &node->counts.denied_keys_total,
+        &node->counts.denied_channels_total,
         &node->tracking.clients,
         &node->tracking.keys,
         &node->tracking.items,

@@ -8,7 +8,7 @@
     "ssub=0 "                                                                                                \
     "multi=-1 qbuf=0 qbuf-free=0 argv-mem=0 multi-mem=0 rbs=0 rbp=0 obl=0 oll=0 omem=0 tot-mem=0 events=r "  \
     "cmd=NULL "                                                                                              \
-    "user=default redir=-1 resp=2 lib-name= lib-ver= queued=0\n"
+    "user=default redir=-1 resp=2 lib-name= lib-ver= watch=0 queued=0\n"
 
 static void a_connection_has_a_number_and_a_name(void **state)
 {

@@ -14,7 +14,7 @@ static void what_clients_ask_for_is_there(void **state)
 {
     const char *reply = commands_run(*state, "INFO");
     static const char *const LINES[] = {
-        "redis_version:7.0.15",
+        "redis_version:7.4.0",
         "redis_mode:cluster",
         "kvd_version:0.1.0",
         "kvd_build:test",

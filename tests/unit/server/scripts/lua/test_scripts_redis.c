@@ -143,7 +143,8 @@ static void the_version_is_the_one_that_clients_are_told(void **state)
     assert_string_equal(SCRIPT_REDIS_VERSION, COMMAND_REDIS_VERSION);
     assert_int_equal(sscanf(SCRIPT_REDIS_VERSION, "%d.%d.%d", &parts[0], &parts[1], &parts[2]), 3);
     assert_int_equal(SCRIPT_REDIS_VERSION_NUMBER, parts[0] << 16 | parts[1] << 8 | parts[2]);
-    expect_eval(testing, "return redis.REDIS_VERSION", "$6\r\n7.0.15\r\n");
+    expect_eval(testing, "return redis.REDIS_VERSION", "$5\r\n7.4.0\r\n");
+    expect_eval(testing, "return redis.REDIS_VERSION_NUM", ":459776\r\n");
 }
 
 int main(void)
