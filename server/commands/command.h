@@ -223,6 +223,7 @@ struct command_context {
         struct key_events *events;   /* see key_events.h; NULL: nobody hears of them */
         bool may_block, blocks;      /* its client can wait. Out: it has found nothing, and runs again */
         bool has_waited;             /* it has blocked before */
+        bool changes_token;          /* of ONCE, which no feed tells of */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
         bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
     } write;

@@ -4,6 +4,7 @@
 #include "command_text.h"
 #include "dump_payload.h"
 #include "item_limits.h"
+#include "key_events.h"
 #include "number_parse.h"
 #include "request_memory.h"
 
@@ -246,6 +247,15 @@ const char *command_unknown_error(const struct argument *arguments, uint32_t cou
     return buffer;
 }
 
+static inline void run_function(struct command_context *context, command_function function)
+{
+    if (context->write.events != NULL && context->write.events->feeds != NULL) {
+        context->write.events->feeds->run(context, function);
+    } else {
+        function(context);
+    }
+}
+
 static void run_subcommand(struct command_context *context)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -256,7 +266,7 @@ static void run_subcommand(struct command_context *context)
     if (error != NULL) {
         reply_error(context->reply, error);
     } else {
-        subcommand->run(context);
+        run_function(context, subcommand->run);
     }
 }
 
@@ -272,7 +282,7 @@ void command_run(struct command_context *context)
         run_subcommand(context);
     } else if ((command->flags & COMMAND_COLLECTION) == 0 ||
                items_may_go_on(context)) { /* limits are shared */
-        command->run(context);
+        run_function(context, command->run);
     }
     if (context->memory != NULL) {
         context->memory->kept_bytes = 0;

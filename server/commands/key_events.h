@@ -6,15 +6,17 @@
  *   removing alone: `new`, `del` and `expired`. The commands tell all other names, after the change. They
  *   wait in a list until their command has ended.
  *
- * Drafts tell only of changes, and trials of nothing. Changes decide which blocked clients are served, so
- * they and their order are a part of the rules. Notifications are not: one node may make them, and another
- * one not.
+ * Drafts tell only of changes, and trials of nothing. Changes fill feeds and decide which blocked clients are
+ * served, so they and their order are a part of the rules. Notifications are not: one node may make them, and
+ * another one not.
  */
 #ifndef KEY_EVENTS_H
 #define KEY_EVENTS_H
 
 #include "command.h"
+#include "item_list.h"
 #include "key_event_classes.h"
+#include "stream_id.h"
 
 enum key_change_kind {
     KEY_STORED,         /* it has a new value, or a new expiry */
@@ -32,6 +34,22 @@ struct key_change {
     void *writer;               /* session.handle of the command; NULL: no client of this node has sent it */
 };
 
+enum { FEEDS_MAX = 64 };
+
+/* See feeds/feeding.h. */
+struct feed_functions {
+    void (*run)(struct command_context *context, command_function function);
+    /* It hears of a flush before the keys go. */
+    void (*note_change)(const struct command_context *context, const struct key_change *change);
+};
+
+/* What a command, transaction or script brings to the feeds. */
+struct fed_request {
+    struct item_list changes; /* empty between two commands */
+    uint64_t has_first_ids;   /* a bit for each feed. Whoever begins a request clears them */
+    struct stream_id first_ids[FEEDS_MAX];
+};
+
 struct replica;
 
 struct key_events {
@@ -43,7 +61,9 @@ struct key_events {
     struct replica *listener;
     bool has_stream_entries; /* out: the entries of a stream have changed */
     uint64_t classes;        /* of notifications that are wanted; 0: none, or they would go to no channel */
-    struct byte_buffer waiting; /* for each a struct key_event, then the bytes of its key */
+    struct byte_buffer waiting;         /* for each a struct key_event, then the bytes of its key */
+    const struct feed_functions *feeds; /* NULL: there are none */
+    struct fed_request fed;
 };
 
 /* A notification. */
@@ -57,10 +77,13 @@ struct key_event {
 static inline void key_changed(struct command_context *context, enum key_change_kind kind, uint8_t database,
                                const struct argument *key)
 {
-    if (context->write.events != NULL && context->write.events->note_change != NULL) {
-        context->write.events->note_change(
-            context->write.events->listener,
-            &(struct key_change){kind, database, key, context->session.handle});
+    const struct key_events *events = context->write.events;
+    if (events != NULL && events->note_change != NULL) {
+        events->note_change(events->listener,
+                            &(struct key_change){kind, database, key, context->session.handle});
+    }
+    if (events != NULL && events->feeds != NULL) {
+        events->feeds->note_change(context, &(struct key_change){kind, database, key, NULL});
     }
 }
 

@@ -5,6 +5,7 @@
 
 #include "command_cost.h"
 #include "disk_space.h"
+#include "feeds.h"
 #include "once.h"
 #include "replica_state.h"
 #include "transaction_walk.h"
@@ -40,6 +41,12 @@ static const char *refuse_for_maxmemory(const struct replica *replica, const str
     return is_repeated ? NULL : is_alone ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;
 }
 
+/* EXPIRE needs no room by itself, but may copy its value into a feed. What makes room is never refused. */
+static bool copies_value(const struct command_call *call)
+{
+    return (call->command->key_use & KEY_UPDATE) != 0 && (call->command->flags & COMMAND_COLLECTION) == 0;
+}
+
 const char *admission_refuses(const struct replica *replica, const struct command_call *call,
                               char buffer[COMMAND_ERROR_BYTES_MAX])
 {
@@ -49,6 +56,9 @@ const char *admission_refuses(const struct replica *replica, const struct comman
         if (refusal == NULL && disk_space_is_over_maxmemory(replica)) {
             refusal = refuse_for_maxmemory(replica, call);
         }
+    } else if (refusal == NULL && copies_value(call) &&
+               feeds_added_bytes(replica->map, call) > FEED_VALUE_BYTES_MAX) {
+        refusal = disk_space_refuses_growth(replica);
     }
     if (refusal != NULL || !transaction_is(call->command)) {
         return refusal;

@@ -12,6 +12,7 @@
 #include "command_cost.h"
 #include "command_preload.h"
 #include "disk_space.h"
+#include "feeding.h"
 #include "fiber.h"
 #include "forwarding.h"
 #include "membership.h"
@@ -115,6 +116,7 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
     replica->is_within_command = true;
     (void)map_set_waiter(replica->map, &application->wait.waiter);
+    application->events.fed.has_first_ids = 0;
     application->events.note_change =
         replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
     if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
@@ -326,6 +328,7 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     raise_rules(replica, entry, header->rules_version);
     notifications_begin_entry(replica, entry->id, &application->events);
     application->events.listener = replica;
+    feeding_follow(&application->events, replica->map);
     raft_payload_ref(entry->payload);
     replica->is_within_entry = true;
     application->entry = *entry;

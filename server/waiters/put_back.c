@@ -1,6 +1,7 @@
 /* put_back.c: see put_back.h. */
 #include "put_back.h"
 
+#include "feeding.h"
 #include "group_delivery.h"
 #include "key_access.h"
 #include "number_parse.h"
@@ -155,6 +156,7 @@ static uint64_t return_entries(const struct command_context *context, const stru
     if (count > 0) {
         stream_put_group(&open.it, &group);
         open_stream_save(&open, STREAM_GROUPS_CHANGED, NULL);
+        feeding_append(&pop);
     }
     return count;
 }

@@ -65,6 +65,7 @@ enum map_row_kind {
     MAP_ROW_DATABASES, /* the map's own: map_databases.h; rules version 7 */
     MAP_ROW_SETTINGS,  /* of the whole cluster; rules version 8 */
     MAP_ROW_WAITERS,   /* blocked clients, and the items that are held for them; rules version 9 */
+    MAP_ROW_FEEDS,     /* rules version 9 */
     MAP_ROWS_COUNT,
 };
 struct map_row {

@@ -154,7 +154,7 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
                                 const struct map_value *value),
                   void *context);
 
-/* Borrowed until the next change of the map. map_clear() leaves rows alone. */
+/* Borrowed until that row changes. map_clear() leaves rows alone. */
 struct map_row map_get_row(const struct map *map, enum map_row_kind kind);
 
 /* ---- keys that are not there ---- */

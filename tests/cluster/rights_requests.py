@@ -27,6 +27,7 @@ REQUESTS = """
     echo a | eval return~1 0 | eval_ro return~1 0 | evalsha 0000000000000000000000000000000000000000 0
     evalsha_ro 0000000000000000000000000000000000000000 0 | exec | exists KEY | expire KEY 100 | expireat KEY 9000000000
     expiretime KEY
+    feed create KEY prefix a maxlen 0 | feed drop KEY | feed help | feed list
     fcall a 0 | fcall_ro a 0 | flushall | flushdb | function delete a | function dump | function flush | function help
     function kill | function list | function load a | function restore a | function stats
     get KEY | getbit KEY 1 | getdel KEY | getex KEY | getrange KEY 0 1 | getset KEY 1

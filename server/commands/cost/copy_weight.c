@@ -15,6 +15,7 @@
  */
 #include "command_cost.h"
 
+#include "feeds.h"
 #include "map_copy_cost.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
@@ -161,8 +162,10 @@ static uint64_t weigh_transaction(struct map *map, const struct large_values *co
 uint64_t copy_weight_of_command(struct map *map, const struct large_values *coming,
                                 const struct command_call *call)
 {
-    return transaction_is(call->command) ? weigh_transaction(map, coming, call, UNKNOWN_VALUE_BYTES)
-                                         : weigh_one(map, coming, call, UNKNOWN_VALUE_BYTES);
+    const uint64_t weight = transaction_is(call->command)
+                                ? weigh_transaction(map, coming, call, UNKNOWN_VALUE_BYTES)
+                                : weigh_one(map, coming, call, UNKNOWN_VALUE_BYTES);
+    return feeds_exist(map) ? weight + feeds_added_bytes(map, call) : weight;
 }
 
 bool copy_weight_is_too_much(struct map *map, const struct large_values *coming,

@@ -52,7 +52,9 @@ static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, s
     const struct argument key = {bytes, size};
     const bool is_spared = has_fields_left(purge->context, value);
     if (!is_spared) {
+        purge->context->write.changes_token = value->type == MAP_VALUE_ANSWER;
         key_changed(purge->context, KEY_REMOVED, (uint8_t)database, &key);
+        purge->context->write.changes_token = false;
     }
     if (!is_spared && !key_events_are_on(purge->context)) {
         return false;

@@ -12,6 +12,8 @@
 #include "once.h"
 
 #include "command_text.h"
+#include "feeding.h"
+#include "feeds.h"
 #include "key_access.h"
 #include "number_parse.h"
 #include "transaction_rows.h"
@@ -104,6 +106,22 @@ bool once_answer(struct command_context *context, const struct once *once)
     return true;
 }
 
+/* Feeds hear nothing of a token. But it may replace an expired key, of which they must hear. */
+static void store_token(struct command_context *context, const struct argument *token,
+                        struct map_value answer)
+{
+    struct map_value old;
+    if (feeds_exist(context->map) &&
+        map_look(context->map, context->database, token->bytes, token->size, &old) &&
+        old.type != MAP_VALUE_ANSWER) {
+        (void)key_delete(context, token);
+        feeding_append(context);
+    }
+    context->write.changes_token = true;
+    key_store_value(context, token, answer);
+    context->write.changes_token = false;
+}
+
 void once_keep(struct command_context *context, const struct once *once, const struct byte_buffer *answer,
                bool has_changed)
 {
@@ -113,13 +131,13 @@ void once_keep(struct command_context *context, const struct once *once, const s
     const size_t size = byte_buffer_size(answer) - skipped;
     const bool is_too_large = size > (context->write.may_block ? MAP_VALUE_BYTES_MAX : ONCE_ANSWER_BYTES_MAX);
     if (bytes[0] != '-' || has_changed) {
-        key_store_value(context, &once->token,
-                        (struct map_value){
-                            .type = MAP_VALUE_ANSWER,
-                            .expiry_ms = context->log_time_ms + once->milliseconds,
-                            .bytes = is_too_large ? (const uint8_t *)TOO_LARGE : bytes,
-                            .size = is_too_large ? strlen(TOO_LARGE) : size,
-                        });
+        store_token(context, &once->token,
+                    (struct map_value){
+                        .type = MAP_VALUE_ANSWER,
+                        .expiry_ms = context->log_time_ms + once->milliseconds,
+                        .bytes = is_too_large ? (const uint8_t *)TOO_LARGE : bytes,
+                        .size = is_too_large ? strlen(TOO_LARGE) : size,
+                    });
     }
     reply_translate(context->reply, bytes, size);
 }

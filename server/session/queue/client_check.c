@@ -47,7 +47,8 @@ static void check_requests(const struct replica_client *client)
     } else {
         const enum slot_state first = client_slot(client, client->first_slot)->state;
         assert(!wait->is_asleep || (first == SLOT_QUEUED && wait->kind != WAITS_NOT_YET));
-        assert(client->reading_count == 0 && client->proposed_count == (first == SLOT_PROPOSED));
+        assert(client->reading_count == (first == SLOT_READING) &&
+               client->proposed_count == (first == SLOT_PROPOSED));
     }
 }
 

@@ -114,7 +114,8 @@ struct command_context script_calls_context(struct scripting *scripting, const s
                           .command = scripting->writes.count},
         .write.draws = &scripting->round.draws,
         .write.events =
-            waiters_are_in_line(scripting->replica->waiters) && (call->command->flags & COMMAND_WRITE) != 0
+            (waiters_are_in_line(scripting->replica->waiters) || scripting->round.events.feeds != NULL) &&
+                    (call->command->flags & COMMAND_WRITE) != 0
                 ? &scripting->round.events
                 : NULL,
         .memory = &scripting->memory,
@@ -197,6 +198,7 @@ static void run_call(void *context, const struct script_call *asked)
     run.counts.capitals = command_capitals(&call.arguments[0]);
     run.trial.is_on = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
     run_counted(scripting, &run);
+    const bool was_refused = run.refusal != NULL; /* for a feed: it must not take others with it */
     script_calls_check_memory(scripting, &run);
     if (scripting->wait.waiter.has_missed) { /* the script is over, and the command did not get its pages */
         asked->reply->out->end = asked->reply->out->start + begin;
@@ -207,7 +209,7 @@ static void run_call(void *context, const struct script_call *asked)
         monitors_tell_call(scripting->replica, &call);
     }
     if ((command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
-        if (command->run == command_del && call.count == 2) {
+        if (command->run == command_del && call.count == 2 && !was_refused) {
             script_output_add_removal(&scripting->writes, &call);
         } else {
             script_output_add(&scripting->writes, &call);

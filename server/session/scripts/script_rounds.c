@@ -11,6 +11,7 @@
 #include "batch.h"
 #include "clocks.h"
 #include "command_cost.h"
+#include "feeding.h"
 #include "replica_state.h"
 #include "versions.h"
 
@@ -105,8 +106,10 @@ bool script_rounds_enter(struct replica *replica)
         scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));
         scripting->round.waiters = (struct hand_over_draft){.number = scripting->round.number};
         scripting->round.events = (struct key_events){.note_change = note_change, .listener = replica};
+        feeding_follow(&scripting->round.events, replica->map);
         script_state_follow(&scripting->state, &row);
     }
+    scripting->round.events.fed.has_first_ids = 0;
     return scripting->round.is_on;
 }
 

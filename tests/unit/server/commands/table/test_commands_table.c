@@ -260,6 +260,7 @@ static const struct {
     {878, "xrevrange"},
     {879, "xsetid"},
     {880, "xtrim"},
+    {891, "feed"},
 
     {451, "psubscribe"},
     {452, "publish"},
