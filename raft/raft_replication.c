@@ -337,7 +337,8 @@ static bool is_awaited_news(const struct raft *raft)
 void raft_await_commit(struct raft *raft, uint64_t index)
 {
     raft->awaited_commit = index > raft->awaited_commit ? index : raft->awaited_commit;
-    raft->heartbeat_due = raft->heartbeat_due || (index <= raft->log.commit && is_awaited_news(raft));
+    raft->heartbeat_due = raft->heartbeat_due ||
+                          (raft->role == RAFT_LEADER && index <= raft->log.commit && is_awaited_news(raft));
 }
 
 void raft_replication_maybe_commit(struct raft *raft)
