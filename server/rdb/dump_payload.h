@@ -1,9 +1,9 @@
 /* dump_payload.h: a value as DUMP returns it and RESTORE takes it: the bytes that Redis gives it in an RDB
  * file, the version of that format, and a checksum. Pure: it knows no map and no client.
  *
- *   u8 type | rdb_string.h (type 0), or rdb_collection.h | u16 version | u64 CRC-64 of all before it
+ *   u8 type | rdb_string.h (type 0), rdb_collection.h or rdb_stream.h | u16 version | u64 CRC-64
  *
- * Version and checksum are little-endian.
+ * The checksum covers all before it. Version and checksum are little-endian.
  */
 #ifndef DUMP_PAYLOAD_H
 #define DUMP_PAYLOAD_H
@@ -24,6 +24,7 @@ enum dump_payload_version {
     DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES = 8, /* of Redis 4.0 */
     DUMP_PAYLOAD_VERSION_OF_REDIS_7 = 10,
     DUMP_PAYLOAD_VERSION_OF_FIELD_TIMES = 12, /* of Redis 7.4 */
+    DUMP_PAYLOAD_VERSION_OF_TOKENS = 13,      /* of Redis 8.6 */
 };
 
 /* Of a string. */

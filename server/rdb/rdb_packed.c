@@ -1,6 +1,8 @@
 /* rdb_packed.c: see rdb_packed.h. Whatever is wrong fails the reader. */
 #include "rdb_packed.h"
 
+#include "rdb_string.h"
+
 enum { END = 255, ZIPLIST_HEAD_BYTES = 10, ZIPLIST_LONG_SIZE = 254, MANY_ENTRIES = UINT16_MAX };
 
 static void require(struct rdb_packed *packed, bool holds)
@@ -154,4 +156,62 @@ bool rdb_packed_ended_well(const struct rdb_packed *packed)
     const bool is_counted = packed->packing == RDB_INTSET || packed->entries_told != MANY_ENTRIES;
     return storage_reader_ended_well(&packed->reader) && packed->last_at == packed->last_told &&
            (!is_counted || packed->entries_read == packed->entries_told);
+}
+
+/* ---- writing a listpack ---- */
+
+/* `head`: what follows the form, little-endian. */
+static void add_entry(struct rdb_listpack *pack, uint8_t form, uint64_t head, size_t head_bytes,
+                      struct argument text)
+{
+    uint8_t bytes[1 + sizeof head] = {form};
+    storage_put_u64(bytes + 1, head);
+    byte_buffer_append(&pack->entries, bytes, 1 + head_bytes);
+    byte_buffer_append(&pack->entries, text.bytes, text.size);
+    const uint64_t size = 1 + head_bytes + text.size;
+    size_t count = 1; /* see read_of_listpack() */
+    while (size >= 0x80 && (size + 1) >> 7 * count != 0) {
+        count++;
+    }
+    for (size_t i = 0; i < count; i++) {
+        bytes[i] = (uint8_t)((size >> 7 * (count - 1 - i) & 0x7f) | (i > 0 ? 0x80 : 0));
+    }
+    byte_buffer_append(&pack->entries, bytes, count);
+    pack->count++;
+}
+
+void rdb_listpack_add_string(struct rdb_listpack *pack, struct argument text)
+{
+    if (text.size < 1 << 6) {
+        add_entry(pack, (uint8_t)(0x80 | text.size), 0, 0, text);
+    } else if (text.size < 1 << 12) {
+        add_entry(pack, (uint8_t)(0xe0 | text.size >> 8), text.size, 1, text);
+    } else {
+        add_entry(pack, 0xf0, text.size, 4, text);
+    }
+}
+
+void rdb_listpack_add_number(struct rdb_listpack *pack, uint64_t number)
+{
+    const uint64_t magnitude = number > INT64_MAX ? ~number : number;
+    const size_t count = number < 0x80 ? 0 : magnitude <= INT16_MAX ? 2 : magnitude <= INT32_MAX ? 4 : 8;
+    add_entry(pack,
+              (uint8_t)(count == 0   ? number
+                        : count == 2 ? 0xf1
+                        : count == 4 ? 0xf3
+                                     : 0xf4),
+              number, count, (struct argument){0});
+}
+
+void rdb_listpack_end(struct rdb_listpack *pack, struct byte_buffer *to)
+{
+    uint8_t head[4 + 2];
+    const size_t size = sizeof head + byte_buffer_size(&pack->entries) + 1;
+    storage_put_u32(head, (uint32_t)size);
+    storage_put_u16(head + 4, pack->count < MANY_ENTRIES ? (uint16_t)pack->count : MANY_ENTRIES);
+    rdb_length_write(to, size);
+    byte_buffer_append(to, head, sizeof head);
+    byte_buffer_move(to, &pack->entries);
+    byte_buffer_append(to, &(uint8_t){END}, 1);
+    byte_buffer_deinit(&pack->entries);
 }

@@ -12,6 +12,7 @@
 #ifndef RDB_PACKED_H
 #define RDB_PACKED_H
 
+#include "byte_buffer.h"
 #include "number_parse.h"
 #include "resp_parser.h"
 #include "storage_bytes.h"
@@ -34,5 +35,17 @@ void rdb_packed_begin(struct rdb_packed *packed, enum rdb_packing packing, struc
 bool rdb_packed_next(struct rdb_packed *packed, struct argument *entry);
 /* After the last entry: all of it was well-formed. */
 bool rdb_packed_ended_well(const struct rdb_packed *packed);
+
+/* A listpack that is being written; {0} at first. It stays below 4 GiB. */
+struct rdb_listpack {
+    struct byte_buffer entries;
+    uint64_t count;
+};
+
+void rdb_listpack_add_string(struct rdb_listpack *pack, struct argument text);
+/* Its highest bit is the sign. */
+void rdb_listpack_add_number(struct rdb_listpack *pack, uint64_t number);
+/* Writes it as a string (rdb_string.h), and releases it. */
+void rdb_listpack_end(struct rdb_listpack *pack, struct byte_buffer *to);
 
 #endif

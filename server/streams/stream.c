@@ -1,6 +1,7 @@
 /* stream.c: see stream.h. */
 #include "stream.h"
 
+#include "minimum.h"
 #include "stream_items.h"
 
 void stream_open(struct stream *stream, struct collection *items)
@@ -106,6 +107,12 @@ uint64_t stream_count_fields(struct argument fields)
         count++;
     }
     return count;
+}
+
+uint64_t stream_shift_time(uint64_t ms, int64_t offset_ms)
+{
+    const int64_t shifted = (int64_t)min_u64(ms, INT64_MAX / 2) + offset_ms;
+    return ms == 0 ? 0 : shifted < 1 ? 1 : (uint64_t)shifted;
 }
 
 struct stream_id stream_next_id(const struct stream *stream, uint64_t wall_clock_ms)

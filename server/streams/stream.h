@@ -46,6 +46,8 @@ bool stream_walk_next(struct collection_walk *walk, struct stream_entry *entry);
 bool stream_next_field(struct argument *fields, struct item *field);
 uint64_t stream_count_fields(struct argument fields);
 
+/* From log time to the wall clock, or back. 0 stays 0, and no other time becomes 0. */
+uint64_t stream_shift_time(uint64_t ms, int64_t offset_ms);
 /* What XADD makes of `*` at this time of the wall clock. The last ID is not STREAM_ID_MAX. */
 struct stream_id stream_next_id(const struct stream *stream, uint64_t wall_clock_ms);
 /* Its ID is above those of all entries, and becomes the last ID. */

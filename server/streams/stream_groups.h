@@ -106,5 +106,7 @@ bool stream_next_pending(struct stream *stream, const struct stream_group *group
 struct stream_range stream_idle_pendings(struct stream *stream, const struct stream_group *group,
                                          uint64_t idle_ms, uint64_t now_ms);
 bool stream_idle_pending_at(struct stream *stream, uint64_t position, struct stream_pending *pending);
+/* The place of a pending entry in that order, from 1 on. */
+uint64_t stream_idle_rank(struct stream *stream, const struct stream_group *group, struct stream_id id);
 
 #endif

@@ -134,3 +134,12 @@ bool stream_idle_pending_at(struct stream *stream, uint64_t position, struct str
 {
     return read_at(stream, position, ITEM_PENDING_BY_TIME, 3, pending);
 }
+
+uint64_t stream_idle_rank(struct stream *stream, const struct stream_group *group, struct stream_id id)
+{
+    const struct stream_item first = {.kind = ITEM_PENDING_BY_TIME, .key = {group->number}};
+    struct stream_item item = item_of(group->number, STREAM_ANY_OWNER, id), indexes[2];
+    (void)stream_item_find(stream, &item);
+    make_indexes(&item, indexes);
+    return stream_items_between(stream, &first, &indexes[1]).count;
+}

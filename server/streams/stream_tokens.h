@@ -16,6 +16,11 @@ struct stream_token {
     uint64_t added_ms;
 };
 
+static inline bool stream_uses_tokens(const struct stream *stream)
+{
+    return stream->head.tokens_max > 0;
+}
+
 /* By producer and name. Fills in the rest. False: there is none, or it has expired. */
 bool stream_find_token(struct stream *stream, struct stream_token *token, uint64_t now_ms);
 /* Adds or replaces it. Its names must not be borrowed from the stream. */

@@ -19,6 +19,7 @@
 #include "map_pages.h"
 #include "minimum.h"
 #include "open_key.h"
+#include "rdb_stream.h"
 #include "transaction_walk.h"
 
 enum {
@@ -168,12 +169,13 @@ static uint64_t cost_of_named(const struct guess *guess, const struct command_ca
                : min_u64(cost, cost_of_keys(guess, call) + guess->moved + (moves ? guess->added : 0));
 }
 
-/* Its payload may be compressed. */
+/* Its payload may be compressed. In a stream, any number of entries may also share a long field. */
 static uint64_t cost_of_restore(const struct command_call *call)
 {
     const struct argument *payload = &call->arguments[call->count > 3 ? 3 : 0];
     const bool is_string = payload->size == 0 || payload->bytes[0] == 0;
-    return min_u64(payload->size * UNPACKED_PER_BYTE, is_string ? MAP_VALUE_BYTES_MAX : ANY_COST);
+    const uint64_t copies = !is_string && rdb_type_is_stream(payload->bytes[0]) ? payload->size : 1;
+    return min_u64(payload->size * copies * UNPACKED_PER_BYTE, is_string ? MAP_VALUE_BYTES_MAX : ANY_COST);
 }
 
 /* The same for one that may come to any number of them. */

@@ -1,4 +1,5 @@
 /* commands_dump.c: DUMP and RESTORE: values that travel between servers, Redis or kvd. */
+#include "cluster_settings.h"
 #include "command_text.h"
 #include "dump_payload.h"
 #include "field_times.h"
@@ -7,8 +8,10 @@
 #include "key_rows.h"
 #include "number_parse.h"
 #include "open_key.h"
-#include "rdb_collection.h"
+#include "rdb_stream.h"
 #include "request_memory.h"
+
+enum { BYTES_MAX = MAP_VALUE_BYTES_MAX + DUMP_PAYLOAD_FRAME_BYTES - DUMP_PAYLOAD_TAIL_BYTES };
 
 /* Payloads have moments of the wall clock. */
 static uint64_t moment_of(const struct command_context *context, uint64_t due_ms)
@@ -19,7 +22,6 @@ static uint64_t moment_of(const struct command_context *context, uint64_t due_ms
 /* It is refused unless RESTORE would take it. */
 static void dump_collection(struct open_key *open, const struct map_value *value, struct byte_buffer *payload)
 {
-    enum { BYTES_MAX = MAP_VALUE_BYTES_MAX + DUMP_PAYLOAD_FRAME_BYTES - DUMP_PAYLOAD_TAIL_BYTES };
     struct command_context *context = open->context;
     const enum collection_type type = open->it.type;
     struct collection_walk walk;
@@ -57,6 +59,40 @@ static void dump_collection(struct open_key *open, const struct map_value *value
     }
 }
 
+struct stream_dump {
+    struct open_key *open;
+    const struct byte_buffer *payload;
+};
+
+static bool may_dump_more(void *context, uint64_t bytes)
+{
+    const struct stream_dump *dump = context;
+    if (open_key_count(dump->open) > ITEMS_WRITTEN_MAX || byte_buffer_size(dump->payload) > BYTES_MAX) {
+        dump->open->context->refusal =
+            "ERR the stream is too large for DUMP: 8 MiB and 500000 elements are possible. "
+            "Read it in parts, by XRANGE";
+    }
+    return items_may_go_on(dump->open->context) && items_may_look_at(dump->open->context, 1) &&
+           items_may_read(dump->open->context, bytes);
+}
+
+/* The payload counts beside the fields, as it does in RESTORE. */
+static void dump_stream(struct open_key *open, struct byte_buffer *payload)
+{
+    struct stream_dump dump = {open, payload};
+    struct stream stream;
+    stream_open(&stream, &open->it);
+    rdb_stream_write(&(struct rdb_stream_writing){payload, &stream, open->context->log_time_ms,
+                                                  map_get_meta(open->context->map)->clock_offset_ms,
+                                                  may_dump_more, &dump});
+    if (may_dump_more(&dump, byte_buffer_size(payload))) {
+        dump_payload_seal(payload, 0,
+                          stream_uses_tokens(&stream) ? DUMP_PAYLOAD_VERSION_OF_TOKENS
+                                                      : DUMP_PAYLOAD_VERSION_OF_REDIS_7);
+    }
+    stream_close(&stream);
+}
+
 void command_dump(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
@@ -66,10 +102,14 @@ void command_dump(struct command_context *context)
         reply_null(context->reply);
         return;
     }
-    if (map_type_is_collection(value.type) && value.type != MAP_VALUE_STREAM) {
+    if (map_type_is_collection(value.type)) {
         struct open_key open;
         open_key_begin_found(&open, context, key, &value);
-        dump_collection(&open, &value, &payload);
+        if (value.type == MAP_VALUE_STREAM) {
+            dump_stream(&open, &payload);
+        } else {
+            dump_collection(&open, &value, &payload);
+        }
         open_key_end(&open);
     } else if (value.type == MAP_VALUE_STRING) {
         dump_payload_write(&payload, value.bytes, value.size,
@@ -146,9 +186,11 @@ uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count)
 uint32_t command_restore_rules(const struct argument *arguments, uint32_t count)
 {
     (void)count;
-    return dump_payload_has_other_type(arguments[3].bytes, arguments[3].size)
-               ? COMMAND_RULES_VERSION_OF_COLLECTIONS
-               : 0;
+    if (!dump_payload_has_other_type(arguments[3].bytes, arguments[3].size)) {
+        return 0;
+    }
+    return rdb_type_is_stream(arguments[3].bytes[0]) ? COMMAND_RULES_VERSION_OF_STREAMS
+                                                     : COMMAND_RULES_VERSION_OF_COLLECTIONS;
 }
 
 static const char BAD_FORMAT[] = "ERR Bad data format";
@@ -201,9 +243,50 @@ static void store_moments(struct open_key *open, const struct rdb_collection *co
     }
 }
 
-static void store_collection(struct command_context *context, const struct rdb_collection *collection,
-                             uint64_t expiry_ms)
+/* A stream is not kept in memory. It is read twice: to check it, and to store it. */
+struct unpacked {
+    struct rdb_collection collection;
+    struct rdb_stream_reading stream;
+    struct storage_reader reader; /* at the payload's beginning */
+};
+
+struct stream_restore {
+    struct open_key *open;
+    struct stream stream;
+};
+
+static bool store_part(void *context, enum rdb_stream_part part, struct rdb_stream_parts *parts)
 {
+    struct stream_restore *restore = context;
+    rdb_stream_store(&restore->stream, part, parts, restore->open->context->log_time_ms);
+    open_key_maybe_pause(restore->open);
+    return !collection_is_damaged(&restore->open->it);
+}
+
+static void store_stream(struct open_key *open, struct unpacked *value)
+{
+    const struct map *map = open->context->map;
+    struct stream_restore restore = {.open = open};
+    struct stream_head *head = &restore.stream.head;
+    struct rdb_stream_reading reading = value->stream;
+    reading.visit = store_part;
+    reading.context = &restore;
+    stream_open(&restore.stream, &open->it);
+    const enum rdb_collection_result result = rdb_stream_read(&value->reader, &reading);
+    assert(result == RDB_COLLECTION_OK || collection_is_damaged(&open->it));
+    if (head->tokens_added_count == 0 &&
+        head->token_seconds == cluster_setting(map, CLUSTER_SETTING_TOKEN_SECONDS) &&
+        head->tokens_max == cluster_setting(map, CLUSTER_SETTING_TOKENS_MAX)) {
+        head->token_seconds = head->tokens_max =
+            0; /* Redis 8.6 writes them also for a stream without tokens */
+    }
+    stream_save_head(&restore.stream);
+    stream_close(&restore.stream);
+}
+
+static void store_collection(struct command_context *context, struct unpacked *value, uint64_t expiry_ms)
+{
+    const struct rdb_collection *collection = &value->collection;
     struct open_key open;
     if (expiry_ms > 0 && key_due_ms(context, expiry_ms) <= context->log_time_ms) {
         (void)key_delete(context, &context->arguments[1]);
@@ -211,8 +294,12 @@ static void store_collection(struct command_context *context, const struct rdb_c
     }
     open_key_begin_new(&open, context, &context->arguments[1], collection->type);
     open.expiry_ms = expiry_ms;
-    (void)open_key_add(&open, collection->items, collection->list.count);
-    store_moments(&open, collection);
+    if (collection->type == COLLECTION_STREAM) {
+        store_stream(&open, value);
+    } else {
+        (void)open_key_add(&open, collection->items, collection->list.count);
+        store_moments(&open, collection);
+    }
     open_key_save(&open);
     if (open_key_count(&open) > 0) {
         key_event(context, KEY_EVENTS_GENERIC, "restore", open.key);
@@ -220,10 +307,34 @@ static void store_collection(struct command_context *context, const struct rdb_c
     open_key_end(&open);
 }
 
+/* An entry that was refused by older rules has to be refused whenever it is applied. What a script does
+ * in the draft brings the rules with it. */
+static bool has_rules(const struct command_context *context, uint32_t version)
+{
+    return map_get_meta(context->map)->rules_version >= version || map_draft_is_on(context->map);
+}
+
+static enum rdb_collection_result unpack(const struct command_context *context,
+                                         const struct rdb_collection_limits *limits, struct unpacked *value)
+{
+    const struct argument bytes = {context->arguments[3].bytes,
+                                   context->arguments[3].size - DUMP_PAYLOAD_TAIL_BYTES};
+    struct storage_reader reader = storage_reader_init(bytes.bytes, bytes.size);
+    *value = (struct unpacked){
+        .stream = {.limits = limits, .clock_offset_ms = map_get_meta(context->map)->clock_offset_ms},
+        .reader = reader};
+    if (!rdb_type_is_stream(bytes.bytes[0]) || !has_rules(context, COMMAND_RULES_VERSION_OF_STREAMS)) {
+        return rdb_collection_read(bytes, limits, &value->collection);
+    }
+    value->collection.type = COLLECTION_STREAM;
+    const enum rdb_collection_result result = rdb_stream_read(&reader, &value->stream);
+    return result == RDB_COLLECTION_OK && !storage_reader_ended_well(&reader) ? RDB_COLLECTION_MALFORMED
+                                                                              : result;
+}
+
 /* NULL, or the error. What was read counts for the limits, also if it is refused. */
 static const char *restore_collection(struct command_context *context, uint64_t expiry_ms)
 {
-    const struct argument *payload = &context->arguments[3];
     const uint64_t bytes_left = ITEMS_BYTES_MAX - context->items.bytes, memory = request_memory_left(context);
     const struct rdb_collection_limits limits = {
         .items_max = ITEMS_WRITTEN_MAX - context->items.written,
@@ -231,19 +342,19 @@ static const char *restore_collection(struct command_context *context, uint64_t 
         .element_bytes_max = MAP_VALUE_BYTES_MAX,
         .hash_seed = map_get_meta(context->map)->hash_seed,
     };
-    struct rdb_collection collection = {0};
-    const enum rdb_collection_result result = rdb_collection_read(
-        (struct argument){payload->bytes, payload->size - DUMP_PAYLOAD_TAIL_BYTES}, &limits, &collection);
+    struct unpacked value;
+    const enum rdb_collection_result result = unpack(context, &limits, &value);
+    const uint64_t count = value.collection.list.count + value.stream.items_count;
+    const uint64_t bytes = value.collection.bytes + value.stream.bytes;
     const char *error = NULL;
-    (void)items_may_read(context, collection.bytes);
-    (void)items_may_write(context, collection.list.count);
+    (void)items_may_read(context, bytes);
+    (void)items_may_write(context, count);
     const bool lacks_memory = result == RDB_COLLECTION_TOO_MANY_BYTES && memory < bytes_left;
-    const bool fits =
-        items_may_keep(context, collection.list.count, lacks_memory ? memory + 1 : collection.bytes);
+    const bool fits = items_may_keep(context, count, lacks_memory ? memory + 1 : bytes);
     switch (result) {
     case RDB_COLLECTION_OK:
         if (fits) {
-            store_collection(context, &collection, expiry_ms);
+            store_collection(context, &value, expiry_ms);
         }
         break;
     case RDB_COLLECTION_OTHER_TYPE:
@@ -260,16 +371,8 @@ static const char *restore_collection(struct command_context *context, uint64_t 
         error = TOO_LONG;
         break;
     }
-    rdb_collection_deinit(&collection);
+    rdb_collection_deinit(&value.collection);
     return error;
-}
-
-/* An entry that was refused by older rules has to be refused whenever it is applied. What a script does
- * in the draft brings the rules with it. */
-static bool has_collections(const struct command_context *context)
-{
-    return map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_COLLECTIONS ||
-           map_draft_is_on(context->map);
 }
 
 /* NULL, or the error. */
@@ -284,7 +387,7 @@ static const char *restore_value(struct command_context *context, uint64_t expir
         key_event(context, KEY_EVENTS_GENERIC, "restore", &context->arguments[1]);
     }
     byte_buffer_deinit(&value);
-    return result == DUMP_PAYLOAD_OTHER_TYPE && has_collections(context)
+    return result == DUMP_PAYLOAD_OTHER_TYPE && has_rules(context, COMMAND_RULES_VERSION_OF_COLLECTIONS)
                ? restore_collection(context, expiry_ms)
                : restore_error(result);
 }

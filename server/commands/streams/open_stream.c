@@ -118,18 +118,12 @@ uint64_t stream_now_ms(struct command_context *context)
     return max_u64(context->clock_ms, context->log_time_ms);
 }
 
-static uint64_t shift(uint64_t ms, int64_t offset_ms)
-{
-    const int64_t shifted = (int64_t)min_u64(ms, INT64_MAX / 2) + offset_ms;
-    return ms == 0 ? 0 : shifted < 1 ? 1 : (uint64_t)shifted;
-}
-
 uint64_t stream_wall_clock_ms(const struct command_context *context, uint64_t log_time_ms)
 {
-    return shift(log_time_ms, map_get_meta(context->map)->clock_offset_ms);
+    return stream_shift_time(log_time_ms, map_get_meta(context->map)->clock_offset_ms);
 }
 
 uint64_t stream_log_time_ms(const struct command_context *context, uint64_t wall_clock_ms)
 {
-    return shift(wall_clock_ms, -map_get_meta(context->map)->clock_offset_ms);
+    return stream_shift_time(wall_clock_ms, -map_get_meta(context->map)->clock_offset_ms);
 }

@@ -92,7 +92,7 @@ static bool take_addition(struct command_context *context, struct addition *addi
 static void begin_tokens(struct open_stream *open)
 {
     struct stream_head *head = &open->it.head;
-    if (head->tokens_max == 0) {
+    if (!stream_uses_tokens(&open->it)) {
         head->token_seconds = cluster_setting(open->context->map, CLUSTER_SETTING_TOKEN_SECONDS);
         head->tokens_max = cluster_setting(open->context->map, CLUSTER_SETTING_TOKENS_MAX);
     }

@@ -171,7 +171,7 @@ static void tell_head(struct open_stream *open, size_t more_fields)
     const struct stream_head *head = &open->it.head;
     const uint64_t block = cluster_setting_stream_block(open->context->map);
     const uint64_t blocks_count = (head->length + block - 1) / block;
-    reply_map(reply, 7 + more_fields + (head->tokens_max > 0 ? TOKEN_FIELDS : 0));
+    reply_map(reply, 7 + more_fields + (stream_uses_tokens(&open->it) ? TOKEN_FIELDS : 0));
     tell_number(reply, "length", head->length);
     tell_number(reply, "radix-tree-keys", blocks_count);
     tell_number(reply, "radix-tree-nodes", blocks_count + 1);
@@ -179,7 +179,7 @@ static void tell_head(struct open_stream *open, size_t more_fields)
     tell_id(reply, "max-deleted-entry-id", head->deleted_id);
     tell_number(reply, "entries-added", head->added_count);
     tell_id(reply, "recorded-first-entry-id", stream_id_at(&open->it, 0));
-    if (head->tokens_max > 0) {
+    if (stream_uses_tokens(&open->it)) {
         tell_tokens(open);
     }
 }
