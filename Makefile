@@ -25,7 +25,7 @@
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against tests/redis-suite/results.md; UNITS="expire keyspace"
 #   make newer-redis
-#                   fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
+#                   streams and fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
 #   make pictures   the pictures of the manual; the chart only after `make bench`
 #   make clean
@@ -416,7 +416,8 @@ redis-suite: programs
 	@tests/redis-suite/check $(or $(REDIS_TREE),$(error REDIS_TREE names a checkout of Redis 7.0.15)) $(UNITS)
 
 newer-redis: $(B)/kvd $(NEWER_REDIS)
-	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/cluster/test_field_times_against_redis.py
+	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short \
+		tests/cluster/test_field_times_against_redis.py tests/cluster/test_streams_against_redis.py
 
 $(B)/redis/redis-server:
 	@tests/get-server redis $(B)

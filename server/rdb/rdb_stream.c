@@ -1,4 +1,4 @@
-/* rdb_stream.c: see rdb_stream.h. The bytes are read in rdb_stream_read.c, and written in rdb_stream_write.c. */
+/* rdb_stream.c: see rdb_stream.h. Reading and writing have their own files. */
 #include "rdb_stream.h"
 
 #include "minimum.h"

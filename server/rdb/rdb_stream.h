@@ -63,8 +63,8 @@ struct rdb_stream_parts {
 };
 
 struct rdb_stream_reading {
-    const struct rdb_collection_limits
-        *limits;             /* each part is an item; an entry may have twice an element's bytes */
+    /* Each part is an item. An entry may have the bytes of two elements. */
+    const struct rdb_collection_limits *limits;
     int64_t clock_offset_ms; /* it is taken off all times */
     /* NULL: the stream is only checked. False ends the reading as malformed. */
     bool (*visit)(void *context, enum rdb_stream_part part, struct rdb_stream_parts *parts);

@@ -1,5 +1,5 @@
-/* rdb_stream_read.c: see rdb_stream.h. The first thing that is wrong ends all loops. Each turn of a loop takes
- * a byte at least, so no count has to be trusted. */
+/* rdb_stream_read.c: see rdb_stream.h. The first thing that is wrong ends all loops. Each turn of a loop
+ * takes a byte at least, so no count has to be trusted. */
 #include "minimum.h"
 #include "rdb_packed.h"
 #include "rdb_stream.h"
@@ -144,7 +144,7 @@ static uint64_t next_number(struct input *in, struct rdb_packed *packed)
     return is_well(in, number_parse_int64(digits.bytes, digits.size, &number)) ? (uint64_t)number : 0;
 }
 
-/* Into in->inner, unless the entry is deleted. Shared fields count for each entry, because each stores them. */
+/* Into in->inner, unless the entry is deleted. Shared fields count for each entry that stores them. */
 static void read_fields(struct input *in, struct node *node, uint64_t flags)
 {
     const bool shares = (flags & RDB_STREAM_ENTRY_SHARES_FIELDS) != 0;

@@ -177,7 +177,7 @@ static bool take_autoclaim_options(struct command_context *context, struct claim
     return true;
 }
 
-/* Replies with what it claims. `deleted` gets an array of the IDs whose entries are gone. Returns the cursor. */
+/* Replies with what it claims. `deleted` gets an array of the IDs without an entry. Returns the cursor. */
 static struct stream_id claim_from(struct open_stream *open, struct claim *claim, struct stream_id from,
                                    struct stream_budget budget, struct reply *deleted)
 {

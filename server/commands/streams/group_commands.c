@@ -144,6 +144,14 @@ static void xgroup_delconsumer(struct command_context *context)
     reply_integer(context->reply, (int64_t)count);
 }
 
+uint32_t command_xgroup_key_use(const struct argument *arguments, uint32_t count)
+{
+    assert(count > 1);
+    const struct argument *name = &arguments[1];
+    const bool creates = command_word_is(name, "create") || command_word_is(name, "createconsumer");
+    return KEY_RW | (creates ? KEY_INSERT : command_word_is(name, "setid") ? KEY_UPDATE : KEY_DELETE);
+}
+
 const struct command_subcommand COMMAND_XGROUP_SUBCOMMANDS[] = {
     {"create", -5, COMMAND_WRITE | COMMAND_GROWS, xgroup_create,
      "Adds a consumer group, which reads after this ID.",

@@ -8,6 +8,7 @@
     COMMAND_ROW(name, opcode, run, (flags) | COMMAND_COLLECTION, OF_STREAMS, __VA_ARGS__)
 
 COMMAND_ODD_KEYS(command_xread_next_key);
+COMMAND_KEY_USE(command_xgroup_key_use);
 extern const struct command_key_word XREAD_KEY_WORDS[], XREADGROUP_KEY_WORDS[];
 #endif
 
@@ -53,8 +54,8 @@ STREAM_ROW(xdelex, 868, command_xdelex_or_xackdel, COMMAND_WRITE | COMMAND_FAST,
            .syntax = "key [KEEPREF | DELREF | ACKED] IDS numids id [id ...]")
 CONTAINER_ROW(xgroup, 869, COMMAND_XGROUP_SUBCOMMANDS,
               COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED | COMMAND_COLLECTION,
-              KEYS(2, 2, 1, KEY_RW | KEY_UPDATE), OF_STREAMS, .since = "5.0.0",
-              .summary = "Manages consumer groups.")
+              KEYS(2, 2, 1, KEY_RW | KEY_UPDATE), .key_use_of = command_xgroup_key_use, OF_STREAMS,
+              .since = "5.0.0", .summary = "Manages consumer groups.")
 STREAM_ROW(xidmprecord, 870, command_xidmprecord, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = 5,
            ONE_KEY(KEY_RW | KEY_UPDATE), .since = "8.6.2", .complexity = "O(log N)",
            .summary = "Remembers a token of XADD IDMP for an entry that is there.",

@@ -211,6 +211,19 @@ static const struct command *with_shard_channels(const struct command *command, 
     return room;
 }
 
+/* The subcommands of XGROUP do different things to their key. */
+static const struct command *with_use_of(const struct command *command,
+                                         const struct command_subcommand *subcommand, struct command *room)
+{
+    if (subcommand == NULL || command->key_use_of == NULL) {
+        return command;
+    }
+    const struct argument names[] = {argument_of_text(command->name), argument_of_text(subcommand->name)};
+    *room = *command;
+    room->key_use = command->key_use_of(names, 2);
+    return room;
+}
+
 /* All but the subcommands. */
 static void reply_description(struct reply *reply, const struct command *row,
                               const struct command_subcommand *subcommand)
@@ -246,7 +259,7 @@ static void reply_description(struct reply *reply, const struct command *row,
     reply_categories(reply, command_categories(command, subcommand));
     reply_tips(reply, subcommand == NULL ? command->tips : subcommand->tips);
     if (has_keys) {
-        reply_key_specifications(reply, command);
+        reply_key_specifications(reply, with_use_of(command, subcommand, &room));
     } else {
         reply_set(reply, 0);
     }
@@ -413,7 +426,7 @@ static void reply_keys(struct command_context *context, bool with_flags)
         keys_count++;
     }
     if (keys_count == 0 && command->group != GROUP_SCRIPTING) {
-        reply_error(context->reply, command->keys_count_at != 0
+        reply_error(context->reply, command->keys_count_at != 0 || command->key_words != NULL
                                         ? "ERR Invalid arguments specified for command"
                                         : "ERR The command has no key arguments");
         return;

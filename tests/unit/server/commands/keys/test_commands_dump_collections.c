@@ -151,6 +151,7 @@ static void what_is_malformed_changes_nothing(void **state)
             assert_string_equal(restore(*state, value, "0"), BAD_FORMAT);
         }
     }
+    /* A stream, by the rules before streams. */
     assert_string_equal(restore(*state, from_hex("1300"), "0"),
                         "-ERR Bad data format: kvd does not have this type of value\r\n");
     expect(*state, "GET k", "$3\r\nold\r\n");
