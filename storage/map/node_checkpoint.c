@@ -5,6 +5,7 @@
 #include "node_checkpoint.h"
 
 #include "minimum.h"
+#include "page_fill.h"
 #include "page_tail.h"
 #include "storage_bytes.h"
 
@@ -191,6 +192,7 @@ struct node_writer {
     size_t count;
     size_t run_end; /* up to here new nodes follow each other, with no old one between them */
     struct page_tail tail;
+    struct page_fill fill;
 };
 
 /* A tree that has never come to the disk needs no row. */
@@ -215,9 +217,23 @@ static int begin_run(struct node_writer *writer, size_t place, MDB_val key, MDB_
         end++;
     }
     writer->run_end = end;
+    writer->fill = (struct page_fill){0};
     return end - place < RUN_NODES_MIN ? MDB_SUCCESS
                                        : page_tail_set_aside(&writer->tail, writer->cursor, key, value,
                                                              writer->checkpoint->page_bytes);
+}
+
+static int maybe_fill_page(struct node_writer *writer, size_t place, size_t value_size)
+{
+    const struct write_buffer_entry *next =
+        place + 1 < writer->run_end ? writer->sorted[place + 1].entry : NULL;
+    if (next == NULL || next->deleted || is_mark(next)) {
+        writer->fill = (struct page_fill){0};
+        return MDB_SUCCESS;
+    }
+    return page_fill_prepare(&writer->fill, writer->cursor,
+                             node_store_borrow(writer->sorted[place].entry->key), value_size,
+                             node_store_borrow(next->key));
 }
 
 static int write_node(struct node_writer *writer, size_t place)
@@ -235,6 +251,9 @@ static int write_node(struct node_writer *writer, size_t place)
         read_ahead_note(&checkpoint->ahead, old.mv_data);
     } else if (result == 0 && !entry->deleted) {
         result = begin_run(writer, place, key, old);
+    } else if (result == MDB_NOTFOUND && place >= writer->run_end) {
+        writer->run_end = writer->count; /* nothing follows */
+        writer->fill = (struct page_fill){0};
     }
     if (result != 0 && result != MDB_NOTFOUND) {
         return result;
@@ -247,7 +266,8 @@ static int write_node(struct node_writer *writer, size_t place)
     const struct map_node node = write_buffer_node(entry);
     MDB_val reserved = {MAP_NODE_HEAD_BYTES + node.size, NULL};
     key = node_store_borrow(entry->key);
-    result = mdb_cursor_put(writer->cursor, &key, &reserved, MDB_RESERVE);
+    result = maybe_fill_page(writer, place, reserved.mv_size);
+    result = result != 0 ? result : mdb_cursor_put(writer->cursor, &key, &reserved, MDB_RESERVE);
     if (result == 0) {
         map_node_encode(reserved.mv_data, &node);
     }
