@@ -255,6 +255,8 @@ struct node_view {
     uint64_t memory_resident_bytes, client_memory_bytes, buffer_bytes;
     uint32_t scripts_count, functions_count, libraries_count; /* that are kept */
     uint64_t scripts_bytes, functions_bytes;                  /* ... with their libraries */
+    /* That pops of any node wait for, plus those of this node's XREADs; those of XREADGROUP. */
+    uint64_t blocking_keys, blocking_group_keys;
     uint64_t log_bytes, log_file_bytes, map_file_bytes;
     uint64_t data_bytes;                        /* what is stored, as of the last checkpoint */
     uint64_t log_limit_bytes, data_limit_bytes; /* beyond them, what makes the data grow is refused */

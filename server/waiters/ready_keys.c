@@ -43,7 +43,7 @@ void ready_keys_note(struct ready_keys *ready, const struct waiting_lines *lines
     if (line != NULL && (change->kind == KEY_STORED || line->streams_count > 0)) {
         ready_keys_add(ready, line);
     }
-    ready->are_all |= change->key == NULL;
+    ready->are_all |= change->kind == KEYS_SWAPPED || (change->key == NULL && lines->streams_count > 0);
 }
 
 /* The key with the oldest waiter comes first. */

@@ -83,7 +83,7 @@ void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,
         member->places[i] = (struct waiting_place){
             .line = line, .member = member, .type = is_token ? MAP_VALUE_ANSWER : pop->type};
         insert(line, &member->places[i]);
-        line->streams_count += member->places[i].type == MAP_VALUE_STREAM;
+        lines->streams_count += member->places[i].type == MAP_VALUE_STREAM && line->streams_count++ == 0;
     }
 }
 
@@ -95,7 +95,7 @@ void waiting_lines_leave(struct waiting_lines *lines, struct line_member *member
             line->skipped = TAILQ_PREV(line->skipped, waiting_places, of_line);
         }
         TAILQ_REMOVE(&line->places, &member->places[i], of_line);
-        line->streams_count -= member->places[i].type == MAP_VALUE_STREAM;
+        lines->streams_count -= member->places[i].type == MAP_VALUE_STREAM && --line->streams_count == 0;
         if (TAILQ_EMPTY(&line->places)) {
             hash_chains_remove(&lines->by_key, &line->link);
             free(line);

@@ -41,6 +41,7 @@ struct line_member {
 struct waiting_lines {
     uint64_t seed;
     struct hash_chains by_key, by_ticket;
+    uint64_t streams_count;        /* of lines in which somebody waits for a stream */
     TAILQ_HEAD(, line_member) all; /* in the order in which they were added */
 };
 

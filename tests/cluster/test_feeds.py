@@ -1,6 +1,11 @@
 """FEED: every change of the keys with a prefix, in order, and an error in place of a gap."""
 
+import contextlib
+import sqlite3
+import subprocess
+import sys
 import time
+from pathlib import Path
 
 import pytest
 
@@ -161,3 +166,40 @@ def test_a_wrong_feed_is_refused_with_its_cause(feed):
     replies = feed.connection.pipeline([["FEED", "CREATE", f"f{i}", "PREFIX", ""] for i in range(64)])
     assert replies[:63] == ["OK"] * 63 and "64" in replies[63]
     assert feed.news("SET k:a 1") == ["put k:a set 1"] and feed.ask("XLEN f0") == feed.ask("XLEN f62") == 2
+
+
+def test_the_example_of_the_manual_keeps_its_copy_through_failures(tmp_path):
+    page = (Path(__file__).parents[2] / "docs" / "feed.md").read_text()
+    with Cluster(3, {"checkpoint-idle": "100ms"}, plain=True) as cluster:
+        node = cluster.wait_for_leader()
+        program = page.split("```python\n")[1].split("```")[0].replace("7010", str(node.plain_port))
+
+        def write(*lines):
+            with connect(cluster.wait_for_leader()) as connection:
+                connection.pipeline([line.split() for line in lines])
+
+        def expect(**users):
+            def is_copied():
+                with contextlib.suppress(sqlite3.OperationalError), contextlib.closing(sqlite3.connect(tmp_path / "copy.db")) as copy:
+                    return dict(copy.execute("SELECT * FROM users")) == {b"user:" + key.encode(): value.encode() for key, value in users.items()}
+            wait_until(is_copied, 30, "the copy is up to date")
+
+        write("SET user:a 1", "SET other 1", "FEED CREATE changes PREFIX user: VALUES MAXLEN 20")
+        process = subprocess.Popen([sys.executable, "-c", program], cwd=tmp_path, stdout=subprocess.DEVNULL)
+        try:
+            expect(a="1")
+            write("RENAME user:a user:b", "SET user:c 1 PX 50", "SET user:d " + "x" * 20000, "RPUSH user:list 1")
+            expect(b="1", d="x" * 20000)
+            node.kill9()
+            write("DEL user:d", *["INCR user:b"] * 99, "SAVE")  # more than the feed keeps
+            node.start()
+            expect(b="100")
+            cluster.restart_all()
+            write("INCR user:b")
+            expect(b="101")
+            write("FLUSHALL", "SET user:e 1")
+            expect(e="1")
+        finally:
+            process.kill()
+            process.wait()
+        cluster.wait_until_equal()

@@ -129,6 +129,8 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
                         node->clients_held + node->clients_blocked);
     append(text, node, "tracking_clients", METRIC_TRACKING_CLIENTS);
     append_constants(text, "clients_in_timeout_table:0\r\n");
+    command_text_append(text, "total_blocking_keys:%llu\r\ntotal_blocking_keys_on_nokey:%llu\r\n",
+                        (ull)node->blocking_keys, (ull)node->blocking_group_keys);
     append(text, node, "pubsub_clients", METRIC_SUBSCRIBERS);
     uint64_t watching = 0;
     node->for_each_client(node->clients, count_watching, &watching);

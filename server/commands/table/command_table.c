@@ -91,6 +91,7 @@ static const struct command POP = {
     .run = command_ticketed_pop,
     .group = GROUP_TRANSACTIONS,
     .rules = COMMAND_RULES_VERSION_OF_COLLECTIONS,
+    .rules_of = command_rules_of_transaction,
 };
 
 static const struct command SEED = {

@@ -97,6 +97,11 @@ struct replica_client *blocked_reads_take_ready(struct replica *replica)
     return NULL;
 }
 
+uint64_t blocked_reads_keys_count(const struct replica *replica)
+{
+    return replica->sessions->blocked_reads->lines.by_key.count;
+}
+
 static void make_ready(struct replica *replica, struct client_blocked_reads *reader)
 {
     leave(replica->sessions->blocked_reads, reader);

@@ -20,4 +20,7 @@ void blocked_reads_sleep(struct replica *replica, struct requester requester, st
 /* A client whose first request is to run again, and is in SLOT_READING now. NULL: there is none. */
 struct replica_client *blocked_reads_take_ready(struct replica *replica);
 
+/* How many keys they wait for. */
+uint64_t blocked_reads_keys_count(const struct replica *replica);
+
 #endif

@@ -1,5 +1,6 @@
 /* view.c: fills in struct node_view, the numbers that INFO, CLUSTER and RAFT STATUS show. */
 #include "access.h"
+#include "blocked_reads.h"
 #include "blocking.h"
 #include "channels.h"
 #include "checkpoint.h"
@@ -22,6 +23,7 @@
 #include "subscribers.h"
 #include "tracking.h"
 #include "vitals.h"
+#include "waiters.h"
 
 #include <inttypes.h>
 #include <stddef.h>
@@ -353,6 +355,8 @@ static void fill_counters(const struct replica *replica, struct node_view *view)
         view->clients_blocked += is_blocked;
         view->commands_parked += is_blocked ? 0 : client->end_slot - client->next_slot;
     }
+    view->blocking_keys = replica->waiters->lines.by_key.count + blocked_reads_keys_count(replica);
+    view->blocking_group_keys = replica->waiters->lines.streams_count;
 }
 
 static struct node_view_messages describe_messages(const struct replica *replica)

@@ -153,6 +153,8 @@ static const struct {
     {"maxclients", "kvd_clients_max", 1},
     {"io_threads", NULL, 0},
     {"blocked_clients", NULL, 0},
+    {"total_blocking_keys", NULL, 0},
+    {"total_blocking_keys_on_nokey", NULL, 0},
     {"commands_parked", "kvd_requests_waiting", 1},
     {"pubsub_clients", "kvd_subscribers", 1},
     {"tracking_clients", "kvd_tracking_clients", 1},
