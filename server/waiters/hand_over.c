@@ -130,6 +130,7 @@ struct line_walk {
     uint64_t draft;
     unsigned passes_count;
     const struct waiting_place *next;
+    bool is_at_pops; /* both passes are over. A pop that is not served would be found again */
 };
 
 static bool is_same_wish(const struct stream_wish *wish, const struct stream_wish *other)
@@ -171,6 +172,7 @@ static struct pop_waiter *find_next(const struct waiters *waiters, const struct 
         walk->next = line == NULL || line->streams_count == 0 ? NULL : TAILQ_FIRST(&line->places);
         walk->passes_count = walk->next == NULL ? 2 : walk->passes_count + 1;
     }
+    walk->is_at_pops = waiter == NULL;
     return waiter != NULL ? waiter : find_next_pop(waiters, context, &walk->ready, walk->draft);
 }
 
@@ -264,7 +266,7 @@ void hand_over_serve(struct waiters *waiters, const struct command_context *cont
         struct pop_waiter *waiter;
         struct line_walk walk = {.ready = ready};
         while ((waiter = find_next(waiters, context, &walk)) != NULL &&
-               (serve_one(waiters, context, waiter, term) || walk.next != NULL)) {
+               (serve_one(waiters, context, waiter, term) || !walk.is_at_pops)) {
             command_maybe_pause(context);
         }
     }

@@ -1,7 +1,8 @@
 /* page_fill.h: lets ascending new records fill their pages.
  *
  * When a record does not fit at the end of a page, LMDB moves the last one to the new page, too. With records
- * of 2 KB, all pages stay half empty. So a placeholder with an empty value is put there first, and that moves.
+ * of 2 KB, all pages stay half empty. So a placeholder with an empty value is put there first, and that
+ * moves.
  *
  * LMDB does not tell how full a page is. So this counts, from the first split that it sees. A wrong count
  * costs only space. Results are LMDB's.

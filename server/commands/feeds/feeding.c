@@ -40,7 +40,8 @@ static struct command_context context_in(const struct command_context *cause, ui
     return command_call_caused_by(cause, &call, NULL);
 }
 
-/* An item's `a` is the database and the key. For a flush that is the key of a feed, and `b` is its last ID. */
+/* An item's `a` is the database and the key. For a flush that is the key of a feed, and `b` is its last
+ * ID. */
 static void gather(struct key_events *events, uint8_t database, const struct argument *key, struct argument b)
 {
     struct byte_buffer name = {0};

@@ -1,8 +1,8 @@
 /* feeds.h: which change feeds there are. They are in the map's row MAP_ROW_FEEDS.
  *
- * The row is empty, or has u64 ms | u64 sequence of the highest ID that a dropped feed had, and for each feed:
- * u32 database | u32 has_values | u64 length_max | u64 seconds_max | u32 size | key | u32 size | prefix.
- * Numbers are little-endian.
+ * The row is empty, or has u64 ms | u64 sequence of the highest ID that a dropped feed had, and for each
+ * feed: u32 database | u32 has_values | u64 length_max | u64 seconds_max | u32 size | key | u32 size |
+ * prefix. Numbers are little-endian.
  */
 #ifndef FEEDS_H
 #define FEEDS_H

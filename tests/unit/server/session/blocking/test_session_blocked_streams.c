@@ -102,7 +102,7 @@ static void requests_behind_a_reader_wait_for_it(void **state)
 {
     struct cluster *cluster = create(state, 6);
     struct cluster_client *client = connect_plain(cluster_follower(cluster, 0));
-    cluster_send_lines(client, LINES(ADD(1), FOLLOW, "DEL s", "XREAD BLOCK 5 STREAMS s 0", "PING"));
+    cluster_send_lines(client, LINES("XADD s 1 f v", FOLLOW, "DEL s", "XREAD BLOCK 5 STREAMS s 0", "PING"));
     cluster_expect(client, ID(1));
     cluster_expect_nothing(client, 100);
     cluster_tell_leader(cluster, ADD(2), ID(2));
@@ -193,6 +193,27 @@ static void the_entry_of_a_frozen_node_goes_to_another_consumer(void **state)
     end_with(cluster, "");
 }
 
+static void a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one(void **state)
+{
+    struct cluster *cluster = create_with_group(state, 14);
+    struct cluster_node *node = cluster_follower(cluster, 0), *leader = cluster_find_leader(cluster);
+    pipeline(cluster, LINES(ADD(1), ADD(2), WORK("a"), "XGROUP CREATE s h $", "XDEL s 1"),
+             ID(1) ID(2) OF_S(2) ENTRY(1) ENTRY(2) "+OK\r\n:1\r\n");
+    struct cluster_client *late = waiting(node, "XREADGROUP GROUP h a BLOCK 0 STREAMS s >");
+    (void)waiting(node, "BLPOP q 0");
+    struct cluster_client *worker = waiting(leader, "BLPOP q 0"),
+                          *claimer = waiting(leader, WORK("b CLAIM 100000"));
+    cluster_pause(node);
+    cluster_tell_leader(cluster, "RPUSH q x", ":1");
+    cluster_expect(worker, POPPED("q", "x"));
+    pipeline(cluster, LINES("MULTI", "XNACK s g FAIL IDS 1 1", "XGROUP SETID s h 0", "EXEC"),
+             "+OK\r\n+QUEUED\r\n+QUEUED\r\n*2\r\n:1\r\n+OK\r\n");
+    cluster_resume(node);
+    cluster_expect(late, READ(2));
+    cluster_expect_nothing(claimer, 100);
+    cluster_destroy(cluster);
+}
+
 static void claim_waits_until_an_entry_is_idle_or_released(void **state)
 {
     struct cluster *cluster = create_with_group(state, 12);
@@ -238,6 +259,7 @@ int main(void)
         cmocka_unit_test(consumers_of_a_dead_node_swallow_nothing),
         cmocka_unit_test(an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again),
         cmocka_unit_test(the_entry_of_a_frozen_node_goes_to_another_consumer),
+        cmocka_unit_test(a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one),
         cmocka_unit_test(claim_waits_until_an_entry_is_idle_or_released),
         cmocka_unit_test(once_answers_again_in_the_protocol_of_who_asks),
     };
