@@ -39,7 +39,7 @@ extern const char *const RDB_STREAM_PLACEHOLDERS[STREAM_RETURNED + 1];
 
 bool rdb_type_is_stream(uint8_t type);
 
-/* ---- reading: it holds one node, or the names and pending entries of one group, and never the stream ---- */
+/* ---- reading: it holds one node, or the names and pending entries of one group ---- */
 
 /* In the order in which they come. */
 enum rdb_stream_part {

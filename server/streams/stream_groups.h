@@ -106,7 +106,10 @@ bool stream_next_pending(struct stream *stream, const struct stream_group *group
 struct stream_range stream_idle_pendings(struct stream *stream, const struct stream_group *group,
                                          uint64_t idle_ms, uint64_t now_ms);
 bool stream_idle_pending_at(struct stream *stream, uint64_t position, struct stream_pending *pending);
-/* The place of a pending entry in that order, from 1 on. */
+/* Takes one out of that range until it is put again: its entry is gone, so no search need pass it twice. */
+void stream_set_pending_aside(struct stream *stream, const struct stream_group *group, struct stream_id id);
+uint64_t stream_count_aside(struct stream *stream, const struct stream_group *group);
+/* The place of a pending entry in the order by time, from 1 on. */
 uint64_t stream_idle_rank(struct stream *stream, const struct stream_group *group, struct stream_id id);
 
 #endif

@@ -5,6 +5,7 @@
 #include "stream_items.h"
 
 enum { OWNER, TIME, ORDER, DELIVERIES }; /* in the value of ITEM_PENDING */
+#define ASIDE UINT64_MAX                 /* as its order; in the index also as its time */
 
 static struct stream_item item_of(uint64_t group, uint64_t owner, struct stream_id id)
 {
@@ -25,8 +26,9 @@ static void make_indexes(const struct stream_item *item, struct stream_item inde
 {
     const uint64_t *key = item->key, *value = item->value;
     indexes[0] = item_of(key[0], value[OWNER], pending_of(item).id);
-    indexes[1] = (struct stream_item){.kind = ITEM_PENDING_BY_TIME,
-                                      .key = {key[0], value[TIME], value[ORDER], key[1], key[2]}};
+    indexes[1] = (struct stream_item){
+        .kind = ITEM_PENDING_BY_TIME,
+        .key = {key[0], value[ORDER] == ASIDE ? ASIDE : value[TIME], value[ORDER], key[1], key[2]}};
 }
 
 /* False: there is no such pending entry. */
@@ -36,6 +38,7 @@ static bool remove_indexes(struct stream *stream, struct stream_item *item)
     if (!stream_item_find(stream, item)) {
         return false;
     }
+    item->text = (struct argument){0}; /* it is borrowed */
     make_indexes(item, indexes);
     return (stream_item_remove(stream, &indexes[0]) && stream_item_remove(stream, &indexes[1])) ||
            tree_nodes_damaged(&stream->items->nodes);
@@ -55,21 +58,27 @@ bool stream_find_pending(struct stream *stream, const struct stream_group *group
     return is_there;
 }
 
+static void put_with_indexes(struct stream *stream, const struct stream_item *item)
+{
+    struct stream_item indexes[2];
+    make_indexes(item, indexes);
+    stream_item_put(stream, item);
+    stream_item_put(stream, &indexes[0]);
+    stream_item_put(stream, &indexes[1]);
+}
+
 /* Only those without a consumer have the time 0. */
 void stream_put_pending(struct stream *stream, const struct stream_group *group,
                         const struct stream_pending *pending)
 {
-    struct stream_item item = item_of(group->number, STREAM_ANY_OWNER, pending->id), indexes[2];
+    struct stream_item item = item_of(group->number, STREAM_ANY_OWNER, pending->id);
     const bool has_consumer = stream_pending_has_consumer(pending);
     (void)remove_indexes(stream, &item);
     item.value[OWNER] = pending->owner;
     item.value[TIME] = has_consumer ? max_u64(pending->delivered_ms, 1) : 0;
     item.value[ORDER] = has_consumer ? 0 : stream_new_number(stream);
     item.value[DELIVERIES] = min_u64(pending->deliveries_count, INT64_MAX);
-    make_indexes(&item, indexes);
-    stream_item_put(stream, &item);
-    stream_item_put(stream, &indexes[0]);
-    stream_item_put(stream, &indexes[1]);
+    put_with_indexes(stream, &item);
 }
 
 bool stream_remove_pending(struct stream *stream, const struct stream_group *group, struct stream_id id)
@@ -133,6 +142,23 @@ struct stream_range stream_idle_pendings(struct stream *stream, const struct str
 bool stream_idle_pending_at(struct stream *stream, uint64_t position, struct stream_pending *pending)
 {
     return read_at(stream, position, ITEM_PENDING_BY_TIME, 3, pending);
+}
+
+void stream_set_pending_aside(struct stream *stream, const struct stream_group *group, struct stream_id id)
+{
+    struct stream_item item = item_of(group->number, STREAM_ANY_OWNER, id);
+    if (remove_indexes(stream, &item)) {
+        item.value[ORDER] = ASIDE;
+        put_with_indexes(stream, &item);
+    }
+}
+
+uint64_t stream_count_aside(struct stream *stream, const struct stream_group *group)
+{
+    return stream_items_between(
+               stream, &(struct stream_item){.kind = ITEM_PENDING_BY_TIME, .key = {group->number, ASIDE}},
+               &(struct stream_item){.kind = ITEM_PENDING_BY_TIME, .key = {group->number + 1}})
+        .count;
 }
 
 uint64_t stream_idle_rank(struct stream *stream, const struct stream_group *group, struct stream_id id)

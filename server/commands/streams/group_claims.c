@@ -195,7 +195,7 @@ static struct stream_id claim_from(struct open_stream *open, struct claim *claim
             stream_reply_id(deleted, pending.id);
             deleted_count++;
         } else if (is_idle(open, claim, &pending)) {
-            stream_budget_spend(&budget, &entry);
+            stream_budget_spend(&budget, claim->wants_only_ids ? &(struct stream_entry){0} : &entry);
             take_over(open, claim, pending, &entry);
         }
         open_key_maybe_pause(&open->key);

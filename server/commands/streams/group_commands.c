@@ -17,6 +17,15 @@ static bool begin_with_group(struct open_stream *open, struct command_context *c
            open_stream_find_group(open, context->arguments[GROUP_AT], NO_GROUP, group);
 }
 
+static void remove_pendings(struct open_stream *open, const struct stream_group *group, uint64_t owner)
+{
+    struct stream_pending pending;
+    while (stream_next_pending(&open->it, group, owner, STREAM_ID_MIN, &pending) &&
+           stream_remove_pending(&open->it, group, pending.id)) {
+        open_key_maybe_pause(&open->key);
+    }
+}
+
 /* `makes_stream`: NULL where MKSTREAM is no option. */
 static bool take_options(struct command_context *context, uint64_t *read_count, bool *makes_stream)
 {
@@ -80,7 +89,7 @@ static void xgroup_setid(struct command_context *context)
     }
     OPEN_STREAM(open);
     if (begin_with_group(&open, context, &group) && take_position(&open, true, &group.last_id)) {
-        open_stream_remove_pendings(&open, &group, STREAM_RETURNED, STREAM_ID_MIN, STREAM_ID_MAX);
+        remove_pendings(&open, &group, STREAM_RETURNED);
         group.read_count = read_count;
         stream_put_group(&open.it, &group);
         open_stream_save(&open, STREAM_GROUPS_CHANGED, "xgroup-setid");
@@ -137,7 +146,7 @@ static void xgroup_delconsumer(struct command_context *context)
     const bool is_there = stream_find_consumer(&open.it, &group, context->arguments[CONSUMER_AT], &consumer);
     const uint64_t count = is_there ? stream_pendings(&open.it, &group, consumer.number).count : 0;
     if (is_there && items_may_remove(context, count)) {
-        open_stream_remove_pendings(&open, &group, consumer.number, STREAM_ID_MIN, STREAM_ID_MAX);
+        remove_pendings(&open, &group, consumer.number);
         stream_remove_consumer(&open.it, &group, &consumer);
         open_stream_save(&open, STREAM_PENDING_CHANGED, "xgroup-delconsumer");
     }

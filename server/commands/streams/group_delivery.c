@@ -27,8 +27,12 @@ static void reply_entry(struct delivery *delivery, const struct stream_entry *en
     const bool tells = before != NULL && delivery->read->wish.claim_idle_ms != STREAM_CLAIMS_NOTHING;
     stream_budget_spend(delivery->budget, entry);
     stream_reply_entry(reply, entry, tells ? 2 : 0);
-    if (tells) {
-        stream_reply_deliveries(reply, before, delivery->now_ms);
+    if (tells) { /* in Redis, a released entry is idle since 1970 */
+        reply_integer(reply,
+                      (int64_t)(stream_pending_has_consumer(before)
+                                    ? stream_pending_idle_ms(before, delivery->now_ms)
+                                    : stream_wall_clock_ms(delivery->open->context, delivery->now_ms)));
+        reply_integer(reply, (int64_t)before->deliveries_count);
     }
     delivery->count++;
     delivery->has_changed = true;
@@ -66,16 +70,16 @@ static void deliver_first_time(struct delivery *delivery, const struct stream_en
     }
 }
 
-/* It stays pending only if its entry is there. */
 static void deliver_again(struct delivery *delivery, const struct stream_pending *pending)
 {
     struct stream *stream = &delivery->open->it;
     struct stream_entry entry;
-    delivery->has_changed |= stream_remove_pending(stream, &delivery->group, pending->id);
-    if (!stream_find_entry(stream, pending->id, &entry)) {
-        return;
-    }
     if (pending->owner == STREAM_RETURNED) {
+        delivery->has_changed |= stream_remove_pending(stream, &delivery->group, pending->id);
+    }
+    if (!stream_find_entry(stream, pending->id, &entry)) {
+        stream_set_pending_aside(stream, &delivery->group, pending->id);
+    } else if (pending->owner == STREAM_RETURNED) {
         deliver_first_time(delivery, &entry);
     } else {
         reply_entry(delivery, &entry, pending);

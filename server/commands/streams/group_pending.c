@@ -76,7 +76,8 @@ static void reply_query(struct open_stream *open, const struct stream_group *gro
     const uint64_t now_ms = stream_now_ms(open->context);
     if (query.idle_ms_min > 0) { /* mostly few are, and the search ends with the last of them */
         query.count =
-            min_u64(query.count, stream_idle_pendings(stream, group, query.idle_ms_min, now_ms).count);
+            min_u64(query.count, stream_idle_pendings(stream, group, query.idle_ms_min, now_ms).count +
+                                     stream_count_aside(stream, group));
     }
     const size_t begin = reply_mark(reply);
     size_t count = 0;
@@ -87,7 +88,10 @@ static void reply_query(struct open_stream *open, const struct stream_group *gro
             reply_array(reply, 4);
             stream_reply_id(reply, pending.id);
             stream_reply_name(open->context, stream_pending_consumer(stream, group, &pending));
-            stream_reply_deliveries(reply, &pending, now_ms);
+            reply_integer(reply, stream_pending_has_consumer(&pending)
+                                     ? (int64_t)stream_pending_idle_ms(&pending, now_ms)
+                                     : -1);
+            reply_integer(reply, (int64_t)pending.deliveries_count);
             count++;
         }
     }

@@ -73,16 +73,6 @@ void open_stream_trim(struct open_stream *open, uint64_t index, uint64_t count)
     }
 }
 
-void open_stream_remove_pendings(struct open_stream *open, const struct stream_group *group, uint64_t owner,
-                                 struct stream_id from, struct stream_id to)
-{
-    struct stream_pending pending;
-    while (stream_next_pending(&open->it, group, owner, from, &pending) &&
-           !stream_id_is_below(to, pending.id) && stream_remove_pending(&open->it, group, pending.id)) {
-        open_key_maybe_pause(&open->key);
-    }
-}
-
 bool open_stream_find_group(struct open_stream *open, struct argument name, enum no_group wording,
                             struct stream_group *group)
 {

@@ -41,9 +41,6 @@ void open_stream_save(struct open_stream *open, enum stream_change change, const
 bool open_stream_has_room(struct open_stream *open);
 /* Removes entries from this index on, with pauses and without limits. */
 void open_stream_trim(struct open_stream *open, uint64_t index, uint64_t count);
-/* Removes a group's pending entries of this owner and within these IDs, with pauses. */
-void open_stream_remove_pendings(struct open_stream *open, const struct stream_group *group, uint64_t owner,
-                                 struct stream_id from, struct stream_id to);
 
 /* Redis words -NOGROUP in three ways. */
 enum no_group { NO_GROUP, NO_KEY_OR_GROUP, NO_KEY_OR_GROUP_TO_READ };

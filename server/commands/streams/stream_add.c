@@ -292,20 +292,21 @@ void command_xidmprecord(struct command_context *context)
     struct stream_token token = {.producer = context->arguments[2], .name = context->arguments[3]},
                         known = token;
     struct stream_entry entry;
+    if (!stream_take_id(context, 4, &token.id) ||
+        !(token.producer.size > 0 || stream_refuse(context, "ERR producer ID must be non-empty")) ||
+        !(token.name.size > 0 || stream_refuse(context, "ERR idempotent ID must be non-empty"))) {
+        return;
+    }
     OPEN_STREAM(open);
     if (!open_stream_begin_existing(&open, context, &context->arguments[1], ERROR_NO_SUCH_KEY) ||
-        !stream_take_id(context, 4, &token.id) || !open_stream_has_room(&open)) {
+        !open_stream_has_room(&open)) {
         return;
     }
     begin_tokens(&open);
-    if (token.producer.size == 0) {
-        context->refusal = "ERR producer ID must be non-empty";
-    } else if (token.name.size == 0) {
-        context->refusal = "ERR idempotent ID must be non-empty";
-    } else if (!stream_find_entry(&open.it, token.id, &entry)) {
+    if (!stream_find_entry(&open.it, token.id, &entry)) {
         context->refusal = "ERR No such message in stream";
     } else if (!stream_find_token(&open.it, &known, context->log_time_ms)) {
-        token.added_ms = min_u64(stream_log_time_ms(context, token.id.ms), context->log_time_ms);
+        token.added_ms = context->log_time_ms;
         stream_add_token(&open.it, &token, context->log_time_ms);
         open_stream_save(&open, STREAM_PENDING_CHANGED, NULL);
     } else if (!stream_id_is(known.id, token.id)) {

@@ -96,7 +96,6 @@ static void tell_pendings(struct open_stream *open, const struct stream_group *g
     struct command_context *context = open->context;
     struct stream_range range = stream_pendings(&open->it, group, owner);
     struct stream_pending pending;
-    tell_number(context->reply, "pel-count", range.count);
     reply_bulk_text(context->reply, "pending");
     range = begin_array(context, (struct stream_range){range.first, min_u64(range.count, count)});
     for (uint64_t i = 0; i < range.count && items_may_go_on(context) &&
@@ -112,12 +111,18 @@ static void tell_pendings(struct open_stream *open, const struct stream_group *g
     }
 }
 
+/* nacked-count comes only where XNACK has released entries: see tell_head(). */
 static void tell_whole_group(struct open_stream *open, const struct stream_group *group, uint64_t count)
 {
     struct command_context *context = open->context;
     struct stream_consumer consumer;
-    begin_named(context, 7, group->name);
+    const uint64_t released_count = stream_pendings(&open->it, group, STREAM_RELEASED).count;
+    begin_named(context, released_count > 0 ? 8 : 7, group->name);
     tell_progress(open, group);
+    tell_number(context->reply, "pel-count", stream_pendings(&open->it, group, STREAM_ANY_OWNER).count);
+    if (released_count > 0) {
+        tell_number(context->reply, "nacked-count", released_count);
+    }
     tell_pendings(open, group, STREAM_ANY_OWNER, count);
     reply_bulk_text(context->reply, "consumers");
     struct stream_range left = begin_array(context, stream_consumers(&open->it, group));
@@ -126,6 +131,7 @@ static void tell_whole_group(struct open_stream *open, const struct stream_group
         tell_number(context->reply, "seen-time", stream_wall_clock_ms(context, consumer.seen_ms));
         tell_number(context->reply, "active-time",
                     consumer.active_ms == 0 ? UINT64_MAX : stream_wall_clock_ms(context, consumer.active_ms));
+        tell_number(context->reply, "pel-count", stream_pendings(&open->it, group, consumer.number).count);
         tell_pendings(open, group, consumer.number, count);
     }
 }

@@ -55,11 +55,25 @@ uint64_t stream_references_count(struct open_stream *open, struct stream_id from
     return count;
 }
 
+static void remove_of_group(struct open_stream *open, const struct stream_group *group, struct stream_id from,
+                            struct stream_id to)
+{
+    struct stream_pending pending = {.id = from};
+    for (uint64_t left = stream_pendings_between(&open->it, group, STREAM_ANY_OWNER, from, to).count;
+         left > 0 && stream_next_pending(&open->it, group, STREAM_ANY_OWNER, pending.id, &pending); left--) {
+        if (stream_id_is(from, to) || stream_find_entry(&open->it, pending.id, &(struct stream_entry){0})) {
+            (void)stream_remove_pending(&open->it, group, pending.id);
+        }
+        (void)stream_id_increase(&pending.id);
+        open_key_maybe_pause(&open->key);
+    }
+}
+
 /* Groups sort before pending entries, so they keep their positions. */
 void stream_references_remove(struct open_stream *open, struct stream_id from, struct stream_id to)
 {
     struct stream_group group;
     for (struct stream_range left = stream_groups(&open->it); stream_next_group(&open->it, &left, &group);) {
-        open_stream_remove_pendings(open, &group, STREAM_ANY_OWNER, from, to);
+        remove_of_group(open, &group, from, to);
     }
 }

@@ -16,6 +16,7 @@ bool stream_references_need(struct open_stream *open, struct stream_id id);
 
 /* The pending entries from one ID to another. */
 uint64_t stream_references_count(struct open_stream *open, struct stream_id from, struct stream_id to);
+/* Of those between the two, it leaves the ones whose entry is gone already. */
 void stream_references_remove(struct open_stream *open, struct stream_id from, struct stream_id to);
 
 #endif

@@ -61,13 +61,6 @@ void stream_reply_range(struct open_stream *open, struct stream_range range, uin
     }
 }
 
-void stream_reply_deliveries(struct reply *reply, const struct stream_pending *pending, uint64_t now_ms)
-{
-    reply_integer(
-        reply, stream_pending_has_consumer(pending) ? (int64_t)stream_pending_idle_ms(pending, now_ms) : -1);
-    reply_integer(reply, (int64_t)pending->deliveries_count);
-}
-
 void stream_reply_name(struct command_context *context, struct argument name)
 {
     if (items_may_read(context, name.size)) {

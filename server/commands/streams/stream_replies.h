@@ -26,8 +26,6 @@ void stream_reply_id(struct reply *reply, struct stream_id id);
 void stream_reply_entry(struct reply *reply, const struct stream_entry *entry, size_t more);
 /* An array of at most `count` entries from one end of a range, within the limits of item_limits.h. */
 void stream_reply_range(struct open_stream *open, struct stream_range range, uint64_t count, bool backwards);
-/* Two integers: for how long it is idle, or -1 without a consumer; how often it was delivered. */
-void stream_reply_deliveries(struct reply *reply, const struct stream_pending *pending, uint64_t now_ms);
 /* The name of a group or consumer, within the limits of item_limits.h. */
 void stream_reply_name(struct command_context *context, struct argument name);
 

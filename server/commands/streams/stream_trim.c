@@ -58,7 +58,8 @@ bool stream_trim_check(struct command_context *context, const struct stream_trim
 
 /* ---- how many go ---- */
 
-/* Redis removes whole blocks of entries. This rule comes close to that, and does not depend on leaves. */
+/* Redis removes whole blocks of entries. This rule comes close to that, and does not depend on leaves. With
+ * DELREF or ACKED, Redis removes single entries. */
 static uint64_t approximate(const struct open_stream *open, const struct stream_trim *trim, uint64_t due,
                             uint64_t added_count)
 {
@@ -67,8 +68,8 @@ static uint64_t approximate(const struct open_stream *open, const struct stream_
     const uint64_t limit = !trim->has_limit   ? BLOCKS_MAX * block
                            : trim->limit == 0 ? UINT64_MAX
                                               : trim->limit;
-    if (due == open->it.head.length + added_count && due <= limit) {
-        return due;
+    if (trim->references > REFERENCES_KEEP || (due == open->it.head.length + added_count && due <= limit)) {
+        return min_u64(due, limit);
     }
     if (open->it.head.added_count + added_count <= block) {
         return 0;
@@ -96,43 +97,57 @@ static uint64_t count_due(struct open_stream *open, const struct stream_trim *tr
 
 /* ---- removing ---- */
 
+/* Before open_stream_trim(). *bytes adds up several runs. */
+static bool may_trim(struct open_stream *open, struct stream_range run, uint64_t *bytes)
+{
+    return items_may_remove(open->context, 1 + run.count / ITEMS_OF_LIST_PER_REMOVED) &&
+           open_key_may_remove_bytes(&open->key, stream_entries(&open->it).first + run.first, run.count,
+                                     bytes);
+}
+
 static uint64_t remove_oldest(struct open_stream *open, const struct stream_trim *trim, uint64_t count)
 {
     struct stream *stream = &open->it;
-    const bool deletes_references = trim->references == REFERENCES_DELETE;
     if (count == 0) {
         return 0;
     }
-    const struct stream_id first = stream_id_at(stream, 0), last = stream_id_at(stream, count - 1);
-    if ((deletes_references &&
-         !(stream_references_may_look(open, 1) &&
-           items_may_remove(open->context, stream_references_count(open, first, last)))) ||
-        collection_is_damaged(stream->items) ||
-        !open_key_remove_range(&open->key, stream_entries(stream).first, count)) {
-        return 0;
-    }
-    stream_note_trimmed(stream, count, last);
-    if (deletes_references) {
-        stream_references_remove(open, first, last);
+    const struct stream_id last = stream_id_at(stream, count - 1);
+    if (trim->references == REFERENCES_DELETE) {
+        const struct stream_id first = stream_id_at(stream, 0);
+        if (stream_references_may_look(open, 1) &&
+            items_may_remove(open->context, stream_references_count(open, first, last)) &&
+            may_trim(open, (struct stream_range){0, count}, &(uint64_t){0})) {
+            stream_references_remove(open, first, last);
+            open_stream_trim(open, 0, count);
+        }
+    } else if (!collection_is_damaged(stream->items) &&
+               open_key_remove_range(&open->key, stream_entries(stream).first, count)) {
+        stream_note_trimmed(stream, count, last);
     }
     return count;
 }
 
-/* Finds up to `due` entries that no group needs, as runs of indexes. Returns how many they are. */
+/* Finds up to `due` entries that no group needs, as runs of indexes. Returns how many they are. With `~` it
+ * gives up early, so that many pending entries never make an XADD fail. */
 static uint64_t find_acked(struct open_stream *open, const struct stream_trim *trim, uint64_t due,
                            struct byte_buffer *runs)
 {
+    enum { APPROXIMATE_LOOKUPS_MAX = 10000 };
     struct stream *stream = &open->it;
     const uint64_t delivered = stream_references_may_look(open, 1) ? stream_references_delivered(open) : 0;
-    const uint64_t end =
-        trim->kind == TRIM_BY_ID || trim->is_approximate ? min_u64(due, delivered) : delivered;
+    const uint64_t newer =
+        trim->kind == TRIM_BY_ID ? stream_entries_between(stream, trim->id_min, STREAM_ID_MAX).count : 0;
+    const uint64_t end = min_u64(delivered, stream->head.length - newer),
+                   groups_count = stream_groups(stream).count;
+    const uint64_t lookups_max = trim->is_approximate ? APPROXIMATE_LOOKUPS_MAX : UINT64_MAX;
     uint64_t count = 0, bytes = 0;
-    for (uint64_t index = 0; index < end && count < due && !collection_is_damaged(stream->items) &&
-                             stream_references_may_look(open, 1);) {
+    for (uint64_t index = 0, lookups = 0;
+         index < end && count < due && lookups < lookups_max && !collection_is_damaged(stream->items) &&
+         stream_references_may_look(open, 1);
+         lookups += groups_count) {
         const uint64_t unneeded = stream_references_distance(open, stream_id_at(stream, index));
         const struct stream_range run = {index, min_u64(unneeded, min_u64(end - index, due - count))};
-        if (run.count > 0 && items_may_remove(open->context, 1 + run.count / ITEMS_OF_LIST_PER_REMOVED) &&
-            open_key_may_remove_bytes(&open->key, stream_entries(stream).first + index, run.count, &bytes)) {
+        if (run.count > 0 && may_trim(open, run, &bytes)) {
             byte_buffer_append(runs, &run, sizeof run);
         }
         count += run.count;

@@ -114,13 +114,21 @@ void commands_testing_fill_node(struct node_view *node)
 
 int commands_testing_setup(void **state)
 {
+    return commands_testing_setup_with_nodes(state, 0);
+}
+
+int commands_testing_setup_with_nodes(void **state, uint32_t node_bytes)
+{
     struct commands_testing *testing = calloc(1, sizeof *testing);
     assert_non_null(testing);
     testing->directory = temp_directory_create();
     char *path = temp_directory_join(testing->directory, "map-1");
     struct storage_error error = {{0}};
-    const struct map_options options = {
-        .directory = path, .map_bytes = 256 << 20, .hash_seed = 42, .buffer_bytes_max = 64 << 20};
+    const struct map_options options = {.directory = path,
+                                        .map_bytes = 256 << 20,
+                                        .hash_seed = 42,
+                                        .buffer_bytes_max = 64 << 20,
+                                        .node_bytes = node_bytes};
     assert_int_equal(map_open(&options, &testing->map, &error), STORAGE_OK);
     free(path);
     testing->log_time_ms = START_MS;
@@ -220,7 +228,7 @@ static void run_found(struct commands_testing *testing, const struct command *co
         map_end_entry(testing->map, 100);
     /* In every test: no key changes unnoticed. Internal commands may change rows beside the keys. */
     assert_true(map_digest(testing->map) == digest || byte_buffer_size(&testing->changes) > 0 ||
-                (command->flags & COMMAND_INTERNAL) != 0);
+                testing->may_change_unnoticed || (command->flags & COMMAND_INTERNAL) != 0);
 }
 
 static struct reply begin_reply(struct commands_testing *testing)

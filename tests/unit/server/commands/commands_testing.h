@@ -42,13 +42,16 @@ struct commands_testing {
     struct key_events events; /* there are none until a test sets their classes */
     /* Of the last write: "+0:stored ~0:groups -0:removed". _1: flushed; =0: all were flushed; *1: swapped. */
     struct byte_buffer changes;
-    enum command_login login; /* what comes of one */
-    uint32_t logins;          /* that were tried */
-    char user[32];            /* who logged in last, with `password`; "-": everybody is new */
+    bool may_change_unnoticed; /* else a test fails if a write does that */
+    enum command_login login;  /* what comes of one */
+    uint32_t logins;           /* that were tried */
+    char user[32];             /* who logged in last, with `password`; "-": everybody is new */
     char password[32];
 };
 
 int commands_testing_setup(void **state);
+/* All nodes of collections have so many bytes. */
+int commands_testing_setup_with_nodes(void **state, uint32_t node_bytes);
 int commands_testing_teardown(void **state);
 
 /* Runs a command as the server would: find, validate, an entry of its own for a write. The reply as text. */

@@ -1,7 +1,7 @@
 /* test_commands_dump_collections.c: DUMP and RESTORE of collections. Values are written in hex, without
  * version and checksum. redis-server 7.0.15 wrote or read those of FORMS, but for the set as a listpack. */
 #include "dump_payload.h"
-#include "rdb_collection.h"
+#include "rdb_stream.h"
 #include "rdb_string.h"
 #include "reply_words.h"
 #include "types_testing.h"
@@ -71,7 +71,8 @@ static const char *restore(struct commands_testing *testing, struct byte_buffer 
     const struct argument words[] = {word("RESTORE"),          word("k"),       word(ttl),
                                      {value.bytes, value.end}, word("REPLACE"), word("ABSTTL")};
     assert_int_equal(command_rules_needed(command_find(words[0].bytes, words[0].size), words, 6),
-                     COMMAND_RULES_VERSION_OF_COLLECTIONS);
+                     rdb_type_is_stream(value.bytes[0]) ? COMMAND_RULES_VERSION_OF_STREAMS
+                                                        : COMMAND_RULES_VERSION_OF_COLLECTIONS);
     const char *reply = commands_run_arguments(testing, words, 6);
     byte_buffer_deinit(&value);
     return reply;
