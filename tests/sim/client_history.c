@@ -528,7 +528,7 @@ static void set_time(struct data_model *model, uint64_t clock_ms)
 }
 
 /* Whether a client of this history may have asked it. Keys of sim_ledger (t0), sim_users (u1x1:n), sim_queues
- * (q0, and all pops that block) and sim_channels (w) are theirs to look after. */
+ * (q0, and all pops that block), sim_channels and sim_caches (w) are theirs to look after. */
 static bool is_ours(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     if (!transaction_is(command)) {

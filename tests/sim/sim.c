@@ -2,6 +2,7 @@
 #include "sim.h"
 
 #include "sim_bystanders.h"
+#include "sim_caches.h"
 #include "sim_channels.h"
 #include "sim_check.h"
 #include "sim_client.h"
@@ -219,6 +220,7 @@ void sim_destroy(struct sim *sim)
     sim_queues_destroy(sim);
     sim_channels_destroy(sim);
     sim_bystanders_destroy(sim);
+    sim_caches_destroy(sim);
     sim_operator_destroy(sim);
     sim_client_destroy_all(sim);
     sim_network_destroy(sim);
@@ -277,6 +279,7 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     sim_queues_start(sim);
     sim_channels_start(sim);
     sim_bystanders_start(sim);
+    sim_caches_start(sim);
     if (options->scenario != NULL) {
         sim_scenario_play(sim, options->scenario);
     } else {

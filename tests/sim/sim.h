@@ -20,7 +20,7 @@
  *   sim_copy      disks that are put back, twins                sim_entries  every entry that was seen
  *   sim_ledger    transactions, scripts, and what came of them
  *   sim_queues    workers that wait, and pushers                sim_channels publishers and subscribers
- *   sim_bystanders  subscribers that miss nothing
+ *   sim_bystanders  subscribers that miss nothing               sim_caches   clients with CLIENT TRACKING
  *
  * Disk queues and messages without their time are in tests/world: the unit tests of replicas use them, too.
  */
@@ -105,6 +105,7 @@ struct sim {
     struct sim_users *users;
     struct sim_channels *channels;
     struct sim_bystander *bystanders;
+    struct sim_cache *caches;
     struct sim_queues *queues;
     struct sim_queue_requests *queue_requests;
 

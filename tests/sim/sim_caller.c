@@ -23,8 +23,10 @@ static void take_answer(struct sim_line *line, const struct answer *answer)
 {
     struct sim_caller *caller = line->caller;
     const bool is_heard = caller->connection == line->connection;
-    const uint32_t request =
-        line->answered_count < line->count ? line->requests[line->answered_count++] : SIM_CALLER_UNASKED;
+    const bool is_invalidation = answer->type == ANSWER_PUSH && answer_is(&answer->elements[0], "invalidate");
+    const uint32_t request = !is_invalidation && line->answered_count < line->count
+                                 ? line->requests[line->answered_count++]
+                                 : SIM_CALLER_UNASKED;
     if (sim_trace_is_on(caller->sim, SIM_TRACE_COMMANDS)) {
         char text[TEXT_BYTES];
         (void)client_history_show_answer(answer, text, sizeof text);

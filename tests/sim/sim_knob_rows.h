@@ -80,6 +80,10 @@ SIM_KNOB(old_rules, 0, 1, 1, 200, "1: without subscribers, nodes know only rules
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")
 SIM_KNOB(publish_ms, 100, 10, 1000, 700, "mean pause of a publisher, if there are subscribers")
 
+/* Client-side caching. */
+SIM_KNOB(caches, 0, 2, 6, 150, "clients that cache with CLIENT TRACKING")
+SIM_KNOB(tracked_keys, 0, 1, 4, 200, "tracking-table-max-keys; 0: no limit")
+
 /* The network. */
 SIM_KNOB(delay_us, 300, 20, 60000, 700, "mean delay of a message")
 SIM_KNOB(delay_spread, 2, 1, 40, 600, "the longest delay is so many times the mean")

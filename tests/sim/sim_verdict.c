@@ -1,6 +1,7 @@
 /* sim_verdict.c: see sim_verdict.h. */
 #include "sim_verdict.h"
 
+#include "sim_caches.h"
 #include "sim_channels.h"
 #include "sim_check.h"
 #include "sim_check_trees.h"
@@ -90,7 +91,7 @@ static bool is_led(struct sim *sim)
 
 static bool clients_idle(struct sim *sim)
 {
-    return sim_client_all_idle(sim);
+    return sim_client_all_idle(sim) && sim_caches_are_idle(sim);
 }
 
 static bool has_written(struct sim *sim)
