@@ -384,6 +384,8 @@ applications:
 	@tests/install-packages applications
 	@$(MAKE) --no-print-directory -j2 programs $(B)/applications/hiredis
 	@cd tests/applications/programs/go && $(GO) build -o $(CURDIR)/$(B)/applications/ ./...
+	@cd tests/applications/programs/rueidis && $(GO) build -o $(CURDIR)/$(B)/applications/ . || \
+		echo "rueidis is left out: it needs a recent Go"
 	@GOBIN=$(CURDIR)/$(B)/applications $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6 || \
 		echo "oauth2-proxy is left out: it needs a recent Go"
 	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/applications $(QUEUE_TESTS:%=--ignore=%)
