@@ -44,9 +44,12 @@ struct replica_client *invalidations_find(const struct replica *replica, uint64_
 
 /* ---- their place among the replies ---- */
 
+/* Not for a blocking command: it may change a key and then sleep. may_have_popped() covers its reply. */
 void invalidations_follow_reply(struct replica_client *client)
 {
-    client->tracking->replies_end = max_u64(client->tracking->replies_end, client->running.number + 1);
+    if (blocked_of(client) == NULL) {
+        client->tracking->replies_end = max_u64(client->tracking->replies_end, client->running.number + 1);
+    }
 }
 
 /* The change may be the client's own blocked pop, which the command that runs serves. As in Redis, the reply

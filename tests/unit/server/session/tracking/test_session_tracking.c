@@ -126,6 +126,30 @@ static void a_blocked_client_gets_its_invalidations(void **node)
     expect_after(client, "RPUSH q x", TEXT("x") INVALID("t"));
 }
 
+/* It has changed the stream, by creating its consumer, and has no reply yet. */
+static void a_blocked_consumer_gets_its_invalidations(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "XGROUP CREATE s g 0 MKSTREAM", "GET a", "XREADGROUP GROUP g c BLOCK 0 STREAMS s >");
+    cluster_expect(client, OK NIL);
+    cluster_expect_nothing(client, 100);
+    expect_after(client, "SET a 1", INVALID("a"));
+}
+
+static void a_read_of_a_stream_is_tracked_after_its_wait(void **node)
+{
+    struct cluster_client *client = track(*node, "");
+    SEND(client, "GET a", "XREAD BLOCK 0 STREAMS s 0");
+    cluster_expect(client, NIL);
+    expect_after(client, "SET a 1", INVALID("a"));
+    expect_after(client, "XADD s 1-1 f v",
+                 "%1\r\n" TEXT("s") "*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n" TEXT("f") TEXT("v"));
+    expect_after(client, "XGROUP CREATE s g 0", INVALID("s"));
+    cluster_send(client, "XINFO GROUPS s");
+    cluster_expect_prefix(client, "*1");
+    expect_after(client, "XREADGROUP GROUP g c STREAMS s >", INVALID("s"));
+}
+
 static void broadcasts_name_only_keys_that_the_user_may_read(void **node)
 {
     struct cluster_client *client = track(*node, "BCAST NOLOOP");
@@ -285,6 +309,8 @@ int main(void)
         AT_BOTH(what_scripts_read_is_tracked),
         AT_BOTH(noloop_spares_only_own_writes),
         AT_BOTH(a_blocked_client_gets_its_invalidations),
+        AT_BOTH(a_blocked_consumer_gets_its_invalidations),
+        AT_BOTH(a_read_of_a_stream_is_tracked_after_its_wait),
         AT_BOTH(broadcasts_name_only_keys_that_the_user_may_read),
         AT_BOTH(a_pipeline_of_misses_shares_a_read_index),
         AT_BOTH(flushes_and_swaps_invalidate_all),
