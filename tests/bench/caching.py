@@ -44,7 +44,7 @@ def measure(name: str, port: int, leader_port: int, options: argparse.Namespace)
         client.pipeline([("HELLO", 3), ("CLIENT", "TRACKING", "ON", "OPTIN")])
         rounds = [range(number * options.misses, (number + 1) * options.misses) for number in range(options.rounds)]
         times = [(time_misses(client, keys, True), time_misses(client, keys, False)) for keys in rounds]
-        cached, plain = map(statistics.median, zip(*times))
+        cached, plain = (float(statistics.median(column)) for column in zip(*times))
         late = statistics.median(time_invalidation(client, writer) for _ in rounds)
     print("%-9s %d misses: %.1f ms, beside %.1f ms: %.2f. An invalidation comes %.1f ms after the writer's reply" % (
         name, options.misses, cached, plain, cached / plain, late))
@@ -56,9 +56,10 @@ def main() -> int:
     parser.add_argument("--misses", type=int, default=1000, help="of a pipeline (%(default)s)")
     parser.add_argument("--rounds", type=int, default=51, help="how often each is measured (%(default)s)")
     parser.add_argument("--kvd-option", action="append", default=[], metavar="NAME=VALUE", help="a setting of the nodes")
-    parser.add_argument("--build", default="build", type=os.path.abspath, help="where kvd is (build)")
+    parser.add_argument("--build", default="build", help="where kvd is (build)")
     parser.add_argument("--directory", default="/var/tmp", help="data goes into a directory under this one")
     options = parser.parse_args()
+    options.build = os.path.abspath(options.build)
     end_on_sigterm()
     try:
         with contextlib.ExitStack() as stack:
@@ -68,10 +69,11 @@ def main() -> int:
             system.start()
             leader = system.port()
             follower = next(port for port in system.plain_ports.values() if port != leader)
-            return int(max(measure("leader", leader, leader, options), measure("follower", follower, leader, options)) > RATIO_MAX)
+            ratio = max(measure("leader", leader, leader, options), measure("follower", follower, leader, options))
     except BenchError as error:
         print("caching: %s" % error, file=sys.stderr)
         return 1
+    return int(ratio > RATIO_MAX)
 
 
 if __name__ == "__main__":
