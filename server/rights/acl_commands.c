@@ -409,7 +409,7 @@ static void acl_log(const struct request *request)
         return;
     }
     acl_log_reply(request->commands->log, count < 0 ? 0 : (uint64_t)count, request->commands->now_ms,
-                  request->reply);
+                  request->commands->client, request->reply);
 }
 
 /* LOAD and SAVE */

@@ -144,7 +144,8 @@ static void reply_number(struct reply *reply, const char *field, uint64_t number
     reply_integer(reply, (int64_t)number);
 }
 
-void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms, struct reply *reply)
+void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms,
+                   const struct client_info *reader, struct reply *reply)
 {
     static const char *const REASONS[] = {[ACL_LOG_COMMAND] = "command",
                                           [ACL_LOG_KEY] = "key",
@@ -167,7 +168,9 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
         reply_text(reply, "username", &entry->user);
         reply_bulk_text(reply, "age-seconds");
         reply_double_of_17_digits(reply, (double)age_ms / 1000);
-        reply_text(reply, "client-info", &entry->client);
+        reply_bulk_text(reply, "client-info");
+        reply_bulk(reply, entry->client.bytes,
+                   client_info_shown_size(reader, entry->client.bytes, entry->client.size));
         reply_number(reply, "entry-id", entry->id);
         reply_number(reply, "timestamp-created", entry->created_ms);
         reply_number(reply, "timestamp-last-updated", entry->updated_ms);

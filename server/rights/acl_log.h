@@ -38,6 +38,7 @@ void acl_log_add(struct acl_log *log, const struct acl_log_event *event);
 /* The event of a denial; `name` gets the words of a command. */
 struct acl_log_event acl_log_denial(const struct rights_denial *denial, char name[RIGHTS_NAME_BYTES_MAX]);
 void acl_log_clear(struct acl_log *log);
-void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms, struct reply *reply);
+void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms,
+                   const struct client_info *reader, struct reply *reply);
 
 #endif

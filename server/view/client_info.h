@@ -85,6 +85,17 @@ static inline bool client_info_is_subscriber(const struct client_info *client)
     return client->channels > 0 || client->patterns > 0 || client->shard_channels > 0;
 }
 
+/* How much of a line of CLIENT INFO or ACL LOG this client gets; `reader` may be NULL. go-redis rejects
+ * fields that Redis lacks, so its line ends before them. */
+static inline size_t client_info_shown_size(const struct client_info *reader, const uint8_t *line,
+                                            size_t size)
+{
+    const bool is_strict =
+        reader != NULL && strncmp(reader->library_name, "go-redis", strlen("go-redis")) == 0;
+    const uint8_t *own_fields = is_strict ? memmem(line, size, " queued=", strlen(" queued=")) : NULL;
+    return own_fields == NULL ? size : (size_t)(own_fields - line);
+}
+
 /* What CLIENT GETREDIR answers. */
 static inline int64_t client_info_redirect(const struct client_info *client)
 {

@@ -108,6 +108,18 @@ def test_watched_keys_and_denials_are_counted(client, both):
     assert abs(client.acl_log(1)[0]["timestamp-created"] / 1000 - time.time()) < 60
 
 
+def test_go_redis_gets_no_field_that_redis_lacks(both):
+    def last_fields():
+        info, (entry,) = both[0].pipeline([("CLIENT", "INFO"), ("ACL", "LOG", 1)])
+        assert info.count(b"\n") == 1 and info.endswith(b"\n")
+        return [line.split()[-1].split(b"=")[0] for line in (info, entry[entry.index(b"client-info") + 1])]
+
+    both[0].command("AUTH", "nobody", "wrong")
+    assert last_fields() == [b"queued", b"queued"]
+    both[0].command("CLIENT", "SETINFO", "LIB-NAME", "go-redis(,go1.22)")
+    assert last_fields() == [b"watch", b"watch"]
+
+
 def test_memory_stats_has_the_fields_of_redis_and_agrees_with_info(client, both):
     for server in both:
         server.command("SET", "any", 1)

@@ -300,6 +300,9 @@ static void client_info_command(struct command_context *context)
 {
     struct byte_buffer text = {0};
     command_describe_client(&text, context->session.client, context->local.node->now_ms);
+    text.end = text.start + client_info_shown_size(context->session.client, byte_buffer_front(&text),
+                                                   byte_buffer_size(&text) - 1);
+    byte_buffer_append(&text, "\n", 1);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
 }

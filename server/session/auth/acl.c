@@ -53,6 +53,7 @@ void acl_run(struct command_context *context)
     const struct acl_commands commands = {
         .store = is_led ? context->users.store : &replica->sessions->access->store,
         .account = client->access->account,
+        .client = &client->info,
         .growth_refusal = disk_space_refuses_growth(replica),
         .default_password = access_needs_password(replica) && access_is_open(replica->sessions->access)
                                 ? replica->options.default_password

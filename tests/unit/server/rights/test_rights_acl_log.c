@@ -17,7 +17,7 @@ static const char *tell(const struct acl_log *log)
     static char told[64 * 1024];
     struct byte_buffer out = {0};
     struct reply reply = {.out = &out, .protocol = 2};
-    acl_log_reply(log, UINT64_MAX, 0, &reply);
+    acl_log_reply(log, UINT64_MAX, 0, NULL, &reply);
     snprintf(told, sizeof told, "%.*s", (int)byte_buffer_size(&out), (const char *)byte_buffer_front(&out));
     byte_buffer_deinit(&out);
     return told;

@@ -114,6 +114,9 @@ static void noloop_spares_only_own_writes(void **node)
     cluster_send(worker, "BLMOVE q t LEFT LEFT 0");
     cluster_expect_nothing(client, 300);
     ask(client, "RPUSH q x", ":1\r\n" INVALID("t"));
+    expect_after(client, "FEED CREATE f PREFIX a", "");
+    SEND(client, "EXISTS f", "SET a 2");
+    cluster_expect(client, ":1\r\n" OK INVALID("f"));
 }
 
 static void a_blocked_client_gets_its_invalidations(void **node)
