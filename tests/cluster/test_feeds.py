@@ -203,3 +203,11 @@ def test_the_example_of_the_manual_keeps_its_copy_through_failures(tmp_path):
             process.kill()
             process.wait()
         cluster.wait_until_equal()
+
+
+def test_the_dump_of_a_feed_becomes_an_ordinary_stream(feed):
+    feed.news("SET k:dumped 1")
+    assert feed.ask("XTRIM k:feed MAXLEN 1") == 1
+    assert feed.connection.command("RESTORE", "restored", 0, feed.ask("DUMP k:feed")) == "OK"
+    assert feed.ask("XREAD STREAMS restored 0-1")[0][1] == feed.ask("XRANGE k:feed - +")
+    assert feed.ask("DEL restored") == 1

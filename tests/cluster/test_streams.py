@@ -71,6 +71,7 @@ def test_a_downgrade_is_possible_until_a_stream_is_written():
                 with plain(first) as client:
                     for line in NEW_WRITES:
                         assert re.search("does not know yet|Unknown Redis command", str(client.command(*line.split()))), line
+                    assert "does not know yet" in client.command("RESTORE", "s", 0, b"\x13" + bytes(20))  # the type of a stream
             for node, binary in ((second, kvd_binary()), (third, kvd_binary()), (second, released), (second, kvd_binary())):
                 restart_with(cluster, node, binary)
                 jobs.go_on()

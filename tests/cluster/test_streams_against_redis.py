@@ -161,6 +161,14 @@ def test_dumps_of_all_sizes(servers, choose):
         assert both.ours.command("DUMP", "copy") == both.ours.command("DUMP", "wide")
 
 
+def test_scripts_and_transactions_restore_streams(servers):
+    with servers(3, 1) as both:
+        both.do(*(("XADD", "x", number, "f", number) for number in range(1, 500)), ("XGROUP", "CREATE", "x", "g", 400))
+        both.do(("EVAL", "return redis.call('RESTORE', 'x1', 0, redis.call('DUMP', 'x'))", 0))
+        both.ask_in_transaction(("RESTORE", "x2", 0, both.ours.command("DUMP", "x").value), ("XREADGROUP", "GROUP", "g", "c", "STREAMS", "x2", ">"))
+        both.compare_streams()
+
+
 def test_released_entries_can_be_claimed_in_redis_and_come_back(servers):
     with servers() as both:
         both.ours.pipeline([*(("XADD", "x", number, "f", 1) for number in (1, 2, 3, 4)), ("XGROUP", "CREATE", "x", "g", 0),
@@ -188,6 +196,16 @@ def test_commands_are_described_as_in_redis(servers):
         for name in leaves(both.theirs.command("ACL", "CAT", "stream")):
             mine, reference = (leaves(server.command("COMMAND", "INFO", name)) for server in (both.ours, both.theirs))
             assert mine == [word for before, word in zip([b"", *reference], reference) if b"notes" not in (before, word) and word != b"incomplete"]
+
+
+def test_arguments_have_the_types_and_tokens_of_redis(servers):
+    """redis-cli gives its hints by them. kvd has newer options between them, and other blocks."""
+    with servers() as both:
+        for name in leaves(both.theirs.command("ACL", "CAT", "stream")):
+            mine, reference = ([word for before, word in zip(docs, docs[1:]) if before in (b"type", b"token") and word not in (b"block", b"STREAMS")]
+                               for docs in (leaves(server.command("COMMAND", "DOCS", name)) for server in (both.ours, both.theirs)))
+            left = iter(mine)
+            assert all(word in left for word in reference), (name, mine, reference)
 
 
 def test_the_generator_knows_all_commands(servers):

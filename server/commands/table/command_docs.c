@@ -258,6 +258,15 @@ static bool docs_is_double(const struct command *command, const char *name)
     return docs_is_one_of(name, DOUBLES, sizeof DOUBLES / sizeof DOUBLES[0]);
 }
 
+/* Their start and end are IDs. Redis calls min-idle-time an integer only behind a token. */
+static bool docs_is_integer_of_stream(const struct docs_node *node)
+{
+    static const char *const INTEGERS[] = {"count", "entries-added", "entries-read", "milliseconds",
+                                           "ms",    "numids",        "seconds"};
+    return docs_is_one_of(node->name, INTEGERS, sizeof INTEGERS / sizeof INTEGERS[0]) ||
+           (strcmp(node->name, "min-idle-time") == 0 && node->token[0] != '\0');
+}
+
 static const char *docs_type_name(const struct docs_tree *tree, const struct docs_node *node)
 {
     static const char *const KEYS[] = {"source", "destination", "key1", "key2"};
@@ -291,6 +300,9 @@ static const char *docs_type_name(const struct docs_tree *tree, const struct doc
     }
     if (strncmp(node->name, "unix-time", strlen("unix-time")) == 0) {
         return "unix-time";
+    }
+    if (tree->command->group == GROUP_STREAM) {
+        return docs_is_integer_of_stream(node) ? "integer" : "string";
     }
     return docs_is_one_of(node->name, INTEGERS, sizeof INTEGERS / sizeof INTEGERS[0]) ? "integer" : "string";
 }
