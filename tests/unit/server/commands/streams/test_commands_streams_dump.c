@@ -1,5 +1,6 @@
 /* test_commands_streams_dump.c: DUMP and RESTORE of streams. Payloads of real servers are tried in
  * tests/cluster/test_streams_against_redis.py. */
+#include "command_cost.h"
 #include "dump_payload.h"
 #include "rdb_packed.h"
 #include "rdb_string.h"
@@ -137,7 +138,7 @@ static void a_wrong_value_leaves_the_key_as_it_is(void **state)
     expect_words(*state, "XRANGE k - +", "2-0 f v");
 }
 
-/* So many entries that share a field of this size. */
+/* So many entries that share a field of this size. The guess for request-memory must cover them. */
 static const char *restore_shared(struct commands_testing *testing, uint64_t count, size_t size)
 {
     static const char BEGIN[] = "\x0f\1\x10" RAW("\1");
@@ -156,6 +157,11 @@ static const char *restore_shared(struct commands_testing *testing, uint64_t cou
     rdb_listpack_end(&pack, &value);
     rdb_length_write(&value, count);
     byte_buffer_append(&value, "\2\0\0", 3);
+    const struct argument words[] = {
+        argument_of_text("RESTORE"), argument_of_text("k"), argument_of_text("0"), {value.bytes, value.end}};
+    const struct command_call call = {
+        .command = command_find(words[0].bytes, words[0].size), .arguments = words, .count = 4};
+    assert_true(write_cost_guess(testing->map, &call, 0, count * size, true).may_exceed);
     const char *reply = restore(testing, value.bytes, value.end);
     byte_buffer_deinit(&value);
     return reply;
@@ -164,7 +170,7 @@ static const char *restore_shared(struct commands_testing *testing, uint64_t cou
 static void a_stream_that_would_be_too_large_is_refused(void **state)
 {
     assert_string_equal(restore_shared(*state, 3, 1 << 20), OK);
-    assert_non_null(strstr(restore_shared(*state, 64, 1 << 20), "too long"));
+    assert_non_null(strstr(restore_shared(*state, 1024, 1 << 16), "too long"));
     assert_non_null(strstr(restore_shared(*state, 500000, 1), "more than 500000 elements"));
     expect_words(*state, "XLEN k", "3");
 }

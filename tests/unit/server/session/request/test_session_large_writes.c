@@ -86,6 +86,30 @@ static void test_what_takes_too_much_is_refused_and_changes_nothing(void **state
     cluster_destroy(cluster);
 }
 
+/* Its entries share their field, so its payload is small. */
+static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
+{
+    (void)state;
+    struct cluster *cluster = make(9);
+    for (int i = 0; i < 6; i++) {
+        cluster_tell_leader(
+            cluster,
+            "EVAL \"for i = 1, 2500 do redis.call('XADD', 's', '1-*', ('f'):rep(200), 1) end return 1\" 0",
+            ":1");
+    }
+    cluster_tell_leader(cluster, "XGROUP CREATE s g 0", "+OK");
+    expect_everywhere(cluster, "COPY s c", TOO_MUCH);
+    expect_everywhere(cluster, "XRANGE s - +", TOO_MUCH);
+    expect_everywhere(cluster, "EVAL \"return #redis.call('DUMP', 's')\" 0", ":");
+    expect_everywhere(cluster, "EVAL \"return redis.call('RESTORE', 'c', 0, redis.call('DUMP', 's'))\" 0",
+                      TOO_MUCH);
+    expect_everywhere(cluster, "XREAD STREAMS s 0", "*1");
+    expect_everywhere(cluster, "XREADGROUP GROUP g c STREAMS s >", "*");
+    expect_everywhere(cluster, "XADD s MAXLEN 14900 * f v", "$");
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
 static void test_transactions_whose_short_commands_make_large_values_are_refused(void **state)
 {
     (void)state;
@@ -341,6 +365,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_takes_too_much_is_refused_and_changes_nothing),
+        cmocka_unit_test(test_a_large_stream_is_read_and_trimmed_but_not_copied),
         cmocka_unit_test(test_transactions_whose_short_commands_make_large_values_are_refused),
         cmocka_unit_test(test_short_commands_that_come_to_large_elements_are_refused),
         cmocka_unit_test(test_a_pipeline_that_moves_large_elements_takes_many_entries),
