@@ -10,6 +10,7 @@
 
 #include "answer_reader.h"
 #include "command.h"
+#include "command_categories.h"
 #include "command_codec.h"
 #include "entry_codec.h"
 #include "storage_bytes.h"
@@ -528,11 +529,12 @@ static void set_time(struct data_model *model, uint64_t clock_ms)
 }
 
 /* Whether a client of this history may have asked it. Keys of sim_ledger (t0), sim_users (u1x1:n), sim_queues
- * (q0, and all pops that block), sim_channels and sim_caches (w) are theirs to look after. */
+ * (q0, and all pops that block), sim_channels and sim_caches (w), and streams, are theirs to look after. */
 static bool is_ours(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     if (!transaction_is(command)) {
         return command->opcode < COMMAND_OPCODE_PURGE && command->name[0] != 'b' &&
+               command->group != GROUP_STREAM &&
                (count == 1 || arguments[1].size == 0 || strchr("tuqw", arguments[1].bytes[0]) == NULL);
     }
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
@@ -568,7 +570,8 @@ const char *client_history_commit(struct client_history *history, uint64_t index
             uint64_t until_ms;
             memcpy(&until_ms, history->arguments.items[1].bytes, sizeof until_ms);
             data_model_purge(model, until_ms);
-        } else if (is_ours(command_by_opcode(opcode), history->arguments.items, history->arguments.count)) {
+        } else if (command_codec_database(payload + at) < CLIENT_HISTORY_DATABASES &&
+                   is_ours(command_by_opcode(opcode), history->arguments.items, history->arguments.count)) {
             reason = carry_out(history, (struct sim_place){index, i}, payload + at, bytes);
             take_reads(history, index - 1);
         }

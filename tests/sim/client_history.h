@@ -31,6 +31,7 @@ struct client_history_moment {
     uint64_t time_us, committed;
 };
 
+enum { CLIENT_HISTORY_DATABASES = 4 }; /* what happens in higher ones is not looked at */
 enum { CLIENT_HISTORY_REASON_BYTES = 1000, CLIENT_HISTORY_STEPS_MAX = 4 };
 
 struct client_history *client_history_create(data_window_function *window, const void *context);

@@ -7,8 +7,10 @@
 #include "sim_check.h"
 #include "sim_client.h"
 #include "sim_connection.h"
+#include "sim_consumers.h"
 #include "sim_entries.h"
 #include "sim_faults.h"
+#include "sim_feeds.h"
 #include "sim_history.h"
 #include "sim_join.h"
 #include "sim_keys.h"
@@ -91,6 +93,11 @@ bool sim_clocks_are_right(const struct sim *sim)
 {
     return !sim_clocks_go_back(sim) && sim->knobs.clock_jumps_per_minute == 0 &&
            sim->knobs.clock_rate_percent == 0;
+}
+
+bool sim_may_have_tokens(const struct sim *sim)
+{
+    return sim->knobs.map_kib == sim_knob_neutral(SIM_KNOB_map_kib) && !sim_clocks_go_back(sim);
 }
 
 uint64_t sim_around(struct sim *sim, uint64_t mean_us)
@@ -218,6 +225,8 @@ void sim_destroy(struct sim *sim)
     sim_stream_destroy_all(sim);
     sim_users_destroy(sim);
     sim_queues_destroy(sim);
+    sim_consumers_destroy(sim);
+    sim_feeds_destroy(sim);
     sim_channels_destroy(sim);
     sim_bystanders_destroy(sim);
     sim_caches_destroy(sim);
@@ -277,6 +286,8 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     sim_client_start_all(sim);
     sim_users_start(sim);
     sim_queues_start(sim);
+    sim_consumers_start(sim);
+    sim_feeds_start(sim);
     sim_channels_start(sim);
     sim_bystanders_start(sim);
     sim_caches_start(sim);

@@ -19,6 +19,7 @@
  *   sim_workload  what clients ask                              sim_trace    the story, for people
  *   sim_copy      disks that are put back, twins                sim_entries  every entry that was seen
  *   sim_ledger    transactions, scripts, and what came of them
+ *   sim_consumers  clients of streams                           sim_feeds    readers of change feeds
  *   sim_queues    workers that wait, and pushers                sim_channels publishers and subscribers
  *   sim_bystanders  subscribers that miss nothing               sim_caches   clients with CLIENT TRACKING
  *
@@ -108,6 +109,8 @@ struct sim {
     struct sim_cache *caches;
     struct sim_queues *queues;
     struct sim_queue_requests *queue_requests;
+    struct sim_consumers *consumers; /* NULL: the run has none */
+    struct sim_feeds *feeds;         /* the same */
 
     bool clients_may_begin; /* new commands */
     bool faults_may_begin;
@@ -148,6 +151,8 @@ void sim_after(struct sim *sim, uint64_t in_us, sim_event_function *fire, void *
 bool sim_clocks_go_back(const struct sim *sim);
 /* All clocks show the time of the world, in the whole run. */
 bool sim_clocks_are_right(const struct sim *sim);
+/* Those of ONCE stay to the end. So not in a small map, or where nothing that expires may be left. */
+bool sim_may_have_tokens(const struct sim *sim);
 /* A random time with this mean. */
 uint64_t sim_around(struct sim *sim, uint64_t mean_us);
 /* Whether this one of the disks, or of the ways between nodes, is among the third that the knobs make slow:

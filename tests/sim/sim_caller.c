@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-enum { TEXT_BYTES = 200, LEADER_PER_MILLE = 900 };
+enum { TEXT_BYTES = 200, REQUEST_BYTES = 512, LEADER_PER_MILLE = 900 };
 
 /* A connection, and what was asked on it. */
 struct sim_line {
@@ -122,7 +122,7 @@ void sim_caller_vanish(struct sim_caller *caller)
 void sim_caller_send(struct sim_caller *caller, uint32_t request, const char *format, ...)
 {
     struct sim_line *line = caller->lines;
-    char text[TEXT_BYTES];
+    char text[REQUEST_BYTES];
     va_list arguments;
     va_start(arguments, format);
     const size_t size = (size_t)vsnprintf(text, sizeof text, format, arguments);

@@ -2,6 +2,7 @@
 #include "sim_check.h"
 
 #include "sim_check_trees.h"
+#include "sim_feeds.h"
 #include "sim_promise.h"
 
 #include "command_codec.h"
@@ -79,7 +80,9 @@ static void check_version(struct sim_node *node, const uint8_t *key, size_t key_
 static void visit(void *context, const uint8_t *key, size_t key_size, const struct map_value *value)
 {
     struct walk *walk = context;
-    check_version(walk->node, key, key_size, value);
+    if (walk->database != SIM_FEEDS_DATABASE || value->type != MAP_VALUE_STREAM) { /* any write may feed */
+        check_version(walk->node, key, key_size, value);
+    }
     if (walk->checks_trees && map_type_is_collection(value->type)) {
         (void)sim_check_trees_of_key(walk->node, walk->database, key, key_size, value);
     }
@@ -92,6 +95,7 @@ static void visit(void *context, const uint8_t *key, size_t key_size, const stru
 
 void sim_check_content(struct sim_node *node)
 {
+    const struct sim *sim = node->sim;
     struct map *map = replica_map(node->replica);
     const struct map_meta *meta = map_get_meta(map);
     uint64_t key_count;
@@ -104,8 +108,11 @@ void sim_check_content(struct sim_node *node)
                  node->id, key_count, digest, meta->key_count, meta->digest);
     }
     struct walk walk = {.node = node, .earliest_ms = UINT64_MAX, .clock_offset_ms = meta->clock_offset_ms};
-    walk.checks_trees = node->sim->knobs.collections_percent > 0 && !map_is_in_entry(map);
-    for (; walk.database < node->sim->knobs.databases; walk.database++) {
+    walk.checks_trees =
+        (sim->knobs.collections_percent > 0 || sim->consumers != NULL || sim->feeds != NULL) &&
+        !map_is_in_entry(map);
+    for (; walk.database < (sim->feeds != NULL ? SIM_FEEDS_DATABASES_END : sim->knobs.databases);
+         walk.database++) {
         uint64_t cursor = 0;
         do {
             cursor = map_scan(map, walk.database, cursor, 1 + sim_random_below(&node->sim->random, 20),

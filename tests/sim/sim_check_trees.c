@@ -64,7 +64,7 @@ static void check_leaf(struct walk *walk, const struct map_node *leaf, struct bo
                     argument_compare(key, bounds.least) >= 0 &&
                         (bounds.end.bytes == NULL || argument_compare(key, bounds.end) < 0),
                     "an item in a leaf where it is not looked for");
-            walk->members_sum += hash_of_member(walk, read.item);
+            walk->members_sum += walk->it.type == COLLECTION_STREAM ? 0 : hash_of_member(walk, read.item);
         }
         require(walk, walk->tree->order != TREE_BY_BYTES || i == 0 || argument_compare(last, read.item.a) < 0,
                 "items that are out of order");
@@ -157,7 +157,7 @@ uint64_t sim_check_trees_of_key(struct sim_node *node, unsigned database, const 
         require(&walk, walk.members_sum == members_sum, "other members, scores or times in its two orders");
     }
     require(&walk, walk.hash_sum == it->nodes.hash_sum, "another sum of hashes than it says");
-    if (value->has_nodes) {
+    if (value->has_nodes && value->type != MAP_VALUE_STREAM) { /* a change of groups keeps the version */
         check_version(&walk, value->version);
     }
     const uint64_t count = it->items.count;

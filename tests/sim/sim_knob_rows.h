@@ -76,6 +76,11 @@ SIM_KNOB(worker_breaks_percent, 0, 5, 60, 700, "items before which a worker leav
 SIM_KNOB(doubts, 0, 1, 1, 300, "1: pops-in-doubt put-back; and a node is killed while it answers a worker")
 SIM_KNOB(old_rules, 0, 1, 1, 200, "1: without subscribers, nodes know only rules version 8")
 
+/* Streams and feeds. Their clients go by push_ms, too, and those of streams by the workers' percentages. */
+SIM_KNOB(consumers, 0, 2, 8, 100, "without workers: consumers in groups, beside other clients of streams")
+SIM_KNOB(feed_readers, 0, 2, 4, 60, "clients that keep a copy of some strings by a change feed")
+SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
+
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")
 SIM_KNOB(publish_ms, 100, 10, 1000, 700, "mean pause of a publisher, if there are subscribers")

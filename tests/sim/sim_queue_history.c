@@ -306,12 +306,12 @@ static void replay_command(void *context, uint64_t index, const struct command_c
     const uint64_t term = sim_check_committed_term(replay->sim, index);
     replay->index = index;
     if (call->command->opcode == COMMAND_OPCODE_SETTLE) {
-        sim_queue_model_settle(&replay->model, &call->arguments[1], term);
+        sim_waiters_settle(&replay->model.waiters, &call->arguments[1], term);
     }
     FOR_EACH_COMMAND (walk, call) {
         replay_part(replay, call, &walk.call);
     }
-    sim_queue_model_serve(&replay->model, term);
+    sim_waiters_serve(&replay->model.waiters, term);
 }
 
 /* ---- the end ------------------------------------------------------------------------------------- */
@@ -383,9 +383,10 @@ void sim_queue_history_check(struct sim *sim, const struct sim_queue_request *re
                             .fates = sim_allocate(count * sizeof *replay.fates)};
     replay.model = (struct sim_queue_model){
         .requests = requests, .owner = &replay, .on_claimed = on_claimed, .on_returned = on_returned};
+    sim_queue_model_init(&replay.model);
     sim_entries_walk(sim, replay_command, &replay);
-    if (sim_queue_model_find_offer(&replay.model) != 0) {
-        blame(&replay, sim_queue_model_find_offer(&replay.model), "items are held for ever");
+    if (sim_waiters_find_offer(&replay.model.waiters) != 0) {
+        blame(&replay, sim_waiters_find_offer(&replay.model.waiters), "items are held for ever");
     }
     for (uint32_t number = 1; number < count; number++) {
         if (requests[number].told == SIM_QUEUE_DONE) {

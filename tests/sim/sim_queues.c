@@ -206,17 +206,11 @@ static void on_disturbance(void *target, uint64_t request)
                     percent(sim, 50) ? "TIMEOUT" : "ERROR");
 }
 
-/* Tokens stay to the end. So there are none in a small map, or where nothing that expires may be left. */
-static bool may_have_tokens(const struct sim *sim)
-{
-    return sim->knobs.map_kib == sim_knob_neutral(SIM_KNOB_map_kib) && !sim_clocks_go_back(sim);
-}
-
 static void ask(struct worker *worker)
 {
     struct sim *sim = worker->caller.sim;
     struct sim_queue_pop pop = worker->has_token ? pop_of(worker) : sim_queue_draw_pop(sim, worker->number);
-    if (!worker->has_token && may_have_tokens(sim) && percent(sim, 15)) {
+    if (!worker->has_token && sim_may_have_tokens(sim) && percent(sim, 15)) {
         worker->has_token = true;
         pop.token = SIM_QUEUE_NEW_TOKEN;
     }

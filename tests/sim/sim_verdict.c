@@ -6,7 +6,9 @@
 #include "sim_check.h"
 #include "sim_check_trees.h"
 #include "sim_client.h"
+#include "sim_consumers.h"
 #include "sim_faults.h"
+#include "sim_feeds.h"
 #include "sim_history.h"
 #include "sim_learner.h"
 #include "sim_ledger.h"
@@ -359,6 +361,8 @@ void sim_verdict(struct sim *sim, bool canary)
     sim->clients_may_begin = false;
     wait_until(sim, clients_idle, "commands are not answered");
     settle_queues(sim);
+    wait_until(sim, sim_consumers_settle, "clients of streams are not answered");
+    wait_until(sim, sim_feeds_are_done, "a reader of a feed does not catch up");
     sim_channels_end(sim);
     sim_client_write_last(sim);
     wait_until(sim, has_written, "no write is acknowledged");
@@ -392,4 +396,5 @@ void sim_verdict(struct sim *sim, bool canary)
     sim_ledger_check(sim);
     sim_users_check(sim);
     sim_queues_check(sim);
+    sim_consumers_check(sim);
 }

@@ -1,0 +1,328 @@
+/* sim_waiters.c: see sim_waiters.h. */
+#include "sim_waiters.h"
+
+#include "sim.h"
+
+#include "minimum.h"
+#include "settlement.h"
+#include "storage_bytes.h"
+
+#include <stdlib.h>
+
+/* ---- keys ---- */
+
+static bool waits_for(const struct sim_waiter *waiter, const char *key)
+{
+    for (uint32_t k = 0; waiter->state == POP_WAITING && k < waiter->keys_count; k++) {
+        if (strcmp(waiter->keys[k], key) == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static const struct sim_waiter *first_for(const struct sim_waiters *table, const char *key)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        if (waits_for(&table->all[i], key)) {
+            return &table->all[i];
+        }
+    }
+    return NULL;
+}
+
+void sim_waiters_note_change(struct sim_waiters *table, const char *key)
+{
+    if (first_for(table, key) != NULL) {
+        table->ready =
+            sim_grow(table->ready, table->ready_count, &table->ready_capacity, sizeof *table->ready);
+        (void)snprintf(table->ready[table->ready_count++], SIM_WAITER_KEY_BYTES, "%s", key);
+    }
+}
+
+void sim_waiters_note_command(struct sim_waiters *table, const struct command_call *call)
+{
+    const char *name = call->command->name;
+    const bool flushes_all = strcmp(name, "flushall") == 0, flushes_one = strcmp(name, "flushdb") == 0;
+    for (size_t i = 0; i < table->count && (flushes_all || (flushes_one && call->database == 0)); i++) {
+        table->all[i].is_flushed = table->all[i].state != POP_WAITING;
+    }
+    table->are_all_ready |= flushes_all || flushes_one || strcmp(name, "swapdb") == 0;
+}
+
+/* ---- waiters ---- */
+
+static bool is_late(const struct sim_waiter *waiter)
+{
+    return waiter->seen < waiter->late;
+}
+
+/* With the number 0: any one of the process. */
+static struct sim_waiter *find(const struct sim_waiters *table, uint64_t process_id, uint64_t number)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        const struct ticket *ticket = &table->all[i].ticket;
+        if (ticket->process_id == process_id && (number == 0 || ticket->number == number)) {
+            return &table->all[i];
+        }
+    }
+    return NULL;
+}
+
+static void remove_in_state(struct sim_waiters *table, struct sim_waiter *waiter, enum pop_state state)
+{
+    if (waiter != NULL && waiter->state == state) {
+        memmove(waiter, waiter + 1, (--table->count - (size_t)(waiter - table->all)) * sizeof *waiter);
+    }
+}
+
+static bool has_token(const struct sim_waiters *table, const struct sim_waiter *waiter)
+{
+    return waiter->is_once &&
+           table->functions->is_due(table->owner, waiter, waiter->keys[waiter->keys_count - 1]);
+}
+
+static bool return_items(const struct sim_waiters *table, const struct sim_waiter *waiter)
+{
+    return !waiter->is_flushed && table->functions->put_back(table->owner, waiter);
+}
+
+static void claim(struct sim_waiters *table, struct sim_waiter *waiter)
+{
+    waiter->state = POP_CLAIMED;
+    if (has_token(table, waiter)) {
+        (void)return_items(table, waiter);
+        return;
+    }
+    table->functions->on_claimed(table->owner, waiter);
+    if (waiter->is_once) {
+        sim_waiters_note_change(table, waiter->keys[waiter->keys_count - 1]);
+    }
+}
+
+static void note_seen(struct sim_waiters *table, uint64_t process_id, uint64_t seen)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        struct sim_waiter *waiter = &table->all[i];
+        waiter->seen = waiter->ticket.process_id == process_id ? max_u64(waiter->seen, seen) : waiter->seen;
+    }
+}
+
+/* NULL: it has none. */
+static struct sim_waiter *oldest_offer(const struct sim_waiters *table, uint64_t process_id)
+{
+    struct sim_waiter *oldest = NULL;
+    for (size_t i = 0; i < table->count; i++) {
+        struct sim_waiter *waiter = &table->all[i];
+        if (waiter->ticket.process_id == process_id && waiter->state == POP_OFFERED &&
+            (oldest == NULL || waiter->taken < oldest->taken)) {
+            oldest = waiter;
+        }
+    }
+    return oldest;
+}
+
+void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const struct pop_content *content)
+{
+    waiter.ticket = content->ticket;
+    waiter.news = content->news;
+    if (waiter.news.confirmed != 0) {
+        remove_in_state(table, find(table, waiter.ticket.process_id, waiter.news.confirmed), POP_CLAIMED);
+    }
+    if (has_token(table, &waiter)) {
+        return;
+    }
+    waiter.state = table->functions->take(table->owner, &waiter);
+    if (waiter.state == POP_OFFERED) {
+        claim(table, &waiter);
+    }
+    if (!waiter.news.is_v8 && (waiter.state == POP_WAITING || waiter.is_only_in_reply)) {
+        const struct sim_waiter *sibling = find(table, waiter.ticket.process_id, 0);
+        waiter.taken = ++table->sequence;
+        waiter.seen = sibling == NULL ? table->sequence : sibling->seen;
+        waiter.late = sibling == NULL ? 0 : sibling->late;
+        table->all = sim_grow(table->all, table->count, &table->capacity, sizeof waiter);
+        table->all[table->count++] = waiter;
+    }
+    struct sim_waiter *offered = oldest_offer(table, waiter.ticket.process_id);
+    if (waiter.state == POP_WAITING && offered != NULL && !is_late(offered) && !offered->is_once) {
+        note_seen(table, waiter.ticket.process_id, offered->taken);
+        claim(table, offered);
+    }
+}
+
+static void serve_key(struct sim_waiters *table, const char *key, bool takes_late, uint64_t term)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        struct sim_waiter *waiter = &table->all[i];
+        if (!waits_for(waiter, key) || is_late(waiter) != takes_late ||
+            !table->functions->is_due(table->owner, waiter, key)) {
+            continue;
+        }
+        waiter->taken = ++table->sequence;
+        waiter->state = has_token(table, waiter) ? POP_CLAIMED : table->functions->take(table->owner, waiter);
+        if (waiter->state == POP_OFFERED && waiter->news.led_term == term && !waiter->is_once) {
+            claim(table, waiter);
+        }
+    }
+}
+
+static void serve_ready(struct sim_waiters *table, uint64_t term)
+{
+    char key[SIM_WAITER_KEY_BYTES];
+    for (size_t i = 0; i < table->ready_count; i++) {
+        memcpy(key, table->ready[i], sizeof key);
+        serve_key(table, key, false, term);
+        serve_key(table, key, true, term);
+    }
+    table->ready_count = 0;
+}
+
+void sim_waiters_serve(struct sim_waiters *table, uint64_t term)
+{
+    serve_ready(table, term);
+    for (size_t i = 0; i < table->count && table->are_all_ready; i++) {
+        for (uint32_t k = 0; k < table->all[i].keys_count; k++) {
+            const char *key = table->all[i].keys[k];
+            if (first_for(table, key) == &table->all[i]) {
+                sim_waiters_note_change(table, key);
+            }
+        }
+    }
+    table->are_all_ready = false;
+    serve_ready(table, term);
+}
+
+/* ---- settlements ---- */
+
+static bool is_in_doubt(const struct sim_waiter *waiter)
+{
+    return waiter->news.puts_back && waiter->is_only_in_reply;
+}
+
+static bool is_wanted(const struct sim_waiters *table, const struct sim_waiter *offered)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        const struct sim_waiter *waiter = &table->all[i];
+        if (waits_for(waiter, offered->got_key) && !is_late(waiter) && waiter->group == offered->group) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The chosen one that got its items last, or first. NULL: none is left. */
+static struct sim_waiter *take_chosen(const struct sim_waiters *table, bool takes_last)
+{
+    struct sim_waiter *best = NULL;
+    for (size_t i = 0; i < table->count; i++) {
+        struct sim_waiter *waiter = &table->all[i];
+        best = waiter->is_chosen && (best == NULL || (waiter->taken > best->taken) == takes_last) ? waiter
+                                                                                                  : best;
+    }
+    if (best != NULL) {
+        best->is_chosen = false;
+    }
+    return best;
+}
+
+static void remove_chosen(struct sim_waiters *table)
+{
+    struct sim_waiter *waiter;
+    while ((waiter = take_chosen(table, true)) != NULL) {
+        const bool may_return =
+            !waiter->is_once && (is_in_doubt(waiter) || waiter->fate == TICKET_WITHDRAWN ||
+                                 (waiter->fate == TICKET_ABANDONED && !waiter->is_move));
+        const bool returns_claimed = waiter->state == POP_CLAIMED && may_return;
+        if (returns_claimed || waiter->state == POP_OFFERED) {
+            (void)return_items(table, waiter);
+        }
+        if (returns_claimed) {
+            table->functions->on_returned(table->owner, waiter);
+        }
+        remove_in_state(table, waiter, waiter->state);
+    }
+}
+
+static void follow_report(struct sim_waiters *table, uint64_t process_id, uint64_t seen,
+                          const struct argument *report)
+{
+    struct sim_waiter *waiter;
+    for (size_t at = SETTLEMENT_HEAD_BYTES; at < report->size; at += SETTLEMENT_TICKET_BYTES) {
+        waiter = find(table, process_id, storage_get_u64(report->bytes + at + 1));
+        if (report->bytes[at] < TICKET_ABANDONED) {
+            remove_in_state(table, waiter, report->bytes[at] == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING);
+        } else if (waiter != NULL) {
+            waiter->is_chosen = true;
+            waiter->fate = report->bytes[at];
+        }
+    }
+    remove_chosen(table);
+    note_seen(table, process_id, seen);
+    while ((waiter = oldest_offer(table, process_id)) != NULL && waiter->taken <= seen) {
+        claim(table, waiter);
+    }
+}
+
+static bool is_meant(const struct sim_waiter *waiter, uint8_t verdict)
+{
+    if (verdict == SETTLEMENT_LATE) {
+        return waiter->state == POP_OFFERED;
+    }
+    return waiter->state != POP_CLAIMED || verdict == SETTLEMENT_DEAD ||
+           (verdict == SETTLEMENT_FAILED && is_in_doubt(waiter));
+}
+
+static void follow_verdict(struct sim_waiters *table, const struct sim_waiter *any, uint8_t verdict,
+                           uint64_t term)
+{
+    const uint64_t late = is_late(any) ? any->late : ++table->sequence;
+    struct sim_waiter *waiter;
+    for (size_t i = 0; i < table->count; i++) {
+        waiter = &table->all[i];
+        if (waiter->ticket.process_id == any->ticket.process_id) {
+            waiter->late = late;
+            waiter->is_chosen = is_meant(waiter, verdict);
+        }
+    }
+    if (verdict != SETTLEMENT_LATE) {
+        remove_chosen(table);
+    }
+    while ((waiter = take_chosen(table, false)) != NULL) {
+        if (is_wanted(table, waiter) && return_items(table, waiter)) {
+            waiter->state = POP_WAITING;
+            for (uint32_t k = 0; k < waiter->keys_count; k++) {
+                sim_waiters_note_change(table, waiter->keys[k]);
+            }
+            serve_ready(table, term);
+        }
+    }
+}
+
+void sim_waiters_settle(struct sim_waiters *table, const struct argument *settlement, uint64_t term)
+{
+    const uint64_t process_id = storage_get_u64(settlement->bytes + 1),
+                   sequence = storage_get_u64(settlement->bytes + 9);
+    const struct sim_waiter *any = find(table, process_id, 0);
+    if (settlement->bytes[0] == SETTLEMENT_REPORT) {
+        follow_report(table, process_id, sequence, settlement);
+    } else if (any != NULL && any->seen < sequence) {
+        follow_verdict(table, any, settlement->bytes[0], term);
+    }
+}
+
+uint32_t sim_waiters_find_offer(const struct sim_waiters *table)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->all[i].state == POP_OFFERED) {
+            return table->all[i].request;
+        }
+    }
+    return 0;
+}
+
+void sim_waiters_deinit(struct sim_waiters *table)
+{
+    free(table->all);
+    free(table->ready);
+}
