@@ -105,6 +105,8 @@ class StreamCommands:
             return False
         if self.is_for_redis_7_0 and request[0] == "XSETID":  # it may go back behind a deleted entry
             return request[2:3] == (self.ms + 1,)
+        if self.is_for_redis_7_0 and request[0] == "XADD":  # it has another error when a sequence number overflows
+            return not any(str(word).endswith(f"-{HIGHEST}") for word in request)
         return not (self.is_for_redis_7_0 and request[0].startswith("XREAD") and "+" in request)
 
     def next(self) -> list[Request]:
@@ -112,7 +114,7 @@ class StreamCommands:
         request = self.any()
         self.ms += request[0] == "XSETID"
         if self.is_for_redis_7_0 and request[0] == "XREADGROUP":
-            return [*(("XGROUP", "CREATECONSUMER", key, *request[2:4]) for key in request[4:] if key in (*KEYS, "none")), request]
+            return [*(("XGROUP", "CREATECONSUMER", key, *request[2:4]) for key in request[5:-1]), request]
         if self.is_for_redis_7_0 and request[0].endswith("CLAIM"):
             return [("XGROUP", "CREATECONSUMER", *request[1:4]), request]
         return [request]

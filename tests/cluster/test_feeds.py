@@ -211,3 +211,11 @@ def test_the_dump_of_a_feed_becomes_an_ordinary_stream(feed):
     assert feed.connection.command("RESTORE", "restored", 0, feed.ask("DUMP k:feed")) == "OK"
     assert feed.ask("XREAD STREAMS restored 0-1")[0][1] == feed.ask("XRANGE k:feed - +")
     assert feed.ask("DEL restored") == 1
+
+
+def test_trimming_what_is_acknowledged_leaves_no_hole(feed):
+    feed.news("XGROUP CREATE k:feed g $", "MSET k:1 1 k:2 2 k:3 3")
+    ids = [entry[0] for entry in feed.ask("XREADGROUP GROUP g c STREAMS k:feed >")[0][1]]
+    assert feed.connection.command("XACK", "k:feed", "g", ids[0], ids[2]) == 2
+    assert feed.ask("XTRIM k:feed MAXLEN 0 ACKED") == 2
+    assert [entry[0] for entry in feed.ask("XRANGE k:feed - +")] == ids[1:]

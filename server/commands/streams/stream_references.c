@@ -33,6 +33,22 @@ uint64_t stream_references_distance(struct open_stream *open, struct stream_id f
     return stream_entries_between(&open->it, from, to).count;
 }
 
+uint64_t stream_references_leap(struct open_stream *open, uint64_t index)
+{
+    struct stream *stream = &open->it;
+    const struct stream_id from = stream_id_at(stream, index);
+    struct stream_group group;
+    uint64_t count = 1;
+    for (struct stream_range left = stream_groups(stream); stream_next_group(stream, &left, &group);) {
+        while (stream_pendings_between(stream, &group, STREAM_ANY_OWNER, from,
+                                       stream_id_at(stream, index + 2 * count - 1))
+                   .count == 2 * count) {
+            count *= 2;
+        }
+    }
+    return count;
+}
+
 bool stream_references_need(struct open_stream *open, struct stream_id id)
 {
     struct stream_group group;

@@ -11,6 +11,9 @@ bool stream_references_may_look(struct open_stream *open, uint64_t calls_count);
 uint64_t stream_references_delivered(struct open_stream *open);
 /* How many entries, from this ID on, come before the next pending one. */
 uint64_t stream_references_distance(struct open_stream *open, struct stream_id from);
+/* The entry at this index is pending. Returns how many from there on are, at least. It goes by counts, so a
+ * pending entry whose entry was deleted may hide one that is not pending. */
+uint64_t stream_references_leap(struct open_stream *open, uint64_t index);
 /* True: a group has not passed this ID, or has it pending. */
 bool stream_references_need(struct open_stream *open, struct stream_id id);
 

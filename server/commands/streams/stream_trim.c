@@ -127,19 +127,28 @@ static uint64_t remove_oldest(struct open_stream *open, const struct stream_trim
     return count;
 }
 
-/* Finds up to `due` entries that no group needs, as runs of indexes. Returns how many they are. With `~` it
- * gives up early, so that many pending entries never make an XADD fail. */
+/* ACKED chooses among so many of the oldest entries. A feed must get no holes. */
+static uint64_t count_candidates(struct open_stream *open, const struct stream_trim *trim)
+{
+    struct stream *stream = &open->it;
+    const uint64_t newer =
+        trim->kind == TRIM_BY_ID ? stream_entries_between(stream, trim->id_min, STREAM_ID_MAX).count : 0;
+    const uint64_t count = min_u64(stream_references_delivered(open), stream->head.length - newer);
+    return stream->head.is_feed ? min_u64(count, stream_references_distance(open, stream_id_at(stream, 0)))
+                                : count;
+}
+
+/* Finds up to `due` entries that no group needs, as runs of indexes. Returns how many they are. It leaps
+ * over long runs of pending entries. Only an exact XTRIM is refused for its lookups: others give up early. */
 static uint64_t find_acked(struct open_stream *open, const struct stream_trim *trim, uint64_t due,
                            struct byte_buffer *runs)
 {
-    enum { APPROXIMATE_LOOKUPS_MAX = 10000 };
+    enum { LOOKUPS_BEFORE_LEAPS = 100, LOOKUPS_MAX = 10000 };
     struct stream *stream = &open->it;
-    const uint64_t delivered = stream_references_may_look(open, 1) ? stream_references_delivered(open) : 0;
-    const uint64_t newer =
-        trim->kind == TRIM_BY_ID ? stream_entries_between(stream, trim->id_min, STREAM_ID_MAX).count : 0;
-    const uint64_t end = min_u64(delivered, stream->head.length - newer),
-                   groups_count = stream_groups(stream).count;
-    const uint64_t lookups_max = trim->is_approximate ? APPROXIMATE_LOOKUPS_MAX : UINT64_MAX;
+    const uint64_t end = stream_references_may_look(open, 1) ? count_candidates(open, trim) : 0;
+    const uint64_t groups_count = stream_groups(stream).count;
+    const bool may_give_up = trim->is_approximate || open->context->command->opcode != OPCODE_xtrim;
+    const uint64_t lookups_max = may_give_up ? LOOKUPS_MAX : UINT64_MAX;
     uint64_t count = 0, bytes = 0;
     for (uint64_t index = 0, lookups = 0;
          index < end && count < due && lookups < lookups_max && !collection_is_damaged(stream->items) &&
@@ -151,7 +160,9 @@ static uint64_t find_acked(struct open_stream *open, const struct stream_trim *t
             byte_buffer_append(runs, &run, sizeof run);
         }
         count += run.count;
-        index += max_u64(run.count, 1);
+        index += run.count > 0                    ? run.count
+                 : lookups < LOOKUPS_BEFORE_LEAPS ? 1
+                                                  : stream_references_leap(open, index);
         open_key_maybe_pause(&open->key);
     }
     return count;

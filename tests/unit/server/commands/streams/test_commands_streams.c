@@ -2,6 +2,7 @@
  * rule of `~`, clocks and limits. Log time begins at 1000000000. */
 #include "command_text.h"
 #include "group_delivery.h"
+#include "item_limits.h"
 #include "streams_testing.h"
 
 #include <stdio.h>
@@ -286,7 +287,7 @@ static void a_reply_ends_at_32_mib_or_is_refused_at_64(void **state)
     expect_refusal(*state, "DUMP s", "too large for DUMP");
 }
 
-static void many_groups_count_for_the_limits_but_never_refuse_a_tilde(void **state)
+static void many_groups_count_for_the_limits_but_never_refuse_xadd(void **state)
 {
     struct byte_buffer line = {0};
     streams_fill_pending(*state, 501);
@@ -295,15 +296,41 @@ static void many_groups_count_for_the_limits_but_never_refuse_a_tilde(void **sta
         char create[40];
         snprintf(create, sizeof create, "XGROUP CREATE s g%d $", i);
         expect_words(*state, create, "+OK");
+        snprintf(create, sizeof create, "XACK s g %d", 2 * i - 1);
+        (void)commands_run(*state, create);
         command_text_append(&line, " %d", i);
     }
     byte_buffer_append(&line, "", 1);
     expect_refusal(*state, (const char *)line.bytes, "more than 1000000 elements");
-    expect_words(*state, "XACK s g 1", "1");
-    expect_refusal(*state, "XADD s ACKED MAXLEN 0 600 f v", "more than 1000000 elements");
-    expect_words(*state, "XADD s ACKED MAXLEN ~ 0 600 f v", "600-0");
+    expect_refusal(*state, "XTRIM s MAXLEN 0 ACKED", "more than 1000000 elements");
+    expect_words(*state, "XADD s ACKED MAXLEN 0 600 f v", "600-0");
     expect_words(*state, "XRANGE s - + COUNT 1", "2-0 f v");
     byte_buffer_deinit(&line);
+}
+
+static void acked_finds_entries_behind_any_number_of_pending_ones(void **state)
+{
+    streams_fill_pending(*state, 12000);
+    expect_words(*state, "XACK s g 4097 11000 11002 12000", "4");
+    expect_words(*state, "XTRIM s MAXLEN ~ 0 ACKED", "4");
+}
+
+/* As in a transaction that has nearly reached its limit. */
+static void a_consumer_with_too_many_pending_entries_stays(void **state)
+{
+    struct commands_testing *testing = *state;
+    const struct argument words[] = {argument_of_text("XGROUP"), argument_of_text("DELCONSUMER"),
+                                     argument_of_text("s"), argument_of_text("g"), argument_of_text("c")};
+    struct command_context context = {.command = command_find(words[0].bytes, words[0].size),
+                                      .arguments = words,
+                                      .arguments_count = 5,
+                                      .reply = &(struct reply){0},
+                                      .map = testing->map,
+                                      .items.removed = ITEMS_REMOVED_MAX - 2};
+    streams_fill_pending(testing, 3);
+    command_run(&context);
+    assert_true(context.refusal != NULL && strstr(context.refusal, "XAUTOCLAIM") != NULL);
+    expect_words(testing, "XPENDING s g", "3 1-0 3-0 c 3");
 }
 
 int main(void)
@@ -326,7 +353,9 @@ int main(void)
         streams_test_twice(ids_follow_the_wall_clock_and_idle_times_do_not),
         streams_test(a_reply_ends_at_50000_entries),
         streams_test(a_reply_ends_at_32_mib_or_is_refused_at_64),
-        streams_test(many_groups_count_for_the_limits_but_never_refuse_a_tilde),
+        streams_test(many_groups_count_for_the_limits_but_never_refuse_xadd),
+        streams_test(acked_finds_entries_behind_any_number_of_pending_ones),
+        streams_test(a_consumer_with_too_many_pending_entries_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
