@@ -388,6 +388,7 @@ static void interactive_run_own(struct interactive *interactive, const struct co
     } else if (own_commands_are(options.action)) {
         options.nodes = runner->client->nodes;
         options.output = runner->form;
+        options.database = runner->client->choice.wanted;
         options.timeout_ms = runner->client->options.timeout_ms;
         options.access = runner->client->options.access;
         (void)own_commands_run(&options, interactive->signal_fd, runner->out, runner->out);
@@ -399,8 +400,9 @@ static void interactive_run_own(struct interactive *interactive, const struct co
 static bool line_is_own_command(const struct command_line *line)
 {
     const struct own_word *word = own_words_find(line->arguments[0].bytes);
-    return word != NULL && (word->kind == OWN_WORD_CHANGE || word->kind == OWN_WORD_FINALIZE ||
-                            word->kind == OWN_WORD_BACKUP || word->kind == OWN_WORD_VERIFY);
+    return word != NULL &&
+           (word->kind == OWN_WORD_CHANGE || word->kind == OWN_WORD_FINALIZE ||
+            word->kind == OWN_WORD_BACKUP || word->kind == OWN_WORD_VERIFY || word->kind == OWN_WORD_FOLLOW);
 }
 
 /* False: the person wants to end. */

@@ -190,6 +190,7 @@ static int run_action(const struct options *options, int argc, char **argv)
     case OPTIONS_VERIFY:
     case OPTIONS_CHANGE:
     case OPTIONS_FINALIZE:
+    case OPTIONS_FOLLOW:
     case OPTIONS_PIPE:
     case OPTIONS_SCAN:
     case OPTIONS_BIG_KEYS:

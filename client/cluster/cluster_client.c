@@ -413,9 +413,8 @@ static bool execution_is_too_late(const struct execution *execution)
     return may_change && deadline_remaining_ms(&execution->deadline) < answer_ms;
 }
 
-static void execution_note_time(struct execution *execution, enum attempt_end end, uint64_t begun_ms)
+static void execution_note_time(struct execution *execution, enum attempt_end end, uint64_t took_ms)
 {
-    const uint64_t took_ms = deadline_clock_ms() - begun_ms;
     if ((end == ATTEMPT_NOT_NOW || end == ATTEMPT_TRY_AGAIN) && took_ms > execution->refusal_ms) {
         execution->refusal_ms = took_ms;
     }
@@ -462,12 +461,14 @@ static enum attempt_end execution_attempt(struct execution *execution)
     const uint64_t blocks_ms = blocking_time_ms(execution->arguments, execution->count);
     wait.at_ms += blocks_ms;
     did = node_connection_receive(&client->connection, &result->answer, &wait);
+    const uint64_t took_ms = deadline_clock_ms() - begun_ms;
     if (did != NODE_CONNECTION_OK) {
+        execution->deadline.at_ms += took_ms < blocks_ms ? took_ms : blocks_ms;
         return early ? execution_lose_node(execution, did) : execution_lose_answer(execution, did);
     }
     enum attempt_end end = execution_judge(execution);
-    execution_note_time(execution, end, begun_ms);
-    execution->deadline.at_ms += blocks_ms > 0 && end == ATTEMPT_MOVED ? deadline_clock_ms() - begun_ms : 0;
+    execution_note_time(execution, end, took_ms);
+    execution->deadline.at_ms += blocks_ms > 0 && end == ATTEMPT_MOVED ? took_ms : 0;
     if (early) {
         cluster_client_disconnect(client); /* half a request is in it */
     }

@@ -14,6 +14,11 @@ size_t server_error_code_size(const struct answer *answer)
     return size == answer->size || answer->text[size] == ' ' ? size : 0;
 }
 
+bool server_error_begins(const struct answer *answer, const char *beginning)
+{
+    return answer->type == ANSWER_ERROR && strncmp(answer->text, beginning, strlen(beginning)) == 0;
+}
+
 static bool code_is(const struct answer *answer, size_t size, const char *code)
 {
     return strlen(code) == size && memcmp(answer->text, code, size) == 0;

@@ -28,5 +28,6 @@ struct server_redirect {
 enum server_error server_error_classify(const struct answer *answer, struct server_redirect *redirect);
 /* The size of the error's code, its first word, when it is one ("WRONGTYPE"); else 0. */
 size_t server_error_code_size(const struct answer *answer);
+bool server_error_begins(const struct answer *answer, const char *beginning);
 
 #endif

@@ -1,20 +1,14 @@
 /* key_scan.c: see key_scan.h. */
 #include "key_scan.h"
 
-#include "command_line.h"
 #include "runner.h"
 
 #include <string.h>
 
 void key_scan_init(struct key_scan *scan, const struct options *options, int cancel_fd)
 {
-    const struct cluster_client_options client_options = {.timeout_ms = options->timeout_ms,
-                                                          .protocol = 2,
-                                                          .database = options->database,
-                                                          .cancel_fd = cancel_fd,
-                                                          .access = options->access};
     *scan = (struct key_scan){.options = options, .cursor = "0"};
-    cluster_client_init(&scan->client, &options->nodes, &client_options);
+    runner_init_client(&scan->client, options, cancel_fd);
 }
 
 void key_scan_deinit(struct key_scan *scan)
@@ -27,13 +21,7 @@ static void ask(struct key_scan *scan, struct cluster_result *result)
     const struct options *options = scan->options;
     const char *steps = options->scan_count == NULL ? "1000" : options->scan_count;
     const char *words[] = {"SCAN", scan->cursor, "COUNT", steps, "MATCH", options->pattern};
-    const size_t count = options->pattern == NULL ? 4 : 6;
-    struct command_line line = {0};
-    for (size_t i = 0; i < count; i++) {
-        command_line_add(&line, words[i], strlen(words[i]));
-    }
-    cluster_client_execute(&scan->client, line.arguments, line.count, result);
-    command_line_deinit(&line);
+    runner_ask(&scan->client, words, options->pattern == NULL ? 4 : 6, result);
 }
 
 bool key_scan_next(struct key_scan *scan, struct answer *keys, struct cluster_result *failure)

@@ -64,7 +64,11 @@ static const char *format_size(uint64_t size, const char *unit, char text[SIZE_T
     if (strcmp(unit, "byte") == 0) {
         return progress_format_size(size, text);
     }
-    snprintf(text, SIZE_TEXT_BYTES_MAX, "%" PRIu64 " %s%s", size, unit, size == 1 ? "" : "s");
+    if (size != 1 && strcmp(unit, "entry") == 0) {
+        snprintf(text, SIZE_TEXT_BYTES_MAX, "%" PRIu64 " entries", size);
+    } else {
+        snprintf(text, SIZE_TEXT_BYTES_MAX, "%" PRIu64 " %s%s", size, unit, size == 1 ? "" : "s");
+    }
     return text;
 }
 

@@ -6,6 +6,8 @@
 #include "answer_shape.h"
 #include "command_line.h"
 #include "json.h"
+#include "server_error.h"
+#include "stream_print.h"
 #include "suggestion.h"
 #include "text.h"
 
@@ -15,6 +17,27 @@
 #include <strings.h>
 
 enum { RUNNER_SLOW_MS = 500 };
+
+void runner_init_client(struct cluster_client *client, const struct options *options, int cancel_fd)
+{
+    const struct cluster_client_options client_options = {.timeout_ms = options->timeout_ms,
+                                                          .protocol = 2,
+                                                          .database = options->database,
+                                                          .cancel_fd = cancel_fd,
+                                                          .access = options->access};
+    cluster_client_init(client, &options->nodes, &client_options);
+}
+
+void runner_ask(struct cluster_client *client, const char *const *words, size_t count,
+                struct cluster_result *result)
+{
+    struct command_line line = {0};
+    for (size_t i = 0; i < count; i++) {
+        command_line_add(&line, words[i], strlen(words[i]));
+    }
+    cluster_client_execute(client, line.arguments, line.count, result);
+    command_line_deinit(&line);
+}
 
 int runner_exit_code(const struct cluster_result *result)
 {
@@ -103,14 +126,9 @@ static void runner_print_answer(const struct runner *runner, const struct answer
     byte_buffer_deinit(&text);
 }
 
-static bool answer_begins(const struct answer *answer, const char *beginning)
-{
-    return answer->type == ANSWER_ERROR && strncmp(answer->text, beginning, strlen(beginning)) == 0;
-}
-
 static const char *runner_login_hint(const struct runner *runner, const struct answer *answer)
 {
-    if (!answer_begins(answer, "NOAUTH ")) {
+    if (!server_error_begins(answer, "NOAUTH ")) {
         return "";
     }
     return runner->interactive ? " Type AUTH [USER] PASSWORD."
@@ -153,8 +171,8 @@ static void runner_suggest(const struct runner *runner, const struct answer *ans
                            const struct command_argument *arguments, size_t count)
 {
     const struct command_argument *name = &arguments[0];
-    bool has_wrong_subcommand = count > 1 && answer_begins(answer, "ERR unknown subcommand");
-    if (!has_wrong_subcommand && !answer_begins(answer, "ERR unknown command")) {
+    bool has_wrong_subcommand = count > 1 && server_error_begins(answer, "ERR unknown subcommand");
+    if (!has_wrong_subcommand && !server_error_begins(answer, "ERR unknown command")) {
         return;
     }
     if (runner->client->commands.count <= 1) { /* only this one was asked for */
@@ -204,6 +222,20 @@ static bool is_kind_of(const char *name, const char *word)
            (name[0] != '\0' && strchr("pPsS", name[0]) != NULL && strcasecmp(name + 1, word) == 0);
 }
 
+static bool maybe_print_stream(const struct runner *runner, const struct answer *answer,
+                               const struct command_argument *arguments, size_t count)
+{
+    struct byte_buffer text = {0};
+    const bool is_stream =
+        runner->form == OUTPUT_HUMAN && stream_print_reply(&text, answer, arguments, count);
+    if (is_stream) {
+        text_write(&text, runner->out);
+        fflush(runner->out);
+    }
+    byte_buffer_deinit(&text);
+    return is_stream;
+}
+
 static int runner_execute_one(const struct runner *runner, const struct command_argument *arguments,
                               size_t count)
 {
@@ -217,7 +249,9 @@ static int runner_execute_one(const struct runner *runner, const struct command_
         char name[ENDPOINT_TEXT_BYTES_MAX];
         fprintf(runner->out, "-> redirected to %s\n", endpoint_format(&result.node, name));
     }
-    int exit_code = runner_print(runner, &result, reply_is_plain_text(arguments, count));
+    int exit_code = maybe_print_stream(runner, &result.answer, arguments, count)
+                        ? EXIT_CODE_OK
+                        : runner_print(runner, &result, reply_is_plain_text(arguments, count));
     if (runner->form != OUTPUT_JSON) {
         runner_suggest(runner, &result.answer, arguments, count);
     }

@@ -20,6 +20,11 @@ struct runner {
     FILE *error;
 };
 
+/* For kvcli's own commands: a client that speaks RESP2, and a command of which nothing is printed. */
+void runner_init_client(struct cluster_client *client, const struct options *options, int cancel_fd);
+void runner_ask(struct cluster_client *client, const char *const *words, size_t count,
+                struct cluster_result *result);
+
 /* `count` > 0. Returns an enum exit_code. */
 int runner_execute(const struct runner *runner, const struct command_argument *arguments, size_t count);
 /* What a result means for a script, and its word in JSON. */

@@ -26,6 +26,7 @@ void options_append_help(struct byte_buffer *text)
                 "       kvcli [options] backup FILE [--from HOST:PORT] [--stale]\n"
                 "       kvcli verify FILE\n"
                 "       kvcli [options] finalize\n"
+                "       kvcli [options] follow KEY [ID]\n"
                 "       kvcli [options] --pipe < COMMANDS\n"
                 "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
                 "       kvcli [options] help [command]\n"
@@ -48,6 +49,7 @@ void options_append_help(struct byte_buffer *text)
                       "     sent again. Look at the data before you repeat it\n"
                       "  5  not let in: a password or a certificate is missing, or wrong, or the database\n"
                       "     cannot be selected; not executed\n"
+                      "  6  follow: the feed has dropped entries that were not read (TRIMMED)\n"
                       "  130  interrupted; a change that was begun goes on\n"
                       "  Of several commands from standard input the highest code counts.\n"
                       "\nenvironment:\n"
@@ -356,6 +358,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
         return OPTIONS_BACKUP;
     case OWN_WORD_VERIFY:
         return OPTIONS_VERIFY;
+    case OWN_WORD_FOLLOW:
+        return OPTIONS_FOLLOW;
     case OWN_WORD_PROMPT:
     case OWN_WORD_HELP:
         break;

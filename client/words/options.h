@@ -17,7 +17,8 @@ enum exit_code {
     EXIT_CODE_USAGE = 2,
     EXIT_CODE_NOT_EXECUTED = 3, /* status: there is no leader, or nobody can be reached */
     EXIT_CODE_UNKNOWN = 4,
-    EXIT_CODE_DENIED = 5, /* a password or a certificate is missing, or wrong; not executed */
+    EXIT_CODE_DENIED = 5,  /* a password or a certificate is missing, or wrong; not executed */
+    EXIT_CODE_TRIMMED = 6, /* follow: a feed has dropped entries that were not read */
     EXIT_CODE_INTERRUPTED = 130,
 };
 
@@ -28,6 +29,7 @@ enum options_action {
     OPTIONS_FINALIZE,
     OPTIONS_BACKUP,
     OPTIONS_VERIFY,
+    OPTIONS_FOLLOW,
     OPTIONS_PIPE,        /* commands from standard input, without waiting for each reply */
     OPTIONS_SCAN,        /* all keys */
     OPTIONS_BIG_KEYS,    /* the largest keys, by their lengths */
@@ -71,7 +73,7 @@ struct options {
     bool watch; /* status */
     uint64_t interval_ms;
     int first_argument;
-    /* CHANGE, BACKUP, VERIFY: the word in lower case, and what stands behind it, borrowed from argv. */
+    /* Of an own word: the word in lower case, and what stands behind it, borrowed from argv. */
     const char *word;
     const char *arguments[OPTIONS_ARGUMENTS_MAX];
     int arguments_count;

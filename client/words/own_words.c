@@ -13,6 +13,8 @@ const struct own_word OWN_WORDS[] = {
     {"exit", "", "ends, as do quit and Ctrl-D", OWN_WORD_PROMPT, 0, 0},
     {"finalize", "", "raises the cluster version after an upgrade; no downgrade afterwards",
      OWN_WORD_FINALIZE, 0, 0},
+    {"follow", "key [id]", "prints a stream as it grows: from now, or after an id (0: all)", OWN_WORD_FOLLOW,
+     1, 2},
     {"help", "[command]", "this list, or one command", OWN_WORD_HELP, 0, 2},
     {"promote", "id", "makes a learner a voter, when it has caught up", OWN_WORD_CHANGE, 1, 1},
     {"quit", "", "ends, as do exit and Ctrl-D", OWN_WORD_PROMPT, 0, 0},

@@ -13,6 +13,7 @@ enum own_word_kind {
     OWN_WORD_FINALIZE,
     OWN_WORD_BACKUP,
     OWN_WORD_VERIFY,
+    OWN_WORD_FOLLOW,
 };
 
 struct own_word {

@@ -67,6 +67,7 @@ def test_bigkeys_counts_all_and_names_the_longest(nodes):
     found, progress = largest(nodes, "--bigkeys")
     assert (found["outcome"], found["keys"]) == ("ok", STRINGS + 12)
     assert found["types"] == {
+        "stream": {"keys": 0, "unit": "entry", "total": 0, "largest": []},
         "string": {"keys": STRINGS + 7, "unit": "byte", "total": sum(i % 100 for i in range(STRINGS)) + 28 * 1024,
                    "largest": [{"key": "long:%d" % i, "size": 1024 * i} for i in (7, 6, 5, 4, 3)]},
         "hash": {"keys": 2, "unit": "field", "total": 1001, "largest": [{"key": "hash:wide", "size": 1000}, {"key": "hash:heavy", "size": 1}]},

@@ -6,7 +6,7 @@ import tempfile
 
 from kvd_cluster import PATIENCE, REPOSITORY, chosen_binary, tls_settings
 
-OK, SERVER_ERROR, USAGE, NOT_EXECUTED, UNKNOWN, DENIED, INTERRUPTED = 0, 1, 2, 3, 4, 5, 130
+OK, SERVER_ERROR, USAGE, NOT_EXECUTED, UNKNOWN, DENIED, TRIMMED, INTERRUPTED = 0, 1, 2, 3, 4, 5, 6, 130
 
 KVCLI = os.path.join(os.path.dirname(chosen_binary()), "kvcli")
 if not os.path.exists(KVCLI):

@@ -40,8 +40,9 @@ static void names_and_subcommands_are_completed(void **state)
     assert_completes("CONFIG s", "set");
     assert_completes("help conf", "config");
     assert_completes(
-        "", "add address backup clear config exit finalize get help ping promote quit remove replace set "
-            "status transfer verify");
+        "",
+        "add address backup clear config exit finalize follow get help ping promote quit remove replace set "
+        "status transfer verify");
 }
 
 static void arguments_are_not(void **state)
