@@ -20,6 +20,7 @@
 #   make test-kubernetes
 #                   what the manifest of deploy/kubernetes says, in containers: needs a Docker engine
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: about 45 minutes; PYTEST="-k RQ"
+#   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
@@ -168,7 +169,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -388,10 +389,10 @@ applications:
 		echo "rueidis is left out: it needs a recent Go"
 	@GOBIN=$(CURDIR)/$(B)/applications $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6 || \
 		echo "oauth2-proxy is left out: it needs a recent Go"
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/applications $(QUEUE_TESTS:%=--ignore=%)
+	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/applications $(QUEUE_TESTS:%=--ignore=%) --ignore=$(STREAM_SUITES)
 
 JOBS ?= 10000
-QUEUE_TESTS := $(patsubst %,tests/applications/test_%.py,lost_replies queues asynq_suite)
+QUEUE_TESTS := $(patsubst %,tests/applications/test_%.py,lost_replies consumer_groups queues asynq_suite)
 queues:
 	@tests/install-packages queues
 	@$(MAKE) --no-print-directory -j2 $(B)/kvd
@@ -420,6 +421,14 @@ redis-suite: programs
 newer-redis: $(B)/kvd $(NEWER_REDIS)
 	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short \
 		tests/cluster/test_field_times_against_redis.py tests/cluster/test_streams_against_redis.py
+
+STREAM_SUITES := tests/applications/test_stream_suites.py
+stream-suites: $(B)/kvd $(NEWER_REDIS)
+	@tests/install-packages stream-suites
+	@cd tests/applications/programs/suites && $(GO) test -c -vet=off -tags integration -o $(CURDIR)/$(B)/applications/ \
+		github.com/centrifugal/centrifuge github.com/redis/go-redis/v9
+	@KVD_TEST_OWN_NETWORK=1 KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) unshare --net --map-root-user \
+		sh -c 'ip link set lo up && exec "$$@"' sh /usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(STREAM_SUITES) $(PYTEST)
 
 $(B)/redis/redis-server:
 	@tests/get-server redis $(B)

@@ -61,6 +61,7 @@ class Balancer:
 
     def __init__(self, nodes):
         self.nodes = nodes
+        self.servers = []
         self.turns = itertools.cycle(nodes)
         self.loop = asyncio.new_event_loop()
         self.thread = threading.Thread(target=self.loop.run_forever, daemon=True)
@@ -74,16 +75,18 @@ class Balancer:
         self.loop.call_soon_threadsafe(self.loop.stop)
         self.thread.join()
 
-    @staticmethod
-    async def _end_connections():
+    async def _end_connections(self):
         """Those of programs that have ended close by themselves."""
+        for server in self.servers:
+            server.close()
         others = asyncio.all_tasks() - {asyncio.current_task()}
         if others:
             await asyncio.wait(others, timeout=2)
 
-    def address(self, home=None):
+    def address(self, home=None, port=None):
         """A new one."""
         address = Address(self, home)
-        server = asyncio.run_coroutine_threadsafe(asyncio.start_server(address.serve, "127.0.0.1"), self.loop).result()
+        server = asyncio.run_coroutine_threadsafe(asyncio.start_server(address.serve, "127.0.0.1", port), self.loop).result()
+        self.servers.append(server)
         address.port = server.sockets[0].getsockname()[1]
         return address

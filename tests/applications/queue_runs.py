@@ -30,6 +30,7 @@ class Library(typing.NamedTuple):
     seconds: int = 5   # that this may take
     environment: dict = {}
     writes_first: bool = True  # between the pop and the job
+    results: list = []         # a program that tells what the jobs have returned
 
 
 class Desk(socketserver.ThreadingUnixStreamServer):
@@ -91,7 +92,7 @@ class Worker:
 
 
 def environment_of(library, port):
-    return {**os.environ, **library.environment, "TEST_PORT": str(port), "PYTHONPATH": PROGRAMS, "PYTHONDONTWRITEBYTECODE": "1"}
+    return {**os.environ, "PYTHONPATH": PROGRAMS, **library.environment, "TEST_PORT": str(port), "PYTHONDONTWRITEBYTECODE": "1"}
 
 
 class Run:
@@ -102,10 +103,14 @@ class Run:
         self.acknowledged, self.done, self.held = set(), [], set()
         self.leaders_killed = self.workers_killed = 0
         self.next_push = 0.0
+        self.results = []
         with contextlib.ExitStack() as stack:
             self.workers = [stack.enter_context(contextlib.closing(Worker(library, node.plain_port, directory, i, self.done)))
                             for i, node in enumerate(nodes)]
             address = stack.enter_context(Balancer(nodes)).address()
+            if library.results:
+                reader = Program("the reader of results", library.results, address, (), environment_of(library, address.port))
+                self.reader = stack.enter_context(contextlib.closing(reader))
             self.pusher = Program("the pusher", library.pusher, address, (), environment_of(library, address.port))
             self.pusher.start(self.push)
             stack.callback(self.pusher.stop)
@@ -175,6 +180,13 @@ class Run:
             return not self.lost() or time.monotonic() > since + self.library.seconds
 
         self.wait(is_over, 120 + 5 * self.library.seconds, "the last job")
+        if self.library.results:
+            end = time.monotonic() + self.library.seconds
+            self.wait(lambda: self.has_all_results() or time.monotonic() > end, 120, "the last result")
+
+    def has_all_results(self):
+        self.results = [int(word) for word in self.reader.ask("results").split()]
+        return set(self.results) == set(self.done)
 
     def lost(self):
         return self.acknowledged - set(self.done)

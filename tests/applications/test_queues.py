@@ -10,7 +10,7 @@ import types
 
 import pytest
 
-from failovers import BUILT, PROGRAMS
+from failovers import BUILT, PROGRAMS, node_program
 from kvd_cluster import Cluster
 from queue_runs import Library, Run
 from redis_reference import RedisReference
@@ -31,20 +31,33 @@ CELERY = Library([sys.executable, program("queue_celery.py")],
                  [sys.executable, "-m", "celery", "--app", "queue_celery", "worker", "--concurrency", "2", "--hostname", "w{number}",
                   "--without-mingle", "--without-gossip"],
                  2, "none", 115)  # it looks for jobs to restore every 100 s
+RQ = Library([sys.executable, program("queue_rq.py")],
+             [sys.executable, "-c", "from rq.cli import main; main()", "worker", "--quiet", "--url", "redis://127.0.0.1:{port}/0"], 1, "none",
+             results=[sys.executable, program("queue_rq.py"), "results"])
+BULLMQ = node_program("queue_bullmq.js")
 LIBRARIES = {
     "Celery": CELERY,
     "Celery-acks_late": CELERY._replace(recovers="begun", environment={"TEST_ACKS_LATE": "1"}),
-    "RQ": Library([sys.executable, program("queue_rq.py")],
-                  ["rq", "worker", "--quiet", "--job-class", "queue_rq.Job", "--url", "redis://127.0.0.1:{port}/0"], 1, "none"),
+    "RQ": RQ,
+    "RQ-2": RQ._replace(environment={"PYTHONPATH": "%s:%s" % (PROGRAMS, os.environ.get("RQ_TREE"))}),
+    "BullMQ": Library(BULLMQ, [*BULLMQ, "work"], 4, "all", 30, results=[*BULLMQ, "results"]),
+    "Symfony": Library(["php", program("queue_symfony.php")], ["php", program("queue_symfony.php"), "work", "w{number}"], 1, "all", 20),
     "Sidekiq": Library(["ruby", program("queue_sidekiq.rb")], ["sidekiq", "-r", program("queue_sidekiq.rb"), "-c", "4"], 4, "none",
                        writes_first=False),
     "Laravel": Library(["php", program("queue_laravel.php")], ["php", program("queue_laravel.php"), "work"], 1, "all", 20),
     "asynq": Library([os.path.join(BUILT, "queue_asynq")], [os.path.join(BUILT, "queue_asynq"), "work"], 4, "all", 140),
 }
+NEEDS = {"RQ-2": "RQ_TREE", "BullMQ": "NODE_MODULES"}
 
 
 # put-back is for those that take their jobs by a blocking pop.
 CASES = [*((name, "lose") for name in LIBRARIES), *((name, "put-back") for name in ("Celery-acks_late", "RQ", "Sidekiq"))]
+
+
+@pytest.fixture(autouse=True)
+def library_is_there(name):
+    if name in NEEDS and NEEDS[name] not in os.environ:
+        pytest.skip(NEEDS[name] + " is not set")
 
 
 def check(run, name, puts_back=False):
@@ -55,6 +68,10 @@ def check(run, name, puts_back=False):
     assert len(run.lost() & run.held) == (library.at_once * run.workers_killed if library.recovers == "none" else 0)
     is_safe = library.recovers == "all" or (puts_back and not library.writes_first)
     assert len(run.lost() - run.held) <= (0 if is_safe else library.at_once * run.leaders_killed)
+    if library.results:
+        print("%d results of %d jobs that ran" % (len(run.results), len(set(run.done))))
+        assert len(run.results) == len(set(run.results)) and set(run.results) <= set(run.done)
+        assert len(set(run.done)) - len(run.results) <= (0 if is_safe else library.at_once * run.leaders_killed)
 
 
 @pytest.mark.parametrize("name,doubts", CASES)

@@ -12,6 +12,7 @@ def run(number):
         desk.connect(os.environ["TEST_DESK"])
         desk.sendall(b"%d\n" % number)
         desk.recv(1)
+    return number
 
 
 def serve(push):
