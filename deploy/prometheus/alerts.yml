@@ -131,13 +131,28 @@ groups:
           description: Look at the disks and the processors of the nodes.
 
       - alert: KvdQueueWaits
-        # Of the lists that the setting `queues` names. Sorted sets mostly hold jobs whose time has not come.
+        # Of the lists and consumer groups that the setting `queues` names. Sorted sets mostly hold jobs whose time has not come.
         expr: >
           min by (job, database, key) (kvd_queue_length) > 0
           unless max by (job, database, key) (delta(kvd_queue_length[5m])) < 0
           unless max by (job, database, key) (kvd_queue_is_sorted) == 1
+          unless max by (job, database, key) (kvd_queue_group_lag)
+          or
+          min by (job, database, key, group) (kvd_queue_group_lag) > 0
+          unless max by (job, database, key, group) (delta(kvd_queue_group_lag[5m])) < 0
         for: 15m
         labels: {severity: warning}
         annotations:
-          summary: "{{ $value }} jobs wait in {{ $labels.key }}, database {{ $labels.database }} of {{ $labels.job }}, and they do not get fewer"
+          summary: >-
+            {{ $value }} jobs wait{{ with $labels.group }} for the group {{ . }}{{ end }} in {{ $labels.key }},
+            database {{ $labels.database }} of {{ $labels.job }}, and they do not get fewer
           description: See whether its workers run, and start more of them.
+
+      - alert: KvdEntryStaysPending
+        # A busy group always has pending entries, so their age counts and not their number.
+        expr: min by (job, database, key, group) (kvd_queue_group_idle_seconds) > 14 * 60
+        for: 1m
+        labels: {severity: warning}
+        annotations:
+          summary: "The group {{ $labels.group }} of {{ $labels.key }}, database {{ $labels.database }} of {{ $labels.job }}, leaves an entry pending"
+          description: XPENDING names its consumer. If that has died, let another one take its entries with XAUTOCLAIM.

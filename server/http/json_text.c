@@ -59,6 +59,20 @@ void json_text_add_text(struct json_text *json, const char *name, const char *va
     append_quoted(json, value);
 }
 
+void json_text_add_bytes(struct json_text *json, const char *name, const char *bytes, size_t size)
+{
+    begin_value(json, name);
+    append(json, "\"");
+    for (const char *at = bytes; at < bytes + size; at++) {
+        char text[8] = {*at};
+        if (*at < ' ' || *at > '~' || *at == '\\') {
+            (void)snprintf(text, sizeof text, "\\\\x%02x", (unsigned char)*at);
+        }
+        append(json, *at == '"' ? "\\\"" : text);
+    }
+    append(json, "\"");
+}
+
 void json_text_add_number(struct json_text *json, const char *name, uint64_t value)
 {
     char digits[24];

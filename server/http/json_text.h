@@ -20,6 +20,8 @@ struct json_text {
 void json_text_open(struct json_text *json, const char *name, char bracket); /* '{' or '[' */
 void json_text_close(struct json_text *json, char bracket);
 void json_text_add_text(struct json_text *json, const char *name, const char *value);
+/* A key, or the like: a backslash, and what is no visible ASCII character, becomes the text \xNN. */
+void json_text_add_bytes(struct json_text *json, const char *name, const char *bytes, size_t size);
 void json_text_add_number(struct json_text *json, const char *name, uint64_t value);
 void json_text_add_bool(struct json_text *json, const char *name, bool value);
 void json_text_add_null(struct json_text *json, const char *name);

@@ -2,6 +2,7 @@
 #include "status_json.h"
 
 #include "json_text.h"
+#include "queue_names.h"
 #include "votes.h"
 
 #include <stdio.h>
@@ -211,6 +212,39 @@ static void write_story(struct json_text *json, const struct node_view_story *st
     json_text_close(json, ']');
 }
 
+static void write_groups(struct json_text *json, const struct queue_state *state)
+{
+    json_text_open(json, "groups", '[');
+    for (size_t i = 0; i < state->groups_count; i++) {
+        const struct queue_group *group = &state->groups[i];
+        json_text_open(json, NULL, '{');
+        json_text_add_bytes(json, "name", group->name, group->name_size);
+        json_text_add_number(json, "lag", group->lag);
+        json_text_add_number(json, "pending", group->pending);
+        json_text_add_number(json, "idle_ms", group->idle_ms);
+        json_text_close(json, '}');
+    }
+    json_text_close(json, ']');
+}
+
+static void write_queues(struct json_text *json, const struct node_view *view)
+{
+    struct queue_name queue;
+    struct queue_state state;
+    json_text_open(json, "queues", '[');
+    for (const char *names = view->queues; queue_names_next(&names, &queue);) {
+        view->read_queue(view->clients, &queue, &state);
+        json_text_open(json, NULL, '{');
+        json_text_add_number(json, "database", queue.database);
+        json_text_add_bytes(json, "key", queue.key, strlen(queue.key));
+        json_text_add_text(json, "type", state.type);
+        json_text_add_number(json, "length", state.length);
+        write_groups(json, &state);
+        json_text_close(json, '}');
+    }
+    json_text_close(json, ']');
+}
+
 void status_json_write(struct byte_buffer *text, const struct node_view *view,
                        const struct judgement *judgement)
 {
@@ -231,6 +265,7 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     json_text_add_number(&json, "keys", view->key_count);
     json_text_add_number(&json, "data_bytes", view->data_bytes + view->buffer_bytes);
     write_nodes(&json, view);
+    write_queues(&json, view);
     write_history(&json, view);
     write_story(&json, view->story);
     json_text_close(&json, '}');

@@ -128,7 +128,7 @@ const struct setting config_settings[] = {
      "A client that is idle for this long is disconnected. Subscribers, monitors and clients that wait for a "
      "reply stay. 0: never."},
     {GROUP_CLIENTS, "queues", LIVE, SETTING_LIST, AT(queues), "", 0, 0, NULL, "[DATABASE=]KEY,...",
-     "Lists and sorted sets whose names and lengths appear in INFO and the metrics. The default database is "
+     "Lists, sorted sets and streams to report in INFO, the metrics and the web UI. The default database is "
      "0."},
     {GROUP_CLIENTS, "max-clients", LIVE, SETTING_NUMBER, AT(clients_max), "10000", 1, 1000000, NULL, "NUMBER",
      "Further clients get an error; the admin socket takes 16 more. It is lowered, with a warning, if the "

@@ -183,7 +183,7 @@ struct node_view_settings {
 };
 
 struct queue_name; /* queue_names.h */
-struct queue_length;
+struct queue_state;
 
 enum node_view_reset { NODE_VIEW_RESET_COUNTS, NODE_VIEW_RESET_SLOW_LOG, NODE_VIEW_RESET_LATENCY };
 
@@ -228,7 +228,7 @@ struct node_view {
         uint64_t keys, expiring_keys;
     } databases[NODE_VIEW_DATABASES];
     const char *queues; /* the setting; their keys are looked up only for those who ask, with `clients` */
-    struct queue_length (*queue_length)(void *clients, const struct queue_name *name);
+    void (*read_queue)(void *clients, const struct queue_name *name, struct queue_state *state);
     uint32_t rules_version; /* in force */
     uint32_t rules_known;   /* the newest that this node can go by */
     int64_t clock_skew_ms;  /* of this node against the median of the members; 0 unknown */

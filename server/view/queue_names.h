@@ -10,16 +10,26 @@
 #include <stddef.h>
 #include <stdint.h>
 
-enum { QUEUE_KEY_BYTES_MAX = 1024 };
+enum { QUEUE_KEY_BYTES_MAX = 1024, QUEUE_GROUPS_MAX = 100, QUEUE_GROUP_NAME_BYTES_MAX = 256 };
 
 struct queue_name {
     unsigned database;
     char key[QUEUE_KEY_BYTES_MAX + 1];
 };
 
-struct queue_length {
-    uint64_t items; /* 0 also if the key is neither a list nor a sorted set */
-    bool is_sorted;
+struct queue_group {
+    char name[QUEUE_GROUP_NAME_BYTES_MAX]; /* any bytes */
+    size_t name_size;
+    uint64_t lag;
+    uint64_t pending;
+    uint64_t idle_ms; /* of the pending entry that was delivered longest ago */
+};
+
+struct queue_state {
+    const char *type; /* as TYPE answers */
+    uint64_t length;  /* of a list or sorted set; of a stream, the largest lag of `groups`; else 0 */
+    size_t groups_count;
+    struct queue_group groups[QUEUE_GROUPS_MAX]; /* the first ones, without those whose names are too long */
 };
 
 /* False: `problem` says what is wrong. */

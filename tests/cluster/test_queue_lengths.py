@@ -34,6 +34,33 @@ def test_each_node_tells_the_lengths():
         assert b"queue0:db=0,key=queue:mail,length=4990\r\nqueue1:db=7,key=queue:mail,length=2\r\n" in replies[-1]
 
 
+def test_each_node_tells_the_groups_of_a_stream():
+    settings = {**STEADY, "queues": "orders,events"}
+    with Cluster(settings=settings, configure=open_http_ports) as cluster, cluster.wait_for_leader().connect() as client:
+        client.pipeline([*(("XADD", "orders", i, "a", "b" * 50) for i in range(1, 1001)), ("XADD", "events", "*", "a", "b"),
+                         ("XGROUP", "CREATE", "orders", b'\0",\xff', 990), ("XGROUP", "CREATE", "orders", "mail", 0),
+                         ("XREADGROUP", "GROUP", "mail", "ada", "COUNT", 300, "STREAMS", "orders", ">"), ("XACK", "orders", "mail", 1),
+                         ("XDEL", "orders", 500), ("XCLAIM", "orders", "mail", "bob", 0, 7, "IDLE", 550000)])
+        assert client.command("XNACK", "orders", "mail", "FAIL", "IDS", 1, 9) == 1  # it stays pending, without an idle time
+        cluster.wait_until_equal()
+        for node in cluster.nodes:
+            assert [re.sub(r"=5\d{5}$", "=long", line) for line in told(node)] == [
+                "queue0:db=0,key=orders,length=699", r'queue0_group0:name=\x00"\x2c\xff,lag=10,pending=0,idle_ms=0',
+                "queue0_group1:name=mail,lag=699,pending=299,idle_ms=long", "queue1:db=0,key=events,length=0"]
+            odd, mail = r'{database="0",key="orders",group="\\x00\",\\xff"} ', '{database="0",key="orders",group="mail"} '
+            assert metrics(node, "kvd_queue_group_lag") == [odd + "10", mail + "699"]
+            assert metrics(node, "kvd_queue_group_pending") == [odd + "0", mail + "299"]
+            assert 545 <= int(metrics(node, "kvd_queue_group_idle_seconds")[1].removeprefix(mail)) < 600
+            orders, events = ask(node, "/status.json").json()["queues"]
+            assert orders["groups"][0] == {"name": r'\x00",\xff', "lag": 10, "pending": 0, "idle_ms": 0}
+            assert events == {"database": 0, "key": "events", "type": "stream", "length": 0, "groups": []}
+        for node in cluster.nodes:  # the time passes without writes too
+            before = told(node)[2]
+            wait_until(lambda: told(node)[2] > before, 5, "a longer idle time")
+        client.pipeline([("XGROUP", "CREATE", "events", name, 0) for name in ["0" * 257, *range(1, 150)]])
+        assert sum(line.startswith("queue1_") for line in told(cluster.wait_for_leader())) == 99
+
+
 def test_the_names_change_while_a_node_runs(scratch):
     file = Path(scratch) / "kvd.conf"
     file.write_text("")

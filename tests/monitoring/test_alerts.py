@@ -215,6 +215,19 @@ def test_a_queue_without_workers() -> None:
         expect_no(prometheus, "KvdQueueWaits")
 
 
+def test_a_group_whose_worker_has_died() -> None:
+    with watched(settings={"queues": "orders,events"}) as (cluster, prometheus), cluster.wait_for_leader().connect() as client:
+        client.pipeline([("XADD", "events", 1, "a", "b"), ("XADD", "orders", 1, "a", "b"), ("XGROUP", "CREATE", "orders", "mail", 0)])
+        expect(prometheus, "KvdQueueWaits", key="orders", group="mail")
+        assert len(prometheus.firing()["KvdQueueWaits"]) == 1
+        assert client.command("XREADGROUP", "GROUP", "mail", "ada", "STREAMS", "orders", ">")
+        expect_no(prometheus, "KvdQueueWaits")
+        assert client.command("XCLAIM", "orders", "mail", "ada", 0, 1, "IDLE", 900000)
+        expect(prometheus, "KvdEntryStaysPending", key="orders", group="mail")
+        assert client.command("XACK", "orders", "mail", 1) == 1
+        expect_no(prometheus, "KvdEntryStaysPending")
+
+
 def test_slow_disks(scratch: str) -> None:
     library, setting = os.path.join(scratch, "slow_disk.so"), os.path.join(scratch, "slow")
     source = Path(__file__).resolve().parent.parent / "cluster" / "slow_disk.c"

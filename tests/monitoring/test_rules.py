@@ -29,6 +29,11 @@ def queue(*values: str, is_sorted: int = 0) -> dict[str, str]:
     return {name.replace("}", ',database="0",key="jobs"}'): value for name, value in series.items()}
 
 
+def group(metric: str, *values: str, name: str = "mail") -> dict[str, str]:
+    series = three("kvd_queue_group_" + metric, *values)
+    return {labels.replace("}", f',database="0",key="jobs",group="{name}"}}'): value for labels, value in series.items()}
+
+
 HOUR = 60
 CASES = [
     Case("an election takes a moment", "KvdUnavailable", three("kvd_leader_known", "1x3 0 1x10"), ["3m", "4m", "5m"], []),
@@ -81,6 +86,12 @@ CASES = [
     Case("a queue that is empty now and then", "KvdQueueWaits", queue("1+1x9 0 1+1x9 0 1+1x9"), ["17m", "30m"], []),
     Case("a node that is cut off remembers jobs", "KvdQueueWaits", queue("5x60", "0x60", "0x60"), ["30m"], []),
     Case("jobs whose time has not come", "KvdQueueWaits", queue("5x60", is_sorted=1), ["30m"], []),
+    Case("a group catches up", "KvdQueueWaits", {**queue("0 6000-100x59"), **group("lag", "0 6000-100x59")}, ["17m", "40m"], []),
+    Case("a group stands still while another catches up", "KvdQueueWaits",
+         {**queue("6000-100x59"), **group("lag", "6000-100x59"), **group("lag", "0 5x59", name="billing")}, ["15m"], ["17m"]),
+    Case("nobody claims an entry", "KvdEntryStaysPending", group("idle_seconds", "0x2 60+60x29 0x9"), ["15m", "35m"], ["20m"]),
+    Case("jobs take ten minutes", "KvdEntryStaysPending", group("idle_seconds", "0+60x10 0+60x10 0+60x10"), ["20m", "32m"], []),
+    Case("a node that is cut off remembers an entry", "KvdEntryStaysPending", group("idle_seconds", "0+60x60", "0x60", "0x60"), ["30m"], []),
     Case("slow writes", "KvdSlow",
          {'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="1"}': "0x30",
           'kvd_write_duration_seconds_bucket{job="kvd",instance="a",le="2.5"}': "0+10x30",

@@ -175,9 +175,16 @@ def forming(now: int) -> Status:
     return status
 
 
+def queues(now: int) -> Status:
+    groups = [{"name": "billing", "lag": 0, "pending": 4, "idle_ms": 40}, {"name": "mail", "lag": 18250, "pending": 31, "idle_ms": 754000}]
+    rows = [(0, "bull:" + "thumbnails" * 4 + ":wait", "list", 1204, []), (3, "celery", "none", 0, []), (0, "retry", "zset", 17, []),
+            (0, "orders", "stream", 18250, groups)]
+    return {**well(now), "queues": [dict(zip(("database", "key", "type", "length", "groups"), row)) for row in rows]}
+
+
 SCENES: dict[str, Callable[[int], Status]] = {
     "well": well, "five": lambda now: well(now, 5), "seven": lambda now: well(now, 7),
-    "leader-lost": leader_lost, "failover": failover, "trouble": trouble,
+    "leader-lost": leader_lost, "failover": failover, "trouble": trouble, "queues": queues,
     "no-majority": no_majority, "open-ports": open_ports, "changing": changing, "forming": forming,
 }
 

@@ -118,3 +118,14 @@ def test_who_has_logged_in_once_stays_when_the_node_dies(browser: Browser) -> No
         wait_until(lambda: browser.text("h1") == "All 3 nodes are well.", 30, "the state")
         leader.kill9()
         wait_until(lambda: f"took over from node {leader.id}" in browser.text("#story"), 30, "the story")
+
+
+def test_it_shows_the_queues_that_the_setting_names(browser: Browser) -> None:
+    with Cluster(size=1, configure=open_http_ports) as cluster, cluster.wait_for_leader().connect() as client:
+        browser.get(f"http://127.0.0.1:{cluster.nodes[0].http_port}/")
+        wait_until(lambda: "Nodes" in browser.text("main"), 20, "the page")
+        assert "Queues" not in browser.text("main")
+        client.pipeline([("RPUSH", "mail", *range(1200)), *[("XADD", "orders", "*", "a", "b")] * 3, ("XGROUP", "CREATE", "orders", "<i>", 0),
+                         ("CONFIG", "SET", "queues", "mail, orders")])
+        wait_until(lambda: "Queues" in browser.text("main"), 20, "the queues")
+        assert browser.text("#queue-rows").split() == "mail list 1,200 orders group <i> 3 0".split()

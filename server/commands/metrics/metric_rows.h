@@ -138,9 +138,16 @@ METRIC_ROW(TRACKING_DROPPED, COUNTER, PLAIN, node->tracking.dropped_total, "trac
 /* ---- keys ---- */
 METRIC_ROW(KEYS, GAUGE, PLAIN, node->key_count, "keys", "Keys")
 METRIC_SERIES(GAUGE, metric_series_databases, "database_keys", "Keys of each database that has any")
-METRIC_SERIES(GAUGE, metric_series_queue_lengths, "queue_length",
-              "Items of each list and sorted set that the setting `queues` names")
+METRIC_SERIES(
+    GAUGE, metric_series_queue_lengths, "queue_length",
+    "Items of each list and sorted set that the setting `queues` names; of a stream, its largest lag")
 METRIC_SERIES(GAUGE, metric_series_sorted_queues, "queue_is_sorted", "1 if that key holds a sorted set")
+METRIC_SERIES(GAUGE, metric_series_group_lags, "queue_group_lag",
+              "Entries that a consumer group has not read yet")
+METRIC_SERIES(GAUGE, metric_series_group_pending, "queue_group_pending",
+              "Entries that a consumer group has read and not acknowledged")
+METRIC_SERIES(GAUGE, metric_series_group_idle_times, "queue_group_idle_seconds",
+              "The longest idle time of a consumer group's pending entries")
 METRIC_ROW(KEYS_EXPIRING, GAUGE, PLAIN, node->expiring_keys, "keys_expiring", "Keys that have a time to live")
 METRIC_ROW(KEYS_FOUND, COUNTER, PLAIN, COUNTED(keys_found_total), "keys_found_total",
            "Keys that were read, and were there")

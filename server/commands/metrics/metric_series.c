@@ -19,10 +19,10 @@
 /* ---- labels ---- */
 
 /* name="value" */
-static void append_label(struct byte_buffer *text, const char *name, const char *value)
+static void append_label_bytes(struct byte_buffer *text, const char *name, const char *value, size_t size)
 {
     command_text_append(text, "%s=\"", name);
-    for (const char *at = value; *at != '\0'; at++) {
+    for (const char *at = value; at < value + size; at++) {
         const bool is_visible = *at >= ' ' && *at <= '~' && *at != '\\';
         if (*at == '"') {
             command_text_append(text, "\\\"");
@@ -33,6 +33,11 @@ static void append_label(struct byte_buffer *text, const char *name, const char 
         }
     }
     command_text_append(text, "\"");
+}
+
+static void append_label(struct byte_buffer *text, const char *name, const char *value)
+{
+    append_label_bytes(text, name, value, strlen(value));
 }
 
 static void write_number(struct byte_buffer *text, const char *name, const char *label, const char *value,
@@ -171,26 +176,64 @@ void metric_series_databases(struct byte_buffer *text, const char *name, const s
     }
 }
 
+enum queue_number { QUEUE_LENGTH, QUEUE_IS_SORTED, GROUP_LAG, GROUP_PENDING, GROUP_IDLE };
+
+static void write_queue(struct byte_buffer *text, const char *name, const struct queue_name *queue,
+                        const struct queue_group *group, uint64_t number)
+{
+    command_text_append(text, "%s{database=\"%u\",", name, queue->database);
+    append_label(text, "key", queue->key);
+    if (group != NULL) {
+        append_label_bytes(text, ",group", group->name, group->name_size);
+    }
+    command_text_append(text, "} %" PRIu64 "\n", number);
+}
+
 static void write_queues(struct byte_buffer *text, const char *name, const struct node_view *node,
-                         bool wants_items)
+                         enum queue_number wanted)
 {
     struct queue_name queue;
+    struct queue_state state;
     for (const char *names = node->queues; queue_names_next(&names, &queue);) {
-        const struct queue_length length = node->queue_length(node->clients, &queue);
-        command_text_append(text, "%s{database=\"%u\",", name, queue.database);
-        append_label(text, "key", queue.key);
-        command_text_append(text, "} %" PRIu64 "\n", wants_items ? length.items : length.is_sorted);
+        node->read_queue(node->clients, &queue, &state);
+        if (wanted == QUEUE_LENGTH || wanted == QUEUE_IS_SORTED) {
+            write_queue(text, name, &queue, NULL,
+                        wanted == QUEUE_LENGTH ? state.length : strcmp(state.type, "zset") == 0);
+            continue;
+        }
+        for (size_t i = 0; i < state.groups_count; i++) {
+            const struct queue_group *group = &state.groups[i];
+            write_queue(text, name, &queue, group,
+                        wanted == GROUP_LAG       ? group->lag
+                        : wanted == GROUP_PENDING ? group->pending
+                                                  : group->idle_ms / 1000);
+        }
     }
 }
 
 void metric_series_queue_lengths(struct byte_buffer *text, const char *name, const struct node_view *node)
 {
-    write_queues(text, name, node, true);
+    write_queues(text, name, node, QUEUE_LENGTH);
 }
 
 void metric_series_sorted_queues(struct byte_buffer *text, const char *name, const struct node_view *node)
 {
-    write_queues(text, name, node, false);
+    write_queues(text, name, node, QUEUE_IS_SORTED);
+}
+
+void metric_series_group_lags(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    write_queues(text, name, node, GROUP_LAG);
+}
+
+void metric_series_group_pending(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    write_queues(text, name, node, GROUP_PENDING);
+}
+
+void metric_series_group_idle_times(struct byte_buffer *text, const char *name, const struct node_view *node)
+{
+    write_queues(text, name, node, GROUP_IDLE);
 }
 
 void metric_series_differs(struct byte_buffer *text, const char *name, const struct node_view *node)

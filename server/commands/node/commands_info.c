@@ -393,17 +393,31 @@ static void write_keyspace(struct byte_buffer *text, const struct node_view *nod
 }
 
 /* What would end a field or a line is written as in the setting. */
+static void append_escaped(struct byte_buffer *text, const char *bytes, size_t size)
+{
+    for (const char *at = bytes; at < bytes + size; at++) {
+        const bool stays = *at > ' ' && *at <= '~' && strchr(",=\\", *at) == NULL;
+        command_text_append(text, stays ? "%c" : "\\x%02x", (unsigned char)*at);
+    }
+}
+
 static void write_queues(struct byte_buffer *text, const struct node_view *node)
 {
     struct queue_name queue;
+    struct queue_state state;
     unsigned number = 0;
     for (const char *names = node->queues; queue_names_next(&names, &queue); number++) {
+        node->read_queue(node->clients, &queue, &state);
         command_text_append(text, "queue%u:db=%u,key=", number, queue.database);
-        for (const char *at = queue.key; *at != '\0'; at++) {
-            const bool stays = *at > ' ' && *at <= '~' && strchr(",=\\", *at) == NULL;
-            command_text_append(text, stays ? "%c" : "\\x%02x", (unsigned char)*at);
+        append_escaped(text, queue.key, strlen(queue.key));
+        command_text_append(text, ",length=%llu\r\n", (ull)state.length);
+        for (size_t i = 0; i < state.groups_count; i++) {
+            const struct queue_group *group = &state.groups[i];
+            command_text_append(text, "queue%u_group%zu:name=", number, i);
+            append_escaped(text, group->name, group->name_size);
+            command_text_append(text, ",lag=%llu,pending=%llu,idle_ms=%llu\r\n", (ull)group->lag,
+                                (ull)group->pending, (ull)group->idle_ms);
         }
-        command_text_append(text, ",length=%llu\r\n", (ull)node->queue_length(node->clients, &queue).items);
     }
 }
 

@@ -27,6 +27,14 @@ interface ClusterNode {
     snapshot?: { keys: number; keys_total: number; bytes: number } | null;
 }
 
+interface Queue {
+    database: number;
+    key: string;
+    type: string;
+    length: number;
+    groups: { name: string; lag: number; pending: number; idle_ms: number }[];
+}
+
 type Series = (number | null)[];
 
 interface LoadHistory {
@@ -71,6 +79,7 @@ interface Status {
     keys: number;
     data_bytes: number;
     nodes: ClusterNode[];
+    queues?: Queue[];
     history?: LoadHistory;
     story?: Happening[];
     outages?: Outage[]; /* memory.js adds them */

@@ -6,14 +6,11 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
-#include "collection.h"
 #include "disk_space.h"
 #include "history.h"
-#include "map_pages.h"
 #include "membership.h"
 #include "pause.h"
 #include "peers.h"
-#include "queue_names.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "scripting.h"
@@ -22,6 +19,7 @@
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking.h"
+#include "view_queues.h"
 #include "vitals.h"
 #include "waiters.h"
 
@@ -82,33 +80,6 @@ static bool has_user(void *clients, const struct argument *name)
 {
     const struct replica *replica = clients;
     return user_store_find(&replica->sessions->access->store, name->bytes, name->size) != NULL;
-}
-
-/* As this node has it: a key that has expired counts until it is purged. No node of a tree is read. */
-static struct queue_length queue_length(void *clients, const struct queue_name *name)
-{
-    const struct replica *replica = clients;
-    const uint8_t *key = (const uint8_t *)name->key;
-    const size_t size = strlen(name->key);
-    struct map_value value;
-    if (replica->map == NULL) {
-        return (struct queue_length){0};
-    }
-    struct page_waiter *waiter = map_set_waiter(replica->map, NULL); /* the view cannot last over a pause */
-    const bool is_queue = map_look(replica->map, name->database, key, size, &value) &&
-                          (value.type == MAP_VALUE_LIST || value.type == MAP_VALUE_SORTED_SET) &&
-                          map_get(replica->map, name->database, key, size, &value);
-    (void)map_set_waiter(replica->map, waiter);
-    if (!is_queue) {
-        return (struct queue_length){0};
-    }
-    const struct tree_home home = {.calls = &MAP_NODE_CALLS, .map = replica->map, .is_read_only = true};
-    struct collection it;
-    collection_open(&it, &home, (enum collection_type)value.type,
-                    &(struct collection_value){value.has_nodes, value.bytes, value.size});
-    const struct queue_length length = {collection_count(&it), value.type == MAP_VALUE_SORTED_SET};
-    collection_close(&it);
-    return length;
 }
 
 static void fill_progress(const struct raft_status *status, struct node_view_member *member)
@@ -424,7 +395,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->clients_held = replica->sessions->pause->clients_held;
     view->has_user = has_user;
     view->queues = replica->options.queues;
-    view->queue_length = queue_length;
+    view->read_queue = view_queues_read;
     view->clients = replica;
     replica->io.fill_view(replica->io.context, view);
     raise_memory_peak(replica, view);
