@@ -134,6 +134,7 @@ enum command_cost_kind {
     COST_PAIRS,        /* compares each byte of one value with each of another */
     COST_DENSE,        /* may make a dense HyperLogLog of a few bytes */
     COST_PAYLOAD,      /* packs or unpacks a whole value: DUMP, RESTORE */
+    COST_DELIVERY,     /* answers entries of a stream until its reply is full: XREADGROUP */
     COST_RENAME,       /* gives a value to another key, and copies nothing */
     COST_MOVE,         /* moves an element of a list, of any size */
     COST_FIELDS,       /* a write that answers the values of the fields that it names */

@@ -45,7 +45,8 @@ struct guess {
     uint64_t moved;            /* ... or given to any key */
     uint64_t large, large_max; /* bytes of large elements: that commands may come to, and that there are */
     bool may_try;
-    bool is_once; /* all nodes make the replies */
+    bool has_reply_limit; /* a transaction, whose replies are dropped if they are too large */
+    bool is_once;         /* all nodes make the replies */
 };
 
 struct key_size {
@@ -224,6 +225,15 @@ static uint64_t cost_of_kept_reply(const struct guess *guess, const struct comma
     return cost_of_keys(guess, call) + guess->moved + (may_repeat ? COMMAND_REPLY_BYTES_MAX : 0);
 }
 
+/* XREADGROUP and XAUTOCLAIM count nothing ahead. What they deliver would be lost with the reply. */
+static void add_deliveries(struct guess *guess, const struct command_call *call)
+{
+    if (guess->has_reply_limit && call->command->cost == COST_DELIVERY) {
+        guess->cost +=
+            min_u64(cost_of_keys(guess, call) + guess->moved + guess->added, COMMAND_REPLY_BYTES_MAX);
+    }
+}
+
 static void add_command(struct guess *guess, const struct command_call *call)
 {
     const uint64_t flags = call->command->flags;
@@ -236,6 +246,7 @@ static void add_command(struct guess *guess, const struct command_call *call)
     }
     guess->cost += own;
     add_large_item(guess, call);
+    add_deliveries(guess, call);
     if (call->command->cost == COST_DENSE) {
         guess->cost += MADE_VALUE_BYTES;
         guess->moved = guess->moved < MADE_VALUE_BYTES ? MADE_VALUE_BYTES : guess->moved;
@@ -268,6 +279,7 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
         const bool may_copy_much = (uint64_t)walk.left * MAP_VALUE_BYTES_MAX > bytes_max;
         if (call->command->opcode != COMMAND_OPCODE_POP) { /* that has one pop, and cannot be tried first */
             guess.large_max = map_large_nodes_bytes(map);
+            guess.has_reply_limit = true;
         }
         while (guess.cost <= bytes_max && transaction_walk_next(&walk)) {
             add_command(&guess, &walk.call);

@@ -132,6 +132,8 @@ static void write_next_command(struct command_context *context, const struct str
     free(arguments);
 }
 
+/* Once the budget is used up, each further key gets one entry out of a reserve. Else a long stream would
+ * starve those behind it, or hide their pending entries. */
 static void reply_keys(struct command_context *context, const struct stream_read *read,
                        const struct stream_id *ids)
 {
@@ -140,10 +142,12 @@ static void reply_keys(struct command_context *context, const struct stream_read
         budget.bytes = min_u64(budget.bytes, request_memory_left(context) / 2 + 1);
     }
     const size_t begin = reply_mark(context->reply);
+    uint64_t reserve_bytes = budget.bytes / 4 + 1;
     size_t count = 0;
-    for (uint32_t i = 0; i < read->keys_count && stream_budget_is_left(&budget) && context->refusal == NULL;
-         i++) {
-        count += reply_key(context, read, i, ids[i], &budget);
+    for (uint32_t i = 0; i < read->keys_count && reserve_bytes > 0 && context->refusal == NULL; i++) {
+        struct stream_budget one = {1, reserve_bytes};
+        count += reply_key(context, read, i, ids[i], stream_budget_is_left(&budget) ? &budget : &one);
+        reserve_bytes = one.bytes;
     }
     context->write.blocks = count == 0 && context->write.may_block;
     if (count > 0) {

@@ -30,8 +30,8 @@ STREAM_ROW(xadd, 863, command_xadd, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST
                "[<MAXLEN | MINID> [= | ~] threshold [LIMIT count]] <* | id> field value [field value ...]")
 STREAM_ROW(xautoclaim, 864, command_xautoclaim,
            COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED, .arity = -6,
-           ONE_KEY(KEY_RW | KEY_DELETE), .tips = "nondeterministic_output", .since = "6.2.0",
-           .complexity = "O(M log N) for a count of M",
+           ONE_KEY(KEY_RW | KEY_DELETE), .tips = "nondeterministic_output", .cost = COST_DELIVERY,
+           .since = "6.2.0", .complexity = "O(M log N) for a count of M",
            .summary = "Gives a consumer the pending entries that have been idle for so long.",
            .syntax = "key group consumer min-idle-time start [COUNT count] [JUSTID]")
 STREAM_ROW(xcfgset, 865, command_xcfgset, COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS, .arity = -2,
@@ -87,7 +87,7 @@ STREAM_ROW(xread, 876, command_xread, COMMAND_READ | COMMAND_BLOCKS, .arity = -4
 STREAM_ROW(xreadgroup, 877, command_xread,
            COMMAND_WRITE | COMMAND_BLOCKS | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED, .arity = -7,
            .key_use = KEY_RO | KEY_ACCESS, .next_odd_key = command_xread_next_key,
-           .key_words = XREADGROUP_KEY_WORDS, .since = "5.0.0",
+           .key_words = XREADGROUP_KEY_WORDS, .cost = COST_DELIVERY, .since = "5.0.0",
            .complexity = "O(M log N) for M entries that are returned",
            .summary = "Delivers new entries to a consumer of a group, or returns its pending ones.",
            .syntax = "GROUP group consumer [COUNT count] [BLOCK milliseconds] [CLAIM min-idle-time] [NOACK] "

@@ -263,7 +263,8 @@ static void a_reply_ends_at_50000_entries(void **state)
 {
     struct commands_testing *testing = *state;
     streams_fill(testing, 1, 50003, 1);
-    assert_int_equal(entries_in(testing, "XREAD COUNT 60000 STREAMS s s 0 0"), 50000);
+    assert_int_equal(entries_in(testing, "XREAD COUNT 60000 STREAMS s 0"), 50000);
+    expect_among_words(testing, "XREAD STREAMS s s s 0 0 7", " 50000-0 f v s 1-0 f v s 8-0 f v");
     expect_words(testing, "XGROUP CREATE s g 0", "+OK");
     testing->nobody_listens = true;
     expect(testing, "XREADGROUP GROUP g c NOACK STREAMS s >", "");

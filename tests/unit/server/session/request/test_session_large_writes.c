@@ -104,7 +104,11 @@ static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
     expect_everywhere(cluster, "EVAL \"return redis.call('RESTORE', 'c', 0, redis.call('DUMP', 's'))\" 0",
                       TOO_MUCH);
     expect_everywhere(cluster, "XREAD STREAMS s 0", "*1");
+    expect_everywhere(cluster, "MULTI\r\nXREADGROUP GROUP g c NOACK STREAMS s >\r\nEXEC",
+                      TOO_MUCH ". Nothing");
+    expect_everywhere(cluster, "MULTI\r\nXREADGROUP GROUP g c COUNT 9 STREAMS s >\r\nEXEC", "*1\r\n*1");
     expect_everywhere(cluster, "XREADGROUP GROUP g c STREAMS s >", "*");
+    expect_everywhere(cluster, "MULTI\r\nXAUTOCLAIM s g d 0 - COUNT 15000\r\nEXEC", TOO_MUCH ". Nothing");
     expect_everywhere(cluster, "XADD s MAXLEN 14900 * f v", "$");
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
