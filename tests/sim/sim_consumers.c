@@ -491,9 +491,6 @@ static bool is_quiet(struct sim *sim)
 bool sim_consumers_settle(struct sim *sim)
 {
     struct sim_consumers *all = sim->consumers;
-    if (all == NULL) {
-        return true;
-    }
     if (all->phase == RUNNING) {
         all->phase = RESTING;
         all->moved_us = sim->now_us;

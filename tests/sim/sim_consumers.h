@@ -12,8 +12,8 @@
 #include "sim.h"
 
 void sim_consumers_start(struct sim *sim);
-/* Called again and again when clients may not begin any more. It notes who sleeps, adds an entry to each
- * stream, notes that again, and reads all that is stored. True: that is done. */
+/* Called again and again at the end, when all nodes have caught up. It notes who sleeps, adds an entry to
+ * each stream, notes that again, and reads all that is stored. True: that is done. */
 bool sim_consumers_settle(struct sim *sim);
 /* Of the whole log. */
 void sim_consumers_check(struct sim *sim);

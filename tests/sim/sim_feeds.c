@@ -131,6 +131,9 @@ static void send_write(struct client *client)
     } else if (choice < 3) {
         sim_caller_send(caller, WRITE, "XTRIM feed%u MAXLEN %u", client->feed, 1 + key);
     } else if (choice < 25) {
+        if (choice < 12) { /* two scripts may share a draft */
+            sim_caller_send(caller, SIM_CALLER_IGNORED, "EVAL \"redis.pcall(unpack(ARGV))\" 0 %s", second);
+        }
         sim_caller_send(caller, SCRIPT, "EVAL \"%s\" 1 feed%u s%u \"%s\" \"%s\"", SCRIPT_TEXT, client->feed,
                         client->asked, first, second);
     } else if (choice < 45) {

@@ -361,7 +361,10 @@ void sim_verdict(struct sim *sim, bool canary)
     sim->clients_may_begin = false;
     wait_until(sim, clients_idle, "commands are not answered");
     settle_queues(sim);
-    wait_until(sim, sim_consumers_settle, "clients of streams are not answered");
+    if (sim->consumers != NULL) {
+        wait_until(sim, all_equal, "not all nodes catch up");
+        wait_until(sim, sim_consumers_settle, "clients of streams are not answered");
+    }
     wait_until(sim, sim_feeds_are_done, "a reader of a feed does not catch up");
     sim_channels_end(sim);
     sim_client_write_last(sim);
