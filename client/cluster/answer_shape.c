@@ -6,7 +6,7 @@
 #include <stdlib.h>
 #include <strings.h>
 
-enum shape { SHAPE_MAP, SHAPE_SET, SHAPE_PAIRS, SHAPE_SCORES };
+enum shape { SHAPE_NONE, SHAPE_MAP, SHAPE_SET, SHAPE_PAIRS, SHAPE_SCORES };
 
 struct shape_row {
     const char *command;
@@ -19,6 +19,7 @@ struct shape_row {
 
 static const struct shape_row SHAPE_ROWS[] = {
     {"hgetall", .shape = SHAPE_MAP},
+    {"hscan", "novalues", 3, .shape = SHAPE_NONE},
     {"hscan", .shape = SHAPE_MAP, .is_second = true},
     {"hrandfield", "withvalues", 3, .shape = SHAPE_PAIRS}, /* a field may come twice */
     {"smembers", .shape = SHAPE_SET},
@@ -47,6 +48,7 @@ static bool has_option(const struct shape_row *row, const struct command_argumen
         if (strcasecmp(arguments[i].bytes, row->option) == 0) {
             return true;
         }
+        i += strcasecmp(arguments[i].bytes, "match") == 0; /* its pattern is no option */
     }
     return false;
 }
@@ -55,8 +57,9 @@ static const struct shape_row *find_row(const struct command_argument *arguments
 {
     for (size_t i = 0; i < sizeof SHAPE_ROWS / sizeof SHAPE_ROWS[0]; i++) {
         const struct shape_row *row = &SHAPE_ROWS[i];
-        if (strcasecmp(arguments[0].bytes, row->command) == 0) {
-            return row->option == NULL || has_option(row, arguments, count) ? row : NULL;
+        if (strcasecmp(arguments[0].bytes, row->command) == 0 &&
+            (row->option == NULL || has_option(row, arguments, count))) {
+            return row->shape == SHAPE_NONE ? NULL : row;
         }
     }
     return NULL;

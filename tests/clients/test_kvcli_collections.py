@@ -34,6 +34,8 @@ SHAPES = [
     ("hgetall hash", '1# "name" => "Ada"\n2# "born" => "1815"\n', {"name": "Ada", "born": "1815"}),
     ("hgetall none", "(empty hash)\n", {}),
     ("hscan one 0", '1) "0"\n2) 1# "f" => "v"\n', ["0", {"f": "v"}]),
+    ("hscan hash 0 novalues", '1) "0"\n2) 1) "name"\n   2) "born"\n', ["0", ["name", "born"]]),
+    ("hscan one 0 match novalues", '1) "0"\n2) (empty hash)\n', ["0", {}]),
     ("hrandfield one -2 WITHVALUES", '1) "f" => "v"\n2) "f" => "v"\n', [["f", "v"], ["f", "v"]]),
     ("smembers set", '1~ "red"\n', ["red"]),
     ("lrange list 0 -1", '1) "a"\n2) "b"\n', ["a", "b"]),
