@@ -78,7 +78,7 @@ uint32_t command_categories(const struct command *command, const struct command_
     } others[] = {
         {COMMAND_CATEGORY_KEYSPACE, has_data && type == 0 && (!is_server || command->subcommands == NULL)},
         {COMMAND_CATEGORY_READ, (flags & COMMAND_READ) != 0 && !is_scripting},
-        {COMMAND_CATEGORY_WRITE, (flags & COMMAND_WRITE) != 0},
+        {COMMAND_CATEGORY_WRITE, (flags & COMMAND_WRITE) != 0 && !(is_admin && is_server)}, /* not FEED */
         {COMMAND_CATEGORY_PUBSUB, (flags & COMMAND_PUBSUB) != 0},
         {COMMAND_CATEGORY_ADMIN, is_admin},
         {COMMAND_CATEGORY_FAST, (flags & COMMAND_FAST) != 0},

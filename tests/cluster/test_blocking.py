@@ -51,8 +51,10 @@ def test_replies_are_those_of_redis(steady, protocol):
             request = any_pop(choose)
             if i % 5 == 0:
                 both.ask_in_transaction(request)
-            elif i % 5 == 1:
-                both.ask_in_scripts(request)
+            elif i % 5 == 1:  # Redis 7.0 refuses them in scripts. Since 7.2 they answer as in a transaction
+                ours = both.ours.command("EVAL", "redis.setresp(%d) return redis.pcall(unpack(ARGV))" % protocol, 0, *request)
+                theirs = both.theirs.pipeline([("MULTI",), request, ("EXEC",)])[-1].value[0]
+                assert with_scores_as_numbers(ours).value == with_scores_as_numbers(theirs).value, request
             elif i % 5 == 2:
                 replies = both.ours.command("ONCE", "once:%d" % i, 100, *request), both.theirs.command(*request)
                 assert with_scores_as_numbers(replies[0]) == with_scores_as_numbers(replies[1]), request

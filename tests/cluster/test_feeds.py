@@ -219,3 +219,45 @@ def test_trimming_what_is_acknowledged_leaves_no_hole(feed):
     assert feed.connection.command("XACK", "k:feed", "g", ids[0], ids[2]) == 2
     assert feed.ask("XTRIM k:feed MAXLEN 0 ACKED") == 2
     assert [entry[0] for entry in feed.ask("XRANGE k:feed - +")] == ids[1:]
+
+
+def test_the_permission_to_write_does_not_allow_feeds(feed, nodes):
+    assert feed.ask("ACL SETUSER app on >secret ~app:* +@read +@write +@stream +@keyspace") == "OK"
+    with connect(nodes.followers()[0]) as app:
+        assert app.command("AUTH", "app", "secret") == "OK"
+        assert str(app.command("FEED", "CREATE", "app:all", "PREFIX", "")).startswith("NOPERM")
+        assert str(app.command("FEED", "DROP", "app:all")).startswith("NOPERM")
+
+
+def test_a_reader_that_waits_at_0_hears_of_what_was_trimmed_meanwhile(feed, nodes):
+    node = nodes.followers()[1]
+    feed.ask("XTRIM k:feed MAXLEN 0")
+    with connect(node) as reader:
+        reader.send("XREAD", "BLOCK", 0, "STREAMS", "k:feed", 0)
+        wait_until(lambda: b"blocked_clients:1" in node.command("INFO", "clients"), 10, "it waits")
+        feed.connection.pipeline([line.split() for line in ("MULTI", "MSET k:a 1 k:b 2", "XTRIM k:feed MAXLEN 1", "EXEC")])
+        assert str(reader.read_reply()).startswith("TRIMMED")
+
+
+def test_a_group_that_starts_over_forgets_its_trimmed_entries(feed):
+    claim = "XREADGROUP GROUP g c CLAIM 0 STREAMS k:feed >"
+    feed.news("XGROUP CREATE k:feed g $", "MSET k:a 1 k:b 2", claim)
+    feed.ask("XTRIM k:feed MAXLEN 1")
+    assert feed.ask(claim).code == "TRIMMED"
+    feed.ask("XGROUP SETID k:feed g $")
+    assert feed.ask("XPENDING k:feed g")[0] == len(feed.ask(claim)[0][1]) == 1
+
+
+def test_a_feed_can_be_shortened_above_maxmemory(feed):
+    feed.ask("CONFIG SET maxmemory 1")
+    try:
+        assert feed.ask("SET k:a 1").code == "OOM"
+        assert feed.ask("FEED CREATE k:feed PREFIX k: VALUES MAXLEN 5") == "OK"
+    finally:
+        feed.ask("CONFIG SET maxmemory 0")
+
+
+def test_removals_of_a_script_keep_the_names_of_their_commands(feed):
+    feed.news("MSET k:a 1 k:b 2")
+    feed.connection.command("EVAL", "redis.call('unlink', 'k:a') redis.call('del', 'k:b')", 0)
+    assert feed.news() == ["del k:a unlink", "del k:b del"]

@@ -96,3 +96,18 @@ def test_a_node_that_is_cut_off_empties_caches_within_three_seconds():
             finally:
                 for other in others:
                     other.resume()
+
+
+def test_a_read_that_timed_out_is_tracked(shared):
+    with plain(shared.nodes[0]) as client:
+        exchange(client, "client tracking on; xread block 1 streams quiet 0")
+        assert b"quiet" in exchange(client, "xadd quiet * f v")
+
+
+def test_a_cache_is_emptied_if_a_key_changes_that_its_user_may_no_longer_read(shared):
+    with plain(shared.nodes[0]) as admin, plain(shared.nodes[0]) as client:
+        exchange(admin, "acl setuser cache on >secret ~mine +@all")
+        exchange(client, "auth cache secret; client tracking on bcast; get mine")
+        for change, told in (("set theirs 1", b""), ("acl setuser cache resetkeys; set mine 1", b">2\r\n$10\r\ninvalidate\r\n_\r\n"), ("set mine 2", b"")):
+            exchange(admin, change)
+            assert exchange(client, "") == told + b"+PONG\r\n"

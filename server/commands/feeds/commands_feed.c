@@ -122,7 +122,7 @@ static void feed_list(struct command_context *context)
 enum { FOR_ADMINS = COMMAND_ADMIN | COMMAND_NOSCRIPT };
 
 const struct command_subcommand COMMAND_FEED_SUBCOMMANDS[] = {
-    {"create", -3, COMMAND_WRITE | COMMAND_GROWS | FOR_ADMINS, feed_create,
+    {"create", -3, COMMAND_WRITE | FOR_ADMINS, feed_create,
      "Makes the key a stream of all changes of the keys with a prefix, or changes its limits.",
      "key PREFIX prefix [MAXLEN count] [MAXAGE seconds] [VALUES]", NULL},
     {"drop", 3, COMMAND_WRITE | FOR_ADMINS, feed_drop, "Removes a feed with its key.", "key", NULL},

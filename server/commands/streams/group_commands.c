@@ -17,11 +17,12 @@ static bool begin_with_group(struct open_stream *open, struct command_context *c
            open_stream_find_group(open, context->arguments[GROUP_AT], NO_GROUP, group);
 }
 
-static void remove_pendings(struct open_stream *open, const struct stream_group *group, uint64_t owner)
+static void remove_pendings(struct open_stream *open, const struct stream_group *group, uint64_t owner,
+                            struct stream_id last)
 {
     struct stream_pending pending;
     while (stream_next_pending(&open->it, group, owner, STREAM_ID_MIN, &pending) &&
-           stream_remove_pending(&open->it, group, pending.id)) {
+           !stream_id_is_below(last, pending.id) && stream_remove_pending(&open->it, group, pending.id)) {
         open_key_maybe_pause(&open->key);
     }
 }
@@ -89,7 +90,10 @@ static void xgroup_setid(struct command_context *context)
     }
     OPEN_STREAM(open);
     if (begin_with_group(&open, context, &group) && take_position(&open, true, &group.last_id)) {
-        remove_pendings(&open, &group, STREAM_RETURNED);
+        remove_pendings(&open, &group, STREAM_RETURNED, STREAM_ID_MAX);
+        if (open.it.head.is_feed) { /* the group starts over, and must not hear of this gap again */
+            remove_pendings(&open, &group, STREAM_ANY_OWNER, open.it.head.trimmed_id);
+        }
         group.read_count = read_count;
         stream_put_group(&open.it, &group);
         open_stream_save(&open, STREAM_GROUPS_CHANGED, "xgroup-setid");
@@ -150,7 +154,7 @@ static void xgroup_delconsumer(struct command_context *context)
         context->refusal = "ERR the command would remove more than 250000 pending entries: "
                            "take some from the consumer first, by XACK or XAUTOCLAIM";
     } else if (is_there) {
-        remove_pendings(&open, &group, consumer.number);
+        remove_pendings(&open, &group, consumer.number, STREAM_ID_MAX);
         stream_remove_consumer(&open.it, &group, &consumer);
         open_stream_save(&open, STREAM_PENDING_CHANGED, "xgroup-delconsumer");
     }

@@ -192,7 +192,8 @@ bool group_delivery_undo(struct stream *stream, struct stream_group *group, cons
         stream_find_pending(stream, group, id, &pending)
             ? !read->needs_no_ack && pending.deliveries_count == 1 && stream_pending_has_consumer(&pending) &&
                   argument_compare(stream_pending_consumer(stream, group, &pending), read->consumer) == 0
-            : read->needs_no_ack;
+            : read->needs_no_ack && (stream->head.is_feed /* it has to tell of the gap */ ||
+                                     stream_find_entry(stream, id, &(struct stream_entry){0}));
     if (!is_untouched || stream_id_is_below(group->last_id, id)) {
         return false;
     }

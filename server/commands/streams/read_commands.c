@@ -28,7 +28,9 @@ static bool find_position(struct open_stream *open, const struct argument *word,
                                  "<group> <consumer> option.";
     } else if (!stream_id_read(*word, 0, id)) {
         open->context->refusal = ERROR_STREAM_ID;
-    } else if (!stream_id_is(*id, STREAM_ID_MIN) && stream_has_gap_behind(stream, *id)) {
+    } else if (stream->head.is_feed && stream_id_is(*id, STREAM_ID_MIN)) {
+        *id = stream->head.trimmed_id; /* if it waits, it hears of what is trimmed meanwhile */
+    } else if (stream_has_gap_behind(stream, *id)) {
         open->context->refusal = ERROR_TRIMMED;
     }
     return open->context->refusal == NULL;

@@ -152,6 +152,10 @@ void read_run_end(struct replica *replica, struct read_run *run)
         run_in_log(replica, client, number, &run->context);
         return;
     }
+    const struct command_call call = command_call_of(&run->context);
+    if (client->info.tracking.is_on) {
+        tracking_note_read(client, &call, true);
+    }
     if (run->context.write.blocks) {
         blocked_reads_sleep(replica, (struct requester){client, number}, &run->reply,
                             run->memory.reply_begin);
@@ -165,12 +169,8 @@ void read_run_end(struct replica *replica, struct read_run *run)
         byte_buffer_move(target, run->reply.out);
     }
     client->info.selection = run->selection;
-    const struct command_call call = command_call_of(&run->context);
     if (!run->context.write.has_waited) {
         monitors_tell(replica, client, &call);
-    }
-    if (client->info.tracking.is_on) {
-        tracking_note_read(client, &call, true);
     }
     watching_maybe_begin(replica, client);
     client_finish_slot(replica, client, number);

@@ -26,11 +26,12 @@ void script_output_add_removal(struct script_output *output, const struct comman
     enum { KEYS_MAX = 64 };
     const struct argument *key = &call->arguments[1];
     if (output->keys_count == 0 || output->keys_count == KEYS_MAX ||
-        output->keys_database != call->database) {
+        output->keys_database != call->database || output->keys_command != call->command) {
         output->keys_at = byte_buffer_size(&output->commands);
         script_output_add(output, call);
         output->keys_count = 1;
         output->keys_database = call->database;
+        output->keys_command = call->command;
         return;
     }
     const size_t size = command_codec_argument_size(key);

@@ -38,6 +38,7 @@ struct script_output {
     size_t keys_at;          /* where the last one begins, if it removes keys */
     uint32_t keys_count;     /* that it has; 0: it is another command */
     uint8_t keys_database;
+    const struct command *keys_command; /* DEL or UNLINK: a feed tells which */
 };
 
 /* The request that runs: a script, or an EXEC with several. All of it stays valid while it is paused: its

@@ -80,6 +80,9 @@ bool broadcasts_join(struct replica_client *client, const struct prefix_list *ad
     for (uint32_t i = 0; i < added->count; i++) {
         (void)tracking_table_add(prefixes, &added->items[i], client->info.id);
     }
+    if (own.count == 0) {
+        client->tracking->access_version = client->access->version;
+    }
     if (added->count == 0) {
         const struct argument empty = argument_of_text("");
         (void)tracking_table_add(prefixes, &empty, client->info.id);
@@ -130,6 +133,15 @@ static struct invalidation gather(const struct tracking *tracking, const struct 
     return invalidation;
 }
 
+/* It is not told of some change. It may have cached that key while it was still allowed to read it. */
+static void flush_after_new_permissions(struct replica_client *client)
+{
+    if (client->access->is_limited && client->tracking->access_version != client->access->version) {
+        client->tracking->access_version = client->access->version;
+        invalidations_send_flush(client);
+    }
+}
+
 static void send_for_prefix(struct replica *replica, const struct tracking_row *prefix)
 {
     const struct tracking *tracking = replica->sessions->tracking;
@@ -140,6 +152,9 @@ static void send_for_prefix(struct replica *replica, const struct tracking_row *
             struct invalidation own = gather(tracking, prefix, client);
             if (own.keys_count > 0) {
                 invalidation_send(own.keys_count == shared.keys_count ? &shared : &own, client);
+            }
+            if (own.keys_count < shared.keys_count) {
+                flush_after_new_permissions(client);
             }
             invalidation_deinit(&own);
         } else {

@@ -166,6 +166,18 @@ static void consumers_of_a_dead_node_swallow_nothing(void **state)
     }
 }
 
+static void an_entry_does_not_return_to_a_new_stream_of_the_same_name(void **state)
+{
+    struct cluster *cluster = create_with_group(state, 14);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    (void)waiting(node, WORK("a NOACK"));
+    cluster_crash(node);
+    pipeline(cluster, LINES(ADD(1), "DEL s", ADD(2), CREATE_GROUP), ID(1) ":1\r\n" ID(2) "+OK\r\n");
+    cluster_run(cluster, 2 * cluster->defaults.election_timeout_ms);
+    cluster_tell_leader(cluster, "XPENDING s g", "*4\r\n:0");
+    end_with(cluster, "");
+}
+
 static void an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again(void **state)
 {
     struct cluster *cluster = create_with_group(state, 10);
@@ -257,6 +269,7 @@ int main(void)
         cmocka_unit_test(each_group_serves_its_consumers_as_they_came),
         cmocka_unit_test(a_consumer_hears_that_its_stream_or_group_is_gone),
         cmocka_unit_test(consumers_of_a_dead_node_swallow_nothing),
+        cmocka_unit_test(an_entry_does_not_return_to_a_new_stream_of_the_same_name),
         cmocka_unit_test(an_entry_that_its_consumer_has_read_meanwhile_does_not_come_again),
         cmocka_unit_test(the_entry_of_a_frozen_node_goes_to_another_consumer),
         cmocka_unit_test(a_consumer_that_finds_only_a_deleted_entry_holds_up_no_late_one),

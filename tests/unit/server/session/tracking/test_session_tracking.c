@@ -146,7 +146,7 @@ static void a_read_of_a_stream_is_tracked_after_its_wait(void **node)
     cluster_expect(client, NIL);
     expect_after(client, "SET a 1", INVALID("a"));
     expect_after(client, "XADD s 1-1 f v",
-                 "%1\r\n" TEXT("s") "*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n" TEXT("f") TEXT("v"));
+                 INVALID("s") "%1\r\n" TEXT("s") "*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n" TEXT("f") TEXT("v"));
     expect_after(client, "XGROUP CREATE s g 0", INVALID("s"));
     cluster_send(client, "XINFO GROUPS s");
     cluster_expect_prefix(client, "*1");
@@ -158,7 +158,8 @@ static void broadcasts_name_only_keys_that_the_user_may_read(void **node)
     struct cluster_client *client = track(*node, "BCAST NOLOOP");
     expect_after(client, "ACL SETUSER u on >p +@all %R~a %W~b (~c +get)", "");
     ask(client, "AUTH u p", OK);
-    expect_after(client, "MSET a 1 a 2 b 1 c 1 d 1", PUSH "*2\r\n" TEXT("a") TEXT("c"));
+    expect_after(client, "MSET a 1 a 2 b 1 c 1 d 1",
+                 PUSH "*2\r\n" TEXT("a") TEXT("c") ALL_INVALID /* it has another user */);
     expect_after(client, "SET d 2", "");
 }
 
