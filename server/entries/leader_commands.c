@@ -54,8 +54,9 @@ void leader_commands_purge(struct replica *replica)
         return;
     }
     wait->waiter = (struct page_waiter){.bytes_max = PAGE_WAIT_BYTES};
-    if (!find_next_expiry(replica, &wait->waiter, &expiry_ms, NULL)) {
-        page_wait_begin(replica, wait);
+    const bool is_found = find_next_expiry(replica, &wait->waiter, &expiry_ms, NULL);
+    page_wait_begin(replica, wait); /* also if it has found one: a missing page may have an earlier one */
+    if (!is_found) {
         return;
     }
     const uint64_t clock_ms = clocks_stamp_ms(replica);
