@@ -410,7 +410,9 @@ static void end_commands(struct replica *replica)
         batch_release(replica, application->batch);
     }
     map_end_entry(replica->map, application->entry.payload->size);
-    if (application->events.has_stream_entries && replica_leads(replica)) {
+    enum { BUSY_COMMANDS = 8 }; /* then the next entry brings the news, or a heartbeat in 13 ms */
+    if (application->events.has_stream_entries && application->commands.count < BUSY_COMMANDS &&
+        replica_leads(replica)) {
         raft_await_commit(replica->raft, application->entry.id.index); /* XREAD may wait at any node */
     }
     application->events.has_stream_entries = false;

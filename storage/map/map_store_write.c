@@ -363,12 +363,20 @@ static uint64_t copied_pages(const struct map_store_part *part, const struct wri
                                 expiries * PAGES_PER_EXPIRY + part->branch_pages;
 }
 
+/* Every turn asks, and few clusters use more than Redis' 16 databases. */
+static unsigned tables_end(const struct write_buffer *const *tables)
+{
+    enum { USUAL = 16 };
+    static const struct write_buffer *const NONE[MAP_DATABASES - USUAL];
+    return memcmp(tables + USUAL, NONE, sizeof NONE) == 0 ? USUAL : MAP_DATABASES;
+}
+
 struct space_need map_store_need(const struct map_store *store, const struct write_buffer *const *tables,
                                  const struct map_row_share *rows)
 {
     const uint64_t page = store->page_bytes;
     uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
-    for (unsigned i = 0; i < MAP_DATABASES; i++) {
+    for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
         copied += tables[i] == NULL ? 0 : copied_pages(&store->parts[i], tables[i]);
         for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
             new_bytes += table->page_bytes;
