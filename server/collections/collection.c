@@ -4,12 +4,13 @@
  * | offset | bytes | field                                                                  |
  * |      0 |  8, 4 | id of the tree                                                         |
  * |     12 |  1, 1 | levels of the items' order, and of the members' (0: there is none)     |
- * |     14 |     2 | 0                                                                      |
+ * |     14 |     2 | uncounted items (tree.h); only a stream has any                        |
  * |     16 |     8 | bytes of all items                                                     |
  * |     24 |     8 | number of items                                                        |
  * |     32 |     8 | sum of the hashes of all nodes                                         |
  * |     40 |     8 | number of the next node                                                |
- * |     48 |  8, 8 | top node of each order                                                 |
+ * |     48 |  8, 8 | top node of each order; a stream has its last leaf in the second place |
+ * |     64 |       | a hash's times (field_times.h), or a stream's head                     |
  */
 #include "collection_internal.h"
 
@@ -36,7 +37,8 @@ static bool read_root(struct collection *it, const uint8_t *root, size_t size)
 {
     struct tree_nodes *nodes = &it->nodes;
     const bool has_times = it->type == COLLECTION_HASH && size == COLLECTION_ROOT_WITH_TIMES_BYTES;
-    if (size != COLLECTION_ROOT_BYTES && !has_times) {
+    it->root_has_head = it->type == COLLECTION_STREAM && size == COLLECTION_ROOT_WITH_HEAD_BYTES;
+    if (size != COLLECTION_ROOT_BYTES && !has_times && !it->root_has_head) {
         return false;
     }
     nodes->has_id = true;
@@ -48,12 +50,18 @@ static bool read_root(struct collection *it, const uint8_t *root, size_t size)
     nodes->hash_sum = storage_get_u64(root + 32);
     nodes->next = storage_get_u64(root + 40);
     it->items.top = storage_get_u64(root + 48);
-    it->members.top = storage_get_u64(root + 56);
+    if (it->type == COLLECTION_STREAM) {
+        it->items.uncounted = storage_get_u16(root + 14);
+        it->items.last_leaf = storage_get_u64(root + 56);
+        memcpy(it->root, root, size);
+    } else {
+        it->members.top = storage_get_u64(root + 56);
+    }
     const bool has_members = it->type == COLLECTION_SORTED_SET || has_times;
     return it->items.levels > 0 && it->items.levels <= TREE_LEVELS_MAX && it->items.top > 0 &&
-           it->items.count > 0 && it->items.count <= UINT32_MAX && (it->members.levels > 0) == has_members &&
-           it->members.levels <= TREE_LEVELS_MAX && (it->members.top > 0) == has_members &&
-           (!has_times || field_times_open(it, root));
+           it->items.count > it->items.uncounted && it->items.count <= UINT32_MAX &&
+           (it->members.levels > 0) == has_members && it->members.levels <= TREE_LEVELS_MAX &&
+           (it->members.top > 0) == has_members && (!has_times || field_times_open(it, root));
 }
 
 static void write_root(struct collection *it)
@@ -65,12 +73,13 @@ static void write_root(struct collection *it)
     storage_put_u32(root + 8, nodes->id.number);
     root[12] = (uint8_t)it->items.levels;
     root[13] = (uint8_t)it->members.levels;
+    storage_put_u16(root + 14, it->items.uncounted);
     storage_put_u64(root + 16, it->items.bytes);
     storage_put_u64(root + 24, it->items.count);
     storage_put_u64(root + 32, nodes->hash_sum);
     storage_put_u64(root + 40, nodes->next);
     storage_put_u64(root + 48, it->items.top);
-    storage_put_u64(root + 56, it->members.top);
+    storage_put_u64(root + 56, it->type == COLLECTION_STREAM ? it->items.last_leaf : it->members.top);
 }
 
 void collection_open(struct collection *it, const struct tree_home *home, enum collection_type type,
@@ -108,11 +117,12 @@ struct collection_value collection_value(struct collection *it)
         return (struct collection_value){.bytes = it->nodes.small.bytes, .size = it->nodes.small.size};
     }
     write_root(it);
-    if (!collection_has_times(it)) {
-        return (struct collection_value){.has_nodes = true, .bytes = it->root, .size = COLLECTION_ROOT_BYTES};
+    size_t size = it->root_has_head ? COLLECTION_ROOT_WITH_HEAD_BYTES : COLLECTION_ROOT_BYTES;
+    if (collection_has_times(it)) {
+        field_times_finish_root(it);
+        size = COLLECTION_ROOT_WITH_TIMES_BYTES;
     }
-    field_times_finish_root(it);
-    return (struct collection_value){.has_nodes = true, .bytes = it->root, .size = sizeof it->root};
+    return (struct collection_value){.has_nodes = true, .bytes = it->root, .size = size};
 }
 
 void collection_close(struct collection *it)

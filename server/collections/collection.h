@@ -23,7 +23,12 @@
 #include "tree_walk.h"
 #include "value_types.h"
 
-enum { COLLECTION_ROOT_BYTES = 64, COLLECTION_ROOT_WITH_TIMES_BYTES = 96, COLLECTION_SMALL_BYTES_MAX = 1900 };
+enum {
+    COLLECTION_ROOT_BYTES = 64,
+    COLLECTION_ROOT_WITH_TIMES_BYTES = 96,
+    COLLECTION_ROOT_WITH_HEAD_BYTES = 176,
+    COLLECTION_SMALL_BYTES_MAX = 1900,
+};
 
 /* What collections have, but for tests. */
 extern const struct tree_sizes COLLECTION_SIZES;
@@ -51,7 +56,8 @@ struct collection {
         uint64_t leaf;
         size_t end;
     } found; /* the item that collection_find() has found last */
-    uint8_t root[COLLECTION_ROOT_WITH_TIMES_BYTES];
+    uint8_t root[COLLECTION_ROOT_WITH_HEAD_BYTES];
+    bool root_has_head; /* of a stream, from COLLECTION_ROOT_BYTES on */
 };
 
 /* `value` is borrowed; NULL: an empty collection. `home` is borrowed, too. */

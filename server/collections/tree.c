@@ -15,6 +15,8 @@ void tree_reset(struct tree *tree)
     tree->top = 0;
     tree->count = 0;
     tree->bytes = 0;
+    tree->last_leaf = 0;
+    tree->uncounted = 0;
 }
 
 struct argument tree_key(const struct tree *tree, struct argument a, uint8_t hash[TREE_HASH_BYTES])
@@ -106,7 +108,7 @@ static bool seek(struct tree *tree, const struct target *target, struct tree_pat
 {
     struct node_child child = {.number = tree->top};
     struct map_node node = {0};
-    uint64_t items = tree->count;
+    uint64_t items = tree->count - tree->uncounted;
     assert(tree->levels > 0 && tree->levels <= TREE_LEVELS_MAX);
     path->before = 0;
     path->is_first = path->is_last = true;

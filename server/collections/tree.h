@@ -29,13 +29,17 @@ struct tree {
     uint64_t top;
     uint64_t count; /* of items */
     uint64_t bytes; /* of items, as they are stored */
+    /* For tree_append(). */
+    uint64_t last_leaf; /* 0: not known */
+    uint16_t uncounted; /* items of the last leaf that the nodes above it do not count yet */
+    bool is_appending;
 };
 
 /* A node on the way down. What is said of the child is for inner nodes. */
 struct tree_step {
     uint64_t number;
     uint64_t hash;
-    uint64_t items;
+    uint64_t items; /* without the uncounted ones */
     uint32_t child; /* 0: the first */
     size_t at;      /* where the child is named */
 };

@@ -47,7 +47,7 @@ void tree_read_ahead(struct tree *tree, uint64_t position, uint64_t count, bool 
                               .backwards = backwards,
                               .skipped = backwards ? tree->count - 1 - position : position,
                               .wanted = count};
-        (void)visit(&ahead, tree->top, tree->levels - 1, tree->count);
+        (void)visit(&ahead, tree->top, tree->levels - 1, tree->count - tree->uncounted);
     }
 }
 

@@ -1,6 +1,7 @@
 /* tree_change.c: see tree_change.h. */
 #include "tree_change.h"
 
+#include "minimum.h"
 #include "tree_cut.h"
 
 /* ---- a node that is nearly empty joins a neighbour ---- */
@@ -221,6 +222,10 @@ void tree_replace_leaf(struct tree *tree, struct tree_path *path)
     struct tree_nodes *nodes = tree->nodes;
     const uint64_t more = nodes->run.items - path->steps[0].items; /* modulo 2^64 */
     tree->count += more;
+    if (path->is_last) { /* `more` includes them */
+        tree->count -= tree->uncounted;
+        tree->uncounted = 0;
+    }
     tree->bytes += tree_run_size(&nodes->run) - path->leaf.size;
     for (unsigned level = 0; !nodes->is_damaged; level++) {
         const bool is_top = level + 1 == tree->levels;
@@ -229,6 +234,7 @@ void tree_replace_leaf(struct tree *tree, struct tree_path *path)
             count_above(tree, path, level, more);
             return;
         }
+        tree->last_leaf = 0;
         tree_store_run(tree, level, &path->steps[level]);
         if (is_top ? !raise_top(tree, path)
                    : !make_parent(tree, &path->steps[level + 1], level + 1, gone,
@@ -272,4 +278,29 @@ void tree_splice(struct tree *tree, struct tree_path *path, const struct tree_sp
     run->entries = node_entries(leaf) + (uint32_t)splice->count - splice->removed;
     run->items = run->entries;
     tree_replace_leaf(tree, path);
+}
+
+void tree_append(struct tree *tree, const struct item *item)
+{
+    struct tree_nodes *nodes = tree->nodes;
+    const size_t room = NODE_ITEM_SIZES_BYTES_MAX + item->a.size + item->b.size;
+    uint8_t bytes[TREE_LARGE_NODE_BYTES];
+    struct tree_path path;
+    struct map_node leaf;
+    if (tree->last_leaf == 0 && tree_seek_position(tree, tree->count, &path)) {
+        tree->last_leaf = path.steps[0].number;
+    }
+    if (tree->last_leaf != 0 && tree_nodes_get(nodes, tree->last_leaf, 0, &leaf) &&
+        leaf.size + room <= min_u64(nodes->home->sizes.list_leaf_max, sizeof bytes)) {
+        const size_t size = (size_t)(node_write_item(mempcpy(bytes, leaf.bytes, leaf.size), item) - bytes);
+        node_set_head(bytes, 0, node_entries(bytes) + 1);
+        tree_nodes_put(nodes, tree->last_leaf, leaf.hash, bytes, size);
+        tree->bytes += size - leaf.size;
+        tree->count++;
+        tree->uncounted++;
+    } else if (tree_seek_position(tree, tree->count, &path)) {
+        tree->is_appending = true;
+        tree_splice(tree, &path, &(struct tree_splice){path.leaf.size, path.leaf.size, 0, item, 1});
+        tree->is_appending = false;
+    }
 }

@@ -19,6 +19,9 @@ struct tree_splice {
 /* Items must not be those of this collection. The path is used up. */
 void tree_splice(struct tree *tree, struct tree_path *path, const struct tree_splice *splice);
 
+/* For an item that sorts last. Until the last leaf is full, no other node is read or written. */
+void tree_append(struct tree *tree, const struct item *item);
+
 /* nodes->run takes the place of the leaf at the end of the path. */
 void tree_replace_leaf(struct tree *tree, struct tree_path *path);
 

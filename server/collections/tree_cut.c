@@ -39,9 +39,10 @@ uint32_t tree_node_max(const struct tree *tree, unsigned level, uint64_t number)
     if (level > 0) {
         return sizes->inner_max;
     }
-    return number == 0 && !tree->nodes->has_id ? sizes->small_max
-           : tree->order == TREE_BY_POSITION   ? sizes->list_leaf_max
-                                               : sizes->leaf_max;
+    if (number == 0 && !tree->nodes->has_id) {
+        return sizes->small_max;
+    }
+    return tree->order == TREE_BY_POSITION || tree->is_appending ? sizes->list_leaf_max : sizes->leaf_max;
 }
 
 /* ---- a leaf in the order of hashes ---- */

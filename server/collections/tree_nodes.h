@@ -16,7 +16,7 @@
 struct tree_sizes {
     uint32_t small_max;     /* the leaf in the key's record */
     uint32_t leaf_max;      /* of hashes, sets and sorted sets */
-    uint32_t list_leaf_max; /* of lists */
+    uint32_t list_leaf_max; /* of lists, and of what tree_append() adds */
     uint32_t inner_max;     /* without the places */
 };
 

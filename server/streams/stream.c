@@ -4,30 +4,50 @@
 #include "minimum.h"
 #include "stream_items.h"
 
+/* Each XADD changes the head. So a stream that is a tree keeps it in its root, which is written anyway. */
+_Static_assert(COLLECTION_ROOT_BYTES + sizeof(struct stream_head) == COLLECTION_ROOT_WITH_HEAD_BYTES &&
+                   __BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
+               "the head is copied as it is");
+
 void stream_open(struct stream *stream, struct collection *items)
 {
-    struct stream_item item = {.kind = ITEM_HEAD};
     *stream = (struct stream){.items = items, .has_head = collection_count(items) > 0};
-    if (!stream->has_head) {
-        return;
-    }
-    if (stream_item_at(stream, 0, &item) && item.value[0] < collection_count(items)) {
+    if (items->root_has_head) {
+        memcpy(&stream->head, items->root + COLLECTION_ROOT_BYTES, sizeof stream->head);
+    } else if (stream->has_head) {
+        struct stream_item item = {.kind = ITEM_HEAD};
+        (void)stream_item_at(stream, 0, &item);
         memcpy(&stream->head, item.value, sizeof stream->head);
-        stream->stored_head = stream->head;
-    } else {
+    }
+    if (collection_is_damaged(items) ||
+        (stream->has_head && stream->head.length >= collection_count(items))) {
+        stream->head = (struct stream_head){0};
         (void)tree_nodes_damaged(&items->nodes);
     }
+    stream->length_before = stream->head.length;
 }
 
 void stream_save_head(struct stream *stream)
 {
-    if (!stream->has_head || memcmp(&stream->head, &stream->stored_head, sizeof stream->head) != 0) {
+    struct collection *items = stream->items;
+    items->root_has_head = stream->has_head && items->nodes.has_id;
+    if (items->root_has_head) {
+        memcpy(items->root + COLLECTION_ROOT_BYTES, &stream->head, sizeof stream->head);
+    } else {
         struct stream_item item = {.kind = ITEM_HEAD};
         memcpy(item.value, &stream->head, sizeof stream->head);
         stream_item_put(stream, &item);
-        stream->stored_head = stream->head;
         stream->has_head = true;
     }
+}
+
+void stream_copy_head(struct collection *from, struct collection *to)
+{
+    struct stream stream;
+    stream_open(&stream, from);
+    stream.items = to;
+    stream_save_head(&stream);
+    stream_close(&stream);
 }
 
 void stream_close(struct stream *stream)

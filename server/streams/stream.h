@@ -18,6 +18,8 @@ struct stream_entry {
 void stream_open(struct stream *stream, struct collection *items);
 /* Before the collection is stored. */
 void stream_save_head(struct stream *stream);
+/* Completes a copy of all items. */
+void stream_copy_head(struct collection *from, struct collection *to);
 void stream_close(struct stream *stream);
 
 /* All its entries; those behind an ID; those from one ID to another, both included. */

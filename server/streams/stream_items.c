@@ -123,12 +123,8 @@ bool stream_item_remove(struct stream *stream, const struct stream_item *item)
 
 void stream_item_append(struct stream *stream, const struct stream_item *item)
 {
-    struct tree *tree = &stream->items->items;
     const struct item bytes = write_item(stream, item);
-    struct tree_path path;
-    if (tree_seek_position(tree, tree->count, &path)) {
-        tree_splice(tree, &path, &(struct tree_splice){path.leaf.size, path.leaf.size, 0, &bytes, 1});
-    }
+    tree_append(&stream->items->items, &bytes);
 }
 
 /* ---- ranges ---- */

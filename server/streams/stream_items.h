@@ -11,7 +11,7 @@
 
 /* On-disk numbers. The comments say: key -> value. */
 enum stream_item_kind {
-    ITEM_HEAD,              /* -> struct stream_head */
+    ITEM_HEAD,              /* -> struct stream_head; out of date if the root has one */
     ITEM_GROUP,             /* name -> group, last ID, entries read, has returned entries */
     ITEM_CONSUMER,          /* group, name -> consumer, time seen, time active */
     ITEM_CONSUMER_NAME,     /* group, consumer -> name */

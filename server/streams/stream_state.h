@@ -18,7 +18,8 @@ struct stream_head {
 
 struct stream {
     struct collection *items;
-    struct stream_head head, stored_head;
+    struct stream_head head;
+    uint64_t length_before;  /* when it was opened */
     bool has_head;           /* among its items */
     struct byte_buffer room; /* for the bytes of an item */
 };

@@ -24,7 +24,7 @@ enum {
     MAP_NODE_KEY_BYTES = 21,
     MAP_NODE_HEAD_BYTES = 8,
     MAP_ROOT_BYTES = 64,
-    MAP_ROOT_BYTES_MAX = 128, /* with what a type keeps behind it */
+    MAP_ROOT_BYTES_MAX = 176, /* with what a type keeps behind it */
 };
 
 static inline bool map_root_fits(size_t size)

@@ -8,6 +8,7 @@ import pytest
 import earlier
 from growing import Growing
 from kvd_cluster import STEADY, Cluster, kvd_binary, wait_until
+from seeds import seeded_random
 from test_upgrade import expect_no_way_back, let_lead, plain, restart_with, rules
 from test_workers import Jobs
 
@@ -84,3 +85,27 @@ def test_a_downgrade_is_possible_until_a_stream_is_written():
                 assert client.command("XLEN", "f") > 100
         cluster.wait_until_equal()
         expect_no_way_back(cluster, cluster.followers()[0], released, 8)
+
+
+def test_a_deep_stream_is_changed_between_its_appends(steady_cluster):
+    """Appends leave counts behind, and the head moves between the root and the first item."""
+    chance, ids, last = seeded_random(), [], 0
+    with steady_cluster.wait_for_leader().connect() as client:
+        for step in range(200):
+            new = [b"%d-0" % (last + 1 + i) for i in range(chance.choice([1, 3, 20, 300]))]
+            assert client.pipeline([["XADD", "s", one, "f", "x" * chance.choice([1, 100, 400])] for one in new]) == new
+            ids, last = ids + new, last + len(new)
+            begin = chance.choice([0, len(ids) // 2, max(0, len(ids) - 30), len(ids) - 1])
+            gone = ids[begin:begin + chance.choice([1, 25])]
+            assert client.command("XDEL", "s", *gone) == len(gone)
+            del ids[begin:begin + len(gone)]
+            if step % 70 == 69:
+                client.command("XTRIM", "s", "MAXLEN", 2)
+                ids = ids[-2:]
+            if step % 10 == 0:
+                assert client.pipeline([["COPY", "s", "copy"], ["RENAME", "copy", "s"]]) == [1, "OK"]
+                assert [entry[0] for entry in client.command("XRANGE", "s", "-", "+")] == ids
+            assert [entry[0] for entry in client.command("XREVRANGE", "s", "+", "-", "COUNT", 40)] == ids[:-41:-1]
+            head = client.command("XINFO", "STREAM", "s")
+            assert (head[1], head[head.index(b"entries-added") + 1]) == (len(ids), last)
+    steady_cluster.wait_until_equal()

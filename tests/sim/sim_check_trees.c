@@ -79,10 +79,11 @@ static bool is_too_large(const struct walk *walk, uint64_t number, unsigned leve
                          const struct map_node *node)
 {
     const struct tree_sizes *sizes = &walk->it.nodes.home->sizes;
-    const uint32_t max = level > 0                               ? sizes->inner_max
-                         : number == 0                           ? sizes->small_max
-                         : walk->tree->order == TREE_BY_POSITION ? sizes->list_leaf_max
-                                                                 : sizes->leaf_max;
+    const uint32_t max = level > 0     ? sizes->inner_max
+                         : number == 0 ? sizes->small_max
+                         : walk->tree->order == TREE_BY_POSITION || walk->it.type == COLLECTION_STREAM
+                             ? sizes->list_leaf_max
+                             : sizes->leaf_max;
     return node->size > max && node_entries(node->bytes) >= (level > 0 ? 4 : 2);
 }
 
@@ -96,7 +97,9 @@ static uint64_t check_node(struct walk *walk, uint64_t number, unsigned level, s
     walk->hash_sum += node.hash;
     if (level == 0) {
         check_leaf(walk, &node, bounds);
-        return entries;
+        const bool is_last = bounds.end.bytes == NULL;
+        require(walk, is_last || number != walk->tree->last_leaf, "a last leaf that is not the last");
+        return entries - (is_last ? walk->tree->uncounted : 0);
     }
     require(walk, entries > 1 || number != walk->tree->top, "a top with one child");
     const uint8_t *const end = node.bytes + node.size;
@@ -119,7 +122,9 @@ static void check_order(struct walk *walk, struct tree *tree)
 {
     walk->tree = tree;
     walk->bytes = walk->members_sum = 0;
-    require(walk, check_node(walk, tree->top, tree->levels - 1, (struct bounds){0}) == tree->count,
+    require(walk,
+            check_node(walk, tree->top, tree->levels - 1, (struct bounds){0}) ==
+                tree->count - tree->uncounted,
             "another number of items than it says");
 }
 

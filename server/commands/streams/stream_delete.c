@@ -9,7 +9,7 @@ enum outcome { NOT_FOUND = -1, DELETED = 1, STILL_NEEDED = 2 }; /* as Redis answ
 /* Saves what has changed since the stream had so many items. */
 static void save_removals(struct open_stream *open, uint64_t items_before)
 {
-    if (open->it.head.length != open->it.stored_head.length) {
+    if (open->it.head.length != open->it.length_before) {
         open_stream_save(open, STREAM_ENTRIES_CHANGED, "xdel");
     } else if (open_key_count(&open->key) != items_before) {
         open_stream_save(open, STREAM_PENDING_CHANGED, NULL);

@@ -10,6 +10,7 @@
 #include "map_pages.h"
 #include "request_memory.h"
 #include "storage_hash.h"
+#include "stream.h"
 
 #include <stdlib.h>
 
@@ -450,6 +451,9 @@ static bool copy_tree(struct command_context *context, const struct argument *fr
         for (size_t i = 0; i < list.count && collection_has_times(&source.it); i++) {
             field_times_set(&copy.it, items[i].a, field_times_get(&source.it, items[i].a));
             open_key_maybe_pause(&copy);
+        }
+        if (source.it.root_has_head) {
+            stream_copy_head(&source.it, &copy.it);
         }
         open_key_save(&copy);
         open_key_end(&copy);
