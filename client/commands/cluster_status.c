@@ -463,6 +463,7 @@ static void status_fill_view(const struct cluster_status *status, const struct c
     const struct cluster_status_node *leader =
         status->leader != NULL ? status->leader : cluster_status_closed_leader(status);
     view->formed = strcmp(authority->status.role, "forming") != 0;
+    view->import_state = (enum import_state)authority->status.import_state;
     view->leader_id = leader != NULL ? leader->id : 0;
     for (size_t i = 0; i < status->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {
         const struct cluster_status_node *node = &status->nodes[i];

@@ -195,6 +195,7 @@ static void status_parse_field(struct node_status *status, struct span key, stru
     struct span id;
     const struct field fields[] = {
         {"node_id", .number = &status->node_id},
+        {"import_state", .number = &status->import_state},
         {"rules_version", .number = &status->rules_version},
         {"term", .number = &status->term},
         {"leader_id", .number = &status->leader_id},

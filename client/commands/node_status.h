@@ -45,6 +45,7 @@ struct node_status {
     uint64_t commit_index, applied_index, last_index, durable_index, first_index;
     uint64_t key_count, uptime_ms;
     uint64_t rules_version;
+    uint64_t import_state;
     uint64_t membership_index;
     char membership[NODE_STATUS_WORD_BYTES_MAX]; /* "stable", "changing", "joint" */
     char cluster_id[NODE_STATUS_WORD_BYTES_MAX];

@@ -45,6 +45,7 @@ enum {
     COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES = 9, /* each node takes the messages of an entry from its log */
     COMMAND_RULES_VERSION_OF_SCRIPT_READS = 9,    /* the leader records them for CLIENT TRACKING */
     COMMAND_RULES_VERSION_OF_STREAMS = 9,         /* and feeds */
+    COMMAND_RULES_VERSION_OF_IMPORT = 9,          /* and more forms of RESTORE */
     COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
@@ -224,6 +225,7 @@ struct command_context {
         struct key_events *events;   /* see key_events.h; NULL: nobody hears of them */
         bool may_block, blocks;      /* its client can wait. Out: it has found nothing, and runs again */
         bool has_waited;             /* it has blocked before */
+        bool passes_import;          /* it may write while an import follows: import_row.h */
         bool changes_token;          /* of ONCE, which no feed tells of */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
         bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */

@@ -3,6 +3,7 @@
 #include "command_hints.h"
 #include "command_text.h"
 #include "dump_payload.h"
+#include "import_row.h"
 #include "item_limits.h"
 #include "key_events.h"
 #include "number_parse.h"
@@ -270,6 +271,14 @@ static void run_subcommand(struct command_context *context)
     }
 }
 
+static bool is_closed_by_import(const struct command_context *context)
+{
+    const uint64_t kinds = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_ADMIN;
+    return (context->command->flags & kinds) == COMMAND_WRITE && import_row_follows(context->map) &&
+           !context->write.passes_import &&
+           !command_is_local(context->command, context->arguments, context->arguments_count);
+}
+
 void command_run(struct command_context *context)
 {
     const struct command *command = context->command;
@@ -278,6 +287,8 @@ void command_run(struct command_context *context)
     assert(context->arguments_count > 0);
     if (!command_arity_fits(command->arity, context->arguments_count)) {
         reply_error_format(context->reply, "ERR wrong number of arguments for '%s' command", command->name);
+    } else if (is_closed_by_import(context)) {
+        context->refusal = ERROR_IMPORT_FOLLOWS;
     } else if (command->subcommands != NULL && context->arguments_count > 1) {
         run_subcommand(context);
     } else if ((command->flags & COMMAND_COLLECTION) == 0 ||

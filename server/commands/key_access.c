@@ -5,6 +5,7 @@
 #include "command_text.h"
 #include "field_times.h"
 #include "glob.h"
+#include "import_row.h"
 
 #include <assert.h>
 #include <string.h>
@@ -23,7 +24,12 @@ uint64_t key_expiry_at(const struct command_context *context, uint64_t wall_cloc
 
 static bool is_past(const struct command_context *context, uint64_t expiry_ms, uint64_t now_ms)
 {
-    return expiry_ms > 0 && key_due_ms(context, expiry_ms) <= now_ms;
+    return expiry_ms > 0 && key_due_ms(context, expiry_ms) <= now_ms && !import_row_follows(context->map);
+}
+
+uint64_t key_expired_until_ms(const struct command_context *context)
+{
+    return import_row_follows(context->map) ? 0 : context->log_time_ms;
 }
 
 static bool has_field_times(const struct map_value *value)

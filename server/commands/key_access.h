@@ -14,6 +14,8 @@
 uint64_t key_due_ms(const struct command_context *context, uint64_t expiry_ms);
 /* The expiry that names this time of the wall clock. */
 uint64_t key_expiry_at(const struct command_context *context, uint64_t wall_clock_ms);
+/* What is due by this time has expired. It is 0 while an import follows: then the source decides. */
+uint64_t key_expired_until_ms(const struct command_context *context);
 
 /* True when the key is present and has not expired. The value's bytes live until the next change of the map.
  */

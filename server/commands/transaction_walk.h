@@ -50,7 +50,7 @@ struct transaction_walk transaction_walk_all(const struct command_call *call);
 
 /* All keys in context->session.watched are as they were. */
 bool transaction_is_unchanged(struct command_context *context);
-/* True: it begins with ONCE and was carried out before, and the reply is the answer from then. */
+/* True: it begins with ONCE or IMPORT STEP, which does not let it run again. The reply is written. */
 bool transaction_answer_again(struct command_context *context);
 /* What is known of the map since WATCH is enough for that. */
 bool transaction_can_compare(const struct map *map, const struct byte_buffer *watched);

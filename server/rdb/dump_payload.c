@@ -29,11 +29,21 @@ void dump_payload_write(struct byte_buffer *to, const uint8_t *value, size_t siz
     dump_payload_seal(to, begin, version);
 }
 
+bool dump_payload_is_whole(const uint8_t *payload, size_t size)
+{
+    return size >= 1 + TAIL_BYTES &&
+           rdb_checksum(payload, size - CHECKSUM_BYTES) == storage_get_u64(payload + size - CHECKSUM_BYTES);
+}
+
+unsigned dump_payload_version(const uint8_t *payload, size_t size)
+{
+    return storage_get_u16(payload + size - TAIL_BYTES);
+}
+
 enum dump_payload_result dump_payload_read(const uint8_t *payload, size_t size, size_t bytes_max,
                                            struct byte_buffer *value)
 {
-    if (size < 1 + TAIL_BYTES ||
-        rdb_checksum(payload, size - CHECKSUM_BYTES) != storage_get_u64(payload + size - CHECKSUM_BYTES)) {
+    if (!dump_payload_is_whole(payload, size)) {
         return DUMP_PAYLOAD_DAMAGED;
     }
     if (payload[0] != TYPE_STRING) {

@@ -45,6 +45,10 @@ enum dump_payload_result {
 enum dump_payload_result dump_payload_read(const uint8_t *payload, size_t size, size_t bytes_max,
                                            struct byte_buffer *value) __attribute__((warn_unused_result));
 
+/* Its checksum is right. */
+bool dump_payload_is_whole(const uint8_t *payload, size_t size);
+/* Of a whole one. */
+unsigned dump_payload_version(const uint8_t *payload, size_t size);
 /* It begins with a number that Redis has, or will have, for a type other than strings. */
 bool dump_payload_has_other_type(const uint8_t *payload, size_t size);
 /* How long the value would be, for a payload that may be damaged; 0: unknown. A collection counts as long as

@@ -4,6 +4,7 @@
 
 #include "double_text.h"
 #include "field_times.h"
+#include "minimum.h"
 #include "rdb_packed.h"
 #include "rdb_string.h"
 
@@ -18,10 +19,16 @@ enum layout {
     LAYOUT_KINDS,       /* the same, and a length before each tells whether it is packed, or one element */
 };
 
-enum { FORM_TIMED_HASH = 24, FORM_TIMED_PACKED_HASH = 25 };
+enum {
+    FORM_ZIPMAP = 9,
+    FORM_EARLY_TIMED_HASH = 22,
+    FORM_EARLY_TIMED_PACKED_HASH,
+    FORM_TIMED_HASH,
+    FORM_TIMED_PACKED_HASH
+};
 
 static const struct form {
-    uint8_t number;
+    unsigned number;
     enum collection_type type;
     enum layout layout;
     enum rdb_packing packing;
@@ -31,6 +38,7 @@ static const struct form {
     {.number = 3, .type = COLLECTION_SORTED_SET, .layout = LAYOUT_TEXT_SCORES},
     {.number = 4, .type = COLLECTION_HASH, .layout = LAYOUT_PLAIN},
     {.number = 5, .type = COLLECTION_SORTED_SET, .layout = LAYOUT_PLAIN},
+    {FORM_ZIPMAP, COLLECTION_HASH, LAYOUT_PACKED, RDB_ZIPMAP},
     {10, COLLECTION_LIST, LAYOUT_PACKED, RDB_ZIPLIST},
     {11, COLLECTION_SET, LAYOUT_PACKED, RDB_INTSET},
     {12, COLLECTION_SORTED_SET, LAYOUT_PACKED, RDB_ZIPLIST},
@@ -40,10 +48,38 @@ static const struct form {
     {17, COLLECTION_SORTED_SET, LAYOUT_PACKED, RDB_LISTPACK},
     {18, COLLECTION_LIST, LAYOUT_KINDS, RDB_LISTPACK},
     {20, COLLECTION_SET, LAYOUT_PACKED, RDB_LISTPACK},
+    {.number = FORM_EARLY_TIMED_HASH, .type = COLLECTION_HASH, .layout = LAYOUT_PLAIN},
+    {FORM_EARLY_TIMED_PACKED_HASH, COLLECTION_HASH, LAYOUT_PACKED, RDB_LISTPACK},
+    {.number = RDB_FORM_OF_VALKEY_HASH, .type = COLLECTION_HASH, .layout = LAYOUT_PLAIN},
     {.number = FORM_TIMED_HASH, .type = COLLECTION_HASH, .layout = LAYOUT_PLAIN},
     {FORM_TIMED_PACKED_HASH, COLLECTION_HASH, LAYOUT_PACKED, RDB_LISTPACK},
 };
 enum { FORMS_COUNT = sizeof FORMS / sizeof FORMS[0] };
+
+static const struct form *find_form(unsigned number)
+{
+    for (const struct form *form = FORMS; form < FORMS + FORMS_COUNT; form++) {
+        if (form->number == number) {
+            return form;
+        }
+    }
+    return NULL;
+}
+
+unsigned rdb_form_of(uint8_t type, unsigned version)
+{
+    return version >= RDB_VERSION_OF_VALKEY && type >= FORM_EARLY_TIMED_HASH ? type + 256u : type;
+}
+
+bool rdb_form_is_collection(unsigned form)
+{
+    return find_form(form) != NULL;
+}
+
+bool rdb_type_is_rare(uint8_t type)
+{
+    return type == FORM_ZIPMAP || type == FORM_EARLY_TIMED_HASH || type == FORM_EARLY_TIMED_PACKED_HASH;
+}
 
 /* ---- writing ---- */
 
@@ -53,7 +89,7 @@ void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type
     while (form->type != type || form->layout != LAYOUT_PLAIN) {
         form++;
     }
-    byte_buffer_append(to, &form->number, 1);
+    byte_buffer_append(to, &(uint8_t){(uint8_t)form->number}, 1);
     rdb_length_write(to, count);
 }
 
@@ -86,13 +122,15 @@ void rdb_collection_write_moment(struct byte_buffer *to, uint64_t first_ms, uint
 struct reading {
     const struct form *form;
     const struct rdb_collection_limits *limits;
-    struct rdb_collection *collection;
+    struct rdb_collection *collection; /* with `visit`, it keeps one item at a time */
+    rdb_item_visit *visit;
+    void *context;
     struct storage_reader reader;
     enum rdb_collection_result result; /* the first thing that is wrong ends it all */
     struct byte_buffer string;         /* the last one */
     struct byte_buffer name;           /* a field or member that waits for the rest of its item */
     bool has_name;
-    bool lacks_moment; /* of the last field of a packed hash */
+    bool lacks_moment; /* of the last field: it follows the value */
     uint64_t first_ms;
 };
 
@@ -112,6 +150,20 @@ static bool is_well(struct reading *reading, bool holds)
 static struct argument view(const struct byte_buffer *buffer)
 {
     return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
+}
+
+/* Hands the last item over, once it is complete. */
+static void maybe_visit(struct reading *reading)
+{
+    struct rdb_collection *kept = reading->collection;
+    if (reading->visit != NULL && reading->result == RDB_COLLECTION_OK && !reading->lacks_moment &&
+        kept->list.count > 0) {
+        const size_t size = byte_buffer_size(&kept->moments);
+        reading->visit(reading->context, reading->form->type, item_list_finish(&kept->list),
+                       size > 0 ? storage_get_u64(byte_buffer_front(&kept->moments)) : 0);
+        byte_buffer_consume(&kept->moments, size);
+        item_list_deinit(&kept->list);
+    }
 }
 
 static void add_item(struct reading *reading, struct argument a, struct argument b)
@@ -166,7 +218,8 @@ static void add_string(struct reading *reading, struct argument string)
         reading->has_name = true;
     } else if (type == COLLECTION_HASH) {
         add_item(reading, view(&reading->name), string);
-        reading->lacks_moment = reading->form->number == FORM_TIMED_PACKED_HASH;
+        reading->lacks_moment = reading->form->number == FORM_TIMED_PACKED_HASH ||
+                                reading->form->number == FORM_EARLY_TIMED_PACKED_HASH;
     } else {
         add_score_text(reading, string);
     }
@@ -204,6 +257,7 @@ static void read_packed(struct reading *reading)
     rdb_packed_begin(&packed, reading->form->packing, view(&reading->string));
     while (reading->result == RDB_COLLECTION_OK && rdb_packed_next(&packed, &entry)) {
         add_string(reading, entry);
+        maybe_visit(reading);
     }
     (void)is_well(reading, rdb_packed_ended_well(&packed));
 }
@@ -244,12 +298,17 @@ static void read_part(struct reading *reading)
     switch (reading->form->layout) {
     case LAYOUT_PLAIN:
     case LAYOUT_TEXT_SCORES:
-        if (reading->form->number == FORM_TIMED_HASH) {
+        if (reading->form->number == FORM_TIMED_HASH || reading->form->number == FORM_EARLY_TIMED_HASH) {
             read_moment(reading);
         }
         read_plain(reading);
         if (reading->has_name) {
             (reading->form->type == COLLECTION_HASH ? read_plain : read_score)(reading);
+        }
+        if (reading->form->number == RDB_FORM_OF_VALKEY_HASH) {
+            const uint64_t ms = storage_read_u64(&reading->reader);
+            (void)is_well(reading, !reading->reader.failed);
+            add_moment(reading, ms == UINT64_MAX ? 0 : min_u64(max_u64(ms, 1), FIELD_TIMES_MOMENT_MS_MAX));
         }
         break;
     case LAYOUT_PACKED:
@@ -265,41 +324,64 @@ static void read_part(struct reading *reading)
     }
 }
 
+static void read_all(struct reading *reading)
+{
+    const struct form *form = reading->form;
+    const bool has_first = form->number == FORM_TIMED_HASH || form->number == FORM_TIMED_PACKED_HASH;
+    uint64_t parts = 1;
+    reading->first_ms = has_first ? storage_read_u64(&reading->reader) : 1;
+    (void)is_well(reading, form->layout == LAYOUT_PACKED || rdb_length_read(&reading->reader, &parts));
+    for (; parts > 0 && reading->result == RDB_COLLECTION_OK; parts--) { /* each takes a byte at least */
+        read_part(reading);
+        maybe_visit(reading);
+    }
+    (void)is_well(reading, !reading->reader.failed && !reading->has_name && !reading->lacks_moment);
+    byte_buffer_deinit(&reading->name);
+    byte_buffer_deinit(&reading->string);
+}
+
+enum rdb_collection_result rdb_collection_walk(struct storage_reader *reader, unsigned form,
+                                               const struct rdb_collection_limits *limits,
+                                               rdb_item_visit *visit, void *context)
+{
+    struct rdb_collection kept = {0};
+    struct reading reading = {.form = find_form(form),
+                              .limits = limits,
+                              .collection = &kept,
+                              .visit = visit,
+                              .context = context,
+                              .reader = *reader};
+    if (reading.form == NULL) {
+        return RDB_COLLECTION_OTHER_TYPE;
+    }
+    read_all(&reading);
+    *reader = reading.reader;
+    rdb_collection_deinit(&kept);
+    return reading.result;
+}
+
 enum rdb_collection_result rdb_collection_read(struct argument bytes,
                                                const struct rdb_collection_limits *limits,
                                                struct rdb_collection *collection)
 {
-    const struct form *form = FORMS;
     assert(bytes.size > 0 && limits->items_max < UINT32_MAX);
-    while (form < FORMS + FORMS_COUNT && form->number != bytes.bytes[0]) {
-        form++;
-    }
-    if (form == FORMS + FORMS_COUNT) {
+    const struct form *form = find_form(rdb_form_of(bytes.bytes[0], collection->version));
+    if (form == NULL) {
         return RDB_COLLECTION_OTHER_TYPE;
     }
     struct reading reading = {.form = form,
                               .limits = limits,
                               .collection = collection,
                               .reader = storage_reader_init(bytes.bytes + 1, bytes.size - 1)};
-    uint64_t parts = 1;
-    if (form->number == FORM_TIMED_HASH || form->number == FORM_TIMED_PACKED_HASH) {
-        reading.first_ms = storage_read_u64(&reading.reader);
-    }
-    (void)is_well(&reading, form->layout == LAYOUT_PACKED || rdb_length_read(&reading.reader, &parts));
-    for (; parts > 0 && reading.result == RDB_COLLECTION_OK; parts--) { /* each takes a byte at least */
-        read_part(&reading);
-    }
+    read_all(&reading);
     const size_t count = collection->list.count;
-    if (is_well(&reading, storage_reader_ended_well(&reading.reader) && !reading.has_name &&
-                              !reading.lacks_moment && count > 0)) {
+    if (is_well(&reading, storage_reader_ended_well(&reading.reader) && count > 0)) {
         collection->type = form->type;
         struct item *items = item_list_finish(&collection->list);
         collection->items = items;
         (void)is_well(&reading, form->type == COLLECTION_LIST ||
                                     items_drop_repeated(items, count, limits->hash_seed) == count);
     }
-    byte_buffer_deinit(&reading.name);
-    byte_buffer_deinit(&reading.string);
     return reading.result;
 }
 

@@ -2,16 +2,24 @@
  * no map and no client.
  *
  * The plain form is a length, and then strings (rdb_string.h): an element, a field and its value, or a member
- * and its score of 8 bytes. kvd writes only that, and reads all forms that Redis 6 to 8 write.
+ * and its score of 8 bytes. kvd writes only that, and reads all forms of Redis and Valkey.
  *
  * A hash whose fields expire begins with the earliest moment (8 bytes). Before each field stands a length: 0,
  * or one more than its moment is after that one. Packed, a field's moment follows its value.
+ * Release candidates of Redis 7.4 have no earliest moment. Valkey has 8 bytes after each value, or -1.
  */
 #ifndef RDB_COLLECTION_H
 #define RDB_COLLECTION_H
 
 #include "collection.h"
 #include "item_list.h"
+
+/* A *form* is the number of a type. From 22 on, Valkey's numbers mean something else, and get 256 more. */
+enum { RDB_VERSION_OF_VALKEY = 80, RDB_FORM_OF_VALKEY_HASH = 256 + 22 };
+unsigned rdb_form_of(uint8_t type, unsigned version);
+bool rdb_form_is_collection(unsigned form);
+/* Zipmaps, and the hashes of Valkey and of release candidates. RESTORE needs newer rules for them. */
+bool rdb_type_is_rare(uint8_t type);
 
 struct rdb_collection_limits {
     uint64_t items_max;
@@ -22,6 +30,7 @@ struct rdb_collection_limits {
 
 /* {0} before it is read. The caller releases it, whatever the result is. */
 struct rdb_collection {
+    unsigned version; /* the caller may set it, for rdb_form_of() */
     enum collection_type type;
     struct item_list list;
     const struct item *items;   /* those of `list`, if the result is RDB_COLLECTION_OK */
@@ -45,6 +54,14 @@ enum rdb_collection_result rdb_collection_read(struct argument bytes,
     __attribute__((warn_unused_result));
 
 void rdb_collection_deinit(struct rdb_collection *collection);
+
+/* `moment_ms` is 0 unless the item is a field that expires. */
+typedef void rdb_item_visit(void *context, enum collection_type type, const struct item *item,
+                            uint64_t moment_ms);
+/* Reads the value without keeping its items. It may be empty, or have a member twice. */
+enum rdb_collection_result rdb_collection_walk(struct storage_reader *reader, unsigned form,
+                                               const struct rdb_collection_limits *limits,
+                                               rdb_item_visit *visit, void *context);
 
 /* The type, and what stands before so many items. */
 void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type, uint64_t count);

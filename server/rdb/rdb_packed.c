@@ -53,12 +53,16 @@ void rdb_packed_begin(struct rdb_packed *packed, enum rdb_packing packing, struc
         require(packed, packed->width == 2 || packed->width == 4 || packed->width == 8);
         return;
     }
-    require(packed, read_little(packed, 4) == bytes.size);
+    require(packed, packing == RDB_ZIPMAP || read_little(packed, 4) == bytes.size);
     if (packing == RDB_ZIPLIST) {
         packed->last_told = read_little(packed, 4);
         packed->last_at = ZIPLIST_HEAD_BYTES;
     }
-    packed->entries_told = read_little(packed, 2);
+    packed->entries_told = read_little(packed, packing == RDB_ZIPMAP ? 1 : 2);
+    if (packing == RDB_ZIPMAP) {
+        packed->entries_told =
+            packed->entries_told < ZIPLIST_LONG_SIZE ? 2 * packed->entries_told : MANY_ENTRIES;
+    }
     require(packed, packed->reader.offset < bytes.size && bytes.bytes[bytes.size - 1] == END);
     packed->reader.size -= packed->reader.failed ? 0 : 1;
 }
@@ -91,6 +95,17 @@ static struct argument read_of_ziplist(struct rdb_packed *packed)
     const size_t count = form == 0xc0 ? 2 : form == 0xd0 ? 4 : form == 0xe0 ? 8 : form == 0xf0 ? 3 : 1;
     require(packed, count > 1 || form == 0xfe);
     return read_number(packed, count);
+}
+
+static struct argument read_of_zipmap(struct rdb_packed *packed)
+{
+    const uint64_t first = read_little(packed, 1);
+    const uint64_t size = first == ZIPLIST_LONG_SIZE ? read_little(packed, 4) : first;
+    const uint64_t unused = packed->entries_read % 2 == 1 ? read_little(packed, 1) : 0;
+    const struct argument entry = read_text(packed, size);
+    (void)read_text(packed, unused);
+    require(packed, first != END);
+    return entry;
 }
 
 static struct argument read_listpack_value(struct rdb_packed *packed)
@@ -142,6 +157,9 @@ bool rdb_packed_next(struct rdb_packed *packed, struct argument *entry)
         break;
     case RDB_ZIPLIST:
         *entry = read_of_ziplist(packed);
+        break;
+    case RDB_ZIPMAP:
+        *entry = read_of_zipmap(packed);
         break;
     case RDB_LISTPACK:
         *entry = read_of_listpack(packed);

@@ -6,6 +6,8 @@
  *             an entry: size of the one before | form | value
  *   listpack  u32 all bytes | u16 entries | entries | 255
  *             an entry: form | value | size of these two, to be read backwards
+ *   zipmap    u8 pairs (254: that or more) | pairs | 255
+ *             a pair: length, field | length, u8 unused bytes, value, these bytes
  *
  * Numbers are little-endian, but for the lengths of a ziplist's strings. 65535 entries means: that or more.
  */
@@ -17,7 +19,7 @@
 #include "resp_parser.h"
 #include "storage_bytes.h"
 
-enum rdb_packing { RDB_INTSET, RDB_ZIPLIST, RDB_LISTPACK };
+enum rdb_packing { RDB_INTSET, RDB_ZIPLIST, RDB_LISTPACK, RDB_ZIPMAP };
 
 struct rdb_packed {
     enum rdb_packing packing;

@@ -76,6 +76,9 @@ struct rdb_stream_reading {
  * checked. */
 enum rdb_collection_result rdb_stream_read(struct storage_reader *reader, struct rdb_stream_reading *reading)
     __attribute__((warn_unused_result));
+/* The same after its type. */
+enum rdb_collection_result rdb_stream_read_value(struct storage_reader *reader, uint8_t type,
+                                                 struct rdb_stream_reading *reading);
 /* For a visitor that fills a new stream. */
 void rdb_stream_store(struct stream *stream, enum rdb_stream_part part, struct rdb_stream_parts *parts,
                       uint64_t now_ms);
@@ -95,5 +98,7 @@ struct rdb_stream_writing {
 
 /* The type and the value. */
 void rdb_stream_write(const struct rdb_stream_writing *writing);
+/* For a file: the value alone, of type 15 or 19. may_go_on() may take what has been written so far. */
+void rdb_stream_write_value(const struct rdb_stream_writing *writing, uint8_t type);
 
 #endif

@@ -384,7 +384,13 @@ enum rdb_collection_result rdb_stream_read(struct storage_reader *reader, struct
     if (type == NULL || !rdb_type_is_stream(*type)) {
         return RDB_COLLECTION_OTHER_TYPE;
     }
-    struct input in = {.reader = reader, .reading = reading, .type = *type};
+    return rdb_stream_read_value(reader, *type, reading);
+}
+
+enum rdb_collection_result rdb_stream_read_value(struct storage_reader *reader, uint8_t type,
+                                                 struct rdb_stream_reading *reading)
+{
+    struct input in = {.reader = reader, .reading = reading, .type = type};
     for (uint64_t left = read_length(&in); left > 0 && is_ok(&in); left--) {
         read_node(&in);
     }

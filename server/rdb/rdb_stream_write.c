@@ -81,15 +81,14 @@ static void write_node(struct byte_buffer *to, const struct stream_entry *entrie
     rdb_listpack_end(&pack, to);
 }
 
-static void write_nodes(const struct rdb_stream_writing *out)
+/* Returns their number. */
+static uint64_t write_nodes(const struct rdb_stream_writing *out, bool only_counts)
 {
     const struct stream_range all = stream_entries(out->stream);
     struct stream_entry entries[NODE_ENTRIES_MAX];
     struct collection_walk walk;
     size_t count = 0, bytes = 0;
     uint64_t nodes_count = 0;
-    rdb_length_write(out->to, UINT64_MAX); /* the longest form, which is filled in last */
-    const size_t count_at = byte_buffer_size(out->to) - sizeof nodes_count;
     collection_walk_begin(&walk, out->stream->items, all.first, false);
     collection_walk_expect(&walk, all.count);
     for (uint64_t left = all.count;
@@ -97,12 +96,14 @@ static void write_nodes(const struct rdb_stream_writing *out)
          left--) {
         bytes += entries[count++].fields.size;
         if (left == 1 || count == NODE_ENTRIES_MAX || bytes >= NODE_BYTES_MAX) {
-            write_node(out->to, entries, count);
+            if (!only_counts) {
+                write_node(out->to, entries, count);
+            }
             nodes_count++;
             count = bytes = 0;
         }
     }
-    storage_put_u64_big(out->to->bytes + out->to->start + count_at, nodes_count);
+    return nodes_count;
 }
 
 /* ---- groups ---- */
@@ -127,12 +128,12 @@ static void write_pendings(const struct rdb_stream_writing *out, const struct st
     }
 }
 
-static void write_consumer(const struct rdb_stream_writing *out, const struct stream_group *group,
-                           const struct stream_consumer *consumer)
+static void write_consumer(const struct rdb_stream_writing *out, uint8_t type,
+                           const struct stream_group *group, const struct stream_consumer *consumer)
 {
     rdb_string_write(out->to, consumer->name.bytes, consumer->name.size);
     write_time(out->to, stream_shift_time(consumer->seen_ms, out->clock_offset_ms));
-    if (stream_uses_tokens(out->stream)) {
+    if (type >= RDB_STREAM_WITH_ACTIVE_TIMES) {
         write_time(out->to, consumer->active_ms == 0
                                 ? UINT64_MAX
                                 : stream_shift_time(consumer->active_ms, out->clock_offset_ms));
@@ -140,8 +141,8 @@ static void write_consumer(const struct rdb_stream_writing *out, const struct st
     write_pendings(out, group, consumer->number);
 }
 
-static void write_placeholder(const struct rdb_stream_writing *out, const struct stream_group *group,
-                              uint64_t owner)
+static void write_placeholder(const struct rdb_stream_writing *out, uint8_t type,
+                              const struct stream_group *group, uint64_t owner)
 {
     char text[2 * NUMBER_TEXT_BYTES_MAX];
     const size_t size = (size_t)(stpcpy(text, RDB_STREAM_PLACEHOLDERS[owner]) - text);
@@ -151,10 +152,10 @@ static void write_placeholder(const struct rdb_stream_writing *out, const struct
          number++) {
         name.size = size + number_write_uint64(text + size, number);
     }
-    write_consumer(out, group, &(struct stream_consumer){.name = name, .number = owner});
+    write_consumer(out, type, group, &(struct stream_consumer){.name = name, .number = owner});
 }
 
-static void write_group(const struct rdb_stream_writing *out, const struct stream_group *group)
+static void write_group(const struct rdb_stream_writing *out, uint8_t type, const struct stream_group *group)
 {
     const bool has_released = stream_pendings(out->stream, group, STREAM_RELEASED).count > 0;
     const bool has_returned = stream_pendings(out->stream, group, STREAM_RETURNED).count > 0;
@@ -162,17 +163,19 @@ static void write_group(const struct rdb_stream_writing *out, const struct strea
     struct stream_consumer consumer;
     rdb_string_write(out->to, group->name.bytes, group->name.size);
     write_id(out->to, group->last_id);
-    rdb_length_write(out->to, group->read_count);
+    if (type >= RDB_STREAM_WITH_COUNTS) {
+        rdb_length_write(out->to, group->read_count);
+    }
     write_pendings(out, group, STREAM_ANY_OWNER);
     rdb_length_write(out->to, left.count + has_released + has_returned);
     while (stream_next_consumer(out->stream, &left, &consumer) && may_go_on(out, consumer.name.size)) {
-        write_consumer(out, group, &consumer);
+        write_consumer(out, type, group, &consumer);
     }
     if (has_released) {
-        write_placeholder(out, group, STREAM_RELEASED);
+        write_placeholder(out, type, group, STREAM_RELEASED);
     }
     if (has_returned) {
-        write_placeholder(out, group, STREAM_RETURNED);
+        write_placeholder(out, type, group, STREAM_RETURNED);
     }
 }
 
@@ -206,25 +209,44 @@ static void write_tokens(const struct rdb_stream_writing *out)
     rdb_length_write(out->to, head->duplicates_count);
 }
 
-void rdb_stream_write(const struct rdb_stream_writing *writing)
+static void write_after_nodes(const struct rdb_stream_writing *writing, uint8_t type)
 {
     struct stream *stream = writing->stream;
     struct byte_buffer *to = writing->to;
     struct stream_range left = stream_groups(stream);
     struct stream_group group;
-    byte_buffer_append(
-        to, &(uint8_t){stream_uses_tokens(stream) ? RDB_STREAM_WITH_TOKENS : RDB_STREAM_WITH_COUNTS}, 1);
-    write_nodes(writing);
     rdb_length_write(to, stream->head.length);
     write_id(to, stream->head.last_id);
-    write_id(to, stream_id_at(stream, 0));
-    write_id(to, stream->head.deleted_id);
-    rdb_length_write(to, stream->head.added_count);
+    if (type >= RDB_STREAM_WITH_COUNTS) {
+        write_id(to, stream_id_at(stream, 0));
+        write_id(to, stream->head.deleted_id);
+        rdb_length_write(to, stream->head.added_count);
+    }
     rdb_length_write(to, left.count);
     while (stream_next_group(stream, &left, &group) && may_go_on(writing, group.name.size)) {
-        write_group(writing, &group);
+        write_group(writing, type, &group);
     }
-    if (stream_uses_tokens(stream)) {
+    if (type >= RDB_STREAM_WITH_TOKENS) {
         write_tokens(writing);
     }
+}
+
+void rdb_stream_write(const struct rdb_stream_writing *writing)
+{
+    struct byte_buffer *to = writing->to;
+    const uint8_t type =
+        stream_uses_tokens(writing->stream) ? RDB_STREAM_WITH_TOKENS : RDB_STREAM_WITH_COUNTS;
+    byte_buffer_append(to, &type, 1);
+    rdb_length_write(to, UINT64_MAX); /* the longest form, which is filled in last */
+    const size_t count_at = byte_buffer_size(to) - sizeof(uint64_t);
+    const uint64_t count = write_nodes(writing, false);
+    storage_put_u64_big(to->bytes + to->start + count_at, count);
+    write_after_nodes(writing, type);
+}
+
+void rdb_stream_write_value(const struct rdb_stream_writing *writing, uint8_t type)
+{
+    rdb_length_write(writing->to, write_nodes(writing, true));
+    (void)write_nodes(writing, false);
+    write_after_nodes(writing, type);
 }

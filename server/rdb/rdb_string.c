@@ -1,11 +1,12 @@
 /* rdb_string.c: see rdb_string.h. */
 #include "rdb_string.h"
 
+#include <pthread.h>
 #include <stdio.h>
 
 enum {
     SLICES = 8,
-    SLICING_BYTES_MIN = 4096, /* shorter payloads do not pay for the larger tables */
+    LZF_GROWTH_MAX = 88, /* three bytes stand for 264 at most */
 };
 
 /* ---- the checksum ---- */
@@ -13,7 +14,9 @@ enum {
 #define POLYNOMIAL UINT64_C(0x95ac9329ac4bc9b5) /* from the lowest power on */
 
 /* tables[k][b]: what the byte b adds to the remainder when k more bytes follow it. */
-static void make_tables(uint64_t tables[SLICES][256], size_t count)
+static uint64_t tables[SLICES][256];
+
+static void make_tables(void)
 {
     tables[0][0] = 0;
     tables[0][128] = POLYNOMIAL;
@@ -26,7 +29,7 @@ static void make_tables(uint64_t tables[SLICES][256], size_t count)
             tables[0][bit + rest] = tables[0][bit] ^ tables[0][rest];
         }
     }
-    for (size_t k = 1; k < count; k++) {
+    for (size_t k = 1; k < SLICES; k++) {
         for (size_t byte = 0; byte < 256; byte++) {
             const uint64_t before = tables[k - 1][byte];
             tables[k][byte] = before >> 8 ^ tables[0][before & 0xff];
@@ -36,12 +39,17 @@ static void make_tables(uint64_t tables[SLICES][256], size_t count)
 
 uint64_t rdb_checksum(const uint8_t *bytes, size_t size)
 {
-    uint64_t tables[SLICES][256], sum = 0;
-    const bool is_long = size >= SLICING_BYTES_MIN;
+    return rdb_checksum_add(0, bytes, size);
+}
+
+uint64_t rdb_checksum_add(uint64_t sum, const uint8_t *bytes, size_t size)
+{
+    static pthread_once_t once = PTHREAD_ONCE_INIT;
     size_t at = 0;
-    make_tables(tables, is_long ? SLICES : 1);
-    for (; is_long && at + SLICES <= size; at += SLICES) {
+    pthread_once(&once, make_tables);
+    for (; at + SLICES <= size; at += SLICES) {
         uint64_t next = 0;
+#pragma GCC unroll 8
         for (size_t i = 0; i < SLICES; i++) {
             next ^= tables[SLICES - 1 - i][(sum >> (8 * i) & 0xff) ^ bytes[at + i]];
         }
@@ -161,7 +169,8 @@ static enum rdb_string_result read_compressed(struct storage_reader *reader, siz
     if (length > bytes_max) {
         return RDB_STRING_TOO_LONG;
     }
-    if (!decompress(bytes, compressed, byte_buffer_reserve(value, length), length)) {
+    if (length > compressed * LZF_GROWTH_MAX ||
+        !decompress(bytes, compressed, byte_buffer_reserve(value, length), length)) {
         return RDB_STRING_MALFORMED;
     }
     byte_buffer_commit(value, length);
@@ -186,6 +195,24 @@ enum rdb_string_result rdb_string_read(struct storage_reader *reader, size_t byt
         break;
     }
     return RDB_STRING_MALFORMED;
+}
+
+bool rdb_string_view(struct storage_reader *reader, struct byte_buffer *room, struct argument *value)
+{
+    struct storage_reader plain = *reader;
+    uint64_t length;
+    const uint8_t *bytes =
+        read_length(&plain, &length) == FORM_PLAIN ? storage_read_bytes(&plain, length) : NULL;
+    if (bytes != NULL) {
+        *reader = plain;
+        *value = (struct argument){bytes, length};
+        return true;
+    }
+    byte_buffer_consume(room, byte_buffer_size(room));
+    const bool is_well = rdb_string_read(reader, SIZE_MAX, room) == RDB_STRING_OK;
+    *value = byte_buffer_size(room) > 0 ? (struct argument){byte_buffer_front(room), byte_buffer_size(room)}
+                                        : argument_of_text("");
+    return is_well;
 }
 
 uint64_t rdb_string_bytes(struct storage_reader reader)

@@ -9,6 +9,7 @@
 #define RDB_STRING_H
 
 #include "byte_buffer.h"
+#include "resp_parser.h"
 #include "storage_bytes.h"
 
 enum rdb_string_result {
@@ -20,6 +21,9 @@ enum rdb_string_result {
 /* The string that comes next is added to the end of `value`, if the result is RDB_STRING_OK. */
 enum rdb_string_result rdb_string_read(struct storage_reader *reader, size_t bytes_max,
                                        struct byte_buffer *value) __attribute__((warn_unused_result));
+/* The same without a limit. A plain string is not copied; another one replaces what is in `room`. False: it
+ * is malformed, and *value is empty. */
+bool rdb_string_view(struct storage_reader *reader, struct byte_buffer *room, struct argument *value);
 /* How long the string that comes next says it is; 0: unknown. */
 uint64_t rdb_string_bytes(struct storage_reader reader);
 void rdb_string_write(struct byte_buffer *to, const uint8_t *bytes, size_t size);
@@ -30,5 +34,7 @@ void rdb_length_write(struct byte_buffer *to, uint64_t length);
 
 /* CRC-64 with the polynomial of Jones, reflected, from 0. */
 uint64_t rdb_checksum(const uint8_t *bytes, size_t size);
+/* From the sum of the bytes before these. */
+uint64_t rdb_checksum_add(uint64_t sum, const uint8_t *bytes, size_t size);
 
 #endif

@@ -248,6 +248,19 @@ static void judge_clock(struct judgement *judgement, const struct node_view *vie
     }
 }
 
+static void judge_import(struct judgement *judgement, const struct node_view *view)
+{
+    if (view->import_state == IMPORT_FOLLOWING) {
+        advise(complain(judgement, false, "import-open", 0,
+                        "An import is open: clients cannot write, and nothing expires."),
+               "Finish it with kvcli switch, or end it with kvcli import --abort.");
+    } else if (view->import_state == IMPORT_OPEN) {
+        advise(complain(judgement, false, "import-open", 0,
+                        "An import is open: keys may be missing or incomplete."),
+               "If kvcli import has stopped, run it again, or end it with kvcli import --abort.");
+    }
+}
+
 static bool has_name(const char *names, const char *name)
 {
     const size_t size = strlen(name);
@@ -330,6 +343,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
         judge_data(judgement, view, &view->members[i]);
         judge_clock(judgement, view, &view->members[i]);
     }
+    judge_import(judgement, view);
     judgement->state = !view->formed                        ? JUDGEMENT_FORMING
                        : judgement->problems_count == 0     ? JUDGEMENT_OK
                        : judgement->problems[0].is_critical ? JUDGEMENT_CRITICAL

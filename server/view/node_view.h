@@ -4,6 +4,7 @@
 #define NODE_VIEW_H
 
 #include "client_info.h"
+#include "import_state.h"
 #include "sentinel_view.h"
 
 #include <stdbool.h>
@@ -229,6 +230,7 @@ struct node_view {
     } databases[NODE_VIEW_DATABASES];
     const char *queues; /* the setting; their keys are looked up only for those who ask, with `clients` */
     void (*read_queue)(void *clients, const struct queue_name *name, struct queue_state *state);
+    enum import_state import_state;
     uint32_t rules_version; /* in force */
     uint32_t rules_known;   /* the newest that this node can go by */
     int64_t clock_skew_ms;  /* of this node against the median of the members; 0 unknown */

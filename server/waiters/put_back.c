@@ -88,6 +88,7 @@ static void run_push(void *context, const struct command_call *call)
 {
     struct reply nobody = {.protocol = 2};
     struct command_context push = command_call_caused_by(context, call, &nobody);
+    push.write.passes_import = true;
     command_run(&push);
     command_maybe_pause(&push);
 }
@@ -101,6 +102,7 @@ static bool take_from_destination(const struct command_context *context, const s
     struct byte_buffer answer = {0};
     struct reply reply = {&answer, 2};
     struct command_context removal = command_call_caused_by(context, &call, &reply);
+    removal.write.passes_import = true;
     command_run(&removal);
     const bool was_there = byte_buffer_size(&answer) > 2 && memcmp(byte_buffer_front(&answer), ":1", 2) == 0;
     byte_buffer_deinit(&answer);

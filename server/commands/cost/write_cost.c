@@ -114,6 +114,7 @@ static uint64_t cost_by_trial(const struct guess *guess, const struct command_ca
         .map = guess->map,
         .log_time_ms = map_get_meta(guess->map)->log_time_ms,
         .items = begin,
+        .write.passes_import = true,
         .trial.is_on = true,
         .trial.counts_change = true,
     };

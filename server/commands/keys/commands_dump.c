@@ -189,6 +189,9 @@ uint32_t command_restore_rules(const struct argument *arguments, uint32_t count)
     if (!dump_payload_has_other_type(arguments[3].bytes, arguments[3].size)) {
         return 0;
     }
+    if (rdb_type_is_rare(arguments[3].bytes[0])) {
+        return COMMAND_RULES_VERSION_OF_IMPORT;
+    }
     return rdb_type_is_stream(arguments[3].bytes[0]) ? COMMAND_RULES_VERSION_OF_STREAMS
                                                      : COMMAND_RULES_VERSION_OF_COLLECTIONS;
 }
@@ -234,7 +237,7 @@ static void store_moments(struct open_key *open, const struct rdb_collection *co
     const uint64_t *moments = (const uint64_t *)(const void *)collection->moments.bytes;
     for (size_t i = 0; moments != NULL && i < collection->list.count; i++) {
         const uint64_t due_ms = key_due_ms(open->context, key_expiry_at(open->context, moments[i]));
-        if (moments[i] != 0 && due_ms > open->context->log_time_ms) {
+        if (moments[i] != 0 && due_ms > key_expired_until_ms(open->context)) {
             field_times_set(&open->it, collection->items[i].a, due_ms);
         } else if (moments[i] != 0) {
             (void)collection_remove(&open->it, collection->items[i].a);
@@ -288,7 +291,7 @@ static void store_collection(struct command_context *context, struct unpacked *v
 {
     const struct rdb_collection *collection = &value->collection;
     struct open_key open;
-    if (expiry_ms > 0 && key_due_ms(context, expiry_ms) <= context->log_time_ms) {
+    if (expiry_ms > 0 && key_due_ms(context, expiry_ms) <= key_expired_until_ms(context)) {
         (void)key_delete(context, &context->arguments[1]);
         return;
     }
@@ -323,6 +326,12 @@ static enum rdb_collection_result unpack(const struct command_context *context,
     *value = (struct unpacked){
         .stream = {.limits = limits, .clock_offset_ms = map_get_meta(context->map)->clock_offset_ms},
         .reader = reader};
+    if (rdb_type_is_rare(bytes.bytes[0])) {
+        if (!has_rules(context, COMMAND_RULES_VERSION_OF_IMPORT)) {
+            return RDB_COLLECTION_OTHER_TYPE;
+        }
+        value->collection.version = dump_payload_version(bytes.bytes, context->arguments[3].size);
+    }
     if (!rdb_type_is_stream(bytes.bytes[0]) || !has_rules(context, COMMAND_RULES_VERSION_OF_STREAMS)) {
         return rdb_collection_read(bytes, limits, &value->collection);
     }

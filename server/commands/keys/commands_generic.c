@@ -1,5 +1,6 @@
 /* commands_generic.c: DEL, EXISTS, TYPE, DBSIZE, FLUSHALL, and kvd's own purge. */
 #include "command_text.h"
+#include "import_row.h"
 #include "key_access.h"
 #include "key_rows.h"
 #include "purge.h"
@@ -46,8 +47,8 @@ void command_type(struct command_context *context)
 void command_dbsize(struct command_context *context)
 {
     uint64_t due_ms;
-    context->read.met_due_key =
-        context->read.can_wait && map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms;
+    context->read.met_due_key = context->read.can_wait && !import_row_follows(context->map) &&
+                                map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms;
     reply_integer(context->reply, (int64_t)map_keys(context->map, context->database));
 }
 

@@ -2,6 +2,7 @@
 #include "purge.h"
 
 #include "field_times.h"
+#include "import_row.h"
 #include "key_access.h"
 #include "open_key.h"
 
@@ -74,6 +75,9 @@ static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, s
 bool purge_until(struct command_context *context, uint64_t until_ms)
 {
     struct purge purge = {context, 0};
+    if (import_row_follows(context->map)) {
+        return true;
+    }
     const size_t steps = map_purge(context->map, until_ms, COMMAND_PURGE_KEYS_MAX, on_due_key, &purge);
     context->counts.keys_expired += (uint32_t)steps - purge.spared;
     return steps < COMMAND_PURGE_KEYS_MAX;

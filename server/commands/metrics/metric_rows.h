@@ -161,6 +161,8 @@ METRIC_ROW(DISK_FREE, GAUGE, PLAIN, node->disk_free_bytes, "disk_free_bytes",
            "Free bytes of the filesystem, beyond what this node has reserved")
 METRIC_ROW(LOW_SPACE, GAUGE, PLAIN, node->low_space, "low_space",
            "1 if disk or log are nearly full, so that this node needs its reserve")
+METRIC_ROW(IMPORT_STATE, GAUGE, PLAIN, node->import_state, "import_state",
+           "1 while an import is open; 2 if that keeps clients from writing")
 METRIC_ROW(LOG_BYTES, GAUGE, PLAIN, node->log_bytes, "log_bytes", "Size of the entries in the log")
 METRIC_ROW(LOG_LIMIT, GAUGE, PLAIN, node->log_limit_bytes, "log_limit_bytes",
            "With more in the log, writes that make the data grow are refused")

@@ -229,6 +229,7 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
     command_text_append(text, "%sdigest:%016llx%s", prefix, (unsigned long long)node->digest, line_end);
     write_number(&writer, "log_time_ms", node->log_time_ms);
     write_metric(&writer, "clock_skew_ms", node, METRIC_CLOCK_SKEW);
+    write_number(&writer, "import_state", node->import_state);
     write_number(&writer, "rules_version", node->rules_version);
     write_number(&writer, "rules_known", node->rules_known);
     write_metric(&writer, "uptime_ms", node, METRIC_UPTIME);

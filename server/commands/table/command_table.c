@@ -26,7 +26,11 @@ enum command_row {
 
 static const struct command TABLE[] = {
 #define COMMAND_ROW(name_, opcode_, run_, flags_, ...)                                                       \
-    {.name = #name_, .opcode = opcode_, .run = run_, .flags = flags_, __VA_ARGS__},
+    {.name = (opcode_) == OPCODE_restore_asking ? "restore-asking" : #name_,                                 \
+     .opcode = opcode_,                                                                                      \
+     .run = run_,                                                                                            \
+     .flags = flags_,                                                                                        \
+     __VA_ARGS__},
 #include "command_rows.h"
 #undef COMMAND_ROW
 };

@@ -4,6 +4,8 @@
 #include "transaction_walk.h"
 
 #include "command_cost.h"
+#include "commands_import.h"
+#include "import_row.h"
 #include "key_access.h"
 #include "once.h"
 #include "request_memory.h"
@@ -419,27 +421,72 @@ static void carry_out_once(struct command_context *context, const struct once *o
     byte_buffer_deinit(&answer);
 }
 
-/* Whether ONCE is the first command. `error` is set if it has a wrong form. */
-static bool begins_with_once(const struct command_context *context, struct once *once, const char **error)
+/* Each command has limits of its own. Every node looks at the replies of writes, because the map keeps their
+ * errors. The answer is the number of these. */
+static void carry_out_step(struct command_context *context)
+{
+    struct byte_buffer answer = {0};
+    struct reply own = {.protocol = 2}, *reply = context->reply;
+    struct request_memory *memory = context->memory;
+    struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
+    int64_t errors_count = 0;
+    context->reply = &own;
+    context->memory = NULL;
+    context->write.passes_import = true;
+    while (transaction_walk_next(&walk)) {
+        const struct command_call *call = &walk.call;
+        own.out = command_is_local(call->command, call->arguments, call->count) ? NULL : &answer;
+        if ((call->command->flags & COMMAND_READ) == 0) {
+            run_one(context, &walk, NULL);
+        }
+        errors_count += import_maybe_keep_error(context->map, call, &answer);
+        byte_buffer_consume(&answer, byte_buffer_size(&answer));
+    }
+    context->reply = reply;
+    context->memory = memory;
+    reply_integer(reply, errors_count);
+    byte_buffer_deinit(&answer);
+}
+
+enum opening { OPENS_PLAINLY, OPENS_WITH_ONCE, OPENS_WITH_STEP, IS_ANSWERED };
+
+/* The first command may decide that the others do not run. */
+static enum opening read_opening(struct command_context *context, struct once *once)
 {
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
-    const bool is_once = transaction_walk_next(&walk) && once_is(walk.call.command);
-    *error = is_once ? once_read(once, walk.call.arguments, walk.call.count) : NULL;
+    const bool has_one = transaction_walk_next(&walk);
+    enum opening opening = OPENS_PLAINLY;
+    const char *error = NULL;
+    if (has_one && once_is(walk.call.command)) {
+        error = once_read(once, walk.call.arguments, walk.call.count);
+        opening = error != NULL || once_answer(context, once) ? IS_ANSWERED : OPENS_WITH_ONCE;
+        error = opening == OPENS_WITH_ONCE && import_row_follows(context->map) ? ERROR_IMPORT_FOLLOWS : error;
+    } else if (has_one && import_is_step(&walk.call)) {
+        error = import_refuses_step(context->map, &walk.call);
+        opening = OPENS_WITH_STEP;
+    }
     transaction_end_walk(&walk);
-    return is_once;
+    if (error != NULL) {
+        reply_error(context->reply, error);
+    }
+    return error != NULL ? IS_ANSWERED : opening;
 }
 
 void command_transaction(struct command_context *context)
 {
     struct once once;
-    const char *error;
-    const bool is_once = begins_with_once(context, &once, &error);
-    if (error != NULL) {
-        reply_error(context->reply, error);
-    } else if (!is_once) {
+    switch (read_opening(context, &once)) {
+    case OPENS_PLAINLY:
         carry_out(context);
-    } else if (!once_answer(context, &once)) {
+        break;
+    case OPENS_WITH_ONCE:
         carry_out_once(context, &once);
+        break;
+    case OPENS_WITH_STEP:
+        carry_out_step(context);
+        break;
+    case IS_ANSWERED:
+        break;
     }
 }
 
@@ -459,8 +506,7 @@ void command_ticketed_pop(struct command_context *context)
 bool transaction_answer_again(struct command_context *context)
 {
     struct once once;
-    const char *error;
-    return begins_with_once(context, &once, &error) && error == NULL && once_answer(context, &once);
+    return read_opening(context, &once) == IS_ANSWERED;
 }
 
 /* It is read on the node that holds what its connection watches. */

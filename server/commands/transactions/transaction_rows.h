@@ -58,6 +58,9 @@ COMMAND_ROW(fcall_ro, 598, command_script_elsewhere,
 CONTAINER_ROW(function, 596, COMMAND_FUNCTION_SUBCOMMANDS,
               COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT, .rules = 5, .group = GROUP_SCRIPTING,
               .since = "7.0.0", .summary = "Keeps libraries of functions.")
+CONTAINER_ROW(import, 892, COMMAND_IMPORT_SUBCOMMANDS, COMMAND_WRITE | COMMAND_ADMIN | COMMAND_NOSCRIPT,
+              .rules = COMMAND_RULES_VERSION_OF_IMPORT, .group = GROUP_SERVER, .since = "kvd 0.4",
+              .summary = "Lets kvcli import apply each write of another server exactly once.")
 COMMAND_ROW(multi, 412, command_unwatch,
             COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
                 COMMAND_ALLOW_BUSY,

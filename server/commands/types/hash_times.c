@@ -4,6 +4,7 @@
 #include "command_text.h"
 #include "field_times.h"
 #include "item_limits.h"
+#include "key_access.h"
 #include "number_parse.h"
 #include "open_key.h"
 
@@ -120,7 +121,7 @@ static bool begin(struct request *request, struct command_context *context, cons
 
 static bool time_has_passed(const struct request *request)
 {
-    return request->due_ms != 0 && request->due_ms <= request->open.context->log_time_ms;
+    return request->due_ms != 0 && request->due_ms <= key_expired_until_ms(request->open.context);
 }
 
 static const char *event_of_time(const struct request *request)

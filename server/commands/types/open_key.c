@@ -35,7 +35,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
         .database = context->database,
         .hash_seed = map_get_meta(context->map)->hash_seed,
         .sizes = collection_sizes(map_node_bytes(context->map)),
-        .now_ms = context->log_time_ms,
+        .now_ms = key_expired_until_ms(context),
         .is_read_only = context->trial.is_on,
         .large_node_bytes = &context->items.large_node_bytes,
     };

@@ -1,29 +1,11 @@
-/* script_change.h: the steps of a change of script_store.h. Their numbers and arguments are in the log and in
- * snapshots: they keep their meaning for ever.
- *
- * | step           | arguments                                                                          |
- * | -------------- | ---------------------------------------------------------------------------------- |
- * | ADD_TEXT       | a script's text                                                                    |
- * | CLEAR_TEXTS    | how often that has happened so far, with this time (u64, little-endian)            |
- * | PUT_LIBRARY    | name, code, and for each function: name, flags (u32, little-endian), description;  |
- * |                | takes the place of the library of that name                                        |
- * | REMOVE_LIBRARY | name                                                                               |
- * | CLEAR_LIBRARIES |                                                                                   |
- */
+/* script_change.h: a change of script_store.h, as the steps of script_row.h. */
 #ifndef SCRIPT_CHANGE_H
 #define SCRIPT_CHANGE_H
 
 #include "byte_buffer.h"
 #include "function_library.h"
 #include "resp_parser.h"
-
-enum script_change_step {
-    SCRIPT_CHANGE_ADD_TEXT = 1,
-    SCRIPT_CHANGE_CLEAR_TEXTS = 2,
-    SCRIPT_CHANGE_PUT_LIBRARY = 3,
-    SCRIPT_CHANGE_REMOVE_LIBRARY = 4,
-    SCRIPT_CHANGE_CLEAR_LIBRARIES = 5,
-};
+#include "script_row.h"
 
 /* Among a function's flags: it has a description, be it an empty one. */
 #define SCRIPT_CHANGE_HAS_DESCRIPTION (UINT32_C(1) << 31)

@@ -9,6 +9,7 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "commands_databases.h"
+#include "commands_import.h"
 #include "once.h"
 #include "transaction_walk.h"
 
@@ -42,7 +43,9 @@ static const char *add(struct transaction *transaction, const struct command *co
 {
     struct byte_buffer *commands = &transaction->commands;
     const size_t size = command_codec_size(arguments + 1, count - 1);
-    if ((command->flags & (COMMAND_ADMIN | COMMAND_ALLOW_MULTI)) == COMMAND_ADMIN ||
+    const bool begins_step =
+        transaction->count == 0 && import_is_step(&(struct command_call){command, arguments, count, 0});
+    if (((command->flags & (COMMAND_ADMIN | COMMAND_ALLOW_MULTI)) == COMMAND_ADMIN && !begins_step) ||
         command->opcode == OPCODE_sentinel || logs_in(command, arguments, count)) {
         return abort_with(transaction, "ERR Command not allowed inside a transaction");
     }

@@ -8,6 +8,7 @@
 #include "clocks.h"
 #include "disk_space.h"
 #include "history.h"
+#include "import_row.h"
 #include "membership.h"
 #include "pause.h"
 #include "peers.h"
@@ -285,6 +286,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
 
 static void fill_counters(const struct replica *replica, struct node_view *view)
 {
+    view->import_state = import_row_state(replica->map);
     view->rules_version = rules_in_force(replica);
     view->rules_known = rules_known(replica);
     view->clock_skew_ms = clocks_skew_ms(replica);

@@ -112,6 +112,7 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .clock_ms = scripting->round.clock_ms,
         .write.version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                           .command = scripting->writes.count},
+        .write.passes_import = scripting->is_step,
         .write.draws = &scripting->round.draws,
         .write.events =
             (waiters_are_in_line(scripting->replica->waiters) || scripting->round.events.feeds != NULL) &&
@@ -265,7 +266,7 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     struct scripting *scripting = replica->sessions->scripting;
     scripting->replica = replica;
     scripting->client = client;
-    scripting->was_stopped = scripting->has_written = scripting->is_once = false;
+    scripting->was_stopped = scripting->has_written = scripting->is_once = scripting->is_step = false;
     scripting->excess = NULL;
     request_memory_init(&scripting->memory, replica_request_bytes_max(replica), 0);
     scripting->memory.draft_before = map_draft_bytes(replica->map);

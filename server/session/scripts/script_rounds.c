@@ -124,6 +124,7 @@ void script_rounds_leave(struct replica *replica, bool is_proposed)
     } else {
         /* The draft is not what the entry will do. */
         scripting->round.is_over = (scripting->was_stopped && scripting->has_written) || scripting->is_once ||
-                                   scripting->job.is_lost || scripting->round.lacks_pops;
+                                   scripting->is_step || scripting->job.is_lost ||
+                                   scripting->round.lacks_pops;
     }
 }

@@ -18,6 +18,7 @@
 #include "command_cost.h"
 #include "command_rows.h"
 #include "commands_databases.h"
+#include "commands_import.h"
 #include "once.h"
 #include "transaction_walk.h"
 
@@ -53,7 +54,7 @@ static void run_on_draft(struct scripting *scripting, const struct transaction_w
     const bool is_write = (walk->call.command->flags & COMMAND_WRITE) != 0;
     struct reply reply = {.out = &shared->replies, .protocol = scripting->client->info.protocol};
     struct command_context context = script_calls_context(scripting, &walk->call, &reply);
-    context.items = is_write ? shared->items : context.items;
+    context.items = is_write && !scripting->is_step ? shared->items : context.items;
     command_run(&context);
     script_calls_check_memory(scripting, &context);
     shared->items = is_write ? context.items : shared->items;
@@ -72,6 +73,9 @@ static const char *run_next(struct scripting *scripting, const struct transactio
     if (command_runs_script(walk->call.command)) {
         scripting->job.has_no_timeout = false;
         run_script(scripting, walk);
+    } else if (import_is_step(&walk->call)) {
+        script_output_add(&scripting->transaction, &walk->call);
+        scripting->is_step = scripting->has_written = true;
     } else {
         script_output_add(&scripting->transaction, &walk->call);
         /* With ONCE all nodes make the replies of reads, whatever they take. */

@@ -110,6 +110,7 @@ struct scripting {
     uint32_t script_flags;  /* of the one that runs */
     bool changes_users;
     char call_error[64]; /* the last one that a command answered */
+    bool is_step;        /* of an import; its position is not in the draft */
     bool is_once;        /* its answer will be a part of the map, and is not in the draft */
 };
 

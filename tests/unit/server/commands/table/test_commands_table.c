@@ -261,6 +261,8 @@ static const struct {
     {879, "xsetid"},
     {880, "xtrim"},
     {891, "feed"},
+    {892, "import"},
+    {893, "restore-asking"},
 
     {451, "psubscribe"},
     {452, "publish"},

@@ -1,0 +1,37 @@
+/* rdb_value.h: a value of any type, read one element at a time. It holds one packed string, or the pending
+ * entries of one consumer group. Pure.
+ */
+#ifndef RDB_VALUE_H
+#define RDB_VALUE_H
+
+#include "rdb_stream.h"
+
+/* All of it is borrowed for the call. */
+struct rdb_element {
+    enum map_value_type type;
+    struct item item;   /* a string is item.a */
+    uint64_t moment_ms; /* when a hash's field expires; 0: never */
+    enum rdb_stream_part part;
+    const struct rdb_stream_parts *stream;
+};
+
+typedef void rdb_element_visit(void *context, const struct rdb_element *element);
+
+enum rdb_value_result {
+    RDB_VALUE_OK,
+    RDB_VALUE_OF_MODULE, /* it was skipped */
+    RDB_VALUE_UNKNOWN_TYPE,
+    RDB_VALUE_MALFORMED,
+};
+
+bool rdb_value_is_known(unsigned form);
+/* `form`: see rdb_form_of(). Elements are visited before the rest is checked. `visit` may be NULL. */
+enum rdb_value_result rdb_value_read(struct storage_reader *reader, unsigned form, rdb_element_visit *visit,
+                                     void *context);
+/* The same for what DUMP has answered. */
+enum rdb_value_result rdb_value_read_payload(struct argument payload, rdb_element_visit *visit,
+                                             void *context);
+
+enum { RDB_FORM_OF_OLD_MODULE = 6, RDB_FORM_OF_MODULE = 7 };
+
+#endif
