@@ -154,6 +154,11 @@ $(call folder,server/runtime,server/settings server/clients server/http)
 $(call folder,client/cluster,server/tls server/view server/rdb)
 $(call folder,client/words,client/cluster)
 $(call folder,client/commands,client/words)
+$(call folder,client/move/servers,client/commands)
+$(call folder,client/move/keys,client/move/servers)
+$(call folder,client/move/files,client/move/keys)
+$(call folder,client/move/live,client/move/files)
+$(call folder,client/move,client/move/%)
 $(call folder,client,client/%)
 $(call folder,tests/world,server/replica)
 $(call folder,tests/sim,tests/world server/turn client)
@@ -166,7 +171,7 @@ SERVER_LIBRARIES := $(call libraries,$(sort $(SEES_server/runtime) $(SEES_server
 STORAGE_LINK := -llmdb -lsodium -lxxhash
 NODE_LINK := -llua5.1 -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)
-CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto
+CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
 .PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs

@@ -6,6 +6,7 @@
 #include "help.h"
 #include "interactive.h"
 #include "interrupt.h"
+#include "move_commands.h"
 #include "option_table.h"
 #include "options.h"
 #include "own_commands.h"
@@ -186,6 +187,8 @@ static int run_action(const struct options *options, int argc, char **argv)
         return EXIT_CODE_OK;
     case OPTIONS_STATUS:
         return run_status(options);
+    case OPTIONS_MOVE:
+        move_commands_run(options);
     case OPTIONS_BACKUP:
     case OPTIONS_VERIFY:
     case OPTIONS_CHANGE:

@@ -39,9 +39,35 @@ enum option_code {
     OPTION_HELP,
     OPTION_VERSION,
     OPTION_PRINT_TABLES,
+    /* These come only after import, export, diff or switch. Their rows are the last ones. */
+    OPTION_MOVE_FIRST,
+    OPTION_CHECK = OPTION_MOVE_FIRST,
+    OPTION_CONFIG,
+    OPTION_REPLACE,
+    OPTION_SALVAGE,
+    OPTION_SKIP,
+    OPTION_SKIP_UNFIT,
+    OPTION_BY_SCAN,
+    OPTION_PSYNC_AS,
+    OPTION_SPOOL,
+    OPTION_USERS,
+    OPTION_ABORT,
+    OPTION_ANYWAY,
+    OPTION_THEN,
+    OPTION_BACK,
+    OPTION_WRITERS_STOPPED,
+    OPTION_FOR,
+    OPTION_BACKUP,
+    OPTION_SLACK,
+    OPTION_SENTINEL,
+    OPTION_REDIS_PASSWORD_FILE,
+    OPTION_REDIS_CA_FILE,
+    OPTION_REDIS_CERTIFICATE,
+    OPTION_REDIS_KEY,
+    OPTION_MOVE_END,
 };
 
-enum { OPTIONS_COUNT_MAX = 64 };
+enum { OPTIONS_COUNT_MAX = 96 };
 
 struct option_row {
     int code;             /* a letter, or one of enum option_code */

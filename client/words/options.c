@@ -27,6 +27,8 @@ void options_append_help(struct byte_buffer *text)
                 "       kvcli verify FILE\n"
                 "       kvcli [options] finalize\n"
                 "       kvcli [options] follow KEY [ID]\n"
+                "       kvcli [options] import | export | diff FILE-OR-URL [options]\n"
+                "       kvcli [options] switch URL | --back [--then COMMAND]\n"
                 "       kvcli [options] --pipe < COMMANDS\n"
                 "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
                 "       kvcli [options] help [command]\n"
@@ -56,6 +58,7 @@ void options_append_help(struct byte_buffer *text)
                       "  KVCLI_CLUSTER   nodes, as for -c\n"
                       "  KVCLI_AUTH      the password, unless an option gives one; not sent to sockets (-s)\n"
                       "  KVCLI_CACERT    the file of authorities to trust, as for --tls --cacert\n"
+                      "  KVCLI_REDIS_AUTH  the password of the server that a redis:// URL names\n"
                       "  NO_COLOR        no colours\n");
 }
 
@@ -322,6 +325,10 @@ static bool options_parse_run(struct options *options, int argc, char *const *ar
 {
     struct option_forms forms;
     option_table_make_forms(&forms);
+    const bool moves = options->word != NULL && own_words_find(options->word)->kind == OWN_WORD_MOVE;
+    for (struct option *form = forms.names; !moves && form->name != NULL; form++) {
+        form->name = form->val < OPTION_MOVE_FIRST ? form->name : NULL; /* abbreviations keep their meaning */
+    }
     for (;;) {
         int at = optind;
         int option = getopt_long(argc, argv, forms.letters, forms.names, NULL);
@@ -339,6 +346,7 @@ static bool options_parse_run(struct options *options, int argc, char *const *ar
             return false;
         }
         if (!options_choose_action(options, option) && !options_apply_access(options, option, optarg) &&
+            !move_options_take(&options->move, option, optarg) &&
             !options_apply(options, option, optarg, error, error_bytes)) {
             return false;
         }
@@ -360,6 +368,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
         return OPTIONS_VERIFY;
     case OWN_WORD_FOLLOW:
         return OPTIONS_FOLLOW;
+    case OWN_WORD_MOVE:
+        return OPTIONS_MOVE;
     case OWN_WORD_PROMPT:
     case OWN_WORD_HELP:
         break;
@@ -394,7 +404,24 @@ static bool options_parse_word(struct options *options, const struct own_word *w
         return false;
     }
     options->action = asks ? options->action : options_word_action(word->kind);
-    return true;
+    if (options->action == OPTIONS_MOVE && options->database != 0) {
+        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n", word->name);
+        return false;
+    }
+    return options->action != OPTIONS_MOVE ||
+           move_options_check(&options->move, word->name, options->arguments[0], error, error_bytes);
+}
+
+/* `kvcli import status` means the server's command. */
+static bool options_name_subcommand(const struct own_word *word, const char *next)
+{
+    static const char *const names[] = {"begin", "end", "help", "status", "step"};
+    for (size_t i = 0; strcmp(word->name, "import") == 0 && i < sizeof names / sizeof names[0]; i++) {
+        if (strcasecmp(next, names[i]) == 0) {
+            return true;
+        }
+    }
+    return false;
 }
 
 bool options_only_print(const struct options *options)
@@ -490,7 +517,8 @@ bool options_parse(struct options *options, int argc, char *const *argv, const c
     options->first_argument = optind;
     bool asks = options->action != OPTIONS_COMMAND;
     const struct own_word *word = !asks && optind < argc ? own_words_find(argv[optind]) : NULL;
-    bool own = word != NULL && options_word_action(word->kind) != OPTIONS_COMMAND;
+    bool own = word != NULL && options_word_action(word->kind) != OPTIONS_COMMAND &&
+               !(optind + 1 < argc && options_name_subcommand(word, argv[optind + 1]));
     if (own) {
         optind++;
         if (!options_parse_word(options, word, argc, argv, error, error_bytes)) {

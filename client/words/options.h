@@ -4,6 +4,7 @@
 
 #include "byte_buffer.h"
 #include "endpoint.h"
+#include "move_options.h"
 #include "node_tls.h"
 
 #include <stdbool.h>
@@ -30,6 +31,7 @@ enum options_action {
     OPTIONS_BACKUP,
     OPTIONS_VERIFY,
     OPTIONS_FOLLOW,
+    OPTIONS_MOVE,        /* import, export, diff, switch */
     OPTIONS_PIPE,        /* commands from standard input, without waiting for each reply */
     OPTIONS_SCAN,        /* all keys */
     OPTIONS_BIG_KEYS,    /* the largest keys, by their lengths */
@@ -77,6 +79,7 @@ struct options {
     const char *word;
     const char *arguments[OPTIONS_ARGUMENTS_MAX];
     int arguments_count;
+    struct move_options move;
     bool from_given; /* backup: from this node */
     struct endpoint from;
     const char *pattern;    /* scan; NULL: all keys */

@@ -71,6 +71,11 @@ const uint8_t *map_stream_get_row(const struct map_stream *stream, enum map_row_
     return stream->rows[kind].bytes;
 }
 
+unsigned map_stream_get_database(const struct map_stream *stream, unsigned part)
+{
+    return stream->databases.parts[part].number;
+}
+
 uint64_t map_stream_keys_count(const struct map_stream *stream)
 {
     return stream->keys_count;

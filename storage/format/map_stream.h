@@ -42,6 +42,8 @@ enum storage_status map_stream_add(struct map_stream *stream, const uint8_t *chu
 const struct map_meta *map_stream_get_meta(const struct map_stream *stream);
 /* The record of this row, in its envelope; of size 0: there is none. Valid as long as the stream. */
 const uint8_t *map_stream_get_row(const struct map_stream *stream, enum map_row_kind kind, size_t *size);
+/* Which database a part is. Known from the first record on. */
+unsigned map_stream_get_database(const struct map_stream *stream, unsigned part);
 /* Records so far. */
 uint64_t map_stream_keys_count(const struct map_stream *stream);
 /* The last chunk arrived, and all was well. */

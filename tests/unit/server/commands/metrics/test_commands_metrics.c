@@ -236,6 +236,7 @@ static const struct {
     {"raft_key_count", "kvd_keys", 1},
     {"raft_log_time_ms", NULL, 0},
     {"raft_clock_skew_ms", "kvd_clock_skew_seconds", 1000},
+    {"raft_import_state", "import_state", 1},
     {"raft_rules_version", NULL, 0},
     {"raft_rules_known", NULL, 0},
     {"raft_uptime_ms", "kvd_uptime_seconds", 1000},

@@ -10,7 +10,7 @@ static const char STATUS[] =
     "map_durable_index:8\nelection_age_ms:0\nstate_ok:yes\nformed:yes\n"
     "cluster_id:0123456789abcdef0123456789abcdef\ndisk_id:00112233aabbccdd\nkey_count:3\ndigest:"
     "0000000000000abc\n"
-    "log_time_ms:1700000000000\nclock_skew_ms:-4\nrules_version:1\nrules_known:2\nuptime_ms:"
+    "log_time_ms:1700000000000\nclock_skew_ms:-4\nimport_state:0\nrules_version:1\nrules_known:2\nuptime_ms:"
     "90061000\nversion:0.1.0\nbuild:"
     "test\n"
     "low_space:no\ndisk_free_bytes:0\nlog_room_bytes:0\nmap_room_bytes:0\nlow_space_nodes:\ndigest_differs:"

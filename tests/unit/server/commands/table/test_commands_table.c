@@ -318,7 +318,7 @@ static void rows_are_whole(void **state)
         assert_non_null(row->summary);
         assert_non_null(row->syntax);
         for (const char *at = row->name; *at != '\0'; at++)
-            assert_true((*at >= 'a' && *at <= 'z') || *at == '_');
+            assert_true((*at >= 'a' && *at <= 'z') || *at == '_' || *at == '-');
         for (const struct command_subcommand *sub = row->subcommands; sub != NULL && sub->name != NULL;
              sub++) {
             assert_true(sub == row->subcommands || strcmp(sub[-1].name, sub->name) < 0);

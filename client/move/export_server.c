@@ -1,0 +1,56 @@
+/* export_server.c: kvcli export URL. It makes sure that the target can take a copy, and runs the copier. */
+#include "copier.h"
+#include "move_tasks.h"
+
+static void check_kvd(struct move *move, struct wire *kvd)
+{
+    if (!positions_state_is(positions_ask(kvd), "closed")) {
+        MOVE_FAIL(move, "an import is open in kvd, or kvd was switched back. Redis may have newer data.");
+    }
+    if (strstr(answer_text(wire_ask_kvd(kvd, "CLIENT LIST")), " name=" COPIER_EXPORT_NAME " ") != NULL &&
+        !move_has(move, OPTION_ANYWAY)) {
+        MOVE_FAIL(move, "another kvcli export is running. If its machine is gone, add --anyway.");
+    }
+}
+
+static void check_target(struct move *move, const struct redis *redis)
+{
+    struct wire target;
+    shard_connect(&redis->shards[0], &target);
+    const struct answer *info = wire_demand(&target, "INFO");
+    const char *problem = NULL;
+    wire_require(&target);
+    if (redis->is_cluster || info_number(info, "redis_version:") < 7) {
+        problem = "is a Redis Cluster, or older than Redis 7.0. Export to a file.";
+    } else if (info_after(info, "role:master")[0] == '\0') {
+        problem = "is a replica. Export to its primary.";
+    } else if (info_keys_count(info) > 0 && !move_has(move, OPTION_REPLACE)) {
+        problem = "is not empty. --replace overwrites or deletes all its keys.";
+    } else if (info_number(info, "maxmemory:") > 0 &&
+               info_after(info, "maxmemory_policy:noeviction")[0] == '\0' && !move_has(move, OPTION_ANYWAY)) {
+        problem = "may evict keys. Set its maxmemory-policy to noeviction, or add --anyway.";
+    } else if (answer_is(answer_at(wire_ask(&target, "CONFIG GET min-replicas-to-write"), 1), "1000")) {
+        problem = "is still closed by the switch. Once no application writes to it, run CONFIG SET "
+                  "min-replicas-to-write 0 "
+                  "and CONFIG REWRITE there and on its replicas.";
+    }
+    if (problem != NULL) {
+        MOVE_FAIL(move, "%s %s", target.name, problem);
+    }
+    wire_deinit(&target);
+}
+
+void export_to_server(struct move *move, struct wire *kvd)
+{
+    struct redis redis;
+    redis_find(&redis, move);
+    check_kvd(move, kvd);
+    check_target(move, &redis);
+    struct shard_job job = {.shard = &redis.shards[0], .exports = true, .scans = true};
+    move->waits_for_kvd = true;
+    (void)move_start_thread(move, copier_run, &job);
+    for (;;) {
+        move_sleep(PROGRESS_DRAW_MS);
+        shard_jobs_show(&job, 1);
+    }
+}

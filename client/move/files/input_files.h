@@ -1,0 +1,27 @@
+/* input_files.h: maps what move->argument names: a file, a pipe ("-"), or an append-only directory. */
+#ifndef INPUT_FILES_H
+#define INPUT_FILES_H
+
+#include "move.h"
+
+/* RDB data, commands, or both in that order. */
+struct input_file {
+    char *name;
+    struct argument bytes;
+    uint64_t base;                 /* offsets from here on are unique among the files */
+    size_t keys_end, commands_end; /* of what is sound; the first pass sets them */
+};
+
+struct input_files {
+    struct input_file *items;
+    uint32_t count, capacity;
+};
+
+void input_files_open(struct input_files *files, struct move *move);
+bool input_file_is_rdb(const struct input_file *file);
+/* A small file as UTF-8; free() it. NULL: *problem says why not. */
+char *input_text_read(const char *path, const char **problem);
+/* Splits a line in place, with quotes as Redis takes them. Returns the number of words; -1: unbalanced. */
+int input_text_split(char *line, char **words, int count_max);
+
+#endif

@@ -1,0 +1,280 @@
+/* replay.c: see replay.h. */
+#include "replay.h"
+
+#include "key_pieces.h"
+#include "key_removal.h"
+#include "minimum.h"
+#include "number_parse.h"
+#include "rdb_file.h"
+#include "rdb_pass.h"
+
+enum { PIECE_WORDS = 20000, PIECE_BYTES = 1 << 20 };
+
+struct write {
+    const struct argument *words;
+    uint32_t count;
+    uint32_t list_at, step; /* where a list begins that may be split, and the words of each item; 0: none */
+};
+
+void replay_init(struct replay *replay, struct move *move)
+{
+    *replay = (struct replay){0};
+    wire_init(&replay->kvd, move);
+}
+
+void replay_deinit(struct replay *replay)
+{
+    wire_deinit(&replay->kvd);
+    command_list_deinit(&replay->commands);
+}
+
+static bool is(const struct write *write, uint32_t at, const char *names)
+{
+    return at < write->count && word_is_among(write->words[at], names);
+}
+
+static uint64_t number_at(const struct write *write, uint32_t at)
+{
+    uint64_t number = 0;
+    return at < write->count && number_parse_uint64(write->words[at].bytes, write->words[at].size, &number)
+               ? number
+               : 0;
+}
+
+static void find_list(struct write *write)
+{
+    write->step = is(write, 0, "mset msetnx hset hmset zadd") ? 2 : 1;
+    write->list_at =
+        is(write, 0, "del unlink mset msetnx")                                                     ? 1
+        : is(write, 0, "rpush lpush rpushx lpushx sadd srem hset hmset hdel zadd zrem pfadd xdel") ? 2
+        : is(write, 0, "xack")                                                                     ? 3
+                                                                                                   : 0;
+    while (is(write, 0, "zadd") && is(write, write->list_at, "nx xx gt lt ch incr")) {
+        write->list_at++;
+    }
+    if (write->count <= write->list_at || (write->count - write->list_at) % write->step != 0) {
+        write->list_at = 0;
+    }
+}
+
+/* ---- what does not fit ---- */
+
+/* Returns false. */
+static bool refuse(struct replay *replay, struct argument name, const char *misfit)
+{
+    const struct moved_key key = {.database = replay->database, .name = name};
+    if (replay->findings == NULL) {
+        steps_finish(replay->steps);
+        key_pieces_refuse(replay->kvd.move, &key, misfit);
+    }
+    findings_add_misfit(replay->findings, &key, misfit);
+    return false;
+}
+
+static bool is_known(struct replay *replay, struct argument name)
+{
+    if (replay->commands.count == 0) {
+        if (answer_failed(wire_ask_kvd(&replay->kvd, "COMMAND"))) {
+            MOVE_FAIL(replay->kvd.move, "kvd refuses COMMAND: %s", replay->kvd.answer.text);
+        }
+        command_list_add_information(&replay->commands, &replay->kvd.answer);
+    }
+    return command_list_find(&replay->commands, (const char *)name.bytes, name.size) != NULL;
+}
+
+/* The most common writes have one key. Of others, kvd tells the keys. */
+static bool is_skipped(struct replay *replay, const struct write *write)
+{
+    const struct move *move = replay->kvd.move;
+    bool may_be = false;
+    for (uint32_t i = 1; i < write->count && !may_be; i++) {
+        may_be = move_skips(move, write->words[i]);
+    }
+    if (!may_be || write->list_at == 1) {
+        return false;
+    }
+    if (write->list_at > 1 || is(write, 0, "set pexpireat incr incrby hincrby lpop rpop xadd restore") ||
+        !is_known(replay, write->words[0])) {
+        return move_skips(move, write->words[1]);
+    }
+    words_format(&replay->kvd.words, "COMMAND GETKEYS");
+    for (uint32_t i = 0; i < write->count; i++) {
+        words_add(&replay->kvd.words,
+                  (struct argument){write->words[i].bytes, min_u64(write->words[i].size, MAP_KEY_BYTES_MAX)});
+    }
+    const struct answer *keys = wire_ask_kvd_words(&replay->kvd), *kept = NULL;
+    size_t count = 0;
+    for (size_t i = 0; i < keys->count; i++) {
+        const bool skips = move_skips(move, answer_bytes(&keys->elements[i]));
+        count += skips;
+        kept = skips ? kept : &keys->elements[i];
+    }
+    if (count > 0 && kept != NULL) {
+        (void)refuse(replay, answer_bytes(kept), "is in one command with a key that is skipped");
+    }
+    return count > 0;
+}
+
+static bool fits(struct replay *replay, const struct write *write)
+{
+    struct moved_key key = {.database = replay->database, .name = write->words[write->count > 1]};
+    uint64_t bytes = 0;
+    if (!is_known(replay, write->words[0])) {
+        char text[MOVE_QUOTED_BYTES];
+        (void)snprintf(text, sizeof text, "is written by %.80s, a command that kvd lacks",
+                       QUOTED(write->words[0]));
+        return refuse(replay, key.name, text);
+    }
+    for (uint32_t i = 1; i < write->count; i++) {
+        key.name = write->list_at == 1 && (i - 1) % write->step == 0 ? write->words[i] : key.name;
+        const char *misfit = write->words[i].size > MAP_VALUE_BYTES_MAX ? MISFIT_TOO_LARGE : key_misfit(&key);
+        if (misfit != NULL && !move_skips(replay->kvd.move, key.name) && !is(write, 0, "eval")) {
+            return refuse(replay, key.name, misfit);
+        }
+        bytes += write->words[i].size;
+    }
+    return write->list_at > 0 || (bytes <= KVD_REQUEST_BYTES && write->count <= KVD_REQUEST_WORDS) ||
+           refuse(replay, key.name, "is written by a command of over 15 MiB or a million arguments");
+}
+
+/* ---- what needs another form ---- */
+
+static void add_words(const struct replay *replay, const struct write *write, uint32_t first, uint32_t end)
+{
+    for (uint32_t i = first; i < end && i < write->count; i++) {
+        words_add(&replay->steps->words, write->words[i]);
+    }
+}
+
+/* MSETNX has succeeded. It may name a key twice, so its pieces must not fail for each other. */
+static void add_in_pieces(const struct replay *replay, const struct write *write)
+{
+    struct words *words = &replay->steps->words;
+    for (uint32_t at = write->list_at; at < write->count; at += write->step) {
+        if (write->list_at == 1 && move_skips(replay->kvd.move, write->words[at])) {
+            continue;
+        }
+        if (words->count >= PIECE_WORDS || byte_buffer_size(&words->bytes) >= PIECE_BYTES) {
+            steps_add_words(replay->steps, replay->database);
+        }
+        if (words->count == 0) {
+            words_add(words, is(write, 0, "msetnx") ? argument_of_text("MSET") : write->words[0]);
+            add_words(replay, write, 1, write->list_at);
+        }
+        add_words(replay, write, at, at + write->step);
+    }
+}
+
+/* A primary turns `~` into `=`, and keeps LIMIT. Only its replicas take that. */
+static void add_without_limit(const struct replay *replay, const struct write *write)
+{
+    uint32_t at = 2;
+    bool is_exact = true;
+    add_words(replay, write, 0, at);
+    while (is(write, at, "nomkstream keepref delref acked maxlen minid limit idmp idmpauto")) {
+        const uint32_t count = is(write, at, "maxlen minid") ? 2u + is(write, at + 1, "= ~")
+                               : is(write, at, "idmp")       ? 3
+                                                             : 1u + is(write, at, "limit idmpauto");
+        is_exact &= !is(write, at + 1, "~");
+        if (!is_exact || !is(write, at, "limit")) {
+            add_words(replay, write, at, at + count);
+        }
+        at += count;
+    }
+    add_words(replay, write, at, write->count);
+}
+
+static void restore(struct replay *replay, const struct write *write)
+{
+    struct moved_key key = {
+        .database = replay->database, .name = write->words[1], .expiry_ms = number_at(write, 2)};
+    struct key_pieces pieces = {.steps = replay->steps, .replaces = true};
+    const struct key_sink sink =
+        replay->steps != NULL ? key_pieces_sink(&pieces) : findings_sink(replay->findings);
+    bool is_moment = key.expiry_ms == 0;
+    for (uint32_t i = 4; i < write->count; i++) {
+        is_moment |= is(write, i, "absttl");
+    }
+    key.expiry_ms += is_moment ? 0 : move_wall_clock_ms();
+    if (rdb_value_read_payload(write->words[3], NULL, NULL) != RDB_VALUE_OK) {
+        (void)refuse(replay, key.name,
+                     "is restored from a payload that is damaged, of a module, or in an unknown format");
+        return;
+    }
+    sink.begin(sink.context, &key);
+    (void)rdb_value_read_payload(write->words[3], sink.element, sink.context);
+    sink.end(sink.context);
+}
+
+/* In a form that can be repeated. */
+static void run_code_command(const struct replay *replay, const struct write *write)
+{
+    struct words *words = &replay->steps->words;
+    const struct argument *last = &write->words[write->count - 1];
+    const bool loads = is(write, 0, "function") && is(write, 1, "load");
+    const bool restores = is(write, 1, "restore") && write->count > 2 && write->words[2].size > 0;
+    if ((loads && is(write, 2, "lua")) || (restores && write->words[2].bytes[0] == RDB_OPCODE_FUNCTION + 1)) {
+        move_say(replay->kvd.move, "skipped",
+                 "Skipped a library of a release candidate of Redis 7.0, as Redis does.");
+        return;
+    }
+    if (loads) {
+        words_format(words, "FUNCTION LOAD REPLACE %p", last);
+    } else if (restores && !is(write, 3, "flush")) {
+        words_format(words, "FUNCTION RESTORE %p REPLACE", &write->words[2]);
+    } else {
+        add_words(replay, write, 0, write->count);
+    }
+    rdb_pass_load_code(replay->steps);
+}
+
+static void pass_on(struct replay *replay, struct write *write)
+{
+    find_list(write);
+    if (is_skipped(replay, write)) {
+        return;
+    }
+    if (is(write, 0, "restore restore-asking") && write->count >= 4) {
+        restore(replay, write);
+    } else if (fits(replay, write) && replay->steps != NULL) {
+        if (write->list_at > 0) {
+            add_in_pieces(replay, write);
+        } else if (is(write, 0, "xadd xtrim")) {
+            add_without_limit(replay, write);
+        } else {
+            add_words(replay, write, 0, write->count);
+        }
+        if (replay->steps->words.count > 0) {
+            steps_add_words(replay->steps, replay->database);
+        }
+    }
+}
+
+void replay_command(struct replay *replay, const struct argument *words, uint32_t count)
+{
+    struct write write = {.words = words, .count = count};
+    const bool is_shard = replay->shard != NULL && replay->shard->redis->is_cluster;
+    if (count == 0 || is(&write, 0, "ping replconf publish spublish pfcount")) {
+        return;
+    }
+    if (is(&write, 0, "select")) {
+        replay->database = number_at(&write, 1);
+        return;
+    }
+    if (is(&write, 0, "multi exec")) {
+        replay->is_in_transaction = is(&write, 0, "multi");
+    } else if (is(&write, 0, "function script")) {
+        if (replay->steps != NULL) {
+            run_code_command(replay, &write);
+        }
+    } else if (is_shard && is(&write, 0, "flushall flushdb")) {
+        key_removal_of_shard(replay->steps, replay->shard);
+    } else if (is_shard && is(&write, 0, "restore-asking")) {
+        MOVE_FAIL(replay->kvd.move, SHARD_MOVING_SLOTS);
+    } else {
+        pass_on(replay, &write);
+    }
+    if (replay->steps != NULL) { /* a step may still end before the first command of a transaction */
+        replay->steps->is_in_transaction = replay->is_in_transaction && !is(&write, 0, "multi");
+    }
+}

@@ -1,0 +1,181 @@
+/* import_command.c: kvcli import of a file or a server, and --abort. */
+#include "allocate.h"
+#include "copier.h"
+#include "file_passes.h"
+#include "follower.h"
+#include "key_removal.h"
+#include "move_tasks.h"
+#include "scratch_file.h"
+#include "storage_hash.h"
+
+#include <stdlib.h>
+#include <unistd.h>
+
+/* With the first patterns of --skip. */
+static void write_plan(const struct move *move, uint64_t identity, size_t skips_count,
+                       char plan[POSITION_TEXT_BYTES])
+{
+    const char *const *skips = move->options->move.skips;
+    uint64_t hash = 0;
+    for (size_t i = 0; i < skips_count; i++) {
+        hash += storage_hash_chain(0, skips[i], strlen(skips[i]));
+    }
+    (void)snprintf(plan, POSITION_TEXT_BYTES, "%lu %zu %lu", identity, skips_count, hash);
+}
+
+/* Patterns may be added. One that is left out would bring half of a key. */
+static void continue_plan(struct move *move, struct wire *kvd, uint64_t identity, const char *plan)
+{
+    const char *found = positions_get(&kvd->answer, "plan");
+    char earlier[POSITION_TEXT_BYTES] = "";
+    for (size_t count = 0; count <= move->options->move.skips_count && strcmp(earlier, found) != 0; count++) {
+        write_plan(move, identity, count, earlier);
+    }
+    if (strcmp(earlier, found) != 0) {
+        MOVE_FAIL(move, "another import is open. Continue it with the same source, --replace and --skip (new "
+                        "patterns come last), "
+                        "or end it with kvcli import --abort.");
+    }
+    move_say(move, "continuing", "Continuing the open import.");
+    if (strcmp(earlier, plan) != 0) {
+        struct steps steps;
+        if (!move_has(move, OPTION_REPLACE)) {
+            steps_init(&steps, move, "skipped");
+            key_removal_of_skipped(&steps);
+        }
+        (void)positions_set(kvd, "plan", earlier, plan);
+    }
+}
+
+static uint64_t count_keys(struct wire *kvd)
+{
+    do {
+        (void)wire_ask_kvd(kvd, "DBSIZE");
+    } while (answer_failed(wire_demand(kvd, "INFO keyspace")));
+    return info_keys_count(&kvd->answer);
+}
+
+static void begin(struct move *move, struct wire *kvd, uint64_t identity, bool follows,
+                  char plan[POSITION_TEXT_BYTES])
+{
+    const struct answer *status = positions_ask(kvd);
+    const bool needs_empty = !move_has(move, OPTION_REPLACE), is_open = !positions_state_is(status, "closed");
+    move->waits_for_kvd = true;
+    write_plan(move, identity, move->options->move.skips_count, plan);
+    if (is_open && positions_get(status, "plan")[0] != '\0') {
+        continue_plan(move, kvd, identity, plan);
+        return;
+    }
+    if (is_open && positions_get(status, "switch")[0] != '\0') {
+        MOVE_FAIL(move, "kvcli switch --back has closed kvd. kvcli import --abort opens it.");
+    }
+    if (needs_empty && count_keys(kvd) > 0) {
+        MOVE_FAIL(move, "kvd is not empty. %s",
+                  follows ? "If its keys may go, run FLUSHALL there first."
+                          : "With --replace, the keys of the file overwrite those of the same name.");
+    }
+    if (answer_failed(wire_ask_kvd(kvd, follows ? "IMPORT BEGIN FOLLOW" : "IMPORT BEGIN"))) {
+        MOVE_FAIL(move, "kvd refuses IMPORT: %s", kvd->answer.text);
+    }
+    if (follows && count_keys(kvd) > 0) {
+        (void)wire_ask_kvd(kvd, "IMPORT END plan %s", "");
+        MOVE_FAIL(move, "kvd is not empty: a client has just written to it");
+    }
+    if (!positions_set(kvd, "plan", "", plan)) {
+        MOVE_FAIL(move, "another import has just begun");
+    }
+}
+
+void import_from_file(struct move *move, struct wire *kvd)
+{
+    char plan[POSITION_TEXT_BYTES];
+    struct findings findings = {.move = move};
+    struct input_files files;
+    struct steps steps;
+    uint64_t identity = move_has(move, OPTION_REPLACE);
+    wire_reach_kvd(kvd);
+    input_files_open(&files, move);
+    const bool has_commands = file_passes_check(&files, &findings);
+    if (findings_print(&findings) > 0 && (has_commands || !move_has(move, OPTION_SKIP_UNFIT))) {
+        MOVE_FAIL(move, "some keys do not fit, so nothing was imported. Leave them out with %s.",
+                  has_commands ? "--skip PATTERN" : "--skip-unfit");
+    }
+    if (has_commands && move_has(move, OPTION_REPLACE)) {
+        MOVE_FAIL(move, "an append-only file needs an empty kvd, so it takes no --replace");
+    }
+    for (uint32_t i = 0; i < files.count; i++) {
+        identity = storage_hash_chain(identity, files.items[i].bytes.bytes, files.items[i].bytes.size);
+    }
+    begin(move, kvd, identity, has_commands, plan);
+    steps_init(&steps, move, "file");
+    file_passes_import(&files, has_commands, &steps);
+    const uint64_t errors_count = positions_tell_errors(move, positions_ask(kvd));
+    if (answer_failed(wire_ask_kvd(kvd, "IMPORT END plan %s", plan))) {
+        MOVE_FAIL(move, "cannot end the import: %s", kvd->answer.text);
+    }
+    if (errors_count > 0) {
+        MOVE_FAIL(move, "the import has ended, but %lu writes failed, so their keys are wrong", errors_count);
+    }
+    move_end(move, EXIT_CODE_OK, "Imported %s. kvd has %lu keys.", move->argument, count_keys(kvd));
+}
+
+void import_from_server(struct move *move, struct wire *kvd)
+{
+    enum { LOOK_MS = 100, LOOKS_PER_SHARD_CHECK = 10 };
+    char plan[POSITION_TEXT_BYTES];
+    struct redis redis;
+    const bool scans = move_has(move, OPTION_BY_SCAN);
+    redis_find(&redis, move);
+    struct shard_job *jobs = allocate_zeroed(redis.shards_count, sizeof *jobs);
+    struct wire *primaries = allocate_zeroed(redis.shards_count, sizeof *primaries);
+    for (uint32_t i = 0; i < redis.shards_count; i++) {
+        shard_connect(&redis.shards[i], &primaries[i]);
+        shard_require_steady(&redis.shards[i], &primaries[i]);
+    }
+    if (!scans) {
+        close(scratch_file_open(move)); /* a wrong --spool fails before kvd is closed */
+    }
+    begin(move, kvd, redis.identity, true, plan);
+    for (uint32_t i = 0; i < redis.shards_count; i++) {
+        jobs[i].shard = &redis.shards[i];
+        jobs[i].scans = scans;
+        replica_link_init(&jobs[i].link, &redis.shards[i]);
+        (void)move_start_thread(move, scans ? copier_run : follower_run, &jobs[i]);
+    }
+    for (uint64_t looks = 1, errors_shown = 0;; looks++) {
+        move_sleep(LOOK_MS);
+        const struct answer *status = positions_ask(kvd), *errors = answer_field(status, "first-errors");
+        for (; errors_shown < errors->count; errors_shown++) {
+            move_say(move, "error", "Failed in kvd: %s", answer_text(&errors->elements[errors_shown]));
+        }
+        positions_end_if_closed(move, status);
+        shard_jobs_show(jobs, redis.shards_count);
+        for (uint32_t i = 0; redis.is_cluster && looks % LOOKS_PER_SHARD_CHECK == 0 && i < redis.shards_count;
+             i++) {
+            if (!primaries[i].is_broken || shard_open(&redis.shards[i], &primaries[i])) {
+                shard_require_steady(&redis.shards[i], &primaries[i]);
+            }
+        }
+    }
+}
+
+void import_abort(struct move *move, struct wire *kvd)
+{
+    const struct answer *status = positions_ask(kvd);
+    char *found = allocate_format("%s", positions_get(status, "switch"));
+    const char *last = positions_switch_is(status, SWITCH_IS_BACK) ? found : "";
+    if (positions_state_is(status, "closed")) {
+        move_end(move, EXIT_CODE_OK, "No import is open.");
+    }
+    if (positions_get(status, "plan")[0] != '\0' && found[0] != '\0' &&
+        !positions_switch_is(status, SWITCH_ASKS) && !move_has(move, OPTION_ANYWAY)) {
+        MOVE_FAIL(move, "a switch is unfinished, so Redis may be closed. Run kvcli switch URL --abort first, "
+                        "or add --anyway.");
+    }
+    if (!positions_set(kvd, "switch", found, last) ||
+        answer_failed(wire_ask_kvd(kvd, "IMPORT END switch %s", last))) {
+        MOVE_FAIL(move, "the import has just changed. Try again.");
+    }
+    move_end(move, EXIT_CODE_OK, "The import has ended. kvd takes writes, and keeps its %lu keys.",
+             count_keys(kvd));
+}

@@ -1,0 +1,113 @@
+/* key_digest.c: see key_digest.h. */
+#include "key_digest.h"
+
+#include "minimum.h"
+#include "storage_hash.h"
+
+#include <stdlib.h>
+
+static uint64_t hash_of(uint64_t before, struct argument bytes)
+{
+    const uint64_t head[] = {before, bytes.size};
+    return storage_hash_chain(storage_hash_chain(0, head, sizeof head), bytes.bytes, bytes.size);
+}
+
+static uint64_t hash_of_id(uint64_t before, struct stream_id id)
+{
+    return hash_of(before, (struct argument){(const uint8_t *)&id, sizeof id});
+}
+
+static int compare_ids(const void *left, const void *right)
+{
+    const struct stream_id *one = left, *other = right;
+    return stream_id_is_below(*other, *one) - stream_id_is_below(*one, *other);
+}
+
+static void add_stream_part(struct key_digests *digests, enum rdb_stream_part part,
+                            const struct rdb_stream_parts *parts)
+{
+    struct key_digest *digest = digests->digest;
+    const size_t count = byte_buffer_size(&digests->ids) / sizeof(struct stream_id);
+    if (part == RDB_STREAM_ENTRY) {
+        byte_buffer_append(&digests->ids, &parts->entry.id, sizeof parts->entry.id);
+        digest->content += hash_of(hash_of_id(0, parts->entry.id), parts->entry.fields);
+    } else if (part == RDB_STREAM_END) {
+        digest->content += hash_of_id(0, parts->head.last_id);
+    } else if (part == RDB_STREAM_GROUP) {
+        digest->groups += hash_of_id(hash_of(0, parts->group.name), parts->group.last_id);
+    } else if ((part == RDB_STREAM_PENDING || part == RDB_STREAM_OWNERLESS) && count > 0 &&
+               bsearch(&parts->pending.id, digests->ids.bytes, count, sizeof(struct stream_id),
+                       compare_ids) != NULL) {
+        const struct argument owner = part == RDB_STREAM_PENDING
+                                          ? parts->consumer.name
+                                          : argument_of_text(RDB_STREAM_PLACEHOLDERS[STREAM_RELEASED]);
+        digest->groups += hash_of_id(hash_of(hash_of(0, parts->group.name), owner), parts->pending.id);
+    }
+}
+
+static void on_element(void *context, const struct rdb_element *element)
+{
+    enum { CACHE_AT = 8, CACHE_END = 16 };
+    struct key_digests *digests = context;
+    struct key_digest *digest = digests->digest;
+    struct item item = element->item;
+    if (element->moment_ms != 0 && element->moment_ms <= digests->now_ms) {
+        return;
+    }
+    digest->type = element->type;
+    if (element->type == MAP_VALUE_STREAM) {
+        add_stream_part(digests, element->part, element->stream);
+        return;
+    }
+    if (element->type == MAP_VALUE_STRING && item.a.size >= CACHE_END &&
+        memcmp(item.a.bytes, "HYLL", 4) == 0) {
+        item = (struct item){{item.a.bytes, CACHE_AT}, {item.a.bytes + CACHE_END, item.a.size - CACHE_END}};
+    }
+    digest->content += hash_of(
+        hash_of(element->type == MAP_VALUE_LIST ? digest->count : element->moment_ms != 0, item.a), item.b);
+    digest->moments_sum += element->moment_ms;
+    digest->count++;
+}
+
+static void on_begin(void *context, const struct moved_key *key)
+{
+    struct key_digests *digests = context;
+    digests->digest = &digests->results[key->index];
+    *digests->digest =
+        (struct key_digest){.type = key->is_foreign ? MAP_VALUE_TYPES_END : 0, .expiry_ms = key->expiry_ms};
+}
+
+static void on_end(void *context)
+{
+    struct key_digests *digests = context;
+    struct key_digest *digest = digests->digest;
+    if (digest->type == 0 || (digest->expiry_ms != 0 && digest->expiry_ms <= digests->now_ms)) {
+        *digest = (struct key_digest){0};
+    }
+    byte_buffer_deinit(&digests->ids);
+}
+
+struct key_sink key_digests_sink(struct key_digests *digests)
+{
+    return (struct key_sink){on_begin, on_element, on_end, digests};
+}
+
+static uint64_t distance(uint64_t one, uint64_t other)
+{
+    return min_u64(one - other, other - one);
+}
+
+const char *key_digest_compare(const struct key_digest *in_kvd, const struct key_digest *other,
+                               uint64_t slack_ms)
+{
+    if (in_kvd->type != other->type) {
+        return in_kvd->type == 0  ? "is missing in kvd"
+               : other->type == 0 ? "is only in kvd"
+                                  : "has another type";
+    }
+    return in_kvd->content != other->content                              ? "has other content"
+           : in_kvd->groups != other->groups                              ? "has other consumer groups"
+           : distance(in_kvd->expiry_ms, other->expiry_ms) > slack_ms     ? "has another expiry"
+           : distance(in_kvd->moments_sum, other->moments_sum) > slack_ms ? "has fields with another expiry"
+                                                                          : NULL;
+}

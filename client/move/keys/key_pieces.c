@@ -1,0 +1,180 @@
+/* key_pieces.c: see key_pieces.h. */
+#include "key_pieces.h"
+
+#include "double_text.h"
+
+enum { PIECE_WORDS = 10000, PIECE_BYTES = 256 << 10 };
+
+void key_pieces_refuse(struct move *move, const struct moved_key *key, const char *misfit)
+{
+    MOVE_FAIL(move, "the key %s in database %lu %s. Leave it out with --skip PATTERN.", QUOTED(key->name),
+              key->database, misfit);
+}
+
+static void end_piece(const struct key_pieces *pieces)
+{
+    if (pieces->steps->words.count > 0) {
+        steps_add_words(pieces->steps, pieces->key->database);
+    }
+}
+
+static void add_id(struct words *words, struct stream_id id)
+{
+    words_add(words, stream_id_write(id, (char[STREAM_ID_TEXT_BYTES_MAX]){0}));
+}
+
+/* ---- streams ---- */
+
+static void add_head(const struct key_pieces *pieces, const struct stream_head *head)
+{
+    const struct moved_key *key = pieces->key;
+    struct words *words = &pieces->steps->words;
+    if (!pieces->exists) {
+        steps_add(pieces->steps, key->database, "XGROUP CREATE %p kvcli 0 MKSTREAM", &key->name);
+        steps_add(pieces->steps, key->database, "XGROUP DESTROY %p kvcli", &key->name);
+    }
+    words_format(words, "XSETID %p", &key->name);
+    add_id(words, stream_id_higher(head->last_id, head->deleted_id));
+    words_format(words, "ENTRIESADDED %lu MAXDELETEDID", head->added_count);
+    add_id(words, head->deleted_id);
+    end_piece(pieces);
+}
+
+static void add_pending(const struct key_pieces *pieces, const struct rdb_stream_parts *parts,
+                        struct argument owner)
+{
+    struct words *words = &pieces->steps->words;
+    words_format(words, "XCLAIM %p %p %p 0", &pieces->key->name, &parts->group.name, &owner);
+    add_id(words, parts->pending.id);
+    words_format(words, "TIME %lu RETRYCOUNT %lu FORCE JUSTID", parts->pending.delivered_ms,
+                 parts->pending.deliveries_count);
+}
+
+static void add_stream_part(struct key_pieces *pieces, enum rdb_stream_part part,
+                            const struct rdb_stream_parts *parts)
+{
+    const struct argument *name = &pieces->key->name;
+    struct words *words = &pieces->steps->words;
+    struct argument fields = parts->entry.fields;
+    if (part != RDB_STREAM_ENTRY && !pieces->has_head) {
+        add_head(pieces, &parts->head);
+        pieces->has_head = true;
+    }
+    switch (part) {
+    case RDB_STREAM_ENTRY:
+        words_format(words, "XADD %p", name);
+        add_id(words, parts->entry.id);
+        for (struct item field; stream_next_field(&fields, &field);) {
+            words_format(words, "%p %p", &field.a, &field.b);
+        }
+        break;
+    case RDB_STREAM_GROUP:
+        words_format(words, "XGROUP CREATE %p %p", name, &parts->group.name);
+        add_id(words, parts->group.last_id);
+        if (parts->group.read_count <= INT64_MAX) {
+            words_format(words, "ENTRIESREAD %lu", parts->group.read_count);
+        }
+        break;
+    case RDB_STREAM_CONSUMER:
+        words_format(words, "XGROUP CREATECONSUMER %p %p %p", name, &parts->group.name,
+                     &parts->consumer.name);
+        break;
+    case RDB_STREAM_PENDING:
+        add_pending(pieces, parts, parts->consumer.name);
+        break;
+    case RDB_STREAM_OWNERLESS:
+        add_pending(pieces, parts, argument_of_text(RDB_STREAM_PLACEHOLDERS[STREAM_RELEASED]));
+        break;
+    case RDB_STREAM_TOKEN:
+    case RDB_STREAM_END:
+        break;
+    }
+    end_piece(pieces);
+}
+
+/* ---- other types ---- */
+
+static void add_item(const struct key_pieces *pieces, const struct rdb_element *element)
+{
+    static const char *const COMMANDS[MAP_VALUE_TYPES_END] = {[MAP_VALUE_STRING] = "SET",
+                                                              [MAP_VALUE_HASH] = "HSET",
+                                                              [MAP_VALUE_LIST] = "RPUSH",
+                                                              [MAP_VALUE_SET] = "SADD",
+                                                              [MAP_VALUE_SORTED_SET] = "ZADD"};
+    const struct moved_key *key = pieces->key;
+    const struct item *item = &element->item;
+    struct words *words = &pieces->steps->words;
+    char score[DOUBLE_TEXT_BYTES_MAX];
+    if (words->count >= PIECE_WORDS || byte_buffer_size(&words->bytes) >= PIECE_BYTES) {
+        end_piece(pieces);
+    }
+    if (words->count == 0) {
+        words_format(words, "%s %p", COMMANDS[element->type], &key->name);
+    }
+    if (element->type == MAP_VALUE_SORTED_SET) {
+        words_add(words,
+                  (struct argument){(uint8_t *)score, double_text_write(score, score_read(item->b.bytes))});
+    }
+    words_add(words, item->a);
+    if (element->type == MAP_VALUE_HASH) {
+        words_add(words, item->b);
+    } else if (pieces->is_string && key->expiry_ms != 0) {
+        words_format(words, "PXAT %lu", key->expiry_ms);
+    }
+    if (element->moment_ms != 0) {
+        end_piece(pieces);
+        steps_add(pieces->steps, key->database, "HPEXPIREAT %p %lu FIELDS 1 %p", &key->name,
+                  element->moment_ms, &item->a);
+    }
+}
+
+static void on_begin(void *context, const struct moved_key *key)
+{
+    struct key_pieces *pieces = context;
+    pieces->key = key;
+    pieces->misfit = key_misfit(key);
+    pieces->exists = pieces->is_string = pieces->has_head = false;
+}
+
+static void on_element(void *context, const struct rdb_element *element)
+{
+    struct key_pieces *pieces = context;
+    pieces->misfit = pieces->misfit != NULL ? pieces->misfit : element_misfit(element);
+    pieces->is_string = element->type == MAP_VALUE_STRING;
+    if (pieces->misfit == NULL && !pieces->exists && pieces->replaces && !pieces->is_string) {
+        steps_add(pieces->steps, pieces->key->database, "UNLINK %p", &pieces->key->name);
+    }
+    if (pieces->misfit == NULL && element->type == MAP_VALUE_STREAM) {
+        add_stream_part(pieces, element->part, element->stream);
+    } else if (pieces->misfit == NULL) {
+        add_item(pieces, element);
+    }
+    pieces->exists = true;
+}
+
+static void on_end(void *context)
+{
+    const struct key_pieces *pieces = context;
+    const struct moved_key *key = pieces->key;
+    struct move *move = pieces->steps->wire.move;
+    end_piece(pieces);
+    if (pieces->misfit != NULL && (pieces->exists || key->is_foreign)) {
+        if (!pieces->drops_misfits) {
+            key_pieces_refuse(move, key, pieces->misfit);
+        }
+        move_say(move, "skipped", "Skipped: %s %s.", QUOTED(key->name), pieces->misfit);
+    }
+    if (pieces->misfit != NULL || !pieces->exists) {
+        if ((pieces->replaces || pieces->exists) &&
+            key_misfit(&(struct moved_key){.database = key->database, .name = key->name}) == NULL) {
+            steps_add(pieces->steps, key->database, "UNLINK %p", &key->name);
+        }
+    } else if (key->expiry_ms != 0 && !pieces->is_string) {
+        steps_add(pieces->steps, key->database, "PEXPIREAT %p %lu", &key->name, key->expiry_ms);
+    }
+}
+
+struct key_sink key_pieces_sink(struct key_pieces *pieces)
+{
+    return (struct key_sink){on_begin, on_element, on_end, pieces};
+}

@@ -1,0 +1,32 @@
+/* key_sink.c: see key_sink.h. */
+#include "key_sink.h"
+
+_Static_assert(MAP_VALUE_BYTES_MAX == 8 << 20 && MAP_KEY_BYTES_MAX == 65535 && MAP_DATABASES == 256,
+               "as the texts say");
+
+const char MISFIT_TOO_LARGE[] = "has a value or element of over 8 MiB";
+
+const char *key_misfit(const struct moved_key *key)
+{
+    return key->is_foreign                      ? "belongs to a module"
+           : key->database >= MAP_DATABASES     ? "is in a database above 255"
+           : key->name.size > MAP_KEY_BYTES_MAX ? "has a name of over 65,535 bytes"
+                                                : NULL;
+}
+
+static bool fits(struct item item)
+{
+    return item.a.size <= MAP_VALUE_BYTES_MAX && item.b.size <= MAP_VALUE_BYTES_MAX &&
+           item.a.size + item.b.size <= KVD_REQUEST_BYTES;
+}
+
+const char *element_misfit(const struct rdb_element *element)
+{
+    const bool is_entry = element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY;
+    struct argument fields = is_entry ? element->stream->entry.fields : (struct argument){0};
+    bool all_fit = fits(element->item) && fields.size <= KVD_REQUEST_BYTES;
+    for (struct item field; all_fit && stream_next_field(&fields, &field);) {
+        all_fit = fits(field);
+    }
+    return all_fit ? NULL : MISFIT_TOO_LARGE;
+}

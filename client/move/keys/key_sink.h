@@ -1,0 +1,31 @@
+/* key_sink.h: a key on its way. Files and servers produce keys; commands, digests and checks consume them. */
+#ifndef KEY_SINK_H
+#define KEY_SINK_H
+
+#include "move.h"
+#include "rdb_value.h"
+
+struct moved_key {
+    uint64_t database;
+    struct argument name;
+    uint64_t expiry_ms; /* by the wall clock; 0: none */
+    bool is_foreign;    /* of a type that kvd lacks. It has no elements */
+    size_t index;       /* in its batch */
+};
+
+/* The key stays valid until end(). A key without elements does not exist. */
+struct key_sink {
+    void (*begin)(void *context, const struct moved_key *key);
+    rdb_element_visit *element;
+    void (*end)(void *context);
+    void *context;
+};
+
+/* Why kvd cannot hold it, as the end of a sentence that begins with the key. NULL: it can. */
+const char *key_misfit(const struct moved_key *key);
+const char *element_misfit(const struct rdb_element *element);
+
+extern const char MISFIT_TOO_LARGE[];
+enum { KVD_REQUEST_BYTES = 15 << 20, KVD_REQUEST_WORDS = 1000000 }; /* these fit into a step */
+
+#endif

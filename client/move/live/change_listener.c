@@ -1,0 +1,66 @@
+/* change_listener.c: see change_listener.h. */
+#include "change_listener.h"
+
+enum { CHANGED_BYTES_MAX = 128 << 20 };
+
+static void subscribe(struct wire *wire)
+{
+    const struct answer *setting = wire_ask(wire, "CONFIG GET notify-keyspace-events");
+    const char *classes = answer_text(answer_at(setting, 1));
+    const bool are_on = strchr(classes, 'A') != NULL && strchr(classes, 'E') != NULL;
+    if (!are_on && !wire->is_broken && (setting->count > 0 || !move_has(wire->move, OPTION_ANYWAY))) {
+        MOVE_FAIL(wire->move,
+                  "%s refuses CLIENT TRACKING, so it needs the setting notify-keyspace-events EA.%s",
+                  wire->name,
+                  setting->count > 0 ? "" : " kvcli cannot read that setting. Once it is set, add --anyway.");
+    }
+    (void)wire_demand(wire, "PSUBSCRIBE __keyevent@*__:*");
+}
+
+void change_listener_begin(struct change_listener *listener)
+{
+    struct wire *wire = &listener->wire;
+    wire->connection.keeps_pushes = true;
+    listener->has_gap = true;
+    listener->is_tracking = !answer_failed(wire_ask(wire, "HELLO 3")) &&
+                            !answer_failed(wire_ask(wire, "CLIENT TRACKING ON BCAST"));
+    if (!listener->is_tracking) {
+        subscribe(wire);
+    }
+}
+
+static void note(struct change_listener *listener, const struct answer *name)
+{
+    listener->has_gap |= listener->changed.bytes > CHANGED_BYTES_MAX;
+    if (!listener->has_gap && !move_skips(listener->wire.move, answer_bytes(name))) {
+        (void)name_set_add(&listener->changed, 0, answer_bytes(name));
+    }
+}
+
+/* False: it is a reply. */
+static bool take_message(struct change_listener *listener, const struct answer *message)
+{
+    const struct answer *kind = answer_at(message, 0), *names = answer_at(message, 1);
+    if (answer_is(kind, "pmessage")) {
+        note(listener, answer_at(message, 3));
+        return true;
+    }
+    if (answer_is(kind, "invalidate")) {
+        listener->has_gap |= names->type == ANSWER_NIL;
+        for (size_t i = 0; i < names->count; i++) {
+            note(listener, &names->elements[i]);
+        }
+    }
+    return message->type == ANSWER_PUSH;
+}
+
+/* Invalidations leave at the end of a server's turn, so perhaps after the first reply. In kvd, DBSIZE waits
+ * until the node is up to date. */
+void change_listener_catch_up(struct change_listener *listener)
+{
+    for (int round = 0; round < 2; round++) {
+        wire_add(&listener->wire, listener->is_tracking && round == 0 ? "DBSIZE" : "PING");
+        while (take_message(listener, wire_take(&listener->wire))) {
+        }
+    }
+}

@@ -1,0 +1,381 @@
+/* copier.c: see copier.h. */
+#include "copier.h"
+
+#include "change_listener.h"
+#include "key_pages.h"
+#include "key_pieces.h"
+#include "key_reader.h"
+#include "minimum.h"
+#include "rdb_pass.h"
+#include "server_error.h"
+
+enum {
+    BATCH_KEYS = 1000,
+    LARGE_COPIES_MAX = 3, /* then a large key waits for the switch, or until it is quiet */
+    LARGE_QUIET_MS = 60000,
+    IDLE_MS = 20,
+    RETRY_MS = 500,
+};
+
+struct copier {
+    struct shard_job *job;
+    struct move *move;
+    struct wire source, kvd;
+    struct steps steps; /* its wire leads to the target */
+    struct change_listener listener;
+    struct key_pieces pieces;
+    struct key_reader reader;
+    struct name_set databases; /* that have had keys; without names */
+    struct name_set large, streams;
+    bool takes_large;
+    uint64_t silent_changes;
+    struct answer functions;          /* as they were copied */
+    char answered[POSITION_ID_BYTES]; /* the last position of the switch */
+};
+
+static bool is_connected(const struct copier *copier)
+{
+    return !copier->source.is_broken && !copier->listener.wire.is_broken &&
+           !(copier->job->exports && copier->steps.wire.is_broken);
+}
+
+static bool is_well(const struct copier *copier)
+{
+    return is_connected(copier) && !copier->listener.has_gap;
+}
+
+/* For reading. */
+static struct wire *target_of(struct copier *copier)
+{
+    steps_finish(&copier->steps);
+    if (!copier->job->exports) {
+        (void)wire_ask_kvd(&copier->steps.wire, "DBSIZE");
+    }
+    return &copier->steps.wire;
+}
+
+/* ---- keys ---- */
+
+static bool on_key(void *context, const struct moved_key *key, enum map_value_type type, bool is_large)
+{
+    struct copier *copier = context;
+    if (type == MAP_VALUE_STREAM) {
+        name_set_add(&copier->streams, key->database, key->name)->is_large = is_large;
+    }
+    if (is_large && !copier->takes_large) {
+        struct named_key *large = name_set_add(&copier->large, key->database, key->name);
+        large->is_dirty = true;
+        large->changed_ms = deadline_clock_ms();
+    }
+    return !is_large || copier->takes_large;
+}
+
+static void copy_changed(struct copier *copier)
+{
+    struct name_set *changed = &copier->listener.changed;
+    change_listener_catch_up(&copier->listener);
+    if (changed->first == NULL) {
+        return;
+    }
+    const struct answer *info = wire_demand(&copier->source, "INFO keyspace");
+    FOR_EACH_DATABASE (database, info) {
+        (void)name_set_add(&copier->databases, database.number, argument_of_text(""));
+    }
+    while (changed->first != NULL && is_well(copier)) {
+        struct item_list names = {0};
+        for (; changed->first != NULL && names.count < BATCH_KEYS; name_set_remove_first(changed)) {
+            item_list_add(&names, &(struct item){.a = changed->first->name});
+        }
+        struct key_batch batch = {.names = item_list_finish(&names), .count = names.count};
+        for (const struct named_key *one = copier->databases.first; one != NULL; one = one->next) {
+            batch.database = one->database;
+            key_reader_read(&copier->reader, &batch);
+        }
+        item_list_deinit(&names);
+        copier->job->behind = changed->table.count;
+    }
+}
+
+static void copy_large(struct copier *copier, bool is_last_time)
+{
+    copier->takes_large = true;
+    for (struct named_key *key = copier->large.first; key != NULL && is_well(copier); key = key->next) {
+        const uint64_t began_ms = deadline_clock_ms();
+        key->copies_count = began_ms - key->changed_ms > LARGE_QUIET_MS ? 0 : key->copies_count;
+        if (key->is_dirty && (is_last_time || key->copies_count < LARGE_COPIES_MAX)) {
+            key->is_dirty = false;
+            key_reader_read(&copier->reader,
+                            &(struct key_batch){key->database, &(struct item){.a = key->name}, 1});
+            steps_finish(&copier->steps);
+            key->changed_ms = deadline_clock_ms();
+            if (++key->copies_count == LARGE_COPIES_MAX && !is_last_time) {
+                move_say(copier->move, "deferred",
+                         "%s is large and busy. It waits for the switch, and adds about %.1f s to the pause.",
+                         QUOTED(key->name), (double)(key->changed_ms - began_ms) / 1000);
+            }
+        }
+    }
+    copier->takes_large = false;
+}
+
+static void copy_groups(struct copier *copier, const struct named_key *stream)
+{
+    const struct moved_key key = {.database = stream->database, .name = stream->name};
+    const struct key_sink *sink = &copier->reader.sink;
+    struct wire *target = target_of(copier);
+    wire_select(target, key.database);
+    (void)wire_ask(target, "XINFO GROUPS %p", &key.name);
+    struct answer groups = wire_keep(target);
+    copier->listener.has_gap |= target->is_broken;
+    for (size_t i = 0; i < groups.count; i++) {
+        const struct argument name = answer_bytes(answer_field(&groups.elements[i], "name"));
+        steps_add(&copier->steps, key.database, "XGROUP DESTROY %p %p", &key.name, &name);
+    }
+    if (!answer_failed(&groups)) {
+        sink->begin(sink->context, &key);
+        copier->pieces.exists = true;
+        wire_select(&copier->source, key.database);
+        key_pages_read_groups(&copier->source, key.name, sink);
+    }
+    answer_deinit(&groups);
+}
+
+/* The first copy leaves the target's own libraries alone. */
+static void copy_functions(struct copier *copier)
+{
+    const struct answer *dump = wire_ask(&copier->source, "FUNCTION DUMP");
+    const struct argument payload = answer_bytes(dump);
+    if (argument_compare(payload, answer_bytes(&copier->functions)) == 0 || copier->source.is_broken) {
+        return;
+    }
+    if (!answer_failed(dump)) {
+        const bool adds = copier->functions.size == 0 || copier->job->shard->redis->is_cluster;
+        words_format(&copier->steps.words, "FUNCTION RESTORE %p %s", &payload, adds ? "REPLACE" : "FLUSH");
+        rdb_pass_load_code(&copier->steps);
+    } else if (!server_error_begins(dump, "ERR unknown command")) {
+        move_say(copier->move, "skipped", "Function libraries are not copied: %s", dump->text);
+    }
+    answer_deinit(&copier->functions);
+    copier->functions = wire_keep(&copier->source);
+}
+
+/* ---- changes of which nothing tells ---- */
+
+/* Redis counts them: SWAPDB, a flush without tracking, and all that happens to the target. */
+static void look_for_silent_changes(struct copier *copier)
+{
+    struct wire *redis = copier->job->exports ? target_of(copier) : &copier->source;
+    const struct answer *info = wire_ask(redis, "INFO commandstats");
+    uint64_t count = info_number(info, "cmdstat_swapdb:calls=") +
+                     info_number(info, "cmdstat_flushall:calls=") +
+                     info_number(info, "cmdstat_flushdb:calls=");
+    count += copier->job->exports ? info_number(wire_ask(redis, "INFO stats"), "evicted_keys:") : 0;
+    copier->listener.has_gap |= count != copier->silent_changes;
+    copier->silent_changes = count;
+}
+
+/* Keys that expire may be gone on one side only. */
+static bool lacks_keys(const struct answer *info, const struct answer *other)
+{
+    FOR_EACH_DATABASE (database, other) {
+        char line[64];
+        (void)snprintf(line, sizeof line, "db%lu:keys=", database.number);
+        if (info_number(info, line) + database.expiring_count < database.keys_count) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool have_other_sizes(struct copier *copier)
+{
+    const struct answer *source = wire_ask(&copier->source, "INFO keyspace");
+    const struct answer *target = wire_ask(target_of(copier), "INFO keyspace");
+    return !copier->job->shard->redis->is_cluster && !move_has(copier->move, OPTION_SKIP) &&
+           !copier->pieces.drops_misfits && (lacks_keys(source, target) || lacks_keys(target, source));
+}
+
+/* ---- a pass ---- */
+
+static bool remove_extra_keys(void *context, const struct key_batch *batch)
+{
+    struct copier *copier = context;
+    const struct shard *shard = copier->job->shard;
+    (void)name_set_add(&copier->databases, batch->database, argument_of_text(""));
+    wire_select(&copier->source, batch->database);
+    for (size_t i = 0; i < batch->count; i++) {
+        if (shard_has_key(shard, batch->names[i].a)) {
+            wire_add(&copier->source, "EXISTS %p", &batch->names[i].a);
+        }
+    }
+    for (size_t i = 0; i < batch->count; i++) {
+        const struct argument name = batch->names[i].a;
+        if (shard_has_key(shard, name) && answer_number(wire_take(&copier->source)) == 0 &&
+            !copier->source.is_broken && !move_skips(copier->move, name)) {
+            steps_delete(&copier->steps, batch->database, name);
+        }
+    }
+    steps_finish(&copier->steps);
+    change_listener_catch_up(&copier->listener);
+    return is_well(copier);
+}
+
+static bool copy_found_keys(void *context, const struct key_batch *batch)
+{
+    enum { WAITING_BYTES_MAX = 16 << 20 }; /* until then, changed keys wait for the end of the pass */
+    struct copier *copier = context;
+    (void)name_set_add(&copier->databases, batch->database, argument_of_text(""));
+    key_reader_read(&copier->reader, batch);
+    copier->job->done += batch->count;
+    change_listener_catch_up(&copier->listener);
+    if (copier->listener.changed.bytes > WAITING_BYTES_MAX) {
+        copy_changed(copier);
+    }
+    return is_well(copier);
+}
+
+static void make_pass(struct copier *copier)
+{
+    look_for_silent_changes(copier);
+    change_listener_catch_up(&copier->listener);
+    copier->listener.has_gap = false;
+    name_set_clear(&copier->listener.changed);
+    name_set_clear(&copier->large);
+    name_set_clear(&copier->streams);
+    copier->job->done = 0;
+    copier->job->total = info_keys_count(wire_demand(&copier->source, "INFO keyspace"));
+    copier->job->phase = JOB_COPIES;
+    copy_functions(copier);
+    if (!key_reader_scan(target_of(copier), remove_extra_keys, copier) ||
+        !key_reader_scan(&copier->source, copy_found_keys, copier)) {
+        copier->listener.has_gap = true;
+    }
+}
+
+/* ---- following ---- */
+
+/* Nothing tells of XREADGROUP or XACK. */
+static void copy_the_rest(struct copier *copier)
+{
+    for (const struct named_key *stream = copier->streams.first; stream != NULL; stream = stream->next) {
+        if (stream->is_large) {
+            copy_groups(copier, stream);
+        } else {
+            (void)name_set_add(&copier->listener.changed, 0, stream->name);
+        }
+    }
+    copy_changed(copier);
+    copy_large(copier, true);
+    copy_functions(copier);
+    if (is_well(copier) && have_other_sizes(copier)) {
+        make_pass(copier);
+        copy_large(copier, true);
+    }
+}
+
+/* Whether a switch was waiting for this round. After its last one, the target may belong to clients. */
+static bool read_request(struct copier *copier, char request[POSITION_ID_BYTES])
+{
+    for (;; move_sleep(IDLE_MS)) {
+        const struct answer *status = positions_ask(&copier->kvd);
+        const bool is_open = !positions_state_is(status, "closed"),
+                   is_fenced = positions_switch_is(status, SWITCH_FENCED);
+        const bool has_finished = strncmp(copier->answered, SWITCH_FENCED, strlen(SWITCH_FENCED)) == 0;
+        (void)snprintf(request, POSITION_ID_BYTES, "%s", positions_get(status, "switch"));
+        if (positions_switch_is(status, SWITCH_IS_BACK) && (is_open || has_finished)) {
+            move_end(copier->move, has_finished ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR,
+                     has_finished ? "The switch back is done."
+                                  : "kvd was switched back by way of another export");
+        }
+        const bool is_new = strcmp(request, copier->answered) != 0;
+        if (!is_open || !is_fenced || is_new) {
+            return is_open && is_new && (is_fenced || positions_switch_is(status, SWITCH_ASKS));
+        }
+    }
+}
+
+static void run_round(struct copier *copier)
+{
+    char request[POSITION_ID_BYTES];
+    const bool is_asked = read_request(copier, request);
+    const bool is_last = is_asked && strncmp(request, SWITCH_FENCED, strlen(SWITCH_FENCED)) == 0;
+    if (copier->listener.has_gap) {
+        make_pass(copier);
+    }
+    const uint64_t began_ms = deadline_clock_ms();
+    copy_changed(copier);
+    copy_large(copier, is_last);
+    if (is_last && is_well(copier)) {
+        copy_the_rest(copier);
+    }
+    steps_finish(&copier->steps);
+    look_for_silent_changes(copier);
+    if (!is_well(copier)) {
+        return;
+    }
+    copier->job->current_ms = began_ms;
+    copier->job->phase = JOB_FOLLOWS;
+    if (is_asked) {
+        memcpy(copier->answered, request, sizeof request);
+        memcpy(copier->steps.position.id, request, sizeof request);
+        steps_finish(&copier->steps);
+    }
+    if (is_asked && copier->job->exports) {
+        (void)positions_set(&copier->kvd, "export", NULL, request);
+    }
+}
+
+/* Returns one that is broken, or NULL. */
+static struct wire *open_wires(struct copier *copier)
+{
+    const struct shard_job *job = copier->job;
+    struct wire *source = &copier->source, *listener = &copier->listener.wire;
+    steps_finish(&copier->steps);
+    if (job->exports) {
+        if (!shard_open(job->shard, &copier->steps.wire)) {
+            return &copier->steps.wire;
+        }
+        wire_break(listener, "it listens anew");
+        wire_reach_kvd(listener);
+        (void)wire_ask_kvd(source, "CLIENT SETNAME " COPIER_EXPORT_NAME);
+        answer_deinit(&copier->functions);
+    } else if (shard_open(job->shard, source) && !answer_failed(wire_demand(source, "DBSIZE")) &&
+               !answer_failed(wire_demand(source, "INFO keyspace"))) {
+        shard_job_guard_keys(job, info_keys_count(&source->answer));
+        (void)wire_open(listener, &job->shard->redis->access, &source->connection.peer);
+    } else {
+        return source;
+    }
+    change_listener_begin(&copier->listener);
+    return listener->is_broken ? listener : NULL;
+}
+
+void *copier_run(void *context)
+{
+    struct shard_job *job = context;
+    struct move *move = job->shard->redis->move;
+    struct copier copier = {.job = job, .move = move};
+    wire_init(&copier.source, move);
+    wire_init(&copier.kvd, move);
+    wire_init(&copier.listener.wire, move);
+    steps_init(&copier.steps, move, job->exports ? NULL : job->shard->name);
+    steps_mark(&copier.steps, PHASE_BY_SCAN, move_random(), 0);
+    copier.steps.position.id[0] = '\0';
+    copier.pieces = (struct key_pieces){
+        .steps = &copier.steps, .replaces = true, .drops_misfits = move_has(move, OPTION_SKIP_UNFIT)};
+    copier.reader = (struct key_reader){
+        .wire = &copier.source, .sink = key_pieces_sink(&copier.pieces), .wants = on_key, .context = &copier};
+    for (bool has_told = false;; move_sleep(RETRY_MS)) {
+        struct wire *broken = open_wires(&copier);
+        if (broken != NULL && broken->is_denied) {
+            wire_require(broken);
+        } else if (broken != NULL && !has_told) {
+            move_say(move, "waiting", "Waiting for %s", broken->error);
+        }
+        has_told = broken != NULL;
+        for (; broken == NULL && is_connected(&copier); move_sleep(IDLE_MS)) {
+            run_round(&copier);
+        }
+        job->phase = JOB_WAITS;
+    }
+}

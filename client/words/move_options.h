@@ -1,0 +1,46 @@
+/* move_options.h: the options of import, export, diff and switch. Pure. */
+#ifndef MOVE_OPTIONS_H
+#define MOVE_OPTIONS_H
+
+#include "option_table.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+enum { MOVE_SKIPS_MAX = 256 };
+
+struct move_options {
+    const char *values[OPTION_MOVE_END - OPTION_MOVE_FIRST]; /* NULL: not given; "": it takes no value */
+    const char *skips[MOVE_SKIPS_MAX];
+    size_t skips_count; /* may be too many */
+};
+
+/* What the words and options ask for. */
+enum move_task {
+    MOVE_IMPORT_FILE = 1 << 0,
+    MOVE_IMPORT_SERVER = 1 << 1,
+    MOVE_IMPORT_USERS = 1 << 2,
+    MOVE_IMPORT_ABORT = 1 << 3,
+    MOVE_CHECK = 1 << 4,
+    MOVE_EXPORT_FILE = 1 << 5,
+    MOVE_EXPORT_SERVER = 1 << 6,
+    MOVE_DIFF = 1 << 7,
+    MOVE_SWITCH = 1 << 8,
+    MOVE_SWITCH_BACK = 1 << 9,
+};
+
+static inline const char *move_options_get(const struct move_options *options, enum option_code code)
+{
+    return options->values[code - OPTION_MOVE_FIRST];
+}
+
+/* False: it is another option. */
+bool move_options_take(struct move_options *options, int code, const char *value);
+bool move_options_is_url(const char *argument);
+/* `argument` may be NULL, here and below. */
+enum move_task move_options_task(const struct move_options *options, const char *word, const char *argument);
+/* False: they do not fit together, as `error` explains. */
+bool move_options_check(const struct move_options *options, const char *word, const char *argument,
+                        char *error, size_t error_bytes);
+
+#endif
