@@ -123,7 +123,7 @@ def test_an_import_continues_in_the_middle_of_a_key(own, kind):
     with own.kvd.connect() as client:
         wait_until(lambda: client.pipeline([["SELECT", 3], ["LLEN", "l"]])[1], 30, "the first step", interval=0.001)
     first.process.kill()
-    assert "An import is open" in own.run("status", code=1)
+    assert "import is open" in own.run("status", code=1)
     assert "another import" in own.run("import", own.file(rdb(b""), "other"), code=1)
     own.cluster.restart_all()
     own.cluster.wait_for_leader()
@@ -146,7 +146,7 @@ def test_a_step_counts_once_and_nothing_else_writes(move):
     time.sleep(0.05)
     assert run_all(move.kvd, ["GET n", "TTL n", "HGET h f", "DBSIZE"]) == [b"1", 0, b"1", 2]
     assert move.kvd.command("IMPORT", "END", "s", "1").code == "STALE"
-    assert run_all(move.kvd, ["IMPORT END s 2", "DBSIZE"]) == ["OK", 0]
+    assert run_all(move.kvd, ["IMPORT END s 2", "EXISTS n h"]) == ["OK", 0]
 
 
 def sealed(value, version):

@@ -1,8 +1,6 @@
 """kvcli switch never lets both servers take writes; kvcli import --check tells beforehand what will not fit."""
 
 import contextlib
-import glob
-import os
 import select
 import signal
 import socket
@@ -113,23 +111,21 @@ def test_a_switch_is_refused(move):
 
 
 def test_the_check_finds_each_kind_and_changes_nothing(move):
-    wrapper = move.file(b'#!/bin/sh\nFAKETIME=+5 LD_PRELOAD="libc.so.6 %s" exec redis-server "$@"' % glob.glob(b"/usr/lib/*/faketime/libfaketime.so.1")[0])
-    os.chmod(wrapper, 0o755)
-    old = move.redis("maxmemory-policy allkeys-lru", "notify-keyspace-events Ex", "user shop on >hush +get", "user odd on +select|0", program=[wrapper])
+    old = move.redis("maxmemory-policy allkeys-lru", "notify-keyspace-events Ex", "user shop on >hush +get", "user odd on +select|0")
     run_all(old, ["SET a 1", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0", ["HSET", "wide", "f", bytes(9 << 20)], ["FUNCTION", "LOAD", LIBRARY],
                   "EVAL for\ti=0,1e6\tdo\tredis.call('rpush','long',i)end 0".split(" ")])
     move.file(b'rename-command FLUSHALL ""\r\nrequirepass "hush"\r\ntls-port 1\r\nuser json on +json.get\r\n', "more.conf")
     config = move.file("\ufeffinclude mor*.conf\n".encode("utf-16-le"), "redis.conf")
     text = move.run("import", "--check", old.url, "--config", config, "--spool", "/proc", code=1)
     for finding in ("Will fail: a server that evicts", '"wide"', '"long"', "renamed", "a password", "tls-plain-listen", "notify-keyspace-events xE",
-                    "Will fail: ACL rules", '"shop"', "Differs: clocks", "room for the spool", "writes a second", "Not checked: options"):
+                    "Will fail: ACL rules", '"shop"', "room for the spool", "writes a second", "Not checked: options"):
         assert finding in text
     assert "hush" not in text and "libraries" not in text
     assert run_all(move.kvd, ["ACL USERS", "FUNCTION LIST", "DBSIZE"]) == [[b"default"], [], 0]
 
 
 def test_the_check_of_a_server_with_modules(move):
-    """A mock, because Redis here has no modules."""
+    """A mock, because Redis here has no modules, and the same clock."""
     info = b"# Stats\r\ncmdstat_json.set:calls=7,\r\ncmdstat_psync:calls=1,\r\n"
     library = b"*1\r\n*4\r\n+library_name\r\n+old\r\n+library_code\r\n+#!js name=old\r\n"
     with socket.create_server(("127.0.0.1", 0)) as listener:
@@ -137,9 +133,11 @@ def test_the_check_of_a_server_with_modules(move):
         for _ in range(2):
             with listener.accept()[0] as client:
                 while request := client.recv(1000):
-                    client.sendall(b"$%d\r\n%s\r\n" % (len(info), info) if b"INFO" in request else library if b"FUNCTION" in request else b"-ERR no\r\n")
+                    client.sendall(b"$%d\r\n%s\r\n" % (len(info), info) if b"INFO" in request else library if b"FUNCTION" in request
+                                   else b"*2\r\n+5\r\n+0\r\n" if b"TIME" in request else b"-ERR no\r\n")
     code, text, _ = started.end()
     assert code == 1 and '"json.set": 7 calls' in text and "psync" not in text and "libraries that kvd refuses" in text and "ACL LIST" in text
+    assert "Differs: clocks" in text
 
 
 @pytest.mark.parametrize("line, said", [
