@@ -22,11 +22,12 @@
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: about 45 minutes; PYTEST="-k RQ"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
+#   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against tests/redis-suite/results.md; UNITS="expire keyspace"
 #   make newer-redis
-#                   streams and fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
+#                   streams, migrations and fields that expire, beside Debian 13's Redis 8, or beside the server that NEWER_REDIS names
 #   make arm64      builds for arm64 in build-arm64/, and tries it in an emulator
 #   make pictures   the pictures of the manual; the chart only after `make bench`
 #   make clean
@@ -174,7 +175,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs migration monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -412,7 +413,13 @@ $(B)/applications/hiredis: tests/applications/programs/hiredis.c
 proofs:
 	@tests/install-packages
 	@$(MAKE) --no-print-directory -j2 programs
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short tests/proofs $(PYTEST)
+	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short tests/proofs --ignore=$(MIGRATION) $(PYTEST)
+
+MIGRATION := tests/proofs/test_migration.py
+migration: programs $(NEWER_REDIS)
+	@tests/install-packages queues
+	@$(if $(SAMPLES),KVD_TEST_SAMPLES=$(SAMPLES)) KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) \
+		/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(MIGRATION) $(PYTEST)
 
 # Prometheus and the alerts and the dashboard of deploy/prometheus (tests/monitoring).
 monitoring: programs
@@ -425,7 +432,7 @@ redis-suite: programs
 
 newer-redis: $(B)/kvd $(NEWER_REDIS)
 	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short \
-		tests/cluster/test_field_times_against_redis.py tests/cluster/test_streams_against_redis.py
+		tests/cluster/test_field_times_against_redis.py tests/cluster/test_streams_against_redis.py tests/cluster/test_move_*.py
 
 STREAM_SUITES := tests/applications/test_stream_suites.py
 stream-suites: $(B)/kvd $(NEWER_REDIS)

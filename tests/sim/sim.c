@@ -12,6 +12,7 @@
 #include "sim_faults.h"
 #include "sim_feeds.h"
 #include "sim_history.h"
+#include "sim_imports.h"
 #include "sim_join.h"
 #include "sim_keys.h"
 #include "sim_ledger.h"
@@ -227,6 +228,7 @@ void sim_destroy(struct sim *sim)
     sim_queues_destroy(sim);
     sim_consumers_destroy(sim);
     sim_feeds_destroy(sim);
+    sim_imports_destroy(sim);
     sim_channels_destroy(sim);
     sim_bystanders_destroy(sim);
     sim_caches_destroy(sim);
@@ -284,13 +286,15 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
         wait_for_formation(sim);
     }
     sim_client_start_all(sim);
-    sim_users_start(sim);
-    sim_queues_start(sim);
-    sim_consumers_start(sim);
-    sim_feeds_start(sim);
-    sim_channels_start(sim);
-    sim_bystanders_start(sim);
-    sim_caches_start(sim);
+    if (options->scenario != NULL || !sim_imports_start(sim)) {
+        sim_users_start(sim);
+        sim_queues_start(sim);
+        sim_consumers_start(sim);
+        sim_feeds_start(sim);
+        sim_channels_start(sim);
+        sim_bystanders_start(sim);
+        sim_caches_start(sim);
+    }
     if (options->scenario != NULL) {
         sim_scenario_play(sim, options->scenario);
     } else {

@@ -81,6 +81,8 @@ SIM_KNOB(consumers, 0, 2, 8, 100, "without workers: consumers in groups, beside 
 SIM_KNOB(feed_readers, 0, 2, 4, 60, "clients that keep a copy of some strings by a change feed")
 SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
 
+SIM_KNOB(importers, 0, 2, 3, 30, "clients that send the same steps of an import, while others wait")
+
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")
 SIM_KNOB(publish_ms, 100, 10, 1000, 700, "mean pause of a publisher, if there are subscribers")

@@ -10,6 +10,7 @@
 #include "sim_faults.h"
 #include "sim_feeds.h"
 #include "sim_history.h"
+#include "sim_imports.h"
 #include "sim_learner.h"
 #include "sim_ledger.h"
 #include "sim_node.h"
@@ -357,6 +358,8 @@ void sim_verdict(struct sim *sim, bool canary)
         settle_members(sim);
     }
     check_leader_stays(sim);
+    sim_imports_finish(sim);
+    wait_until(sim, sim_imports_are_done, "no step of the import succeeds");
     sim_run_until(sim, sim->now_us + STEP_US * 10);
     sim->clients_may_begin = false;
     wait_until(sim, clients_idle, "commands are not answered");
