@@ -5,6 +5,7 @@
 #include "sim_client.h"
 #include "sim_workload.h"
 
+#include <inttypes.h>
 #include <stdlib.h>
 #include <string.h>
 
