@@ -1,11 +1,8 @@
 # Jobs for test_migration.py. The file `address` stands for a DNS name: each new connection reads it.
 require "sidekiq"
 
-Redis::Client.prepend(Module.new do
-  def establish_connection
-    @options[:port] = File.read("address").to_i
-    super
-  end
+Redis::Client::Connector.prepend(Module.new do
+  def resolve = super.merge(port: File.read("address").to_i)
 end)
 
 def note(name, line) = File.write(name, "#{line}\n", mode: "a")
