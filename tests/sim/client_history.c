@@ -534,7 +534,7 @@ static bool is_ours(const struct command *command, const struct argument *argume
 {
     if (!transaction_is(command)) {
         return command->opcode < COMMAND_OPCODE_PURGE && command->name[0] != 'b' &&
-               command->group != GROUP_STREAM &&
+               command->group != GROUP_STREAM && strcmp(command->name, "import") != 0 &&
                (count == 1 || arguments[1].size == 0 || strchr("tuqw", arguments[1].bytes[0]) == NULL);
     }
     struct transaction_walk walk = transaction_begin_walk(arguments, count);

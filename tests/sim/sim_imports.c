@@ -48,8 +48,8 @@ static void send_step(struct importer *importer, struct sim_imports *imports)
     sim_caller_send(caller, SIM_CALLER_IGNORED, "MULTI");
     sim_caller_send(caller, SIM_CALLER_IGNORED, "IMPORT STEP s \"%.0" PRIu64 "\" %" PRIu64, from, from + 1);
     sim_caller_send(caller, SIM_CALLER_IGNORED,
-                    from % 3 == 1 ? "EVAL \"redis.call('incr', KEYS[1])\" 1 imported" : "INCR imported");
-    sim_caller_send(caller, SIM_CALLER_IGNORED, "PEXPIREAT imported 1");
+                    from % 3 == 1 ? "EVAL \"redis.call('incr', KEYS[1])\" 1 tally" : "INCR tally");
+    sim_caller_send(caller, SIM_CALLER_IGNORED, "PEXPIREAT tally 1");
     sim_caller_send(caller, STEP, "EXEC");
     imports->sent = from < imports->sent ? imports->sent : from + 1;
 }
@@ -74,10 +74,10 @@ static void on_timer(void *target, uint64_t timer)
     } else if (importer->task == STEP) { /* also again, if its outcome is unknown */
         send_step(importer, imports);
     } else if (importer->task == INTRUDE && !imports->is_finishing) {
-        sim_caller_send(caller, INTRUDE, "INCR imported");
+        sim_caller_send(caller, INTRUDE, "INCR tally");
     } else {
         importer->least = imports->acknowledged;
-        sim_caller_send(caller, READ, "GET imported");
+        sim_caller_send(caller, READ, "GET tally");
     }
     caller->sim->counts.commands++;
     wake_in(importer, PATIENCE_US);
