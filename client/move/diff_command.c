@@ -205,12 +205,32 @@ static void scan_kvd(struct diff *diff)
     byte_buffer_deinit(&diff->seen);
 }
 
+static void compare_libraries(struct diff *diff)
+{
+    const struct answer *theirs = wire_ask(&diff->primary, "FUNCTION LIST WITHCODE");
+    const struct answer *ours = wire_ask_kvd(diff->kvd, "FUNCTION LIST WITHCODE");
+    for (size_t i = 0; i < theirs->count; i++) {
+        const struct argument code = answer_bytes(answer_field(&theirs->elements[i], "library_code"));
+        bool is_there = false;
+        for (size_t k = 0; k < ours->count; k++) {
+            is_there |=
+                argument_compare(code, answer_bytes(answer_field(&ours->elements[k], "library_code"))) == 0;
+        }
+        if (!is_there) {
+            diff->different_count++;
+            move_say(diff->move, "differs", "The library %s is missing or different in kvd",
+                     QUOTED(answer_bytes(answer_field(&theirs->elements[i], "library_name"))));
+        }
+    }
+}
+
 static void compare_with_server(struct diff *diff)
 {
     redis_find(&diff->redis, diff->move);
     for (; diff->shard < diff->redis.shards_count; diff->shard++) {
         struct wire *primary = &diff->primary;
         shard_connect(&diff->redis.shards[diff->shard], primary);
+        compare_libraries(diff);
         (void)key_reader_scan(primary, on_their_keys, diff);
         wire_require(primary);
         scan_kvd(diff);

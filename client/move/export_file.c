@@ -7,6 +7,7 @@
 #include "backup_file.h"
 #include "command_codec.h"
 #include "field_times.h"
+#include "import_state.h"
 #include "map_node_record.h"
 #include "map_stream.h"
 #include "move_tasks.h"
@@ -242,6 +243,10 @@ void export_to_file(struct move *move, struct wire *kvd)
             : read_cluster(&exporter, kvd, &error);
     if (status != STORAGE_OK || !map_stream_is_complete(exporter.stream)) {
         MOVE_FAIL(move, "%s", error.text);
+    }
+    const struct map_row imports = row_of(&exporter, MAP_ROW_IMPORT);
+    if (imports.size > 0 && imports.bytes[0] != IMPORT_CLOSED) {
+        move_say(move, "warning", "An import is open, so keys may be missing or incomplete.");
     }
     write_trees(&exporter);
     write_libraries(&exporter);

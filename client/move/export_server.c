@@ -5,7 +5,8 @@
 static void check_kvd(struct move *move, struct wire *kvd)
 {
     if (!positions_state_is(positions_ask(kvd), "closed")) {
-        MOVE_FAIL(move, "an import is open in kvd, or kvd was switched back. Redis may have newer data.");
+        MOVE_FAIL(move, "an import or a switch back is open in kvd, so Redis may have newer data. If it has "
+                        "none, run kvcli import --abort first.");
     }
     if (strstr(answer_text(wire_ask_kvd(kvd, "CLIENT LIST")), " name=" COPIER_EXPORT_NAME " ") != NULL &&
         !move_has(move, OPTION_ANYWAY)) {

@@ -67,7 +67,7 @@ static void begin(struct move *move, struct wire *kvd, uint64_t identity, bool f
         return;
     }
     if (is_open && positions_get(status, "switch")[0] != '\0') {
-        MOVE_FAIL(move, "kvcli switch --back has closed kvd. kvcli import --abort opens it.");
+        MOVE_FAIL(move, "a switch back is unfinished, or has closed kvd. kvcli import --abort ends it.");
     }
     if (needs_empty && count_keys(kvd) > 0) {
         MOVE_FAIL(move, "kvd is not empty. %s",

@@ -38,7 +38,12 @@ void redis_users_check(struct findings *findings, struct wire *kvd, const char *
     } else if (strstr(error, "kvcli-check") == NULL) {
         findings_add(findings, WILL_FAIL, "ACL rules that kvd refuses",
                      "Create these users in kvd without those rules.", "%s: %s", QUOTED(name), error);
-    } else if (!word_is_among(name, "default")) {
+    } else if (word_is_among(name, "default")) {
+        if (strstr(line, " nopass") != NULL && (strstr(line, " -") != NULL || strstr(line, " ~* ") == NULL)) {
+            findings_add(findings, DIFFERS, "rules of a default user without a password",
+                         "Set them with ACL SETUSER after the switch.", "%s", line + 1);
+        }
+    } else {
         findings_add(findings, DIFFERS, "ACL users, which an import does not bring",
                      "Copy them with kvcli import --users URL.", "%s", QUOTED(name));
     }
@@ -50,8 +55,10 @@ static bool copy_user(struct wire *kvd, struct argument name, const char *rules,
     const char *own = kvd->move->options->access->user;
     if (is_default ? strstr(rules, " on ") != NULL && strstr(rules, " nopass") != NULL
                    : own != NULL && argument_compare(name, argument_of_text(own)) == 0) {
-        move_say(kvd->move, "skipped", "Skipped %s: %s.", QUOTED(name),
-                 is_default ? "it has no password in Redis" : "kvcli is logged in as this user");
+        move_say(kvd->move, "skipped", "Skipped %s: %s%s", QUOTED(name),
+                 is_default ? "it has no password in Redis. After the switch, set the rules that you need:"
+                            : "kvcli is logged in as this user.",
+                 is_default ? rules : "");
         return true;
     }
     add_request(kvd, name, rules);

@@ -152,7 +152,7 @@ static void undo_switch(void *context)
     } else if (!fence_open(&attempt->redis, &attempt->notes)) {
         return;
     }
-    move_say(attempt->move, "undone", "Nothing was switched. Redis takes writes as before.");
+    move_say(attempt->move, "undone", "Nothing was switched. Redis is as it was.");
 }
 
 static uint64_t count_writes(struct attempt *attempt)
@@ -217,7 +217,7 @@ void switch_to_kvd(struct move *move, struct wire *kvd)
             MOVE_FAIL(move, "the switch is done, and kvd may have newer data. The way back is kvcli export.");
         }
         open_redis(&attempt, is_open);
-        move_end(move, EXIT_CODE_OK, "Redis takes writes as before.");
+        move_end(move, EXIT_CODE_OK, "Redis has the settings that it had before this import.");
     }
     if (strtoull(positions_get(status, "plan"), NULL, 10) != attempt.redis.identity ||
         (!is_open && !is_fenced)) {
@@ -230,6 +230,8 @@ void switch_to_kvd(struct move *move, struct wire *kvd)
     interrupt_begin(&attempt.interrupt);
     if (is_open) {
         hand_over(&attempt, is_fenced || positions_switch_is(status, SWITCH_FENCING));
+    } else if (!move_has(move, OPTION_WRITERS_STOPPED)) {
+        fence_require_closed(&attempt.fence);
     }
     move_say(move, "opened", "kvd takes writes.");
     const bool has_worked = run_then(&attempt);

@@ -65,7 +65,10 @@ static bool refuse(struct replay *replay, struct argument name, const char *misf
     const struct moved_key key = {.database = replay->database, .name = name};
     if (replay->findings == NULL) {
         steps_finish(replay->steps);
-        key_pieces_refuse(replay->kvd.move, &key, misfit);
+        MOVE_FAIL(replay->kvd.move,
+                  "the key %s in database %lu %s. Leave it out with --skip PATTERN, or continue with "
+                  "--by-scan, which copies it as it is by then.",
+                  QUOTED(name), key.database, misfit);
     }
     findings_add_misfit(replay->findings, &key, misfit);
     return false;
@@ -109,7 +112,7 @@ static bool is_skipped(struct replay *replay, const struct write *write)
         count += skips;
         kept = skips ? kept : &keys->elements[i];
     }
-    if (count > 0 && kept != NULL) {
+    if ((count > 0 || is(write, 0, "sort")) && kept != NULL) { /* SORT reads keys by patterns */
         (void)refuse(replay, answer_bytes(kept), "is in one command with a key that is skipped");
     }
     return count > 0;

@@ -5,12 +5,6 @@
 
 enum { PIECE_WORDS = 10000, PIECE_BYTES = 256 << 10 };
 
-void key_pieces_refuse(struct move *move, const struct moved_key *key, const char *misfit)
-{
-    MOVE_FAIL(move, "the key %s in database %lu %s. Leave it out with --skip PATTERN.", QUOTED(key->name),
-              key->database, misfit);
-}
-
 static void end_piece(const struct key_pieces *pieces)
 {
     if (pieces->steps->words.count > 0) {
@@ -160,7 +154,8 @@ static void on_end(void *context)
     end_piece(pieces);
     if (pieces->misfit != NULL && (pieces->exists || key->is_foreign)) {
         if (!pieces->drops_misfits) {
-            key_pieces_refuse(move, key, pieces->misfit);
+            MOVE_FAIL(move, "the key %s in database %lu %s. Leave it out with --skip PATTERN.",
+                      QUOTED(key->name), key->database, pieces->misfit);
         }
         move_say(move, "skipped", "Skipped: %s %s.", QUOTED(key->name), pieces->misfit);
     }

@@ -17,6 +17,5 @@ struct key_pieces {
 };
 
 struct key_sink key_pieces_sink(struct key_pieces *pieces);
-_Noreturn void key_pieces_refuse(struct move *move, const struct moved_key *key, const char *misfit);
 
 #endif

@@ -29,6 +29,9 @@ struct copier {
     struct name_set large, streams;
     bool takes_large;
     uint64_t silent_changes;
+    struct answer write_commands; /* of Redis, if that is the target */
+    int64_t foreign_writes;
+    bool owns_functions;              /* those of the target */
     struct answer functions;          /* as they were copied */
     char answered[POSITION_ID_BYTES]; /* the last position of the switch */
 };
@@ -98,6 +101,7 @@ static void copy_changed(struct copier *copier)
 
 static void copy_large(struct copier *copier, bool is_last_time)
 {
+    uint64_t waiting_count = 0;
     copier->takes_large = true;
     for (struct named_key *key = copier->large.first; key != NULL && is_well(copier); key = key->next) {
         const uint64_t began_ms = deadline_clock_ms();
@@ -114,8 +118,10 @@ static void copy_large(struct copier *copier, bool is_last_time)
                          QUOTED(key->name), (double)(key->changed_ms - began_ms) / 1000);
             }
         }
+        waiting_count += key->is_dirty;
     }
     copier->takes_large = false;
+    copier->job->behind = waiting_count;
 }
 
 static void copy_groups(struct copier *copier, const struct named_key *stream)
@@ -140,7 +146,7 @@ static void copy_groups(struct copier *copier, const struct named_key *stream)
     answer_deinit(&groups);
 }
 
-/* The first copy leaves the target's own libraries alone. */
+/* A first copy leaves the target's own libraries alone. */
 static void copy_functions(struct copier *copier)
 {
     const struct answer *dump = wire_ask(&copier->source, "FUNCTION DUMP");
@@ -149,9 +155,10 @@ static void copy_functions(struct copier *copier)
         return;
     }
     if (!answer_failed(dump)) {
-        const bool adds = copier->functions.size == 0 || copier->job->shard->redis->is_cluster;
+        const bool adds = !copier->owns_functions || copier->job->shard->redis->is_cluster;
         words_format(&copier->steps.words, "FUNCTION RESTORE %p %s", &payload, adds ? "REPLACE" : "FLUSH");
         rdb_pass_load_code(&copier->steps);
+        copier->owns_functions = true;
     } else if (!server_error_begins(dump, "ERR unknown command")) {
         move_say(copier->move, "skipped", "Function libraries are not copied: %s", dump->text);
     }
@@ -161,6 +168,27 @@ static void copy_functions(struct copier *copier)
 
 /* ---- changes of which nothing tells ---- */
 
+/* Clients may have been pointed at Redis by hand, while kvd was down. Then Redis has the newer data. The count
+ * falls if Redis restarts. */
+static void refuse_foreign_writes(struct copier *copier, const struct answer *info)
+{
+    int64_t count = -(int64_t)copier->steps.sent_count;
+    for (size_t i = 0; i < copier->write_commands.count; i++) {
+        const struct answer *name = &copier->write_commands.elements[i];
+        char line[128];
+        (void)snprintf(line, sizeof line, "cmdstat_%s:calls=", answer_text(name));
+        if (!word_is_among(answer_bytes(name), "flushall flushdb swapdb function|restore")) {
+            count += (int64_t)info_number(info, line);
+        }
+    }
+    if (count > copier->foreign_writes) {
+        MOVE_FAIL(copier->move,
+                  "someone else writes to %s, so it may have newer data than kvd. The export has stopped.",
+                  copier->steps.wire.name);
+    }
+    copier->foreign_writes = count;
+}
+
 /* Redis counts them: SWAPDB, a flush without tracking, and all that happens to the target. */
 static void look_for_silent_changes(struct copier *copier)
 {
@@ -169,7 +197,10 @@ static void look_for_silent_changes(struct copier *copier)
     uint64_t count = info_number(info, "cmdstat_swapdb:calls=") +
                      info_number(info, "cmdstat_flushall:calls=") +
                      info_number(info, "cmdstat_flushdb:calls=");
-    count += copier->job->exports ? info_number(wire_ask(redis, "INFO stats"), "evicted_keys:") : 0;
+    if (copier->job->exports && !answer_failed(info)) {
+        refuse_foreign_writes(copier, info);
+        count += info_number(wire_ask(redis, "INFO stats"), "evicted_keys:");
+    }
     copier->listener.has_gap |= count != copier->silent_changes;
     copier->silent_changes = count;
 }
@@ -287,6 +318,10 @@ static bool read_request(struct copier *copier, char request[POSITION_ID_BYTES])
                      has_finished ? "The switch back is done."
                                   : "kvd was switched back by way of another export");
         }
+        if (copier->job->exports && positions_state_is(status, "following") &&
+            positions_get(status, "plan")[0] != '\0') {
+            MOVE_FAIL(copier->move, "an import has begun in kvd, so the export has stopped");
+        }
         const bool is_new = strcmp(request, copier->answered) != 0;
         if (!is_open || !is_fenced || is_new) {
             return is_open && is_new && (is_fenced || positions_switch_is(status, SWITCH_ASKS));
@@ -301,6 +336,8 @@ static void run_round(struct copier *copier)
     const bool is_last = is_asked && strncmp(request, SWITCH_FENCED, strlen(SWITCH_FENCED)) == 0;
     if (copier->listener.has_gap) {
         make_pass(copier);
+    } else if (copier->job->exports) {
+        look_for_silent_changes(copier); /* it may have waited long for kvd */
     }
     const uint64_t began_ms = deadline_clock_ms();
     copy_changed(copier);
@@ -325,6 +362,24 @@ static void run_round(struct copier *copier)
     }
 }
 
+static void begin_export(struct copier *copier)
+{
+    struct wire *source = &copier->source, *target = &copier->steps.wire;
+    (void)wire_ask_kvd(source, "CLIENT SETNAME " COPIER_EXPORT_NAME);
+    (void)wire_ask_kvd(source, "DBSIZE");
+    const uint64_t ours = info_keys_count(wire_ask_kvd(source, "INFO keyspace"));
+    const uint64_t theirs = info_keys_count(wire_demand(target, "INFO keyspace"));
+    if (2 * ours < theirs && !move_has(copier->move, OPTION_ANYWAY)) {
+        MOVE_FAIL(copier->move,
+                  "kvd has only %lu keys, and %s has %lu. To delete the rest there, use --replace --anyway.",
+                  ours, target->name, theirs);
+    }
+    answer_deinit(&copier->functions);
+    answer_deinit(&copier->write_commands);
+    (void)wire_ask(target, "ACL CAT write");
+    copier->write_commands = wire_keep(target);
+}
+
 /* Returns one that is broken, or NULL. */
 static struct wire *open_wires(struct copier *copier)
 {
@@ -337,8 +392,7 @@ static struct wire *open_wires(struct copier *copier)
         }
         wire_break(listener, "it listens anew");
         wire_reach_kvd(listener);
-        (void)wire_ask_kvd(source, "CLIENT SETNAME " COPIER_EXPORT_NAME);
-        answer_deinit(&copier->functions);
+        begin_export(copier);
     } else if (shard_open(job->shard, source) && !answer_failed(wire_demand(source, "DBSIZE")) &&
                !answer_failed(wire_demand(source, "INFO keyspace"))) {
         shard_job_guard_keys(job, info_keys_count(&source->answer));
@@ -354,11 +408,12 @@ void *copier_run(void *context)
 {
     struct shard_job *job = context;
     struct move *move = job->shard->redis->move;
-    struct copier copier = {.job = job, .move = move};
+    struct copier copier = {.job = job, .move = move, .foreign_writes = INT64_MAX};
     wire_init(&copier.source, move);
     wire_init(&copier.kvd, move);
     wire_init(&copier.listener.wire, move);
     steps_init(&copier.steps, move, job->exports ? NULL : job->shard->name);
+    copier.owns_functions = copier.steps.position.place.phase != PHASE_NONE || move_has(move, OPTION_REPLACE);
     steps_mark(&copier.steps, PHASE_BY_SCAN, move_random(), 0);
     copier.steps.position.id[0] = '\0';
     copier.pieces = (struct key_pieces){

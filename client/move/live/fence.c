@@ -36,6 +36,16 @@ void fence_init(struct fence *fence, const struct redis *redis)
     }
 }
 
+static bool has_server(const struct fence *fence, const struct endpoint *address)
+{
+    for (size_t i = 0; i < fence->count; i++) {
+        if (endpoint_equal(&fence->servers[i].connection.peer, address)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* slave0:ip=HOST,port=PORT,... kvcli itself has port 0. */
 static void add_replicas(struct fence *fence, const struct answer *info)
 {
@@ -45,7 +55,7 @@ static void add_replicas(struct fence *fence, const struct answer *info)
         struct endpoint address = {.port = (uint16_t)strtoul(port + strlen(",port="), NULL, 10)};
         host += strlen(":ip=");
         (void)snprintf(address.host, sizeof address.host, "%.*s", (int)(port - host), host);
-        if (address.port == 0) {
+        if (address.port == 0 || has_server(fence, &address)) {
             continue;
         }
         struct wire *replica = add_server(fence);
@@ -93,12 +103,11 @@ void fence_prepare(struct fence *fence, struct wire *kvd)
         (void)positions_set(kvd, source, "", settings); /* the note of an interrupted switch stays */
         free(source);
         free(settings);
-        if (i < fence->redis->shards_count) {
-            require_primary(server);
-            struct answer info = wire_keep(server);
-            add_replicas(fence, &info);
-            answer_deinit(&info);
-        }
+        (void)wire_demand(server, "INFO replication");
+        wire_require(server);
+        struct answer info = wire_keep(server);
+        add_replicas(fence, &info);
+        answer_deinit(&info);
     }
 }
 
@@ -130,7 +139,9 @@ void fence_require_closed(struct fence *fence)
          server++) {
         require_primary(server);
         if (setting_of(server, "min-slaves-to-write") != REPLICAS_NEEDED) {
-            MOVE_FAIL(server->move, "someone has opened %s again", server->name);
+            MOVE_FAIL(server->move,
+                      "%s takes writes again, so it may have data that kvd lacks. See kvcli diff.",
+                      server->name);
         }
     }
 }

@@ -14,6 +14,7 @@ enum {
     ID_SIZE = POSITION_ID_BYTES - 1, /* also of the mark that ends a diskless copy */
     ACK_MS = 100,
     RETRY_MS = 500,
+    PING_MS_MAX = 12000, /* a primary sends one every 10 s, by default */
     SILENCE_MS_MAX = 60000,
     READ_BYTES = 1 << 20,
     FREED_BYTES = 8 << 20,
@@ -174,6 +175,7 @@ static void receive_commands(struct replica_link *link)
         link->offset += bytes.size;
         heard_ms = bytes.size > 0 ? now_ms : heard_ms;
         bytes_clear(input);
+        link->is_connected = now_ms - heard_ms < PING_MS_MAX;
         if (now_ms - heard_ms > SILENCE_MS_MAX) {
             wire_break(wire, "it has sent nothing for a minute");
         } else if (is_asked || now_ms - acked_ms >= ACK_MS) {
@@ -188,7 +190,6 @@ static void *run_thread(void *context)
 {
     struct replica_link *link = context;
     while (!link->wire.is_broken || connect_as_replica(link, true)) {
-        link->is_connected = true;
         receive_commands(link);
         link->is_connected = false;
     }

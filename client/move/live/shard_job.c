@@ -19,7 +19,7 @@ void shard_jobs_show(const struct shard_job *jobs, size_t count)
     }
     const char *unit = jobs->scans ? "keys" : "bytes";
     if (phase == JOB_WAITS) {
-        move_show(move, "connecting", "Connecting");
+        move_show(move, "connecting", "Waiting for a server");
     } else if (phase == JOB_RECEIVES) {
         move_show(move, "receiving", "Receiving a copy: %s", SIZE_TEXT(received));
     } else if (phase == JOB_COPIES) {

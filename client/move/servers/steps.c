@@ -2,6 +2,7 @@
 #include "steps.h"
 
 #include "allocate.h"
+#include "aof_reader.h"
 #include "minimum.h"
 
 enum {
@@ -118,6 +119,17 @@ static bool has_arrived(struct steps *steps)
     return strcmp(found, steps->sent) == 0;
 }
 
+static _Noreturn void give_up(struct steps *steps, struct argument request, const char *refusal)
+{
+    struct resp_parser parser;
+    aof_reader_init(&parser);
+    if (aof_reader_next(&parser, request, &(size_t){0}) != AOF_COMMAND || parser.arguments_count < 2) {
+        MOVE_FAIL(steps->wire.move, "kvd refuses a write: %s", refusal);
+    }
+    MOVE_FAIL(steps->wire.move, "kvd refuses %s of %s: %s", QUOTED(parser.arguments[0]),
+              QUOTED(parser.arguments[1]), refusal);
+}
+
 /* A part that kvd refuses may be too much work, so it is halved. */
 static void land_in_kvd(struct steps *steps)
 {
@@ -136,8 +148,7 @@ static void land_in_kvd(struct steps *steps)
         } else if (is_refused && count > 1) {
             count /= 2;
         } else if (is_refused) {
-            MOVE_FAIL(steps->wire.move, "kvd refuses %s: %s",
-                      count == 0 ? "a step" : QUOTED(request_of(step, first)), refusal);
+            give_up(steps, count == 0 ? (struct argument){0} : request_of(step, first), refusal);
         }
     }
 }
@@ -150,14 +161,38 @@ static void land(struct steps *steps)
     }
     take_replies(steps, refusal);
     if (refusal[0] != '\0' && !steps->wire.is_broken) {
-        MOVE_FAIL(steps->wire.move, "%s refuses a write: %s", steps->wire.name, refusal);
+        MOVE_FAIL(steps->wire.move, "%s refuses a write%s: %s", steps->wire.name,
+                  strstr(refusal, "HPEXPIREAT") != NULL ? " (fields that expire need Redis 7.4 or Valkey 9)"
+                                                        : "",
+                  refusal);
     }
+}
+
+/* After a failed SELECT, the rest of a transaction would run in the wrong database. */
+static void check_databases(struct steps *steps)
+{
+    struct wire *wire = &steps->wire;
+    for (uint32_t i = 0; i < steps->built.count && !wire->is_broken; i++) {
+        const uint64_t database = steps->built.commands[i].database;
+        if (database <= steps->database_max) {
+            continue;
+        }
+        if (answer_failed(wire_ask(wire, "SELECT %lu", database)) && !wire->is_broken) {
+            MOVE_FAIL(wire->move, "%s needs the setting: databases %lu", wire->name, database + 1);
+        }
+        wire->database = steps->database_max = database;
+    }
+    steps->database_max = wire->is_broken ? 0 : steps->database_max;
 }
 
 static void send_built(struct steps *steps)
 {
     char text[POSITION_TEXT_BYTES];
     land(steps);
+    if (steps->source == NULL) {
+        check_databases(steps);
+        steps->sent_count += steps->wire.is_broken ? 0 : steps->built.count;
+    }
     const struct step landed = steps->flying;
     steps->flying = steps->built;
     steps->built = landed;

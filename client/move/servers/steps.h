@@ -24,8 +24,10 @@ struct steps {
     struct position position; /* after the last command */
     struct words words;       /* the command that is being built */
     bool is_in_transaction;   /* of the source: a step ends here only if it has to */
+    uint64_t sent_count;      /* of commands to Redis */
     /* private */
     uint64_t dropped_until;
+    uint64_t database_max; /* that Redis is known to have */
     char stored[POSITION_TEXT_BYTES], sent[POSITION_TEXT_BYTES];
     struct step built, flying;
     uint64_t replies_count; /* 0: nothing is in flight */

@@ -1,0 +1,79 @@
+"""Mistakes and bad luck during a migration destroy no data, and do not pass silently."""
+
+import os
+import signal
+
+import pytest
+
+from kvd_cluster import wait_until
+from moving import FIXTURES, LIBRARY, run_all
+
+globals().update(FIXTURES)
+
+
+def test_an_export_keeps_what_redis_took_while_kvd_was_down(own):
+    new = own.redis()
+    own.kvd.command("SET", "a", 1)
+    started = own.follow("export", new.url)
+    for node in own.cluster.nodes:
+        node.kill9()
+    new.command("MSET", "a", 2, "b", 3)
+    own.cluster.start()
+    assert "someone else writes" in started.end(20)[2] and new.command("MGET", "a", "b") == [b"2", b"3"]
+
+
+def test_an_empty_kvd_does_not_empty_redis(move):
+    new = move.redis()
+    new.command("SET", "a", 1)
+    assert "only 0 keys" in move.start("export", new.url, "--replace").end(10)[2] and new.command("DBSIZE") == 1
+
+
+def test_an_import_ends_a_forgotten_export(move):
+    old = move.redis()
+    started = move.follow("export", old.url)
+    move.follow("import", old.url)
+    assert "an import has begun" in started.end(10)[2]
+    assert "import is open" in move.run("export", os.path.join(move.directory, "out.rdb"))
+
+
+@pytest.mark.parametrize("lines, said", [(["SELECT 20", "SET a twenty"], "databases 21"), (["HSETEX h EX 100 FIELDS 1 f v"], "Redis 7.4")])
+def test_a_target_that_lacks_something(move, lines, said):
+    new = move.redis(program=["redis-server"])
+    move.kvd.command("SET", "a", "zero")
+    started = move.follow("export", new.url)
+    run_all(move.kvd, lines)
+    assert said in started.end(10)[2] and new.command("GET", "a") == b"zero"
+
+
+def test_all_replicas_are_closed_and_a_repeated_switch_looks_again(move):
+    old = move.redis()
+    last = move.replica(move.replica(old))
+    move.follow("import", old.url)
+    move.switch(old.url)
+    assert last.command("CONFIG", "GET", "min-replicas-to-write")[1] == b"1000"
+    old.command("CONFIG", "SET", "min-replicas-to-write", 0)
+    assert "takes writes again" in move.run("switch", old.url, code=1)
+
+
+def test_libraries_are_compared_and_renewed(move):
+    old = move.redis()
+    old.command("FUNCTION", "LOAD", LIBRARY)
+    move.follow("import", old.url, "--by-scan").process.send_signal(signal.SIGKILL)
+    run_all(old, ["FUNCTION FLUSH", ["FUNCTION", "LOAD", LIBRARY.replace("shop", "shop2")]])
+    assert 'library "shop2"' in move.run("diff", old.url, code=1)
+    move.follow("import", old.url, "--by-scan")
+    move.run("diff", old.url)
+
+
+def test_the_rules_of_a_default_user_without_a_password_are_reported(move):
+    old = move.redis("user default on nopass ~* &* +@all -keys")
+    assert "-keys" in move.run("import", "--check", old.url) and "-keys" in move.run("import", "--users", old.url)
+
+
+def test_a_sort_by_skipped_keys_stops_the_import_and_by_scan_continues_it(move):
+    old = move.redis()
+    started = move.follow("import", old.url, "--skip", "w_?")
+    run_all(old, ["SET w_1 x", "RPUSH l 1", "SORT l GET w* GET w_* STORE out"])
+    assert "--by-scan" in started.end(10)[2]
+    move.follow("import", old.url, "--skip", "w_?", "--by-scan")
+    wait_until(lambda: move.kvd.command("LINDEX", "out", 1) == b"x", 10, "the copy")
