@@ -139,6 +139,7 @@ bool sim_imports_start(struct sim *sim)
         return false;
     }
     struct sim_imports *imports = sim->imports = sim_allocate(sizeof *imports);
+    sim->knobs.caches = 0; /* they are not started */
     imports->random.state = sim->seed * UINT64_C(0xC2B2AE3D27D4EB4F) + 31;
     for (struct importer *one = imports->importers; one < imports->importers + sim->knobs.importers; one++) {
         one->caller = (struct sim_caller){

@@ -168,7 +168,7 @@ static void copy_functions(struct copier *copier)
 
 /* ---- changes of which nothing tells ---- */
 
-/* Clients may have been pointed at Redis by hand, while kvd was down. Then Redis has the newer data. The count
+/* Clients may have been pointed at Redis by hand, while kvd was down. Then Redis has newer data. The count
  * falls if Redis restarts. */
 static void refuse_foreign_writes(struct copier *copier, const struct answer *info)
 {
