@@ -74,9 +74,7 @@ static void begin(struct move *move, struct wire *kvd, uint64_t identity, bool f
                   follows ? "If its keys may go, run FLUSHALL there first."
                           : "With --replace, the keys of the file overwrite those of the same name.");
     }
-    if (answer_failed(wire_ask_kvd(kvd, follows ? "IMPORT BEGIN FOLLOW" : "IMPORT BEGIN"))) {
-        MOVE_FAIL(move, "kvd refuses IMPORT: %s", kvd->answer.text);
-    }
+    positions_begin(kvd, follows);
     if (follows && count_keys(kvd) > 0) {
         (void)wire_ask_kvd(kvd, "IMPORT END plan %s", "");
         MOVE_FAIL(move, "kvd is not empty: a client has just written to it");

@@ -256,13 +256,6 @@ static void undo_switch_back(void *context)
     move_say(attempt->move, "undone", "Nothing was switched. kvd takes writes as before.");
 }
 
-static void begin_import(struct attempt *attempt, bool follows)
-{
-    if (answer_failed(wire_ask_kvd(attempt->kvd, follows ? "IMPORT BEGIN FOLLOW" : "IMPORT BEGIN"))) {
-        MOVE_FAIL(attempt->move, "kvd refuses IMPORT: %s", attempt->kvd->answer.text);
-    }
-}
-
 static void dismiss_clients_of_kvd(struct move *move)
 {
     struct wire node;
@@ -279,7 +272,7 @@ void switch_back(struct move *move, struct wire *kvd)
 {
     struct attempt attempt = {.move = move, .kvd = kvd};
     interrupt_begin(&attempt.interrupt);
-    begin_import(&attempt, false);
+    positions_begin(kvd, false);
     const struct answer *status = read_status(&attempt);
     if (positions_get(status, "plan")[0] != '\0') {
         MOVE_FAIL(move, "an import is open, so there is nothing to switch back");
@@ -288,7 +281,7 @@ void switch_back(struct move *move, struct wire *kvd)
         move->undo = undo_switch_back;
         move->undo_context = &attempt;
         catch_up(&attempt, SWITCH_ASKS);
-        begin_import(&attempt, true);
+        positions_begin(kvd, true);
         move_say(move, "fenced", "kvd is closed for writes.");
         catch_up(&attempt, SWITCH_FENCED);
         advance(&attempt, SWITCH_IS_BACK);

@@ -64,7 +64,9 @@ void completion_find(const struct command_list *list, const char *line, size_t c
             }
         }
         for (size_t i = 0; i < OWN_WORDS_COUNT; i++) {
-            completion_add(completion, OWN_WORDS[i].name, prefix, prefix_size);
+            if (OWN_WORDS[i].kind != OWN_WORD_MOVE) {
+                completion_add(completion, OWN_WORDS[i].name, prefix, prefix_size);
+            }
         }
     } else if (valid && before.count == 1) {
         const struct command_entry *entry =

@@ -109,6 +109,7 @@ enum command_flag {
     COMMAND_NO_MULTI = 1ULL << 35,
     COMMAND_NOT_WHILE_LOADING = 1ULL << 36,
     COMMAND_SKIP_SLOWLOG = 1ULL << 37,
+    COMMAND_ASKING = 1ULL << 39,
     COMMAND_TAKES_FLOATS = 1ULL << 38, /* its `increment`, `min` and `max` need not be integers */
 };
 

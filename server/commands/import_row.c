@@ -1,12 +1,22 @@
 /* import_row.c: see import_row.h. */
 #include "import_row.h"
 
-enum { HEAD_BYTES = 1 + sizeof(uint64_t) };
+enum { ERRORS_AT = 1, ENDED_AT = 9, HEAD_BYTES = 17 };
+
+static uint64_t number_at(const struct map *map, size_t at)
+{
+    const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_IMPORT);
+    return row.size < HEAD_BYTES ? 0 : storage_get_u64(row.bytes + at);
+}
+
+uint64_t import_row_ended_count(const struct map *map)
+{
+    return number_at(map, ENDED_AT);
+}
 
 uint64_t import_row_errors_count(const struct map *map)
 {
-    const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_IMPORT);
-    return row.size < HEAD_BYTES ? 0 : storage_get_u64(row.bytes + 1);
+    return number_at(map, ERRORS_AT);
 }
 
 bool import_row_next(const struct map *map, size_t *at, struct item *item)
@@ -49,7 +59,8 @@ static void rewrite(struct map *map, enum import_state state, uint64_t errors_co
     uint8_t head[HEAD_BYTES] = {(uint8_t)state};
     struct byte_buffer row = {0};
     struct item item;
-    storage_put_u64(head + 1, errors_count);
+    storage_put_u64(head + ERRORS_AT, errors_count);
+    storage_put_u64(head + ENDED_AT, import_row_ended_count(map) + (state == IMPORT_CLOSED));
     byte_buffer_append(&row, head, sizeof head);
     for (size_t at = 0; import_row_next(map, &at, &item);) {
         if (item.a.size == 0 || argument_compare(item.a, changed.a) != 0) {
@@ -68,7 +79,9 @@ void import_row_set_state(struct map *map, enum import_state state)
     if (import_row_state(map) != IMPORT_CLOSED) {
         rewrite(map, state, import_row_errors_count(map), (struct item){0});
     } else if (state != IMPORT_CLOSED) {
-        map_replace_row(map, MAP_ROW_IMPORT, (uint8_t[HEAD_BYTES]){(uint8_t)state}, HEAD_BYTES);
+        uint8_t head[HEAD_BYTES] = {(uint8_t)state};
+        storage_put_u64(head + ENDED_AT, import_row_ended_count(map));
+        map_replace_row(map, MAP_ROW_IMPORT, head, sizeof head);
     }
 }
 

@@ -1,7 +1,7 @@
 /* import_row.h: what the cluster knows of an import. It is the map's row MAP_ROW_IMPORT, so a FLUSHALL of the
  * source does not remove it.
  *
- *   u8 enum import_state | u64 number of errors | items (node_bytes.h)
+ *   u8 enum import_state | u64 number of errors | u64 imports that have ended | items (node_bytes.h)
  *
  * An item is a source and its position. One without a source is the text of an error.
  */
@@ -34,6 +34,7 @@ static inline bool import_row_follows(const struct map *map)
     return import_row_state(map) == IMPORT_FOLLOWING;
 }
 
+uint64_t import_row_ended_count(const struct map *map);
 uint64_t import_row_errors_count(const struct map *map);
 /* *at is 0 at first. The item is borrowed until the row changes. */
 bool import_row_next(const struct map *map, size_t *at, struct item *item);

@@ -147,6 +147,7 @@ def test_a_step_counts_once_and_nothing_else_writes(move):
     assert run_all(move.kvd, ["GET n", "TTL n", "HGET h f", "DBSIZE"]) == [b"1", 0, b"1", 2]
     assert move.kvd.command("IMPORT", "END", "s", "1").code == "STALE"
     assert run_all(move.kvd, ["IMPORT END s 2", "EXISTS n h"]) == ["OK", 0]
+    assert move.kvd.command("IMPORT", "BEGIN", "FOLLOW", "ENDED", move.status()[b"ended"] - 1).code == "STALE"
 
 
 def sealed(value, version):

@@ -68,7 +68,7 @@ static void on_timer(void *target, uint64_t timer)
         return;
     }
     if (!imports->has_begun) {
-        sim_caller_send(caller, BEGIN, "IMPORT BEGIN FOLLOW");
+        sim_caller_send(caller, BEGIN, "IMPORT BEGIN FOLLOW ENDED 0");
     } else if (imports->is_ending) {
         sim_caller_send(caller, END, "IMPORT END");
     } else if (importer->task == STEP) { /* also again, if its outcome is unknown */
@@ -95,7 +95,7 @@ static bool take(struct importer *importer, struct sim_imports *imports, enum ta
     importer->task = task == READ ? STEP : sim_random_below(&imports->random, 4) == 0 ? INTRUDE : READ;
     if (task == BEGIN || task == END) {
         *(task == BEGIN ? &imports->has_begun : &imports->is_done) = true;
-        return answer->type == ANSWER_STATUS;
+        return answer->type == ANSWER_STATUS || (task == BEGIN && imports->is_ending);
     }
     if (imports->is_ending || is_error(answer, task == STEP ? "STALE" : "READONLY")) {
         return true;

@@ -52,6 +52,15 @@ bool positions_switch_is(const struct answer *status, const char *word)
     return strncmp(positions_get(status, "switch"), word, strlen(word)) == 0;
 }
 
+void positions_begin(struct wire *kvd, bool follows)
+{
+    const uint64_t ended = answer_number(answer_field(positions_ask(kvd), "ended"));
+    if (answer_failed(
+            wire_ask_kvd(kvd, follows ? "IMPORT BEGIN FOLLOW ENDED %lu" : "IMPORT BEGIN ENDED %lu", ended))) {
+        MOVE_FAIL(kvd->move, "kvd refuses IMPORT: %s", kvd->answer.text);
+    }
+}
+
 bool positions_set(struct wire *kvd, const char *source, const char *from, const char *to)
 {
     from = from != NULL ? from : positions_get(positions_ask(kvd), source);

@@ -41,6 +41,8 @@ const struct answer *positions_ask(struct wire *kvd);
 const char *positions_get(const struct answer *status, const char *source);
 bool positions_state_is(const struct answer *status, const char *state);
 bool positions_switch_is(const struct answer *status, const char *word);
+/* Opens an import, or leaves it open. */
+void positions_begin(struct wire *kvd, bool follows);
 /* False: it was not at `from`. `from` NULL: wherever it is. */
 bool positions_set(struct wire *kvd, const char *source, const char *from, const char *to);
 /* Prints the kept errors, and returns the number of all. */

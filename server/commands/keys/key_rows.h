@@ -120,7 +120,7 @@ COMMAND_ROW(restore, 225, command_restore,
             .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
 COMMAND_ROW(restore_asking, 893, command_restore,
             COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
-                COMMAND_CARRIES_DUMP,
+                COMMAND_CARRIES_DUMP | COMMAND_ASKING,
             .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
             .value_bytes = command_restore_bytes, .rules = COMMAND_RULES_VERSION_OF_IMPORT,
             .rules_of = command_restore_rules, .group = GROUP_SERVER, .since = "3.0.0",

@@ -249,6 +249,7 @@ static void reply_description(struct reply *reply, const struct command *row,
     add_word_if(&flags, (command->flags & COMMAND_NOT_WHILE_LOADING) != 0, "no_async_loading");
     add_word_if(&flags, (command->flags & COMMAND_NO_MULTI) != 0, "no_multi");
     add_word_if(&flags, (command->flags & COMMAND_SKIP_SLOWLOG) != 0, "skip_slowlog");
+    add_word_if(&flags, (command->flags & COMMAND_ASKING) != 0, "asking");
     bool has_range = has_keys && (command->keys_count_at == 0 || command->keys_count_at > command->first_key);
     reply_bulk_text(reply, name);
     reply_integer(reply, subcommand == NULL ? command->arity : subcommand->arity);

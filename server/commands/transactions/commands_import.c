@@ -4,6 +4,7 @@
 #include "command_text.h"
 #include "import_row.h"
 #include "minimum.h"
+#include "number_parse.h"
 #include "transaction_rows.h"
 
 enum { SOURCE_AT = 2, FROM_AT, TO_AT, STEP_WORDS };
@@ -59,11 +60,19 @@ bool import_maybe_keep_error(struct map *map, const struct command_call *call,
     return true;
 }
 
+/* With ENDED, one that arrives late cannot close kvd again. */
 static void run_begin(struct command_context *context)
 {
-    const bool follows = context->arguments_count == 3 && command_word_is(&context->arguments[2], "follow");
-    if (!follows && context->arguments_count > 2) {
+    const struct argument *words = context->arguments;
+    const uint32_t count = context->arguments_count;
+    const bool follows = count > 2 && command_word_is(&words[2], "follow");
+    const uint32_t at = follows ? 3 : 2;
+    uint64_t ended = import_row_ended_count(context->map);
+    if (count > at && (count != at + 2 || !command_word_is(&words[at], "ended") ||
+                       !number_parse_uint64(words[at + 1].bytes, words[at + 1].size, &ended))) {
         context->refusal = ERROR_SYNTAX;
+    } else if (ended != import_row_ended_count(context->map)) {
+        context->refusal = ERROR_STALE;
     } else if (!import_row_follows(context->map)) {
         import_row_set_state(context->map, follows ? IMPORT_FOLLOWING : IMPORT_OPEN);
     }
@@ -98,9 +107,11 @@ static void run_status(struct command_context *context)
     struct reply *reply = context->reply;
     const struct map *map = context->map;
     struct item item;
-    reply_map(reply, 4);
+    reply_map(reply, 5);
     reply_bulk_text(reply, "state");
     reply_bulk_text(reply, import_state_name(import_row_state(map)));
+    reply_bulk_text(reply, "ended");
+    reply_integer(reply, (int64_t)import_row_ended_count(map));
     reply_bulk_text(reply, "positions");
     reply_map(reply, import_row_count(map, false));
     for (size_t at = 0; import_row_next(map, &at, &item);) {
@@ -124,7 +135,8 @@ enum { FOR_ADMINS = COMMAND_ADMIN | COMMAND_NOSCRIPT };
 
 const struct command_subcommand COMMAND_IMPORT_SUBCOMMANDS[] = {
     {"begin", -2, COMMAND_WRITE | FOR_ADMINS, run_begin,
-     "Opens an import. With FOLLOW only its steps may write, and nothing expires.", "[FOLLOW]", NULL},
+     "Opens an import, if so many have ended. With FOLLOW only its steps write, and nothing expires.",
+     "[FOLLOW] [ENDED count]", NULL},
     {"end", -2, COMMAND_WRITE | FOR_ADMINS, run_end,
      "Ends the import. With a source, only if that is at the position.", "[source position]", NULL},
     {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},

@@ -299,7 +299,8 @@ static void every_option_of_the_table_is_understood(void **state)
     for (size_t i = 0; i < OPTION_ROWS_COUNT; i++) {
         const struct option_row *row = &OPTION_ROWS[i];
         char words[2][80];
-        snprintf(words[0], sizeof words[0], "--%s%s", row->name == NULL ? "json" : row->name,
+        snprintf(words[0], sizeof words[0], "%s--%s%s", row->code < OPTION_MOVE_FIRST ? "" : "import ",
+                 row->name == NULL ? "json" : row->name,
                  row->name == NULL || row->argument == NULL ? "" : " 1");
         snprintf(words[1], sizeof words[1], "-%c%s", row->code, row->argument == NULL ? "" : " 1");
         for (int form = 0; form < (row->code < 256 ? 2 : 1); form++) {

@@ -236,7 +236,7 @@ static const struct {
     {"raft_key_count", "kvd_keys", 1},
     {"raft_log_time_ms", NULL, 0},
     {"raft_clock_skew_ms", "kvd_clock_skew_seconds", 1000},
-    {"raft_import_state", "import_state", 1},
+    {"raft_import_state", "kvd_import_state", 1},
     {"raft_rules_version", NULL, 0},
     {"raft_rules_known", NULL, 0},
     {"raft_uptime_ms", "kvd_uptime_seconds", 1000},
@@ -357,6 +357,7 @@ static void fill_with_numbers(struct node_view *node)
     }
     node->uptime_ms = 90061000;
     node->clock_skew_ms = -17;
+    node->import_state = IMPORT_FOLLOWING;
     node->checkpoint_running = true;
 }
 
