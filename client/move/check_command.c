@@ -15,7 +15,7 @@
 
 enum {
     SCAN_MS = 45000,
-    /* Guesses, a little below the figures of docs/benchmarks.md. */
+    /* Cautious guesses. docs/benchmarks.md has the best case. */
     KEYS_PER_SECOND = 80000,
     BYTES_PER_SECOND = 30 << 20,
     STORED_KEY_BYTES = 64,
