@@ -222,7 +222,7 @@ void tree_replace_leaf(struct tree *tree, struct tree_path *path)
     struct tree_nodes *nodes = tree->nodes;
     const uint64_t more = nodes->run.items - path->steps[0].items; /* modulo 2^64 */
     tree->count += more;
-    if (path->is_last) { /* `more` includes them */
+    if (path->is_last) { /* `more` includes the uncounted items */
         tree->count -= tree->uncounted;
         tree->uncounted = 0;
     }

@@ -5,7 +5,7 @@ enum { ERRORS_AT = 1, ENDED_AT = 9, HEAD_BYTES = 17 };
 
 static uint64_t number_at(const struct map *map, size_t at)
 {
-    const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_IMPORT);
+    const struct map_row row = import_row_get(map);
     return row.size < HEAD_BYTES ? 0 : storage_get_u64(row.bytes + at);
 }
 
@@ -21,7 +21,7 @@ uint64_t import_row_errors_count(const struct map *map)
 
 bool import_row_next(const struct map *map, size_t *at, struct item *item)
 {
-    const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_IMPORT);
+    const struct map_row row = import_row_get(map);
     struct node_item read;
     if (row.size <= HEAD_BYTES ||
         !node_read_item(row.bytes + HEAD_BYTES + *at, row.bytes + row.size, &read)) {

@@ -23,9 +23,14 @@ enum {
     "READONLY kvd takes no writes during a migration. It ends with kvcli switch or kvcli import --abort."
 
 /* `map` may be NULL: the node has none yet. */
+static inline struct map_row import_row_get(const struct map *map)
+{
+    return map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_IMPORT);
+}
+
 static inline enum import_state import_row_state(const struct map *map)
 {
-    const struct map_row row = map == NULL ? (struct map_row){0} : map_get_row(map, MAP_ROW_IMPORT);
+    const struct map_row row = import_row_get(map);
     return row.size == 0 || row.bytes[0] > IMPORT_FOLLOWING ? IMPORT_CLOSED : (enum import_state)row.bytes[0];
 }
 

@@ -5,7 +5,6 @@
 #include "key_pages.h"
 #include "key_pieces.h"
 #include "key_reader.h"
-#include "minimum.h"
 #include "rdb_pass.h"
 #include "server_error.h"
 
@@ -31,7 +30,7 @@ struct copier {
     uint64_t silent_changes;
     struct answer write_commands; /* of Redis, if that is the target */
     int64_t foreign_writes;
-    bool owns_functions;              /* those of the target */
+    bool owns_functions;              /* it may delete the target's libraries */
     struct answer functions;          /* as they were copied */
     char answered[POSITION_ID_BYTES]; /* the last position of the switch */
 };
@@ -47,7 +46,7 @@ static bool is_well(const struct copier *copier)
     return is_connected(copier) && !copier->listener.has_gap;
 }
 
-/* For reading. */
+/* Finishes all writes, so that the caller can read from the target. */
 static struct wire *target_of(struct copier *copier)
 {
     steps_finish(&copier->steps);
@@ -166,7 +165,7 @@ static void copy_functions(struct copier *copier)
     copier->functions = wire_keep(&copier->source);
 }
 
-/* ---- changes of which nothing tells ---- */
+/* ---- changes without a notification ---- */
 
 /* Clients may have been pointed at Redis by hand, while kvd was down. Then Redis has newer data. The count
  * falls if Redis restarts. */
@@ -285,7 +284,7 @@ static void make_pass(struct copier *copier)
 
 /* ---- following ---- */
 
-/* Nothing tells of XREADGROUP or XACK. */
+/* XREADGROUP and XACK send no notification, so all groups are copied again. */
 static void copy_the_rest(struct copier *copier)
 {
     for (const struct named_key *stream = copier->streams.first; stream != NULL; stream = stream->next) {
@@ -304,14 +303,15 @@ static void copy_the_rest(struct copier *copier)
     }
 }
 
-/* Whether a switch was waiting for this round. After its last one, the target may belong to clients. */
+/* True: a switch is waiting for this round. After the final round it waits for the outcome of the switch,
+ * because clients may already be writing to the target. */
 static bool read_request(struct copier *copier, char request[POSITION_ID_BYTES])
 {
     for (;; move_sleep(IDLE_MS)) {
         const struct answer *status = positions_ask(&copier->kvd);
         const bool is_open = !positions_state_is(status, "closed"),
                    is_fenced = positions_switch_is(status, SWITCH_FENCED);
-        const bool has_finished = strncmp(copier->answered, SWITCH_FENCED, strlen(SWITCH_FENCED)) == 0;
+        const bool has_finished = position_begins_with(copier->answered, SWITCH_FENCED);
         (void)snprintf(request, POSITION_ID_BYTES, "%s", positions_get(status, "switch"));
         if (positions_switch_is(status, SWITCH_IS_BACK) && (is_open || has_finished)) {
             move_end(copier->move, has_finished ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR,
@@ -333,7 +333,7 @@ static void run_round(struct copier *copier)
 {
     char request[POSITION_ID_BYTES];
     const bool is_asked = read_request(copier, request);
-    const bool is_last = is_asked && strncmp(request, SWITCH_FENCED, strlen(SWITCH_FENCED)) == 0;
+    const bool is_last = is_asked && position_begins_with(request, SWITCH_FENCED);
     if (copier->listener.has_gap) {
         make_pass(copier);
     } else if (copier->job->exports) {

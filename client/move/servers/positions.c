@@ -25,6 +25,11 @@ struct position position_read(const char *text)
     return position;
 }
 
+bool position_begins_with(const char *text, const char *word)
+{
+    return strncmp(text, word, strlen(word)) == 0;
+}
+
 /* IMPORT STATUS is local. DBSIZE waits until the node is up to date. */
 const struct answer *positions_ask(struct wire *kvd)
 {
@@ -49,7 +54,7 @@ bool positions_state_is(const struct answer *status, const char *state)
 
 bool positions_switch_is(const struct answer *status, const char *word)
 {
-    return strncmp(positions_get(status, "switch"), word, strlen(word)) == 0;
+    return position_begins_with(positions_get(status, "switch"), word);
 }
 
 void positions_begin(struct wire *kvd, bool follows)

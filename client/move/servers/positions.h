@@ -35,6 +35,8 @@ struct position {
 
 void position_write(const struct position *position, char text[POSITION_TEXT_BYTES]);
 struct position position_read(const char *text);
+/* For a position of `switch`, and a word of SWITCH_. */
+bool position_begins_with(const char *text, const char *word);
 
 /* IMPORT STATUS, with all that was acknowledged before. It is the wire's last reply. */
 const struct answer *positions_ask(struct wire *kvd);
