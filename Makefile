@@ -22,6 +22,7 @@
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: about 45 minutes; PYTEST="-k RQ"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
+#   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
@@ -175,7 +176,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs migration monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs large migration monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -413,7 +414,12 @@ $(B)/applications/hiredis: tests/applications/programs/hiredis.c
 proofs:
 	@tests/install-packages
 	@$(MAKE) --no-print-directory -j2 programs
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short tests/proofs --ignore=$(MIGRATION) $(PYTEST)
+	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short tests/proofs --ignore=$(MIGRATION) --ignore=$(LARGE) $(PYTEST)
+
+LARGE := tests/proofs/test_large_things.py
+large: programs
+	@tests/install-packages
+	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -q -s --tb=short $(LARGE) $(PYTEST)
 
 MIGRATION := tests/proofs/test_migration.py
 migration: programs $(NEWER_REDIS)

@@ -28,7 +28,7 @@ struct answer_limits {
 };
 
 /* What kvcli uses. */
-#define ANSWER_LIMITS_DEFAULT ((struct answer_limits){.bytes_max = 512 << 20, .elements_max = 16 << 20})
+#define ANSWER_LIMITS_DEFAULT ((struct answer_limits){.bytes_max = 4UL << 30, .elements_max = 64 << 20})
 
 enum answer_reader_result {
     ANSWER_READER_NEED_MORE,

@@ -36,7 +36,7 @@ static const struct resp_limits PIPE_LIMITS = {
     .inline_bytes_max = 64 * 1024 * 1024,
     .arguments_max = 1024 * 1024,
     .bulk_bytes_max = 512 * 1024 * 1024,
-    .request_bytes_max = 512 * 1024 * 1024,
+    .request_bytes_max = 1024 * 1024 * 1024,
 };
 
 struct pipe_run {

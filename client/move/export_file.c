@@ -1,6 +1,6 @@
 /* export_file.c: kvcli export FILE. It reads a backup, from a file or from the cluster.
  *
- * Strings and small collections are written at once. The nodes of trees come after all keys, so roots and
+ * Short strings and small collections are written at once. The nodes of trees come after all keys, so roots and
  * nodes wait in temporary files. Nodes arrive sorted, so a binary search finds them.
  */
 #include "allocate.h"
@@ -76,6 +76,12 @@ static bool get_node(struct map *map, unsigned part, struct map_tree tree, uint6
     return place != NULL;
 }
 
+static void report_loss(struct map *map)
+{
+    const struct exporter *exporter = (const void *)map;
+    MOVE_FAIL(exporter->move, "a piece of a large value is missing");
+}
+
 static struct map_row row_of(const struct exporter *exporter, enum map_row_kind kind)
 {
     struct storage_error error;
@@ -91,7 +97,7 @@ static struct map_row row_of(const struct exporter *exporter, enum map_row_kind 
 /* Expired keys and fields are written too. Whoever loads the file drops them. */
 static void write_key(struct exporter *exporter, unsigned part, struct argument name, struct argument stored)
 {
-    static const struct map_node_calls CALLS = {.get = get_node};
+    static const struct map_node_calls CALLS = {.get = get_node, .report_loss = report_loss};
     const struct map_meta *meta = map_stream_get_meta(exporter->stream);
     struct map_record record;
     struct map_value *value = &record.value;
@@ -108,11 +114,8 @@ static void write_key(struct exporter *exporter, unsigned part, struct argument 
                                   .expiry_ms = (expiry_ms & MAP_EXPIRY_IS_WALL_CLOCK) != 0
                                                    ? expiry_ms & ~MAP_EXPIRY_IS_WALL_CLOCK
                                                    : stream_shift_time(expiry_ms, meta->clock_offset_ms)};
-    if (value->type == MAP_VALUE_ANSWER || move_skips(exporter->move, key.name)) {
-        return;
-    }
-    if (value->type == MAP_VALUE_STRING) {
-        rdb_output_string(&exporter->output, &key, (struct argument){value->bytes, value->size});
+    if (value->type == MAP_VALUE_ANSWER || value->type == MAP_VALUE_UPLOAD ||
+        move_skips(exporter->move, key.name)) {
         return;
     }
     const struct tree_home home = {.calls = &CALLS,
@@ -121,6 +124,13 @@ static void write_key(struct exporter *exporter, unsigned part, struct argument 
                                    .hash_seed = meta->hash_seed,
                                    .sizes = COLLECTION_SIZES,
                                    .is_read_only = true};
+    if (value->type == MAP_VALUE_STRING) {
+        const struct pieces text = value->has_nodes
+                                       ? pieces_read_root(&home, value->bytes)
+                                       : pieces_of_bytes((struct argument){value->bytes, value->size});
+        rdb_output_string(&exporter->output, &key, &text);
+        return;
+    }
     struct collection it;
     collection_open(&it, &home, (enum collection_type)value->type,
                     &(struct collection_value){value->has_nodes, value->bytes, value->size});

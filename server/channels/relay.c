@@ -28,6 +28,7 @@
 #include "channels_codec.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "request_sizes.h"
 #include "storage_bytes.h"
 #include "versions.h"
 
@@ -40,7 +41,7 @@ enum {
 
 _Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
 _Static_assert((int)CHANNEL_NAME_BYTES_MAX <= (int)CHANNELS_RECORD_NAME_BYTES_MAX &&
-                   (int)COMMAND_REQUEST_BYTES_MAX <= (int)CHANNELS_RECORD_TEXT_BYTES_MAX,
+                   (int)REQUEST_WHOLE_BYTES_MAX < (int)CHANNELS_RECORD_TEXT_BYTES_MAX,
                "all that can be published can travel");
 
 static uint32_t place_of(const struct relay *relay, const struct relay_link *link)

@@ -21,6 +21,8 @@
 #include "allocate.h"
 #include "command.h"
 #include "dump_payload.h"
+#include "pieces.h"
+#include "request_sizes.h"
 #include "socket.h"
 
 #include <assert.h>
@@ -37,9 +39,9 @@ enum {
 static const struct resp_limits limits = {
     .inline_bytes_max = 64 * 1024,
     .arguments_max = COMMAND_ARGUMENTS_MAX,
-    .bulk_bytes_max = MAP_VALUE_BYTES_MAX,
+    .bulk_bytes_max = PIECES_BYTES_MAX,
     .bulk_bytes_spare = DUMP_PAYLOAD_FRAME_BYTES,
-    .request_bytes_max = COMMAND_REQUEST_BYTES_MAX,
+    .request_bytes_max = PIECES_BYTES_MAX + REQUEST_OTHER_BYTES,
 };
 
 /* ---- memory ---------------------------------------------------------------------------------- */
@@ -59,9 +61,10 @@ static void count_input(struct connection *connection)
     assert(owner->backlog_bytes >= connection->backlog_counted);
     owner->input_bytes -= connection->input_counted;
     owner->backlog_bytes -= connection->backlog_counted;
-    connection->input_counted =
-        (waits ? 0 : connection->input.capacity) + resp_parser_memory_bytes(&connection->parser);
-    connection->backlog_counted = waits ? byte_buffer_size(&connection->input) : 0;
+    connection->input_counted = (waits || connection->large.is_arriving ? 0 : connection->input.capacity) +
+                                resp_parser_memory_bytes(&connection->parser);
+    connection->backlog_counted =
+        waits && !connection->large.is_arriving ? byte_buffer_size(&connection->input) : 0;
     owner->input_bytes += connection->input_counted;
     owner->backlog_bytes += connection->backlog_counted;
     if (connection->client != NULL) {
@@ -79,7 +82,8 @@ static bool may_hold(const struct connection *connection, size_t size)
     size_t needed =
         byte_buffer_size(&connection->input) + size + resp_parser_memory_bytes(&connection->parser);
 
-    return needed <= CONNECTION_INPUT_BYTES_FREE || needed <= connection->input_counted ||
+    return needed <= CONNECTION_INPUT_BYTES_FREE || connection->large.is_arriving ||
+           needed <= connection->input_counted ||
            connection->owner->input_bytes + needed <= connection->owner->input_bytes_max;
 }
 
@@ -87,6 +91,9 @@ static void drop_input(struct connection *connection)
 {
     byte_buffer_deinit(&connection->input);
     resp_parser_deinit(&connection->parser);
+    if (connection->large.is_arriving || connection->client == NULL) {
+        connection_release_large(connection);
+    }
     count_input(connection);
 }
 
@@ -175,6 +182,22 @@ static void wipe_request(struct connection *connection, const uint8_t *bytes, si
     connection->had_password = true;
 }
 
+/* It is in `input`, and the replica may take that memory. What follows it is parsed in the next turn. */
+static void hand_over_large(struct connection *connection, size_t at, size_t size)
+{
+    struct byte_buffer request = connection->input;
+    const uint8_t *bytes = byte_buffer_front(&request) + at;
+    connection->input = (struct byte_buffer){0};
+    byte_buffer_append(&connection->input, bytes + size, byte_buffer_size(&request) - at - size);
+    if (replica_client_large_request(connection->owner->loop->replica, connection->client,
+                                     connection->parser.arguments, connection->parser.arguments_count,
+                                     &request)) {
+        wipe_request(connection, bytes, size);
+    }
+    byte_buffer_deinit(&request);
+    connections_push_resume(connection);
+}
+
 /* Hands complete requests to the replica; returns how many bytes they were. */
 static size_t parse(struct connection *connection, const uint8_t *bytes, size_t size)
 {
@@ -194,8 +217,19 @@ static size_t parse(struct connection *connection, const uint8_t *bytes, size_t 
         switch (resp_parser_feed(&connection->parser, bytes + at, size - at, &consumed)) {
         case RESP_PARSER_NEED_MORE: /* a client whose request arrives slowly is not idle */
             replica_client_info(connection->client)->last_command_ms = connection->owner->loop->now_ms;
+            if (!connection->parser.skipping &&
+                resp_parser_bytes_wanted(&connection->parser) > MAP_VALUE_BYTES_MAX) {
+                connection_admit_large(connection);
+            }
             return at + consumed;
         case RESP_PARSER_REQUEST:
+            if (consumed > COMMAND_REQUEST_BYTES_MAX) {
+                connection->large = (struct connection_large){.bytes = connection->large.bytes};
+                if (bytes[at] == '*' && connection->parser.arguments_count > 0 && size - at < 2 * consumed) {
+                    hand_over_large(connection, at, consumed);
+                    return 0;
+                }
+            }
             if (connection->parser.arguments_count > 0) {
                 replica_client_info(connection->client)->query_bytes = size - at;
                 if (replica_client_request(replica, connection->client, connection->parser.arguments,
@@ -212,6 +246,7 @@ static size_t parse(struct connection *connection, const uint8_t *bytes, size_t 
             break;
         case RESP_PARSER_ERROR:
             if (connection->parser.skipping) {
+                connection_release_large(connection);
                 replica_client_refuse_request(replica, connection->client, connection->parser.error);
                 break;
             }
@@ -433,6 +468,10 @@ void connection_flush(struct connection *connection)
     }
     if (connection->is_deaf) {
         throw_output_away(connection);
+    }
+    if (connection->large.bytes > 0 && !connection->large.is_arriving &&
+        replica_client_wants_input(replica, client)) {
+        connection_release_large(connection);
     }
     bool sent_all = byte_buffer_size(replica_client_output(client)) == 0;
 

@@ -58,6 +58,7 @@ static void begin_refusal(struct connection *connection)
     log_fields_add_text(&fields, "address", info->address);
     log_event(owner->loop->log, REPLICA_LOG_WARNING, "client-backlog-limit", fields.text);
     connection->is_refused = true;
+    connection_release_large(connection);
     connections_push_resume(connection);
 }
 
@@ -94,6 +95,8 @@ static void on_timer(evutil_socket_t file, short what, void *context)
         arm_timer(owner);
         if (c->is_refused) {
             look_at_refused(c);
+        } else if (c->large.waits_until_ms != 0) {
+            connections_push_resume(c);
         } else if (look_at_held(c) >= REFUSE_MS &&
                    (largest == NULL || c->backlog_counted > largest->backlog_counted)) {
             largest = c;

@@ -18,6 +18,12 @@ struct connection_opening {
     char address[STRANGER_ADDRESS_BYTES_MAX + 1]; /* the system forgets it when the client breaks off */
 };
 
+struct connection_large {
+    uint64_t bytes;          /* in owner->large_bytes */
+    uint64_t waits_until_ms; /* 0: it does not wait for room */
+    bool is_arriving;        /* else the replica has it */
+};
+
 struct connection {
     struct connections *owner;
     struct connection_group *group;
@@ -31,6 +37,7 @@ struct connection {
     size_t input_counted;     /* of `input` and `parser` in owner->input_bytes */
     size_t backlog_counted;   /* of `input` in owner->backlog_bytes */
     struct resp_parser parser;
+    struct connection_large large;
     bool had_password; /* what has just arrived: it is wiped */
     bool held_back;    /* the replica wants no input now */
     bool reads_on;     /* ... and it is read all the same */
@@ -76,6 +83,12 @@ void connections_deinit_backlogs(struct connections *connections);
 bool connection_is_read_on(struct connection *connection);
 /* Goes on with a refused one: counts the requests that are there, and answers some. */
 void connection_refuse(struct connection *connection);
+
+/* ---- connection_large.c ---- */
+
+/* For an unfinished request over MAP_VALUE_BYTES_MAX: it goes on, is held back, or is refused. */
+void connection_admit_large(struct connection *connection);
+void connection_release_large(struct connection *connection);
 
 /* ---- connections.c ---- */
 

@@ -16,6 +16,8 @@
 
 #include "tree_change.h"
 
+enum { HAS_LARGE_ITEMS = 0x80 }; /* is added to the first byte of levels */
+
 const struct tree_sizes COLLECTION_SIZES = {
     .small_max = COLLECTION_SMALL_BYTES_MAX,
     .leaf_max = 512,
@@ -43,7 +45,8 @@ static bool read_root(struct collection *it, const uint8_t *root, size_t size)
     }
     nodes->has_id = true;
     nodes->id = (struct map_tree){storage_get_u64(root), storage_get_u32(root + 8)};
-    it->items.levels = root[12];
+    it->items.levels = root[12] % HAS_LARGE_ITEMS;
+    nodes->has_large_items = root[12] >= HAS_LARGE_ITEMS;
     it->members.levels = root[13];
     it->items.bytes = storage_get_u64(root + 16);
     it->items.count = it->members.count = storage_get_u64(root + 24);
@@ -71,7 +74,7 @@ static void write_root(struct collection *it)
     memset(root, 0, COLLECTION_ROOT_BYTES);
     storage_put_u64(root, nodes->id.entry);
     storage_put_u32(root + 8, nodes->id.number);
-    root[12] = (uint8_t)it->items.levels;
+    root[12] = (uint8_t)(it->items.levels + (nodes->has_large_items ? HAS_LARGE_ITEMS : 0));
     root[13] = (uint8_t)it->members.levels;
     storage_put_u16(root + 14, it->items.uncounted);
     storage_put_u64(root + 16, it->items.bytes);
@@ -270,6 +273,12 @@ bool collection_put(struct collection *it, const struct item *item)
     assert(it->type != COLLECTION_LIST);
     if (field_times_is_due(it, item->a)) {
         field_times_clear(it, item->a);
+    }
+    if (it->type == COLLECTION_HASH && large_item_is(it->nodes.home, item->b)) {
+        const struct pieces value = pieces_of_bytes(item->b);
+        uint8_t link[LARGE_ITEM_LINK_BYTES];
+        return collection_put_in(&it->items,
+                                 &(struct item){item->a, large_item_store(&it->items, &value, link)});
     }
     return it->type == COLLECTION_SORTED_SET ? put_scored(it, item) : collection_put_in(&it->items, item);
 }

@@ -10,6 +10,8 @@
  * What is read is borrowed until the next change of the collection or the map. What is written must not lie
  * in the collection.
  *
+ * A list element or a hash value that is read may be a link: see large_items.h.
+ *
  * Damage: once collection_is_damaged(), reads find nothing and changes do nothing. The caller has to ask
  * before it stores or answers anything.
  *
@@ -18,6 +20,7 @@
 #ifndef COLLECTION_H
 #define COLLECTION_H
 
+#include "large_items.h"
 #include "score.h"
 #include "tree.h"
 #include "tree_walk.h"
@@ -94,6 +97,8 @@ bool collection_remove(struct collection *it, struct argument member);
 
 /* The items will stand before the one that is at `position`, or at the end. */
 void collection_insert(struct collection *it, uint64_t position, const struct item *items, size_t count);
+/* The same for one element, which may be a large one of any collection. */
+void collection_insert_one(struct collection *it, uint64_t position, const struct pieces *element);
 void collection_replace(struct collection *it, uint64_t position, const struct item *item);
 
 /* ---- sorted sets ---- */

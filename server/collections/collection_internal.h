@@ -7,6 +7,7 @@
 #define COLLECTION_INTERNAL_H
 
 #include "collection.h"
+#include "tree_merge.h"
 
 /* A sorted set has become large: finds its members by hash from here on. */
 void collection_add_members(struct collection *it);
@@ -30,5 +31,8 @@ void field_times_clear(struct collection *it, struct argument field);
 bool collection_put_in(struct tree *tree, const struct item *item);
 /* False: it was not there. */
 bool collection_take_out(struct tree *tree, struct argument a);
+
+/* Adds new members of a sorted set to its order by score alone. */
+void collection_merge_by_score(struct collection *it, const struct tree_new_item *members, size_t count);
 
 #endif

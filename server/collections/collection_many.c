@@ -57,8 +57,7 @@ void collection_add_members(struct collection *it)
     item_list_deinit(&copies);
 }
 
-/* Items of which no member is there; the members are sorted, and each stands there once. */
-static void merge_scored(struct collection *it, const struct tree_new_item *members, size_t count)
+void collection_merge_by_score(struct collection *it, const struct tree_new_item *members, size_t count)
 {
     struct byte_buffer keys = {0};
     struct item *items = allocate((count + 1) * sizeof *items);
@@ -74,6 +73,12 @@ static void merge_scored(struct collection *it, const struct tree_new_item *memb
     merge(&it->items, items, count);
     free(items);
     byte_buffer_deinit(&keys);
+}
+
+/* Items of which no member is there; the members are sorted, and each stands there once. */
+static void merge_scored(struct collection *it, const struct tree_new_item *members, size_t count)
+{
+    collection_merge_by_score(it, members, count);
     if (it->members.levels == 0 && it->nodes.has_id) {
         tree_reset(&it->members); /* these are all items, for it was small */
     }
@@ -104,6 +109,17 @@ static void put_many_scored(struct collection *it, const struct item *items, siz
     item_list_deinit(&all);
 }
 
+/* Of a list or a hash. */
+static bool has_large_one(const struct collection *it, const struct item *items, size_t count)
+{
+    size_t i = 0;
+    while (i < count &&
+           !large_item_is(it->nodes.home, it->type == COLLECTION_LIST ? items[i].a : items[i].b)) {
+        i++;
+    }
+    return i < count;
+}
+
 uint64_t collection_put_many(struct collection *it, const struct item *items, size_t count)
 {
     const uint64_t before = collection_count(it);
@@ -115,6 +131,11 @@ uint64_t collection_put_many(struct collection *it, const struct item *items, si
     }
     if (it->type == COLLECTION_SORTED_SET) {
         put_many_scored(it, items, count);
+    } else if (it->type == COLLECTION_HASH &&
+               (it->nodes.has_large_items || has_large_one(it, items, count))) {
+        for (size_t i = 0; i < count; i++) {
+            (void)collection_put(it, &items[i]);
+        }
     } else {
         merge(&it->items, items, count);
     }
@@ -130,27 +151,52 @@ static bool seek_item(struct collection *it, uint64_t position, struct tree_path
            tree_skip_items(&it->items, &path->leaf, from, position - path->before);
 }
 
-void collection_insert(struct collection *it, uint64_t position, const struct item *items, size_t count)
+static void splice(struct collection *it, uint64_t position, uint32_t removed, const struct item *items,
+                   size_t count)
 {
     struct tree_path path;
     size_t from;
     assert(it->type == COLLECTION_LIST);
     if (count > 0 && seek_item(it, position, &path, &from)) {
-        tree_splice(&it->items, &path, &(struct tree_splice){from, from, 0, items, count});
+        size_t to = from;
+        if (removed == 0 || tree_skip_items(&it->items, &path.leaf, &to, removed)) {
+            tree_splice(&it->items, &path, &(struct tree_splice){from, to, removed, items, count});
+        }
+    }
+}
+
+static void splice_one(struct collection *it, uint64_t position, uint32_t removed,
+                       const struct pieces *element)
+{
+    uint8_t link[LARGE_ITEM_LINK_BYTES];
+    struct item item = {.a = {element->bytes, element->size}};
+    if (element->home != NULL || large_item_is(it->nodes.home, item.a)) {
+        item.a = large_item_store(&it->items, element, link);
+    }
+    splice(it, position, removed, &item, 1);
+}
+
+void collection_insert_one(struct collection *it, uint64_t position, const struct pieces *element)
+{
+    splice_one(it, position, 0, element);
+}
+
+void collection_insert(struct collection *it, uint64_t position, const struct item *items, size_t count)
+{
+    if (!has_large_one(it, items, count)) {
+        splice(it, position, 0, items, count);
+        return;
+    }
+    for (size_t i = 0; i < count; i++) {
+        const struct pieces element = pieces_of_bytes(items[i].a);
+        splice_one(it, position + i, 0, &element);
     }
 }
 
 void collection_replace(struct collection *it, uint64_t position, const struct item *item)
 {
-    struct tree_path path;
-    size_t from, to;
-    assert(it->type == COLLECTION_LIST);
-    if (seek_item(it, position, &path, &from)) {
-        to = from;
-        if (tree_skip_items(&it->items, &path.leaf, &to, 1)) {
-            tree_splice(&it->items, &path, &(struct tree_splice){from, to, 1, item, 1});
-        }
-    }
+    const struct pieces element = pieces_of_bytes(item->a);
+    splice_one(it, position, 1, &element);
 }
 
 /* ---- ranges ---- */
@@ -226,7 +272,8 @@ static void build_without(struct collection *it, uint64_t first, uint64_t count)
 void collection_remove_range(struct collection *it, uint64_t first, uint64_t count)
 {
     assert(first <= it->items.count && count <= it->items.count - first && !collection_has_times(it));
-    if (it->nodes.has_id && count > it->items.count - count) {
+    if (it->nodes.has_id && count > it->items.count - count &&
+        (!it->nodes.has_large_items || count == it->items.count)) {
         build_without(it, first, count);
         return;
     }

@@ -4,10 +4,12 @@
 #define ITEM_LIST_H
 
 #include "node_bytes.h"
+#include "pace.h"
 
 struct item_list {
     struct byte_buffer bytes, items;
     size_t count;
+    const struct pace *pace; /* of its copies; may be NULL */
 };
 
 void item_list_add(struct item_list *list, const struct item *item);
@@ -17,6 +19,6 @@ struct item *item_list_finish(struct item_list *list);
 void item_list_deinit(struct item_list *list);
 
 /* Of items with the same `a` the first one stays. Returns how many stay; they keep their order. */
-size_t items_drop_repeated(struct item *items, size_t count, uint64_t hash_seed);
+size_t items_drop_repeated(struct item *items, size_t count, uint64_t hash_seed, const struct pace *pace);
 
 #endif

@@ -1,6 +1,7 @@
 /* tree_change.c: see tree_change.h. */
 #include "tree_change.h"
 
+#include "large_items.h"
 #include "minimum.h"
 #include "tree_cut.h"
 
@@ -263,6 +264,9 @@ void tree_splice(struct tree *tree, struct tree_path *path, const struct tree_sp
     const uint8_t *const leaf = path->leaf.bytes;
     const size_t before = splice->from - NODE_HEAD_BYTES, behind = path->leaf.size - splice->to;
     size_t room = before + behind;
+    if (tree->nodes->has_large_items) {
+        large_items_remove(tree, leaf + splice->from, leaf + splice->to);
+    }
     for (size_t i = 0; i < splice->count; i++) {
         room += NODE_ITEM_SIZES_BYTES_MAX + splice->items[i].a.size + splice->items[i].b.size;
     }

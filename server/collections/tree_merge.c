@@ -47,7 +47,11 @@ size_t tree_sort_items(const struct tree *tree, struct tree_new_item *items, siz
     for (size_t i = 0; i < count; i++) {
         set_hash(tree, &items[i]);
     }
-    if (count > 1) {
+    size_t sorted = 1;
+    while (sorted < count && compare_items(&items[sorted - 1], &items[sorted]) < 0) {
+        sorted++;
+    }
+    if (sorted < count) {
         qsort(items, count, sizeof *items, compare_items);
     }
     for (size_t i = 0; i < count; i++) {

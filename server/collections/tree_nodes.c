@@ -5,7 +5,7 @@ static const uint8_t EMPTY_LEAF[NODE_HEAD_BYTES] = {0};
 
 void tree_nodes_reset(struct tree_nodes *nodes)
 {
-    nodes->has_id = false;
+    nodes->has_id = nodes->has_large_items = false;
     nodes->id = (struct map_tree){0};
     nodes->next = 1;
     nodes->hash_sum = 0;
@@ -40,6 +40,9 @@ bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, s
     }
     if (node->size > TREE_LARGE_NODE_BYTES && home->large_node_bytes != NULL) {
         *home->large_node_bytes += node->size;
+        if (!pace_note(home->pace, node->size)) {
+            return tree_nodes_damaged(nodes);
+        }
     }
     if (node->size < NODE_HEAD_BYTES || node->bytes[0] != level) {
         return tree_nodes_damaged(nodes);
@@ -50,13 +53,6 @@ bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, s
     }
     node->size -= places;
     return true;
-}
-
-/* False: nothing is changed. */
-static bool may_change(struct tree_nodes *nodes)
-{
-    nodes->is_damaged = nodes->is_damaged || nodes->home->is_read_only;
-    return !nodes->is_damaged;
 }
 
 static void put_small(struct tree_nodes *nodes, const uint8_t *bytes, size_t size)
@@ -70,7 +66,7 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
                     size_t size)
 {
     const struct tree_home *home = nodes->home;
-    if (!may_change(nodes)) {
+    if (!tree_nodes_may_change(nodes)) {
         return;
     }
     if (number == 0) {
@@ -98,7 +94,7 @@ void tree_nodes_overwrite(struct tree_nodes *nodes, uint64_t number, size_t at, 
                           size_t size)
 {
     const struct tree_home *home = nodes->home;
-    if (may_change(nodes)) {
+    if (tree_nodes_may_change(nodes)) {
         nodes->hash_sum +=
             home->calls->overwrite(home->map, home->database, nodes->id, number, at, bytes, size);
     }
@@ -107,7 +103,7 @@ void tree_nodes_overwrite(struct tree_nodes *nodes, uint64_t number, size_t at, 
 void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash)
 {
     const struct tree_home *home = nodes->home;
-    if (!may_change(nodes)) {
+    if (!tree_nodes_may_change(nodes)) {
         return;
     }
     if (number == 0) {

@@ -10,6 +10,7 @@
 
 #include "map_node.h"
 #include "node_bytes.h"
+#include "pace.h"
 
 /* In bytes. A node beyond them is cut. They decide what a collection looks like, so all members of a cluster
  * have the same. */
@@ -32,6 +33,9 @@ struct tree_home {
     /* Is increased by the size of each node that is read, if that has more than TREE_LARGE_NODE_BYTES. May be
      * NULL. */
     uint64_t *large_node_bytes;
+    const struct pace *pace;
+    uint32_t piece_bytes;     /* of new pieces (pieces.h) */
+    uint32_t whole_bytes_max; /* larger values are stored in pieces (large_items.h); 0: none are */
 };
 
 enum { TREE_LARGE_NODE_BYTES = 4096 };
@@ -58,6 +62,7 @@ struct tree_nodes {
     struct byte_buffer small_bytes;        /* where it is, once it has changed */
     struct tree_run run, parent, children; /* of the change that is being made */
     struct byte_buffer with_places;
+    bool has_large_items; /* or it has had some */
     bool is_damaged;
 };
 
@@ -74,6 +79,13 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
 void tree_nodes_overwrite(struct tree_nodes *nodes, uint64_t number, size_t at, const uint8_t *bytes,
                           size_t size);
 void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash);
+/* False: nothing may be changed, and the collection is damaged. */
+static inline bool tree_nodes_may_change(struct tree_nodes *nodes)
+{
+    nodes->is_damaged = nodes->is_damaged || nodes->home->is_read_only;
+    return !nodes->is_damaged;
+}
+
 /* Returns false, for whoever has to say so, too. */
 bool tree_nodes_damaged(struct tree_nodes *nodes);
 

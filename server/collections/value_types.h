@@ -32,6 +32,7 @@ struct value_type {
 static const struct value_type VALUE_TYPES[MAP_VALUE_TYPES_END] = {
     [MAP_VALUE_STRING] = {.name = "string", .length_command = "STRLEN", .unit = "byte"},
     [MAP_VALUE_ANSWER] = {.name = "answer"},
+    [MAP_VALUE_UPLOAD] = {.name = "upload"},
     [MAP_VALUE_HASH] = {"hash", "HLEN", "field", TREE_BY_HASH, 'h', false},
     [MAP_VALUE_LIST] = {"list", "LLEN", "element", TREE_BY_POSITION, 'l', true},
     [MAP_VALUE_SET] = {"set", "SCARD", "member", TREE_BY_HASH, 's', true},

@@ -46,12 +46,13 @@ enum {
     COMMAND_RULES_VERSION_OF_SCRIPT_READS = 9,    /* the leader records them for CLIENT TRACKING */
     COMMAND_RULES_VERSION_OF_STREAMS = 9,         /* and feeds */
     COMMAND_RULES_VERSION_OF_IMPORT = 9,          /* and more forms of RESTORE */
+    COMMAND_RULES_VERSION_OF_LARGE_THINGS = 9,    /* values in pieces, uploads, no limits on elements */
     COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
-    COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024,
-    COMMAND_REPLY_BYTES_MAX = 64 * 1024 * 1024,   /* of one MGET, and of elements */
-    COMMAND_SOURCES_BYTES_MAX = 64 * 1024 * 1024, /* of the values that one BITOP, PFCOUNT, PFMERGE reads */
+    COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024, /* that needs no upload: see request_sizes.h */
+    COMMAND_REPLY_BYTES_MAX = 64 * 1024 * 1024,   /* that becomes a part of the map */
+    COMMAND_SOURCES_BYTES_MAX = 64 * 1024 * 1024, /* of the values that one PFCOUNT or PFMERGE reads */
     COMMAND_PURGE_KEYS_MAX = 256,                 /* keys that one purge removes */
     COMMAND_PATTERN_BYTES_MAX = 1024,             /* matching costs pattern * key at worst */
 };
@@ -104,6 +105,8 @@ enum command_flag {
     COMMAND_RENEWS_KEY = 1ULL << 32,       /* its key counts as new, also if there was one: COPY, RESTORE */
     COMMAND_CARRIES_DUMP = 1ULL << 33,     /* an argument may be the largest value, in the frame of DUMP */
     COMMAND_ALLOW_MULTI = 1ULL << 34,      /* may stand in a transaction, though it has COMMAND_ADMIN */
+    COMMAND_TAKES_LARGE = 1ULL << 49,      /* its values may be as large as any: see request_sizes.h */
+    COMMAND_REPEATS = 1ULL << 50,          /* a write that may answer one element again and again: XCLAIM */
     COMMAND_ALLOW_FEED = 1ULL << 48,       /* a write that may name a feed: XACK, XTRIM */
     /* Only told by COMMAND and COMMAND DOCS: */
     COMMAND_NO_MULTI = 1ULL << 35,
@@ -142,6 +145,7 @@ enum command_cost_kind {
     COST_FIELDS,       /* a write that answers the values of the fields that it names */
     COST_ONCE,         /* all nodes make and keep the replies of the commands behind it */
     COST_INTERSECTION, /* looks up what its smallest source has */
+    COST_UPLOAD,       /* stands for a large request */
     COST_TRIM,         /* takes turns only if an option stands behind its key: XADD */
 };
 
@@ -194,6 +198,14 @@ struct command_copies {
     int64_t others; /* members */
 };
 
+/* What a large request has sent ahead: see upload.h. */
+struct command_upload {
+    const struct argument *argument; /* stands for `value`; NULL: none does */
+    struct map_value value;          /* a string in pieces, which no key has */
+    uint64_t memory_bytes_max;       /* request-memory of the node that took the request */
+};
+
+struct reply_stream;
 struct encoding_settings;
 struct key_events;
 struct pubsub_functions;
@@ -221,13 +233,16 @@ struct command_context {
 
     /* Whoever applies an entry, or runs a script. */
     struct {
-        struct map_version version;  /* what a changed value gets */
-        struct command_draws *draws; /* of its entry; NULL: they are not counted */
-        struct key_events *events;   /* see key_events.h; NULL: nobody hears of them */
-        bool may_block, blocks;      /* its client can wait. Out: it has found nothing, and runs again */
-        bool has_waited;             /* it has blocked before */
-        bool passes_import;          /* it may write while an import follows: import_row.h */
-        bool changes_token;          /* of ONCE, which no feed tells of */
+        struct map_version version;          /* what a changed value gets */
+        struct command_draws *draws;         /* of its entry; NULL: they are not counted */
+        struct key_events *events;           /* see key_events.h; NULL: nobody hears of them */
+        const struct command_upload *upload; /* NULL: it has none */
+        bool may_block, blocks;  /* its client can wait. Out: it has found nothing, and runs again */
+        bool has_waited;         /* it has blocked before */
+        bool passes_import;      /* it may write while an import follows: import_row.h */
+        bool brings_large_rules; /* on a draft: its entry will need the rules of large things */
+        bool met_limit;          /* out: it has failed at one of item_limits.h, or at a size of older rules */
+        bool changes_token;      /* of ONCE, which no feed tells of */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
         bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
     } write;
@@ -242,6 +257,8 @@ struct command_context {
         /* Out, with can_wait: it met a key that has expired by clock_ms but not by log_time_ms. The reply is
          * thrown away, and the read waits. */
         bool met_due_key;
+        struct reply_stream *stream; /* see large_replies.h; NULL: the reply is kept whole */
+        bool has_sent;               /* out: a part of its reply has left */
         bool is_ahead_of_map; /* out: it met one that has by log_time_ms, and not by the map's log time */
     } read;
 
@@ -276,6 +293,7 @@ struct command_context {
         struct client_info *client;
         struct selection *selection; /* out: SELECT and RESET change it */
         struct byte_buffer *watched; /* the connection's keys, as transaction_walk.h writes them */
+        const uint8_t *uploaded;     /* the request of its upload, encoded; NULL: it is not at hand */
         bool *has_changed_users;     /* out */
         bool replies_alone; /* a transaction of one command, sent without MULTI: no array around it */
         void (*run_inside)(
@@ -355,6 +373,7 @@ struct command {
     uint32_t (*key_use_of)(const struct argument *arguments, uint32_t count);
 
     enum command_cost_kind cost;
+    uint8_t stored_at;               /* this argument becomes a string, and is not looked at: SET */
     command_value_bytes value_bytes; /* where few bytes make a large value: SETRANGE, SETBIT */
 
     /* Writes that older members do not know, which would have to apply them: */
@@ -393,6 +412,11 @@ static inline void command_maybe_pause(const struct command_context *context)
     if (context->pause.maybe != NULL) {
         context->pause.maybe(context->pause.context);
     }
+}
+
+static inline bool command_may_be_large(const struct map *map)
+{
+    return map_get_meta(map)->rules_version >= COMMAND_RULES_VERSION_OF_LARGE_THINGS;
 }
 
 static inline bool command_has_keys(const struct command *command)
@@ -498,6 +522,8 @@ enum { COMMAND_OPCODE_SEED = 914 };
 /* Internal: what became of pops that have a ticket (server/waiters/settlement.h). */
 enum { COMMAND_OPCODE_SETTLE = 915 };
 
+/* Internal: a piece of a large request; the request itself; it is given up (upload.h). */
+enum { COMMAND_OPCODE_PIECE = 916, COMMAND_OPCODE_UPLOADED = 917, COMMAND_OPCODE_DROP_UPLOAD = 918 };
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

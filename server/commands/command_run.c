@@ -2,12 +2,13 @@
 #include "command.h"
 #include "command_hints.h"
 #include "command_text.h"
-#include "dump_payload.h"
 #include "import_row.h"
 #include "item_limits.h"
 #include "key_events.h"
+#include "large_replies.h"
 #include "number_parse.h"
 #include "request_memory.h"
+#include "request_sizes.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -128,14 +129,7 @@ uint32_t command_next_key(const struct command *command, const struct argument *
                                          : command->next_odd_key(arguments, count, before < end ? 0 : before);
 }
 
-/* What DUMP made of the largest value is longer than that. ONCE looks at the command inside by itself. */
-static int argument_bytes_max(const struct command *command)
-{
-    const bool takes_dumps = (command->flags & COMMAND_CARRIES_DUMP) != 0;
-    return MAP_VALUE_BYTES_MAX + (takes_dumps ? DUMP_PAYLOAD_FRAME_BYTES : 0);
-}
-
-/* NULL when all keys and values fit into the map. */
+/* NULL when all keys fit into the map. */
 static const char *check_sizes(const struct command *command, const struct argument *arguments,
                                uint32_t count, char *buffer, size_t buffer_bytes)
 {
@@ -144,15 +138,6 @@ static const char *check_sizes(const struct command *command, const struct argum
         snprintf(buffer, buffer_bytes, "ERR key is too long: %zu bytes, at most %d are possible",
                  arguments[key].size, COMMAND_KEY_BYTES_MAX);
         return buffer;
-    }
-    if ((command->flags & COMMAND_WRITE) != 0) {
-        const int bytes_max = argument_bytes_max(command);
-        for (uint32_t i = 1; i < count; i++) {
-            if (arguments[i].size > (size_t)bytes_max) {
-                snprintf(buffer, buffer_bytes, ERROR_VALUE_TOO_LONG, arguments[i].size, bytes_max);
-                return buffer;
-            }
-        }
     }
     return NULL;
 }
@@ -218,6 +203,9 @@ uint32_t command_rules_needed(const struct command *command, const struct argume
 {
     const uint32_t of_arguments = command->rules_of == NULL ? 0 : command->rules_of(arguments, count);
     const uint32_t rules = of_arguments > command->rules ? of_arguments : command->rules;
+    if (rules < COMMAND_RULES_VERSION_OF_LARGE_THINGS && request_sizes_are_new(command, arguments, count)) {
+        return COMMAND_RULES_VERSION_OF_LARGE_THINGS;
+    }
     /* Older members cannot store a long key. */
     return rules < COMMAND_RULES_VERSION_OF_DATABASES &&
                    find_long_key(command, arguments, count, MAP_SHORT_KEY_BYTES_MAX) != 0
@@ -279,6 +267,28 @@ static bool is_closed_by_import(const struct command_context *context)
            !command_is_local(context->command, context->arguments, context->arguments_count);
 }
 
+/* The error takes the place of what the command has written since `begin`. */
+static void reply_refusal(struct command_context *context, size_t begin)
+{
+    if (context->read.has_sent) {
+        context->read.stream->is_broken = true;
+        return;
+    }
+    reply_cut(context->reply, begin);
+    if (context->write.met_limit && context->write.may_block && command_may_be_large(context->map)) {
+        reply_error(context->reply, "ERR a blocking command may take 250000 elements and 64 MiB: "
+                                    "use a smaller COUNT, or its form that does not block, such as LPOP");
+    } else if (context->write.met_limit && command_may_be_large(context->map) &&
+               (context->command->flags & COMMAND_REPEATS) != 0) {
+        reply_error(context->reply,
+                    "ERR the reply would have more than 64 MiB: name fewer fields or entries");
+    } else if (context->write.met_limit && !context->write.may_block && !context->write.keeps_reply) {
+        reply_error_format(context->reply, "%s" ERROR_UNTIL_FINALIZED, context->refusal);
+    } else {
+        reply_error(context->reply, context->refusal);
+    }
+}
+
 void command_run(struct command_context *context)
 {
     const struct command *command = context->command;
@@ -295,14 +305,9 @@ void command_run(struct command_context *context)
                items_may_go_on(context)) { /* limits are shared */
         run_function(context, command->run);
     }
-    if (context->memory != NULL) {
-        context->memory->kept_bytes = 0;
-    }
+    request_memory_release(context);
     if (context->refusal != NULL) {
-        if (out != NULL) {
-            out->end = out->start + begin;
-        }
-        reply_error(context->reply, context->refusal);
+        reply_refusal(context, begin);
     }
 }
 

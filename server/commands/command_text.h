@@ -17,6 +17,8 @@
 /* The same for one that a command would make longer. */
 #define ERROR_GROWS_TOO_LONG "ERR string exceeds maximum allowed size: %zu bytes, at most %d are possible"
 
+#define ERROR_UNTIL_FINALIZED ". This limit ends with the upgrade: run kvcli finalize"
+
 #define ERROR_ABANDONED  "ERR this node leads no more" /* no client gets it: the script runs again */
 #define ERROR_WRONG_TYPE "WRONGTYPE Operation against a key holding the wrong kind of value"
 

@@ -1,39 +1,62 @@
 /* item_limits.c: see item_limits.h. */
 #include "item_limits.h"
 
+#include "command_text.h"
+#include "map_pages.h"
+#include "minimum.h"
 #include "request_memory.h"
 #include "tree_nodes.h"
 
 enum { ITEM_WORK_BYTES = 24 }; /* in map_work_bytes() */
 
+bool items_are_limited(const struct command_context *context)
+{
+    if ((context->command->flags & COMMAND_WRITE) == 0) {
+        return context->write.keeps_reply;
+    }
+    return context->trial.is_on
+               ? context->trial.counts_change
+               : context->write.may_block || (context->command->flags & COMMAND_REPEATS) != 0 ||
+                     !(command_may_be_large(context->map) || context->write.brings_large_rules);
+}
+
+bool items_may_work(struct command_context *context, uint64_t work)
+{
+    if (!pace_note(map_pace(context->map), work) && context->refusal == NULL) {
+        context->refusal = ERROR_ABANDONED;
+    }
+    return context->refusal == NULL;
+}
+
 static bool may_add(struct command_context *context, uint64_t *done, uint64_t more, uint64_t most,
                     const char *refusal)
 {
-    if (context->refusal == NULL && more > most - *done) {
+    if (context->refusal == NULL && more > most - *done && items_are_limited(context)) {
         context->refusal = refusal;
+        context->write.met_limit = true;
     }
-    *done += context->refusal == NULL ? more : 0;
+    *done += context->refusal == NULL ? min_u64(more, most - *done) : 0;
     return context->refusal == NULL;
 }
 
 bool items_may_look_at(struct command_context *context, uint64_t count)
 {
     _Static_assert(ITEMS_LOOKED_AT_MAX == 1000000, "as the text says");
-    const bool may = may_add(context, &context->items.looked_at, count, ITEMS_LOOKED_AT_MAX,
-                             "ERR the command would look at more than 1000000 elements: "
-                             "use a smaller range, or HSCAN, SSCAN or ZSCAN");
-    map_add_work(context->map, may ? count * ITEM_WORK_BYTES : 0);
-    return may;
+    if (!may_add(context, &context->items.looked_at, count, ITEMS_LOOKED_AT_MAX,
+                 "ERR the command would look at more than 1000000 elements: "
+                 "use a smaller range, or HSCAN, SSCAN or ZSCAN") ||
+        !items_may_work(context, min_u64(count, UINT32_MAX) * PACE_STEP)) {
+        return false;
+    }
+    map_add_work(context->map, min_u64(count, ITEMS_LOOKED_AT_MAX) * ITEM_WORK_BYTES);
+    return true;
 }
 
 bool items_may_go_on(struct command_context *context)
 {
     _Static_assert(ITEMS_LARGE_NODE_BYTES_MAX == 1 << 30, "as the text says");
-    if (context->refusal == NULL && context->items.large_node_bytes > ITEMS_LARGE_NODE_BYTES_MAX) {
-        context->refusal =
-            "ERR the command would pass more than 1 GiB of large elements: look up fewer at a time";
-    }
-    return context->refusal == NULL;
+    return may_add(context, &(uint64_t){0}, context->items.large_node_bytes, ITEMS_LARGE_NODE_BYTES_MAX,
+                   "ERR the command would pass more than 1 GiB of large elements: look up fewer at a time");
 }
 
 bool items_may_look_up(struct command_context *context, uint64_t count)
@@ -49,6 +72,7 @@ bool items_may_read(struct command_context *context, uint64_t bytes)
     return may_add(context, &context->items.bytes, bytes, ITEMS_BYTES_MAX,
                    "ERR the command would read more than 64 MiB of elements: "
                    "use a smaller range, or HSCAN, SSCAN or ZSCAN") &&
+           items_may_work(context, PACE_STEP + bytes) &&
            (context->memory == NULL || request_memory_take(context, 0));
 }
 

@@ -1,12 +1,11 @@
-/* item_limits.h: how much one command may do with collections.
+/* item_limits.h: commands report their work with elements here, before they change anything.
  *
- * A node does nothing else meanwhile. So what a command does beyond the elements that it names has limits.
- * They are part of the rules: all nodes count alike, whether anybody gets the reply or not. A command asks
- * before it changes anything.
+ * Each call may pause (map_pace()). False: the command ends at once, and its reply becomes an error.
  *
- * Each call adds to what the command has done so far. The writes of a transaction share their limits.
- * False: it is too much. The command ends at once. Its reply, whatever it has written, becomes an error that
- * names the limit.
+ * Mostly only memory limits the work (request_memory.h). The fixed limits hold where the reply becomes a part
+ * of the replicated state, as that of a blocking pop or of a read under ONCE. They also hold for writes with
+ * COMMAND_REPEATS. Under older rules they hold for all writes, and those of a transaction share them. All
+ * nodes count alike.
  */
 #ifndef ITEM_LIMITS_H
 #define ITEM_LIMITS_H
@@ -24,9 +23,12 @@ enum {
     ITEMS_OF_LIST_PER_REMOVED = 16, /* neighbours in a list go together */
 };
 
+bool items_are_limited(const struct command_context *context);
+/* Any other work, as pace.h counts it. */
+bool items_may_work(struct command_context *context, uint64_t work);
 /* Elements that it walks over or answers. */
 bool items_may_look_at(struct command_context *context, uint64_t count);
-/* Elements that it looks up without pauses. It includes items_may_go_on(). */
+/* Elements that it looks up. It includes items_may_go_on(). */
 bool items_may_look_up(struct command_context *context, uint64_t count);
 /* Before one more lookup. Each reads whole nodes and checks them, also if a large element is only a
  * neighbour. */

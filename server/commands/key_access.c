@@ -60,6 +60,9 @@ static uint64_t end_of(const struct map_value *value)
 
 bool key_is_visible(struct command_context *context, const struct map_value *value)
 {
+    if (value->type == MAP_VALUE_UPLOAD) {
+        return false;
+    }
     if (is_past(context, value->expiry_ms, context->log_time_ms) &&
         !is_past(context, value->expiry_ms, map_get_meta(context->map)->log_time_ms)) {
         context->read.is_ahead_of_map = true;
@@ -99,7 +102,7 @@ bool key_look(struct command_context *context, const struct argument *key, struc
     return find(context, key, true, value);
 }
 
-bool key_find_string(struct command_context *context, const struct argument *key, struct map_value *value)
+bool key_find_any_string(struct command_context *context, const struct argument *key, struct map_value *value)
 {
     const bool found = key_find(context, key, value);
     const bool is_string = found && value->type == MAP_VALUE_STRING;
@@ -107,10 +110,34 @@ bool key_find_string(struct command_context *context, const struct argument *key
     return is_string;
 }
 
-struct map_value key_read(struct command_context *context, const struct argument *key)
+bool key_find_string(struct command_context *context, const struct argument *key, struct map_value *value)
 {
-    struct map_value value;
-    return key_find_string(context, key, &value) ? value : (struct map_value){.type = MAP_VALUE_STRING};
+    const bool is_string = key_find_any_string(context, key, value);
+    if (is_string && value->has_nodes) {
+        value->size = 0;
+    }
+    return is_string;
+}
+
+void key_make_home(struct command_context *context, struct tree_home *home)
+{
+    enum { TEST_PIECES_PER_NODE = 4 };
+    const uint32_t test_bytes = map_node_bytes(context->map);
+    *home = (struct tree_home){
+        .calls = &MAP_NODE_CALLS,
+        .map = context->map,
+        .database = context->database,
+        .hash_seed = map_get_meta(context->map)->hash_seed,
+        .sizes = collection_sizes(test_bytes),
+        .now_ms = key_expired_until_ms(context),
+        .is_read_only = context->trial.is_on,
+        .large_node_bytes = &context->items.large_node_bytes,
+        .pace = map_pace(context->map),
+        .piece_bytes = test_bytes == 0 ? MAP_NODE_PIECE_BYTES : test_bytes / TEST_PIECES_PER_NODE,
+        .whole_bytes_max =
+            test_bytes != 0 && command_may_be_large(context->map) ? test_bytes / 2 : MAP_VALUE_BYTES_MAX,
+    };
+    map_begin_lookups(context->map);
 }
 
 uint64_t key_draw_for_read(const struct command_context *context)

@@ -9,6 +9,7 @@
 
 #include "command.h"
 #include "key_events.h"
+#include "tree_nodes.h"
 
 /* The log time at which a key with this expiry is gone. */
 uint64_t key_due_ms(const struct command_context *context, uint64_t expiry_ms);
@@ -24,9 +25,12 @@ bool key_find(struct command_context *context, const struct argument *key, struc
 bool key_look(struct command_context *context, const struct argument *key, struct map_value *value);
 /* The same for commands that are for strings. A value of another type is as good as absent: the command's end
  * is an error, and it changes nothing (context->refusal). */
+bool key_find_any_string(struct command_context *context, const struct argument *key,
+                         struct map_value *value);
+/* The same for numbers and HyperLogLogs. A string in pieces is too long to be one, and is shown as empty. */
 bool key_find_string(struct command_context *context, const struct argument *key, struct map_value *value);
-/* A string for whom an absent key is an empty one without an expiry. */
-struct map_value key_read(struct command_context *context, const struct argument *key);
+/* Where the command finds the nodes of its database. */
+void key_make_home(struct command_context *context, struct tree_home *home);
 /* The record of a hash may expire earlier, with a field. Values that were found have this as their expiry. */
 uint64_t key_own_expiry(const struct map_value *value);
 /* Of a value that was found: fields have expired, and no purge has given it a new version for that yet. */
@@ -43,7 +47,7 @@ bool key_store_value(struct command_context *context, const struct argument *key
 /* Replaces the value of a key that is there, with the value's own version. The caller tells of the change. */
 void key_store_quietly(struct command_context *context, const struct argument *key,
                        const struct map_value *value);
-/* key_store_value() for a string. */
+/* key_store_value() for a short string. Others need open_string.h. */
 bool key_store(struct command_context *context, const struct argument *key, const void *bytes, size_t size,
                uint64_t expiry_ms);
 /* The same, with an event of the class of strings. */

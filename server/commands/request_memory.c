@@ -53,3 +53,8 @@ bool request_memory_take(struct command_context *context, uint64_t bytes)
     }
     return context->refusal == NULL;
 }
+
+bool request_memory_has(struct command_context *context, uint64_t bytes)
+{
+    return request_memory_take(context, bytes > request_memory_left(context) ? bytes : 0);
+}

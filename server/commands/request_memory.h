@@ -37,6 +37,16 @@ static inline void request_memory_init(struct request_memory *memory, uint64_t b
 /* The command is about to keep so many more bytes until it ends; 0 only checks. False: that is too much,
  * and context->refusal says so. */
 bool request_memory_take(struct command_context *context, uint64_t bytes);
+/* The same for bytes that it is about to add to its reply or to the draft, where they are counted. */
+bool request_memory_has(struct command_context *context, uint64_t bytes);
+/* The command has freed all that it kept. */
+static inline void request_memory_release(struct command_context *context)
+{
+    if (context->memory != NULL) {
+        context->memory->kept_bytes = 0;
+    }
+}
+
 /* What it may still take; UINT64_MAX: it has no limit. */
 uint64_t request_memory_left(const struct command_context *context);
 /* Sets `is_exceeded`, and returns the error. */

@@ -52,3 +52,15 @@ struct argument *transaction_arguments(const struct command *transaction, struct
     }
     return arguments;
 }
+
+bool transaction_has_local_command(const struct command_call *call)
+{
+    if (transaction_is(call->command)) {
+        FOR_EACH_COMMAND (walk, call) {
+            if ((walk.call.command->flags & COMMAND_LOCAL) != 0) {
+                return true;
+            }
+        }
+    }
+    return false;
+}

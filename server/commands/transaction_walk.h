@@ -48,6 +48,9 @@ struct transaction_walk transaction_walk_all(const struct command_call *call);
          __attribute__((cleanup(transaction_end_walk))) = transaction_walk_all(call);                        \
          transaction_walk_next(&walk);)
 
+/* Such a transaction must not run twice. False for other commands. */
+bool transaction_has_local_command(const struct command_call *call);
+
 /* All keys in context->session.watched are as they were. */
 bool transaction_is_unchanged(struct command_context *context);
 /* True: it begins with ONCE or IMPORT STEP, which does not let it run again. The reply is written. */

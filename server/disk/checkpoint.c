@@ -38,11 +38,7 @@ enum {
  * members. */
 static void begin_phase(struct replica *replica)
 {
-    uint32_t place = 0;
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        place = replica->peers->list[i].is_self ? i : place;
-    }
-    replica->checkpointing->part = place + 1;
+    replica->checkpointing->part = peers_own_place(replica) + 1;
     replica->checkpointing->parts = replica->peers->count;
 }
 

@@ -96,6 +96,7 @@ static void note_log_size(struct replica *replica)
 {
     struct log_store_usage usage;
     log_store_get_usage(replica->options.log, &usage);
+    replica->disk_space->log_map_bytes = usage.map_bytes;
     uint64_t share = usage.map_bytes / LOG_SHARES;
     bool was_short = replica->disk_space->log_is_short;
     bool is_short = usage.entries_bytes > share * (was_short ? LOG_SHARES_ENOUGH : LOG_SHARES_SHORT);

@@ -16,9 +16,10 @@ struct disk_space {
     uint64_t usage_mark;                 /* the sum of two indexes that only rise; 0: not asked yet */
     struct storage_space log, map;       /* as the last disk job reported it */
     uint64_t log_check_ms, map_check_ms; /* when to look for room again, if there was too little */
-    bool log_is_short;                   /* the log takes too much of log-map-size */
-    bool was_over_maxmemory;             /* as the log has told */
-    bool checkpoint_is_full;             /* the last checkpoint found no room */
+    uint64_t log_map_bytes;
+    bool log_is_short;       /* the log takes too much of log-map-size */
+    bool was_over_maxmemory; /* as the log has told */
+    bool checkpoint_is_full; /* the last checkpoint found no room */
     uint64_t checkpoint_ms; /* while low: no checkpoint before this, so that not each deletion gets its own */
     struct map_room room_asked; /* the map's file was extended for this much */
     bool is_counting;           /* a slice of the map is being counted ... */

@@ -55,10 +55,10 @@ static bool pause_in_lookup(void *context)
     struct replica *replica = wait->replica;
     if (!wait->gives_up) {
         page_wait_begin(replica, wait);
-        wait->locks_map = true;
-        replica->page_reads->locks_count++;
+        wait->locks_map = wait->viewed == NULL;
+        replica->page_reads->locks_count += wait->locks_map;
         fiber_pause(wait->fiber);
-        replica->page_reads->locks_count--;
+        replica->page_reads->locks_count -= wait->locks_map;
         wait->locks_map = false;
     }
     page_wait_deinit(replica, wait);
@@ -75,11 +75,16 @@ void page_wait_init(struct replica *replica, struct page_wait *wait, struct fibe
     };
 }
 
+static struct map *map_of(const struct page_wait *wait)
+{
+    return wait->viewed != NULL ? wait->viewed : wait->replica->map;
+}
+
 void page_wait_pause(struct page_wait *wait)
 {
-    struct page_waiter *waiter = map_set_waiter(wait->replica->map, NULL);
+    struct page_waiter *waiter = map_set_waiter(map_of(wait), NULL);
     fiber_pause(wait->fiber);
-    (void)map_set_waiter(wait->replica->map, waiter);
+    (void)map_set_waiter(map_of(wait), waiter);
 }
 
 /* ---- jobs ---- */
@@ -108,11 +113,11 @@ bool page_reads_hang(const struct replica *replica)
 bool page_reads_hold_up_writes(const struct replica *replica)
 {
     const struct page_reads *reads = replica->page_reads;
-    if (reads->locks_count > 0) {
+    if (reads->locks_count > 0 || replica->is_within_command) {
         return !page_reads_hang(replica);
     }
     return replica->map_write != NULL && replica->now_ms - reads->checkpoint_moved_ms < MOVED_LATELY_MS &&
-           map_is_full(replica->map);
+           (replica->awaits_checkpoint || map_is_full(replica->map));
 }
 
 static uint64_t stall_ms(const struct replica *replica)
@@ -132,7 +137,8 @@ static void maybe_hand_over(struct replica *replica)
 void page_reads_note_progress(struct replica *replica)
 {
     struct page_reads *reads = replica->page_reads;
-    const bool is_awaited = replica->map_write != NULL && map_is_full(replica->map);
+    const bool is_awaited =
+        replica->map_write != NULL && (replica->awaits_checkpoint || map_is_full(replica->map));
     const uint64_t progress = is_awaited ? map_checkpoint_progress(replica->map) : 0;
     if (progress != 0 && progress != reads->checkpoint_progress) {
         reads->checkpoint_progress = progress;

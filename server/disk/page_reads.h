@@ -27,8 +27,9 @@ struct page_wait {
     /* With a fiber: */
     struct replica *replica;
     struct fiber *fiber;
-    bool locks_map; /* it has paused in a lookup */
-    bool gives_up;  /* its owner sets this before the fiber goes on: then lookups find nothing */
+    struct map *viewed; /* the fiber reads a view of this map, and so never locks; or NULL */
+    bool locks_map;     /* it has paused in a lookup */
+    bool gives_up;      /* its owner sets this before the fiber goes on: then lookups find nothing */
 };
 
 struct page_reads {
@@ -51,7 +52,7 @@ void page_reads_tick(struct replica *replica);          /* begins the next job *
 void page_reads_on_done(struct replica *replica, const struct disk_job *job);
 /* The disk has not answered for command-timeout. */
 bool page_reads_hang(const struct replica *replica);
-/* Entries cannot be applied because of a disk that is slow, but answers: the map is locked, or it is full
+/* Entries wait for a long command, or for a disk that is slow, but answers: the map is locked, or full
  * and its checkpoint gets ahead. That time does not count for those who wait. */
 bool page_reads_hold_up_writes(const struct replica *replica);
 

@@ -5,11 +5,10 @@
  */
 #include "apply.h"
 
-#include "apply_waiters.h"
+#include "apply_command.h"
 #include "batch.h"
 #include "channels.h"
 #include "checkpoint.h"
-#include "command_cost.h"
 #include "command_preload.h"
 #include "disk_space.h"
 #include "feeding.h"
@@ -19,7 +18,6 @@
 #include "notifications.h"
 #include "replica_state.h"
 #include "report.h"
-#include "request_memory.h"
 #include "rules.h"
 #include "statistics.h"
 #include "transaction_walk.h"
@@ -34,171 +32,18 @@
 enum {
     PREFETCH_STEP = 8,
     PRELOAD_ROUNDS = 2, /* mostly only leaves are missing, and then the pages of large values */
-    REPLY_KEEP_BYTES = 64 * 1024,
 };
 
 /* ---- one entry ----------------------------------------------------------------------------------- */
-
-static uint64_t turn_work(const struct replica *replica)
-{
-    const uint64_t work = replica->options.apply_work_per_turn;
-    return work == 0 ? APPLY_WORK_PER_TURN : work;
-}
 
 /* While clients wait for their answers, the first ones get them before the rest is applied. So they read and
  * send again meanwhile. */
 static uint64_t find_work_end(const struct replica *replica)
 {
-    const uint64_t work = turn_work(replica);
+    const uint64_t work = apply_turn_work(replica);
     const bool is_awaited = replica->batches->in_flight.first != NULL;
     return map_work_bytes(replica->map) +
            (is_awaited && work > APPLY_WORK_PER_ANSWERS ? APPLY_WORK_PER_ANSWERS : work);
-}
-
-static bool has_time(const struct replica *replica)
-{
-    return map_work_bytes(replica->map) < replica->application->work_end;
-}
-
-static void maybe_pause(void *context)
-{
-    const struct replica *replica = context;
-    if (!has_time(replica)) {
-        page_wait_pause(&replica->application->wait);
-    }
-}
-
-/* Few commands may be much work, too: each may make or copy a large value. */
-static void maybe_pause_late(void *context)
-{
-    const struct replica *replica = context;
-    const uint64_t done = map_work_bytes(replica->map), end = replica->application->work_end;
-    if (done > end && done - end > APPLY_WORK_PER_TURN) {
-        page_wait_pause(&replica->application->wait);
-    }
-}
-
-/* `out`: where its reply belongs. */
-static void end_request(struct replica *replica, struct requester requester, const struct command_call *call,
-                        struct byte_buffer *out, bool runs_again)
-{
-    if (out != NULL) {
-        byte_buffer_move(out, &replica->application->reply);
-    }
-    if (runs_again) {
-        replica->requesters->give_back(replica, requester, NULL);
-        return;
-    }
-    if (replica->has_monitors || replica->key_listeners_count > 0) {
-        replica->requesters->was_run(replica, requester, call, replica->application->batch != NULL);
-    }
-    replica->requesters->end_answer(replica, requester);
-}
-
-static void run_counted(struct replica *replica, struct command_context *context,
-                        const struct client_info *info, bool is_counted)
-{
-    if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
-        context->session.run_inside(context); /* a PUBLISH that rides in the entry */
-    } else if (is_counted) {
-        statistics_run(replica, context, info);
-    } else {
-        command_run(context);
-    }
-}
-
-/* After a wait for the disk the turn's work ends with this command. So reads get their turn between two. */
-static void run_on_map(struct replica *replica, struct command_context *context,
-                       const struct client_info *info, bool is_counted, struct applied_pop *pop)
-{
-    struct application *application = replica->application;
-    const uint32_t waits_count = application->wait.waiter.waits_count;
-    application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
-    replica->is_within_command = true;
-    (void)map_set_waiter(replica->map, &application->wait.waiter);
-    application->events.fed.has_first_ids = 0;
-    application->events.note_change =
-        replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
-    if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
-        run_counted(replica, context, info, is_counted);
-    }
-    context->pause.maybe = maybe_pause_late;
-    apply_waiters_end_command(replica, context, pop, application->entry.id.term);
-    (void)map_set_waiter(replica->map, NULL);
-    replica->is_within_command = false;
-    if (application->wait.waiter.waits_count != waits_count) {
-        application->work_end = 0;
-    }
-}
-
-/* `number`: the command's place in the entry; 0 for a read. */
-static void run_command(struct replica *replica, const struct command_call *call, struct requester requester,
-                        uint32_t number, bool is_read)
-{
-    struct application *application = replica->application;
-    struct answer answer = {.reply = {.protocol = 2}};
-    if (requester.client != NULL) {
-        answer = replica->requesters->begin_answer(replica, requester);
-    }
-    struct byte_buffer *out = answer.reply.out;
-    const uint64_t parts_count = application->parts_count;
-    const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
-    answer.reply.out = is_pop || out != NULL ? &application->reply : NULL;
-    struct request_memory memory;
-    request_memory_init(&memory, replica_request_bytes_max(replica), 0);
-    memory.is_in_log = true;
-    struct command_context context = {
-        .command = call->command,
-        .arguments = call->arguments,
-        .arguments_count = call->count,
-        .reply = &answer.reply,
-        .database = call->database,
-        .map = replica->map,
-        .log_time_ms = application->log_time_ms,
-        .clock_ms = application->log_time_ms,
-        .write.version = {.index = application->entry.id.index, .command = number},
-        .write.draws = &application->draws,
-        .write.may_block = is_read && answer.may_block,
-        .write.has_waited = is_read && answer.has_waited,
-        .write.events = is_read ? NULL : &application->events,
-        .session.watched = answer.watched,
-        .session.selection = answer.selection,
-        .session.run_inside = answer.run_inside,
-        .counts.sent = answer.sent,
-        .counts.subcommand = answer.subcommand,
-        .counts.capitals = answer.capitals,
-        .memory = &memory,
-        .session.replies_alone = answer.replies_alone,
-        .session.has_changed_users = answer.has_changed_users,
-        .session.handle = answer.session,
-        .encodings = replica->options.encodings,
-        .pause.maybe = command_cost_takes_turns(call, turn_work(replica)) ? maybe_pause
-                       : transaction_is(call->command) && !is_pop         ? maybe_pause_late
-                                                                          : NULL,
-        .pause.context = replica,
-    };
-    /* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE,
-     * where it is answered. */
-    const bool was_counted =
-        answer.replies_alone ||
-        (application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
-        (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1));
-    struct applied_pop pop;
-    run_on_map(replica, &context, answer.info, !was_counted, is_pop ? &pop : NULL);
-    if (is_pop) {
-        pop.reply = application->wait.gives_up ? NULL : pop.reply;
-        replica->requesters->end_pop(replica, requester, &pop);
-        pop_ticket_end(&pop.content);
-    } else if (context.write.blocks) {
-        replica->requesters->block_read(replica, requester, &answer.reply, 0);
-    } else if (requester.client != NULL) {
-        if (application->parts_count != parts_count) { /* after a pause it may belong elsewhere */
-            out = replica->requesters->begin_answer(replica, requester).reply.out;
-        }
-        end_request(replica, requester, call, out, context.write.runs_again);
-    }
-    byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
-    byte_buffer_trim(&application->reply, REPLY_KEEP_BYTES);
 }
 
 /* A read that this node runs at a place of the entry. Valid until the next call. */
@@ -220,7 +65,7 @@ static const uint8_t *riding_read(const struct application *application, uint32_
 static void run_read(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
     const struct command_call call = decode_read(replica->application, encoded);
-    run_command(replica, &call, requester, 0, true);
+    apply_command(replica, &call, requester, 0, true);
 }
 
 /* While data is cold, the pages of the next commands are read together. */
@@ -261,7 +106,7 @@ static bool run_riding_reads(struct replica *replica)
     const struct batch *batch = application->batch;
     while (batch != NULL && application->next_waiter < batch->waiters_count &&
            batch->waiters[application->next_waiter].is_read) {
-        if (!has_time(replica)) {
+        if (!apply_has_time(replica)) {
             return false;
         }
         const uint32_t waiter = application->next_waiter;
@@ -395,7 +240,7 @@ static void apply_next_command(struct replica *replica)
     }
     application->next_command++;
     if (!own.is_read) {
-        run_command(replica, &call, requester, number, false);
+        apply_command(replica, &call, requester, number, false);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);
     }
@@ -445,11 +290,23 @@ static bool send_events(struct replica *replica)
     struct key_events *events = &replica->application->events;
     for (; key_events_wait(events); key_events_drop_first(events)) {
         const struct key_event event = key_events_first(events);
-        if (!has_time(replica) || !notifications_send(replica, &event)) {
+        if (!apply_has_time(replica) || !notifications_send(replica, &event)) {
             return false;
         }
     }
     return true;
+}
+
+/* Two commands that each take most of the memory must not be in the write buffers together. */
+static bool awaits_checkpoint(struct replica *replica)
+{
+    const struct application *application = replica->application;
+    const struct command *next = application->commands.list[application->next_command].command;
+    replica->awaits_checkpoint = replica->checkpointing->is_out &&
+                                 ((next->flags & COMMAND_COPIES) != 0 || next->cost == COST_PAYLOAD ||
+                                  next->cost == COST_MOVE || transaction_is(next)) &&
+                                 map_frozen_is_oversized(replica->map);
+    return replica->awaits_checkpoint;
 }
 
 /* True: the whole entry is applied. False: it goes on in the next turn. */
@@ -462,7 +319,7 @@ static bool continue_entry(struct replica *replica)
             note_applied(replica);
             return true;
         }
-        if (!has_time(replica) || replica->has_ready_readers ||
+        if (awaits_checkpoint(replica) || !apply_has_time(replica) || replica->has_ready_readers ||
             (replica->channels->delivery.logged_count > 0 && notifications_are_far_behind(replica))) {
             return false;
         }
@@ -539,7 +396,7 @@ static void apply_entries(void *context)
             }
         }
         if (replica->is_within_entry && !continue_entry(replica)) {
-            replica->application->is_left = true;
+            replica->application->is_left = !replica->awaits_checkpoint;
             break;
         }
         entries++;

@@ -166,7 +166,8 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     batch->commands_count++;
     batch->weight += weight;
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0 ||
-                       call->command->opcode == COMMAND_OPCODE_SETTLE;
+                       call->command->opcode == COMMAND_OPCODE_SETTLE ||
+                       call->command->opcode == COMMAND_OPCODE_UPLOADED;
     copy_weight_note_command(replica->map, replica->large_values, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     versions_note_command(replica, &batch->rules, call);

@@ -317,3 +317,12 @@ void peers_note_message(struct replica *replica, uint64_t node_id, uint64_t wall
         peer->clock_ahead_ms = (int64_t)(wall_clock_ms - replica->now_ms);
     }
 }
+
+uint32_t peers_own_place(const struct replica *replica)
+{
+    uint32_t place = 0;
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        place = replica->peers->list[i].is_self ? i : place;
+    }
+    return place;
+}

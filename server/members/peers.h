@@ -94,4 +94,7 @@ bool peers_has_failed(const struct replica *replica, const struct peer *peer);
 /* A message has arrived. `wall_clock_ms`: the sender's clock; 0: it did not say. */
 void peers_note_message(struct replica *replica, uint64_t node_id, uint64_t wall_clock_ms);
 
+/* Of this node among the members, from 0. */
+uint32_t peers_own_place(const struct replica *replica);
+
 #endif

@@ -34,6 +34,7 @@
 #include "rules.h"
 
 #include "commands_databases.h"
+#include "request_sizes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -174,7 +175,8 @@ static const char *tell_novelty(const struct command_call *call, uint32_t rules)
     if (rules == COMMAND_RULES_VERSION_OF_DATABASES) {
         return " with another database than 0 or a key over 510 bytes";
     }
-    return " with these options";
+    return request_sizes_are_new(call->command, call->arguments, call->count) ? " of this size"
+                                                                              : " with these options";
 }
 
 const char *versions_refuse_command(const struct replica *replica, const struct command_call *call,

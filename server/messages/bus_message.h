@@ -40,7 +40,7 @@ enum {
     BUS_TIMES_CLASSES = 208,
     BUS_NONCE_BYTES = 16,
     BUS_PROOF_BYTES = 32,
-    BUS_FRAME_BYTES_MAX = 40 * 1024 * 1024, /* of one frame's body: an APPEND with one full entry fits */
+    BUS_FRAME_BYTES_MAX = 160 * 1024 * 1024, /* of one frame's body: an APPEND with one full entry fits */
 };
 
 /* Every message, with its number on the wire (never renumber) and who takes it: the connection that brings

@@ -11,7 +11,7 @@
 enum {
     CHANNELS_RECORD_KINDS = 3, /* 0 channel, 1 pattern, 2 shard channel */
     CHANNELS_RECORD_NAME_BYTES_MAX = 128 * 1024,
-    CHANNELS_RECORD_TEXT_BYTES_MAX = 16 * 1024 * 1024,
+    CHANNELS_RECORD_TEXT_BYTES_MAX = 65 * 1024 * 1024,
 };
 
 enum channels_record_type {

@@ -40,8 +40,8 @@ void command_codec_write(uint8_t *to, uint16_t opcode, const struct argument *ar
         size_t size = arguments[i].size;
         assert(size <= UINT32_MAX);
         store_u32(at, (uint32_t)size);
-        if (size > 0) {
-            memcpy(at + ARGUMENT_HEADER_BYTES, arguments[i].bytes, size);
+        if (size > 0 && at + ARGUMENT_HEADER_BYTES != arguments[i].bytes) {
+            memmove(at + ARGUMENT_HEADER_BYTES, arguments[i].bytes, size);
         }
         at += ARGUMENT_HEADER_BYTES + size;
     }

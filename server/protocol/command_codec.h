@@ -28,7 +28,8 @@ void argument_list_deinit(struct argument_list *list);
 
 /* Bytes that command_codec_write() needs. `arguments` excludes the name. */
 size_t command_codec_size(const struct argument *arguments, uint32_t count);
-/* Writes exactly command_codec_size() bytes, for database 0. */
+/* Writes exactly command_codec_size() bytes, for database 0. Arguments may lie in that memory, but not
+ * before their new places. */
 void command_codec_write(uint8_t *to, uint16_t opcode, const struct argument *arguments, uint32_t count);
 /* The database that it is run on. */
 void command_codec_set_database(uint8_t *encoded, uint8_t database);

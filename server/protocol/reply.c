@@ -127,6 +127,11 @@ void reply_bulk(struct reply *reply, const void *bytes, size_t size)
     byte_buffer_commit(reply->out, (size_t)(at - start));
 }
 
+void reply_bulk_head(struct reply *reply, size_t size)
+{
+    reply_number(reply, '$', (int64_t)size);
+}
+
 void reply_bulk_text(struct reply *reply, const char *text)
 {
     reply_bulk(reply, text, strlen(text));

@@ -31,6 +31,7 @@ void reply_error(struct reply *reply, const char *text);  /* -text, code include
 void reply_error_format(struct reply *reply, const char *format, ...) __attribute__((format(printf, 2, 3)));
 void reply_integer(struct reply *reply, int64_t value);
 void reply_bulk(struct reply *reply, const void *bytes, size_t size);
+void reply_bulk_head(struct reply *reply, size_t size); /* the caller adds the bytes, and CR LF */
 void reply_bulk_text(struct reply *reply, const char *text);
 void reply_unsigned_text(struct reply *reply, uint64_t number); /* its digits, as a bulk */
 void reply_null(struct reply *reply);                           /* $-1 or _ */

@@ -48,8 +48,8 @@ struct resp_limits {
     size_t bulk_bytes_spare;  /* an argument may exceed bulk_bytes_max by so much; the caller looks at it */
 };
 
-/* What a client may announce: as in Redis. */
-enum { RESP_BULK_BYTES_ANNOUNCED_MAX = 512 * 1024 * 1024 };
+/* What a client may announce: as in Redis, and the frame of DUMP. */
+enum { RESP_BULK_BYTES_ANNOUNCED_MAX = 512 * 1024 * 1024 + 16 };
 
 enum resp_parser_result {
     RESP_PARSER_NEED_MORE, /* *consumed bytes may be dropped all the same: they were thrown away */

@@ -1,6 +1,7 @@
 /* dump_payload.c: see dump_payload.h. */
 #include "dump_payload.h"
 
+#include "minimum.h"
 #include "rdb_string.h"
 
 enum {
@@ -11,28 +12,37 @@ enum {
     TAIL_BYTES = DUMP_PAYLOAD_TAIL_BYTES,
 };
 
-void dump_payload_seal(struct byte_buffer *to, size_t begin, enum dump_payload_version version)
+static uint64_t checksum(const struct pace *pace, const uint8_t *bytes, size_t size)
 {
-    uint8_t tail[CHECKSUM_BYTES];
-    storage_put_u16(tail, (uint16_t)version);
-    byte_buffer_append(to, tail, VERSION_BYTES);
-    storage_put_u64(tail, rdb_checksum(byte_buffer_front(to) + begin, byte_buffer_size(to) - begin));
-    byte_buffer_append(to, tail, CHECKSUM_BYTES);
+    uint64_t sum = 0;
+    for (size_t at = 0; at < size && (at == 0 || pace_note(pace, PACE_SLICE)); at += PACE_SLICE) {
+        sum = rdb_checksum_add(sum, bytes + at, min_u64(PACE_SLICE, size - at));
+    }
+    return sum;
 }
 
-void dump_payload_write(struct byte_buffer *to, const uint8_t *value, size_t size,
-                        enum dump_payload_version version)
+void dump_payload_end(struct byte_buffer *to, uint64_t sum, enum dump_payload_version version)
 {
-    const size_t begin = byte_buffer_size(to);
-    byte_buffer_append(to, &(uint8_t){TYPE_STRING}, 1);
-    rdb_string_write(to, value, size);
-    dump_payload_seal(to, begin, version);
+    uint8_t tail[TAIL_BYTES];
+    storage_put_u16(tail, (uint16_t)version);
+    storage_put_u64(tail + VERSION_BYTES, rdb_checksum_add(sum, tail, VERSION_BYTES));
+    byte_buffer_append(to, tail, sizeof tail);
+}
+
+void dump_payload_seal(struct byte_buffer *to, const struct pace *pace, enum dump_payload_version version)
+{
+    dump_payload_end(to, checksum(pace, byte_buffer_front(to), byte_buffer_size(to)), version);
+}
+
+static bool is_whole(const struct pace *pace, const uint8_t *payload, size_t size)
+{
+    return size >= 1 + TAIL_BYTES &&
+           checksum(pace, payload, size - CHECKSUM_BYTES) == storage_get_u64(payload + size - CHECKSUM_BYTES);
 }
 
 bool dump_payload_is_whole(const uint8_t *payload, size_t size)
 {
-    return size >= 1 + TAIL_BYTES &&
-           rdb_checksum(payload, size - CHECKSUM_BYTES) == storage_get_u64(payload + size - CHECKSUM_BYTES);
+    return is_whole(NULL, payload, size);
 }
 
 unsigned dump_payload_version(const uint8_t *payload, size_t size)
@@ -40,26 +50,24 @@ unsigned dump_payload_version(const uint8_t *payload, size_t size)
     return storage_get_u16(payload + size - TAIL_BYTES);
 }
 
-enum dump_payload_result dump_payload_read(const uint8_t *payload, size_t size, size_t bytes_max,
-                                           struct byte_buffer *value)
+enum dump_payload_result dump_payload_read(struct argument payload, size_t bytes_max, const struct pace *pace,
+                                           struct byte_buffer *room, struct argument *value)
 {
-    if (!dump_payload_is_whole(payload, size)) {
+    if (!is_whole(pace, payload.bytes, payload.size)) {
         return DUMP_PAYLOAD_DAMAGED;
     }
-    if (payload[0] != TYPE_STRING) {
+    if (payload.bytes[0] != TYPE_STRING) {
         return DUMP_PAYLOAD_OTHER_TYPE;
     }
-    struct storage_reader reader = storage_reader_init(payload + 1, size - 1 - TAIL_BYTES);
-    const size_t before = byte_buffer_size(value);
-    const enum rdb_string_result result = rdb_string_read(&reader, bytes_max, value);
-    if (result == RDB_STRING_TOO_LONG) {
-        return DUMP_PAYLOAD_TOO_LONG;
+    struct storage_reader reader = storage_reader_init(payload.bytes + 1, payload.size - 1 - TAIL_BYTES);
+    reader.pace = pace;
+    if (rdb_string_bytes(reader) > bytes_max) {
+        return rdb_string_read(&reader, bytes_max, room) == RDB_STRING_TOO_LONG ? DUMP_PAYLOAD_TOO_LONG
+                                                                                : DUMP_PAYLOAD_MALFORMED;
     }
-    if (result == RDB_STRING_OK && storage_reader_ended_well(&reader)) {
-        return DUMP_PAYLOAD_OK;
-    }
-    value->end = value->start + before;
-    return DUMP_PAYLOAD_MALFORMED;
+    return rdb_string_view(&reader, room, value) && storage_reader_ended_well(&reader)
+               ? DUMP_PAYLOAD_OK
+               : DUMP_PAYLOAD_MALFORMED;
 }
 
 bool dump_payload_has_other_type(const uint8_t *payload, size_t size)

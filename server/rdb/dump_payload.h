@@ -9,6 +9,8 @@
 #define DUMP_PAYLOAD_H
 
 #include "byte_buffer.h"
+#include "pace.h"
+#include "resp_parser.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -27,11 +29,10 @@ enum dump_payload_version {
     DUMP_PAYLOAD_VERSION_OF_TOKENS = 13,      /* of Redis 8.6 */
 };
 
-/* Of a string. */
-void dump_payload_write(struct byte_buffer *to, const uint8_t *value, size_t size,
-                        enum dump_payload_version version);
-/* Adds the tail to the type and the value, which are in the buffer from `begin` on. */
-void dump_payload_seal(struct byte_buffer *to, size_t begin, enum dump_payload_version version);
+/* Adds the tail. `sum`: rdb_checksum() of the type and the value. */
+void dump_payload_end(struct byte_buffer *to, uint64_t sum, enum dump_payload_version version);
+/* The same if these are all that the buffer has. */
+void dump_payload_seal(struct byte_buffer *to, const struct pace *pace, enum dump_payload_version version);
 
 enum dump_payload_result {
     DUMP_PAYLOAD_OK,
@@ -41,9 +42,10 @@ enum dump_payload_result {
     DUMP_PAYLOAD_TOO_LONG, /* the value has more than `bytes_max` */
 };
 
-/* The value is added to the end of `value`, if the result is DUMP_PAYLOAD_OK. */
-enum dump_payload_result dump_payload_read(const uint8_t *payload, size_t size, size_t bytes_max,
-                                           struct byte_buffer *value) __attribute__((warn_unused_result));
+/* *value is in the payload, or in `room`. */
+enum dump_payload_result dump_payload_read(struct argument payload, size_t bytes_max, const struct pace *pace,
+                                           struct byte_buffer *room, struct argument *value)
+    __attribute__((warn_unused_result));
 
 /* Its checksum is right. */
 bool dump_payload_is_whole(const uint8_t *payload, size_t size);

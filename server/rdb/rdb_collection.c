@@ -93,11 +93,16 @@ void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type
     rdb_length_write(to, count);
 }
 
-void rdb_collection_write_item(struct byte_buffer *to, enum collection_type type, const struct item *item)
+void rdb_collection_write_item(struct byte_buffer *to, const struct collection *it, const struct item *item)
 {
-    rdb_string_write(to, item->a.bytes, item->a.size);
-    if (type == COLLECTION_HASH) {
-        rdb_string_write(to, item->b.bytes, item->b.size);
+    const enum collection_type type = it->type;
+    if (type != COLLECTION_LIST) {
+        rdb_string_write(to, item->a.bytes, item->a.size);
+    }
+    if (type == COLLECTION_LIST || type == COLLECTION_HASH) {
+        const struct pieces value = large_item_bytes(&it->nodes, type == COLLECTION_LIST ? item->a : item->b);
+        rdb_length_write(to, value.size);
+        pieces_append_to(&value, to);
     } else if (type == COLLECTION_SORTED_SET) {
         const double score = score_read(item->b.bytes); /* little-endian, as kvd's machines are */
         byte_buffer_append(to, &score, sizeof score);
@@ -171,7 +176,9 @@ static void add_item(struct reading *reading, struct argument a, struct argument
     const struct rdb_collection_limits *limits = reading->limits;
     struct item_list *list = &reading->collection->list;
     reading->has_name = false;
-    if (require(reading, list->count < limits->items_max, RDB_COLLECTION_TOO_MANY_ITEMS) &&
+    list->pace = limits->pace;
+    if (is_well(reading, pace_note(limits->pace, PACE_STEP + a.size + b.size)) &&
+        require(reading, list->count < limits->items_max, RDB_COLLECTION_TOO_MANY_ITEMS) &&
         require(reading, a.size <= limits->element_bytes_max && b.size <= limits->element_bytes_max,
                 RDB_COLLECTION_ELEMENT_TOO_LONG)) {
         item_list_add(list, &(struct item){a, b});
@@ -373,14 +380,16 @@ enum rdb_collection_result rdb_collection_read(struct argument bytes,
                               .limits = limits,
                               .collection = collection,
                               .reader = storage_reader_init(bytes.bytes + 1, bytes.size - 1)};
+    reading.reader.pace = limits->pace;
     read_all(&reading);
     const size_t count = collection->list.count;
     if (is_well(&reading, storage_reader_ended_well(&reading.reader) && count > 0)) {
         collection->type = form->type;
         struct item *items = item_list_finish(&collection->list);
         collection->items = items;
-        (void)is_well(&reading, form->type == COLLECTION_LIST ||
-                                    items_drop_repeated(items, count, limits->hash_seed) == count);
+        (void)is_well(&reading,
+                      form->type == COLLECTION_LIST ||
+                          items_drop_repeated(items, count, limits->hash_seed, limits->pace) == count);
     }
     return reading.result;
 }

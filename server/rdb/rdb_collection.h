@@ -26,6 +26,7 @@ struct rdb_collection_limits {
     uint64_t bytes_max; /* of all strings, when they are not compressed */
     size_t element_bytes_max;
     uint64_t hash_seed; /* for finding repeated members; a client cannot know it */
+    const struct pace *pace;
 };
 
 /* {0} before it is read. The caller releases it, whatever the result is. */
@@ -65,7 +66,8 @@ enum rdb_collection_result rdb_collection_walk(struct storage_reader *reader, un
 
 /* The type, and what stands before so many items. */
 void rdb_collection_write_head(struct byte_buffer *to, enum collection_type type, uint64_t count);
-void rdb_collection_write_item(struct byte_buffer *to, enum collection_type type, const struct item *item);
+/* An item that was read from this collection. */
+void rdb_collection_write_item(struct byte_buffer *to, const struct collection *it, const struct item *item);
 /* For a hash whose fields expire: its head, and what stands before each item. */
 void rdb_collection_write_timed_head(struct byte_buffer *to, uint64_t first_ms, uint64_t count);
 void rdb_collection_write_moment(struct byte_buffer *to, uint64_t first_ms, uint64_t moment_ms);

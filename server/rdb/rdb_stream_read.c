@@ -118,7 +118,7 @@ static void end_names(struct input *in, struct item_list *names)
 {
     const size_t count = names->count;
     (void)is_well(in, count < 2 || items_drop_repeated(item_list_finish(names), count,
-                                                       in->reading->limits->hash_seed) == count);
+                                                       in->reading->limits->hash_seed, NULL) == count);
     item_list_deinit(names);
 }
 

@@ -1,5 +1,6 @@
 /* rdb_string.c: see rdb_string.h. */
 #include "rdb_string.h"
+#include "pace.h"
 
 #include <pthread.h>
 #include <stdio.h>
@@ -102,7 +103,8 @@ static enum rdb_string_result read_plain(struct storage_reader *reader, uint64_t
     if (length > bytes_max) {
         return RDB_STRING_TOO_LONG;
     }
-    byte_buffer_append(value, bytes, length);
+    pace_copy(reader->pace, byte_buffer_reserve(value, length), bytes, length);
+    byte_buffer_commit(value, length);
     return RDB_STRING_OK;
 }
 
@@ -124,10 +126,17 @@ static enum rdb_string_result read_number(struct storage_reader *reader, size_t 
 }
 
 /* LZF: runs of bytes, and copies of what was there before: "how long" and "how far back". */
-static bool decompress(const uint8_t *bytes, size_t bytes_count, uint8_t *to, size_t size)
+static bool decompress(const struct pace *pace, const uint8_t *bytes, size_t bytes_count, uint8_t *to,
+                       size_t size)
 {
-    size_t from = 0, at = 0;
+    size_t from = 0, at = 0, noted = 0;
     while (from < bytes_count) {
+        if (at - noted > PACE_SLICE) {
+            noted = at;
+            if (!pace_note(pace, PACE_SLICE)) {
+                return false;
+            }
+        }
         const uint8_t control = bytes[from++];
         size_t run = control + 1u;
         if (control < 32) {
@@ -170,7 +179,7 @@ static enum rdb_string_result read_compressed(struct storage_reader *reader, siz
         return RDB_STRING_TOO_LONG;
     }
     if (length > compressed * LZF_GROWTH_MAX ||
-        !decompress(bytes, compressed, byte_buffer_reserve(value, length), length)) {
+        !decompress(reader->pace, bytes, compressed, byte_buffer_reserve(value, length), length)) {
         return RDB_STRING_MALFORMED;
     }
     byte_buffer_commit(value, length);

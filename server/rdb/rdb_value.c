@@ -6,7 +6,7 @@
 
 enum { FORM_OF_STRING = 0 };
 
-static const struct rdb_collection_limits NO_LIMITS = {UINT64_MAX, UINT64_MAX, SIZE_MAX / 2, 0};
+static const struct rdb_collection_limits NO_LIMITS = {UINT64_MAX, UINT64_MAX, SIZE_MAX / 2, 0, NULL};
 
 struct visitor {
     rdb_element_visit *visit;

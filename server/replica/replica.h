@@ -130,6 +130,10 @@ void replica_client_close(struct replica *replica, struct replica_client *client
  * requests. True: there was a password in it, and its bytes should be wiped. */
 bool replica_client_request(struct replica *replica, struct replica_client *client,
                             const struct argument *arguments, uint32_t arguments_count);
+/* The same for one over COMMAND_REQUEST_BYTES_MAX. `input` holds it in RESP; its memory may be taken. */
+bool replica_client_large_request(struct replica *replica, struct replica_client *client,
+                                  const struct argument *arguments, uint32_t count,
+                                  struct byte_buffer *input);
 /* The client sent a request that is too large to be read. "-ERR <text>" is the answer, in its turn. The
  * connection goes on. */
 void replica_client_refuse_request(struct replica *replica, struct replica_client *client, const char *text);

@@ -68,6 +68,7 @@ struct replica {
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
 
     bool is_within_entry;       /* only a part of an entry is applied: the map is between two states */
+    bool awaits_checkpoint;     /* the next command needs the memory that it frees */
     bool is_within_command;     /* ... and only a part of a command: nobody may read the map */
     bool wakes_between_entries; /* requests are looked at again when the entry is applied */
     bool is_low_on_space;       /* see disk_space.c */

@@ -169,6 +169,7 @@ struct replica_options {
     uint64_t pending_bytes_max; /* ... of all clients */
     /* Memory that one request may take: for its reply, or for what it changes. 0: kvd's own. */
     uint64_t request_bytes_max;
+    uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: no limit */
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     uint64_t follower_reads_stale;
     uint64_t outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */

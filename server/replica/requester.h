@@ -17,6 +17,8 @@ struct key_change;
 struct replica;
 struct replica_client;
 
+enum { REQUESTER_REPLY_BYTES_MAX = 16 * 1024 * 1024 };
+
 /* The request of a client that waits for a command. `client` is NULL if nobody waits. */
 struct requester {
     struct replica_client *client;
@@ -41,6 +43,7 @@ struct answer {
     uint32_t capitals;
     bool replies_alone, may_block, has_waited;
     bool *has_changed_users;
+    const uint8_t *uploaded;
     void *session;
 };
 
@@ -59,6 +62,10 @@ struct requester_functions {
     void (*end_pop)(struct replica *replica, struct requester requester, const struct applied_pop *pop);
     /* The same for a read that has found nothing, and waits. */
     void (*block_read)(struct replica *replica, struct requester requester, struct reply *reply, size_t mark);
+    /* The same for a read that takes too long to run within the entry. */
+    void (*read_later)(struct replica_client *client, uint64_t number, const struct command_context *quick);
+    /* In place of end_answer(), for a reply of more than REQUESTER_REPLY_BYTES_MAX, which is taken. */
+    void (*answer_in_parts)(struct replica_client *client, uint64_t number, struct byte_buffer *reply);
     /* A key has changed; an entry is applied. Called only with replica.key_listeners_count. */
     void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);

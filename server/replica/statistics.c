@@ -13,6 +13,7 @@
 #include "allocate.h"
 #include "map_pages.h"
 #include "transaction_walk.h"
+#include "upload.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -86,7 +87,7 @@ void statistics_note_reply(struct replica *replica, const struct command *comman
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error)
 {
     count_error(replica->statistics, error);
-    if (command != NULL) {
+    if (command != NULL && !upload_is_errand(command)) {
         statistics_count(replica, command, NULL)->rejected++;
     }
 }
@@ -128,7 +129,7 @@ static bool is_counted_error(const struct command_context *context, const char *
 static void note_answer(struct statistics *statistics, const struct command_context *context,
                         struct command_count *count, const char *reply)
 {
-    if (reply[0] == '-') {
+    if (reply[0] == '-' && !context->read.has_sent) {
         count->failed++;
         if (!is_counted_error(context, reply + 1)) {
             count_error(statistics, reply + 1);

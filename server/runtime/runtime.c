@@ -287,7 +287,7 @@ static bool make_loop(struct runtime *runtime)
     const struct streams_options options = {
         .node_id = runtime->config->id,
         .rate_bytes_max = runtime->config->snapshot_rate_bytes,
-        .pinned_bytes_max = runtime->config->snapshot_pinned_bytes,
+        .pinned_bytes_max = runtime->config->replica.pinned_bytes_max,
         .data_map_bytes = runtime->config->data_map_bytes,
         .directory = runtime->startup.directory,
         .log = &runtime->log,

@@ -1,6 +1,7 @@
 /* runtime_io.c: what the replica asks of the world (struct replica_io), and which part of a node does it. */
 #include "runtime_internal.h"
 
+#include "minimum.h"
 #include "process_memory.h"
 #include "process_usage.h"
 
@@ -216,7 +217,8 @@ enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct m
         .map_bytes = (size_t)runtime->config->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = (size_t)runtime->config->write_buffer_bytes,
-        .dirty_bytes_max = runtime->config->replica.request_bytes_max / 2,
+        .dirty_bytes_max =
+            min_u64(runtime->config->replica.request_bytes_max / 2, process_memory_limit_bytes() / 16),
         .reserve_bytes = runtime->config->disk_reserve_bytes,
         .paces_syncs = true,
         .checks = PAGE_CHECKS_COLD_DATA,

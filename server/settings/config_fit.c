@@ -1,5 +1,6 @@
 /* config_fit.c: defaults that depend on the machine: map sizes, buffers, threads. What was set stays. */
 #include "config_internal.h"
+#include "minimum.h"
 #include "process_memory.h"
 #include "processors.h"
 
@@ -59,7 +60,7 @@ static void fit_address_space(struct config *config)
 
 void config_fit_memory(struct config *config, uint64_t memory_bytes)
 {
-    enum { MEMORY_PARTS = 32, PIPELINE_PARTS = 8, REQUEST_PARTS = 8, REQUEST_BUFFERS = 4 };
+    enum { MEMORY_PARTS = 32, PIPELINE_PARTS = 8, REQUEST_PARTS = 8 };
     uint64_t part = memory_bytes / MEMORY_PARTS >> 20 << 20;
     uint64_t log_part = config->log_map_bytes / 4;
     uint64_t map_part = config->data_map_bytes / MEMORY_PARTS; /* what is buffered must fit into the map */
@@ -67,9 +68,9 @@ void config_fit_memory(struct config *config, uint64_t memory_bytes)
     fit_size(config, "pipeline-memory", memory_bytes / PIPELINE_PARTS >> 20 << 20);
     fit_size(config, "write-buffer-bytes", part < map_part ? part : map_part);
     fit_size(config, "checkpoint-log-bytes", part < log_part ? part : log_part);
-    const uint64_t buffers = REQUEST_BUFFERS * config->write_buffer_bytes, least = UINT64_C(256) << 20;
-    fit_size(config, "request-memory", buffers > least ? buffers : least);
-    fit_size(config, "request-memory", memory_bytes / REQUEST_PARTS >> 20 << 20);
+    const uint64_t own_bytes = UINT64_C(512) << 20; /* that a node needs for everything else */
+    const uint64_t spare = memory_bytes > own_bytes ? (memory_bytes - own_bytes) / 4 * 3 : 0;
+    fit_size(config, "request-memory", max_u64(spare, memory_bytes / REQUEST_PARTS) >> 20 << 20);
 }
 
 /* The other half is for the thread that carries out commands, for those of the disk, and for the kernel. Four

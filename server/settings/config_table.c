@@ -153,8 +153,9 @@ const struct setting config_settings[] = {
      "of the memory."},
     {GROUP_CLIENTS, "request-memory", LIVE, SETTING_SIZE, AT(replica.request_bytes_max), "4GiB", 32 * MIB,
      64 * GIB, NULL, "SIZE",
-     "Memory that one command, transaction or script may take for its reply and its changes. Not set: four "
-     "times write-buffer-bytes or 256MiB, whichever is more, but at most an eighth of the memory."},
+     "Memory that one command, transaction or script may take for its reply and its changes. It also "
+     "limits the size of values. Not set: three quarters of the memory beyond 512MiB, but at least an "
+     "eighth of all."},
     {GROUP_CLIENTS, "tracking-table-max-keys", LIVE, SETTING_NUMBER, AT(replica.tracked_keys_max), "1000000",
      0, INT64_MAX, NULL, "NUMBER",
      "How many keys this node tracks for client-side caches. Beyond that, the oldest are invalidated. 0: "
@@ -272,8 +273,8 @@ const struct setting config_settings[] = {
     {GROUP_STORAGE, "snapshot-rate", FIXED, SETTING_SIZE, AT(snapshot_rate_bytes), "50MiB",
      STREAM_RATE_BYTES_MIN, 64 * GIB, NULL, "SIZE",
      "The most that a snapshot or a backup sends in a second."},
-    {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(snapshot_pinned_bytes), "8GiB", 1 * MIB,
-     64 * TIB, NULL, "SIZE",
+    {GROUP_STORAGE, "snapshot-pinned-bytes", FIXED, SETTING_SIZE, AT(replica.pinned_bytes_max), "8GiB",
+     1 * MIB, 64 * TIB, NULL, "SIZE",
      "While a snapshot or backup is sent, the data file keeps the old pages. If they exceed this, a snapshot "
      "starts over and a backup fails."},
     {GROUP_STORAGE, "write-buffer-bytes", FIXED, SETTING_SIZE, AT(write_buffer_bytes), "1GiB", 1 * MIB,

@@ -16,6 +16,7 @@
 #include "leader_commands.h"
 #include "leader_story.h"
 #include "locked_read.h"
+#include "long_reads.h"
 #include "lost_files.h"
 #include "map_copy_cost.h"
 #include "member_story.h"
@@ -161,6 +162,7 @@ static void take_turn(struct replica *replica)
         returning_clients_tick(replica);
         scripting_go_on(replica);
         locked_read_go_on(replica);
+        long_reads_go_on(replica);
         work(replica);
         leader_story_follow(replica);
         member_story_follow(replica);

@@ -224,6 +224,7 @@ struct node_view {
     char cluster_id[33]; /* 32 hex digits */
     char disk_id[17];
     /* state machine */
+    uint64_t value_bytes_max;
     uint64_t key_count, expiring_keys, digest, log_time_ms;
     struct node_view_database {
         uint64_t keys, expiring_keys;

@@ -30,6 +30,8 @@ struct write_buffer_entry {
     bool deleted : 1;          /* a tombstone: only the key counts */
     bool value_is_outside : 1; /* `room` holds a pointer to the value */
     bool has_nodes : 1;
+    bool has_history : 1; /* a struct write_buffer_history follows its room */
+    bool is_replaced : 1; /* only views see it */
     uint8_t key[];
 };
 

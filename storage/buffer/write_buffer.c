@@ -63,8 +63,17 @@ struct write_buffer *write_buffer_nodes(struct write_buffer *buffer)
 {
     if (buffer->nodes == NULL) {
         buffer->nodes = write_buffer_create(false, buffer->one_page_bytes);
+        buffer->nodes->generation = buffer->generation;
     }
     return buffer->nodes;
+}
+
+void write_buffer_set_generation(struct write_buffer *buffer, uint64_t generation)
+{
+    buffer->generation = generation;
+    if (buffer->nodes != NULL) {
+        buffer->nodes->generation = generation;
+    }
 }
 
 static uint8_t *room_of(struct write_buffer_entry *entry)
@@ -221,15 +230,19 @@ void write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t has
     }
 }
 
-static struct write_buffer_entry *write_buffer_insert(struct write_buffer *buffer, uint64_t hash,
-                                                      const uint8_t *key, size_t key_size, size_t value_size)
+/* A tombstone without a slot. */
+static inline struct write_buffer_entry *make_entry(struct write_buffer *buffer, const uint8_t *key,
+                                                    size_t key_size, size_t value_size,
+                                                    const struct write_buffer_entry *older)
 {
+    const struct write_buffer_history history = {buffer->generation, older};
     assert(key_size <= MAP_NAME_BYTES_MAX);
     /* A small value lies behind its key: one allocation, one place in memory. */
     size_t room = value_size <= ROOM_MAX ? value_size : 0;
     room = room < sizeof(struct outside_value *) ? sizeof(struct outside_value *) : room;
     const size_t bytes = buffer_arena_round(ENTRY_HEAD_BYTES + key_size + room);
-    struct write_buffer_entry *entry = buffer_arena_allocate(&buffer->arena, bytes);
+    struct write_buffer_entry *entry =
+        buffer_arena_allocate(&buffer->arena, bytes + (history.generation != 0 ? sizeof history : 0));
     memset(entry, 0, ENTRY_HEAD_BYTES);
     entry->key_size = (uint16_t)key_size;
     entry->room = (uint16_t)(bytes - ENTRY_HEAD_BYTES - key_size);
@@ -237,6 +250,33 @@ static struct write_buffer_entry *write_buffer_insert(struct write_buffer *buffe
     if (key_size > 0) {
         memcpy(entry->key, key, key_size);
     }
+    if (history.generation != 0) {
+        entry->has_history = true;
+        memcpy((uint8_t *)entry + bytes, &history, sizeof history);
+    }
+    return entry;
+}
+
+/* A tombstone takes the slot of an entry that views see. */
+static struct write_buffer_entry *replace_entry(struct write_buffer *buffer, uint64_t hash,
+                                                struct write_buffer_entry *old, size_t value_size)
+{
+    struct write_buffer_entry *entry = make_entry(buffer, old->key, old->key_size, value_size, old);
+    const uint64_t expiry_ms = old->expiry_ms;
+    entry->version_index = old->version_index;
+    entry->version_command = old->version_command;
+    write_buffer_count_value(buffer, old, 0);
+    write_buffer_change_expiry(buffer, old, old->deleted, 0); /* it leaves the heap */
+    old->expiry_ms = expiry_ms;
+    old->is_replaced = true;
+    slot_segment_find(segment_of(buffer, hash), hash, old->key, old->key_size)->entry = entry;
+    return entry;
+}
+
+static struct write_buffer_entry *write_buffer_insert(struct write_buffer *buffer, uint64_t hash,
+                                                      const uint8_t *key, size_t key_size, size_t value_size)
+{
+    struct write_buffer_entry *entry = make_entry(buffer, key, key_size, value_size, NULL);
     const size_t number = (size_t)(segment_of(buffer, hash) - buffer->segments);
     struct slot_segment *segment = &buffer->segments[number];
     const size_t slots_count = segment->slots_count;
@@ -302,6 +342,8 @@ void write_buffer_put(struct write_buffer *buffer, uint64_t hash, const uint8_t 
     struct write_buffer_entry *entry = write_buffer_find(buffer, hash, key, key_size);
     if (entry == NULL) {
         entry = write_buffer_insert(buffer, hash, key, key_size, value->size);
+    } else if (write_buffer_is_viewed(buffer, entry)) {
+        entry = replace_entry(buffer, hash, entry, value->size);
     }
     write_buffer_store_value(buffer, entry, value->bytes, value->size);
     entry->type = (uint8_t)value->type;
@@ -312,7 +354,7 @@ void write_buffer_put(struct write_buffer *buffer, uint64_t hash, const uint8_t 
 void write_buffer_set_header(struct write_buffer *buffer, struct write_buffer_entry *entry,
                              struct map_version version, uint64_t expiry_ms, uint64_t content_hash)
 {
-    assert(!entry->deleted);
+    assert(!entry->deleted && !write_buffer_is_viewed(buffer, entry));
     set_head(buffer, entry, version, expiry_ms, content_hash);
 }
 
@@ -321,6 +363,8 @@ void write_buffer_delete(struct write_buffer *buffer, uint64_t hash, const uint8
     struct write_buffer_entry *entry = write_buffer_find(buffer, hash, key, key_size);
     if (entry == NULL) {
         entry = write_buffer_insert(buffer, hash, key, key_size, 0);
+    } else if (write_buffer_is_viewed(buffer, entry)) {
+        entry = replace_entry(buffer, hash, entry, 0);
     }
     write_buffer_change_expiry(buffer, entry, true, 0);
     release_outside(buffer, entry);

@@ -11,6 +11,9 @@
  * The nodes of trees are in a second table that belongs to the first (map_nodes.c). Its keys are those of
  * map_node_record.h.
  *
+ * Views (map_view.h) have rising numbers, their *generations*. An entry that a view can see is never changed:
+ * a new one takes its slot, and points back to it.
+ *
  * Threads: several may read a table that is no longer changed. The calls about expiry belong to the map's
  * thread.
  */
@@ -49,8 +52,9 @@ struct write_buffer {
     size_t slots_count;
     size_t entries_count;
     struct buffer_arena arena;
-    size_t outside_bytes;                             /* of values that have no room behind their key */
-    size_t large_bytes;                               /* of those among them that have more than a few KiB */
+    size_t outside_bytes; /* of values that have no room behind their key */
+    size_t large_bytes;   /* of those among them that have more than a few KiB */
+    size_t piece_bytes;   /* of nodes that were put, and fill a page: see map_nodes.c */
     struct write_buffer_heap heaps[MAP_EXPIRY_KINDS]; /* of the entries that have an expiry */
     size_t expiring_count;                            /* of these entries, skipped ones included */
     size_t one_page_bytes;                            /* of LMDB's file */
@@ -60,6 +64,15 @@ struct write_buffer {
     struct write_buffer *next_retired; /* in struct map */
     struct write_buffer *nodes;        /* NULL: there are none */
     size_t dead_trees;                 /* in a table of nodes: at most so many are marked */
+    uint64_t generation;               /* of the newest view; 0: it has none */
+    uint32_t views_count;
+    bool is_retired; /* only views still need it */
+};
+
+/* Of an entry that was made while the table had views. */
+struct write_buffer_history {
+    uint64_t generation;                    /* views up to this one do not see it, ... */
+    const struct write_buffer_entry *older; /* ... but this one, which may be NULL */
 };
 
 /* `one_page_bytes`: of the file to which it will be written. */
@@ -103,6 +116,32 @@ struct map_value write_buffer_value(const struct write_buffer_entry *entry);
 struct map_node write_buffer_node(const struct write_buffer_entry *entry);
 /* The same bytes, for who changes them where they are. */
 uint8_t *write_buffer_value_bytes(struct write_buffer_entry *entry);
+
+/* ---- views ---- */
+
+void write_buffer_set_generation(struct write_buffer *buffer, uint64_t generation);
+
+/* What a view of this generation sees in place of an entry. Both may be NULL. */
+static inline const struct write_buffer_entry *write_buffer_as_of(const struct write_buffer_entry *entry,
+                                                                  uint64_t generation)
+{
+    while (entry != NULL && entry->has_history) {
+        struct write_buffer_history history;
+        memcpy(&history, entry->key + entry->key_size + entry->room, sizeof history);
+        if (history.generation < generation) {
+            break;
+        }
+        entry = history.older;
+    }
+    return entry;
+}
+
+/* Such an entry may only be changed by write_buffer_put() and write_buffer_delete(). */
+static inline bool write_buffer_is_viewed(const struct write_buffer *buffer,
+                                          const struct write_buffer_entry *entry)
+{
+    return buffer->generation != 0 && write_buffer_as_of(entry, buffer->generation) == entry;
+}
 
 /* ---- in the order of hashes ----
  *

@@ -9,7 +9,8 @@ enum { ENTRY_HEAD_BYTES = offsetof(struct write_buffer_entry, key) };
 /* In the arena. */
 static inline size_t write_buffer_entry_bytes(const struct write_buffer_entry *entry)
 {
-    return ENTRY_HEAD_BYTES + (size_t)entry->key_size + entry->room;
+    return ENTRY_HEAD_BYTES + (size_t)entry->key_size + entry->room +
+           (entry->has_history ? sizeof(struct write_buffer_history) : 0);
 }
 
 /* Makes an entry a tombstone, or present with this expiry, and keeps heap and count. */

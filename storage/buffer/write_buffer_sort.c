@@ -130,11 +130,13 @@ struct write_buffer_sorted *write_buffer_sort(const struct write_buffer *buffer)
     uint8_t *begin = NULL;
     /* In the order of memory: in that of hashes, each key would be a wait for it. */
     while (buffer_arena_next(&buffer->arena, &chunk, &begin, &size)) {
-        for (size_t at = 0; at < size; found++) {
+        for (size_t at = 0; at < size;) {
             const struct write_buffer_entry *entry = (const void *)(begin + at);
-            assert(found < buffer->entries_count);
-            sorted[found] =
-                (struct write_buffer_sorted){.entry = entry, .digits = digits_of(entry, sample, common)};
+            if (!entry->is_replaced) {
+                assert(found < buffer->entries_count);
+                sorted[found++] =
+                    (struct write_buffer_sorted){.entry = entry, .digits = digits_of(entry, sample, common)};
+            }
             at += write_buffer_entry_bytes(entry);
         }
     }

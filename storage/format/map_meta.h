@@ -12,7 +12,7 @@ enum {
     MAP_DATABASES = 256,
     MAP_SHORT_KEY_BYTES_MAX = 510, /* longer ones have other names (map_name.h) */
     MAP_KEY_BYTES_MAX = UINT16_MAX,
-    MAP_VALUE_BYTES_MAX = 8 * 1024 * 1024,
+    MAP_VALUE_BYTES_MAX = 8 * 1024 * 1024, /* in one record */
     MAP_MEMBERSHIP_BYTES_MAX = 16 * 1024,
     MAP_ROW_BYTES_MAX = 1024 * 1024 * 1024,
 };
@@ -40,17 +40,23 @@ enum map_value_type {
     MAP_VALUE_SET = 5,
     MAP_VALUE_SORTED_SET = 6,
     MAP_VALUE_STREAM = 7, /* rules version 9 */
+    MAP_VALUE_UPLOAD = 8, /* a large request that is arriving; no client sees it. Rules version 9 */
     MAP_VALUE_TYPES_END,
 };
 
 static inline bool map_type_is_collection(enum map_value_type type)
 {
-    return type >= MAP_VALUE_HASH && type < MAP_VALUE_TYPES_END;
+    return type >= MAP_VALUE_HASH && type <= MAP_VALUE_STREAM;
+}
+
+static inline bool map_type_may_have_nodes(enum map_value_type type)
+{
+    return type != MAP_VALUE_ANSWER;
 }
 
 struct map_value {
     enum map_value_type type;
-    bool has_nodes; /* of a collection: the bytes are the root of a tree (map_node.h) */
+    bool has_nodes; /* the bytes are the root of a tree (map_node.h) */
     struct map_version version;
     uint64_t expiry_ms; /* when it is gone, see MAP_EXPIRY_IS_WALL_CLOCK; 0: never */
     const uint8_t *bytes;

@@ -22,8 +22,10 @@
 
 struct map;
 
-/* A field and its value take 16 MiB. Items that cannot be told apart by their hashes share a node. */
+/* Items that cannot be told apart by their hashes share a node. */
 enum { MAP_NODE_BYTES_MAX = 1024 * 1024 * 1024 };
+/* With its hash and LMDB's header, such a node fills a page of 4 KiB. */
+enum { MAP_NODE_PIECE_BYTES = 4072 };
 
 /* The entry that made the tree, and a number within that entry. */
 struct map_tree {
@@ -55,6 +57,8 @@ struct map_node_calls {
     /* Only after reads_ahead() was true. Never waits. False: the node is not in memory, and is read with
      * the next one that get() needs. */
     bool (*ask)(struct map *map, unsigned database, struct map_tree tree, uint64_t number);
+    /* A piece of a large value must be there, and get() has not found it. */
+    void (*report_loss)(struct map *map);
 };
 
 #endif

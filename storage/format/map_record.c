@@ -77,7 +77,7 @@ bool map_record_decode(const uint8_t *bytes, size_t size, struct map_record *rec
     }
     const enum map_value_type type = (enum map_value_type)bytes[0];
     const uint16_t flags = storage_get_u16(bytes + 2);
-    if (flags != 0 && (flags != MAP_RECORD_HAS_NODES || !map_type_is_collection(type))) {
+    if (flags != 0 && (flags != MAP_RECORD_HAS_NODES || !map_type_may_have_nodes(type))) {
         return false;
     }
     record->value.type = type;

@@ -69,11 +69,14 @@ static inline uint64_t storage_get_u64_big(const uint8_t *bytes)
     return be64toh(big);
 }
 
+struct pace;
+
 struct storage_reader {
     const uint8_t *bytes;
     size_t size;
-    size_t offset; /* <= size */
-    bool failed;   /* a read went past the end; everything since then was 0 */
+    size_t offset;           /* <= size */
+    bool failed;             /* a read went past the end; everything since then was 0 */
+    const struct pace *pace; /* for long strings; may be NULL */
 };
 
 static inline struct storage_reader storage_reader_init(const void *bytes, size_t size)

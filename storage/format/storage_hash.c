@@ -2,6 +2,7 @@
 #include "storage_hash.h"
 
 #define XXH_INLINE_ALL /* every write takes several short hashes, for which the call is much of the work */
+#include <stdlib.h>
 #include <xxhash.h>
 
 _Static_assert(__BYTE_ORDER__ == __ORDER_LITTLE_ENDIAN__,
@@ -41,4 +42,30 @@ void storage_hash_wide(const uint8_t *bytes, size_t size, uint64_t hash[2])
     const XXH128_hash_t wide = XXH3_128bits(bytes, size);
     hash[0] = wide.low64;
     hash[1] = wide.high64;
+}
+
+struct storage_hasher {
+    XXH3_state_t state;
+};
+
+struct storage_hasher *storage_hasher_begin(void)
+{
+    struct storage_hasher *hasher = aligned_alloc(_Alignof(struct storage_hasher), sizeof *hasher);
+    if (hasher == NULL) {
+        abort();
+    }
+    (void)XXH3_64bits_reset(&hasher->state);
+    return hasher;
+}
+
+void storage_hasher_add(struct storage_hasher *hasher, const void *bytes, size_t size)
+{
+    (void)XXH3_64bits_update(&hasher->state, bytes, size);
+}
+
+uint64_t storage_hasher_end(struct storage_hasher *hasher)
+{
+    const uint64_t hash = XXH3_64bits_digest(&hasher->state);
+    free(hasher);
+    return hash;
 }

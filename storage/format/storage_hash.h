@@ -26,4 +26,10 @@ uint64_t storage_hash_key(uint64_t seed, const uint8_t *key, size_t key_size);
 /* 128 bits: enough to take equal hashes for equal bytes. */
 void storage_hash_wide(const uint8_t *bytes, size_t size, uint64_t hash[2]);
 
+/* storage_hash_chain() from 0, of bytes that come in several parts. The end frees it. */
+struct storage_hasher;
+struct storage_hasher *storage_hasher_begin(void);
+void storage_hasher_add(struct storage_hasher *hasher, const void *bytes, size_t size);
+uint64_t storage_hasher_end(struct storage_hasher *hasher);
+
 #endif

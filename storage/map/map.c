@@ -86,6 +86,8 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     opened->buffer_bytes_max = options->buffer_bytes_max;
     opened->paces_syncs = options->paces_syncs;
     opened->node_bytes = options->node_bytes;
+    opened->generation = MAP_GENERATION_LIVE;
+    opened->pace = page_checks_make_pace(&opened->store->checks, options->node_bytes);
     *map = opened;
     return STORAGE_OK;
 }
@@ -226,7 +228,7 @@ const struct write_buffer_entry *map_find_entry(const struct map *map, const str
             return entry;
         }
     }
-    entry = write_buffer_find(part->active, name->hash, name->bytes, name->size);
+    entry = map_find_in(map, part->active, name);
     if (entry == NULL && frozen != NULL) {
         entry = write_buffer_find(frozen, name->hash, name->bytes, name->size);
     }
@@ -339,7 +341,9 @@ void map_draft_drop(struct map *map)
 {
     assert(!map->is_drafting);
     for (unsigned i = 0; i < map->used_count && map->has_draft; i++) {
-        write_buffer_destroy(map->used[i]->draft);
+        if (map->used[i]->draft != NULL) {
+            map_retire_buffer(map, map->used[i]->draft);
+        }
         map->used[i]->draft = NULL;
         map->used[i]->draft_keys = 0;
     }
@@ -508,7 +512,7 @@ void map_put(struct map *map, unsigned database, const uint8_t *key, size_t key_
     struct map_value stored = *value;
     assert(map->in_entry || map->is_drafting);
     assert(value->size <= MAP_VALUE_BYTES_MAX);
-    assert(!value->has_nodes || (map_type_is_collection(value->type) && map_root_fits(value->size)));
+    assert(!value->has_nodes || (map_type_may_have_nodes(value->type) && map_root_fits(value->size)));
     count_work(map, key_size, value->size);
     uint8_t *joined = map_name_is_long(name.bytes) ? join_key(key, key_size, &stored) : NULL;
     if (map->is_drafting) {
@@ -555,7 +559,7 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
     add(map, part, map_cache_key(map, part, &name), &record.value, content_hash);
     struct write_buffer *active = map_active_of(map, part);
     struct write_buffer_entry *entry = write_buffer_find(active, name.hash, name.bytes, name.size);
-    if (entry != NULL) {
+    if (entry != NULL && !write_buffer_is_viewed(active, entry)) {
         write_buffer_set_header(active, entry, version, expiry_ms, content_hash);
     } else {
         write_buffer_put(active, name.hash, name.bytes, name.size, &record.value, content_hash);

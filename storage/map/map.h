@@ -30,6 +30,7 @@
 
 #include "map_meta.h"
 #include "map_node.h"
+#include "pace.h"
 #include "paced_sync.h"
 #include "page_cache.h"
 #include "storage_space.h"
@@ -208,6 +209,8 @@ uint32_t map_filled_part(const struct map *map);
 uint64_t map_log_bytes_to_fill(const struct map *map);
 /* The active table has buffer_bytes_max, and the frozen one is still being written: stop applying. */
 bool map_is_full(const struct map *map);
+/* One large command has made the frozen table much larger than buffer_bytes_max. */
+bool map_frozen_is_oversized(const struct map *map);
 
 /* Right before a freeze: replaces a row whose content is kept elsewhere between two freezes. Returns where
  * the caller writes its bytes, which are at least one. */
@@ -233,7 +236,7 @@ uint64_t map_checkpoint_progress(const struct map *map);
 void map_checkpoint_try_again(struct map *map, struct map_checkpoint *checkpoint);
 /* After STORAGE_FULL, instead: undoes the freeze. The two tables become one. The next checkpoint may then
  * need less room, for keys may have been deleted meanwhile. False: it would take too long (more than 8 MiB,
- * or 20,000 keys and nodes), and nothing has changed. */
+ * or 20,000 keys and nodes), or views need the tables. Nothing has changed then. */
 bool map_thaw(struct map *map, struct map_checkpoint *checkpoint) STORAGE_MUST_CHECK;
 /* After a successful write. From now on reads see it in LMDB, and the frozen table is retired. */
 void map_checkpoint_finish(struct map *map, struct map_checkpoint *checkpoint);
@@ -286,6 +289,8 @@ enum storage_status map_count_some(struct map *map, uint64_t pages,
  * long work in slices. It differs between nodes. */
 uint64_t map_work_bytes(const struct map *map);
 enum { MAP_WORK_BYTES_PER_US = 400 }; /* about */
+/* For long work on the map: it pauses as a lookup does that waits for pages (map_pages.h). */
+const struct pace *map_pace(const struct map *map);
 /* Counts what a command did beside the map. */
 void map_add_work(struct map *map, uint64_t bytes);
 /* For callers that know the next keys: these have the processor fetch what a lookup will touch in memory,

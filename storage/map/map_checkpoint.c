@@ -139,6 +139,11 @@ bool map_is_full(const struct map *map)
     return map->checkpoint.is_begun && map_is_freeze_due(map);
 }
 
+bool map_frozen_is_oversized(const struct map *map)
+{
+    return size_of_frozen(map).bytes > 2 * (uint64_t)map->buffer_bytes_max + RETIRED_BYTES_MORE;
+}
+
 static struct space_need frozen_need(const struct map *map)
 {
     return map_store_need(map->store, map->checkpoint.tables, map->checkpoint.rows);
@@ -327,7 +332,8 @@ bool map_thaw(struct map *map, struct map_checkpoint *checkpoint)
 {
     const struct tables_size frozen = size_of_frozen(map);
     assert(checkpoint == &map->checkpoint && checkpoint->is_begun && !checkpoint->written);
-    if (frozen.bytes + size_of_active(map).bytes > THAW_BYTES_MAX || frozen.entries > THAW_KEYS_MAX) {
+    if (frozen.bytes + size_of_active(map).bytes > THAW_BYTES_MAX || frozen.entries > THAW_KEYS_MAX ||
+        map->views.count > 0) {
         return false;
     }
     map_forget_puts(map, map_moment(map));
@@ -375,6 +381,11 @@ void map_retire_buffer(struct map *map, struct write_buffer *buffer)
     if (buffer == map->nothing) {
         return;
     }
+    if (buffer->views_count > 0) {
+        buffer->is_retired = true;
+        map->views.retired_bytes += write_buffer_bytes(buffer);
+        return;
+    }
     if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN ||
         retired_bytes(map) > 2 * (uint64_t)map->buffer_bytes_max + RETIRED_BYTES_MORE) {
         write_buffer_destroy(buffer);
@@ -419,7 +430,7 @@ void map_get_usage(const struct map *map, struct map_usage *usage)
 {
     usage->buffer_bytes = size_of_active(map).bytes + size_of_frozen(map).bytes;
     usage->hash_cache_bytes = hash_cache_bytes(&map->hash_cache);
-    usage->retired_bytes = retired_bytes(map);
+    usage->retired_bytes = retired_bytes(map) + map->views.retired_bytes;
     usage->used_bytes = map->store->reading.used_bytes;
     usage->stored_bytes = map_stored_bytes(map);
     usage->file_bytes = map->store->reading.file_bytes;

@@ -20,7 +20,7 @@ uint64_t map_large_values_bytes(const struct map *map)
 
 static uint64_t large_nodes_of(const struct write_buffer *table)
 {
-    return table == NULL || table->nodes == NULL ? 0 : table->nodes->large_bytes;
+    return table == NULL || table->nodes == NULL ? 0 : table->nodes->large_bytes + table->nodes->piece_bytes;
 }
 
 uint64_t map_large_nodes_bytes(const struct map *map)

@@ -43,6 +43,8 @@ struct map_part {
     bool is_used;                /* it is in map->used */
 };
 
+#define MAP_GENERATION_LIVE UINT64_MAX
+
 struct map {
     struct map_store *store;
     struct map_part *parts;               /* MAP_DATABASES of them */
@@ -64,6 +66,13 @@ struct map {
     size_t buffer_bytes_max;
     bool paces_syncs;
     uint64_t work_bytes;
+    struct pace pace;
+    uint64_t generation; /* of a view (write_buffer.h); else MAP_GENERATION_LIVE */
+    struct {
+        uint64_t generation;    /* of the last one that was opened */
+        uint64_t retired_bytes; /* of tables that only they need */
+        uint32_t count;
+    } views;
     uint32_t guesses_count; /* since map_renew_guesses() */
     struct {                /* see map_puts.c */
         map_forgetting *tell;
@@ -132,11 +141,17 @@ static inline size_t map_get_tables(const struct map *map, const struct map_part
     return count;
 }
 
-/* Does one of the first `count` tables know this name, so that what is older does not count? */
-static inline bool map_tables_know(const struct write_buffer *const *tables, size_t count,
-                                   const struct map_name *name)
+static inline const struct write_buffer_entry *
+map_find_in(const struct map *map, const struct write_buffer *table, const struct map_name *name)
 {
-    while (count > 0 && write_buffer_find(tables[count - 1], name->hash, name->bytes, name->size) == NULL) {
+    return write_buffer_as_of(write_buffer_find(table, name->hash, name->bytes, name->size), map->generation);
+}
+
+/* Does one of the first `count` tables know this name, so that what is older does not count? */
+static inline bool map_tables_know(const struct map *map, const struct write_buffer *const *tables,
+                                   size_t count, const struct map_name *name)
+{
+    while (count > 0 && map_find_in(map, tables[count - 1], name) == NULL) {
         count--;
     }
     return count > 0;

@@ -18,7 +18,7 @@
 enum {
     STORED_NODE_WORK_BYTES = 128, /* beside its bytes */
     NODE_WORK_BYTES = 32,
-    SMALL_NODE_BYTES = 4096,
+    SMALL_NODE_BYTES = MAP_NODE_PIECE_BYTES - 1,
     SMALL_NODE_BYTES_PER_WORK = 16,
 };
 
@@ -150,7 +150,7 @@ find_buffered(const struct map *map, const struct map_part *part, const struct n
     const struct write_buffer *draft = map_visible_draft(map, part);
     const struct write_buffer_entry *entry = find_in(draft, name);
     if (entry == NULL && (draft == NULL || !draft->cleared)) {
-        entry = find_in(part->active, name);
+        entry = write_buffer_as_of(find_in(part->active, name), map->generation);
         entry = entry != NULL ? entry : find_in(map_visible_frozen(part), name);
     }
     return entry;
@@ -199,6 +199,7 @@ static void count_change(struct map *map, size_t size)
 
 static void store_node(struct write_buffer *nodes, const struct node_name *name, const struct map_node *node)
 {
+    nodes->piece_bytes += node->size == MAP_NODE_PIECE_BYTES ? node->size : 0;
     write_buffer_put(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES,
                      &(struct map_value){.bytes = node->bytes, .size = node->size}, node->hash);
 }
@@ -226,7 +227,7 @@ static struct write_buffer_entry *own_node(struct map *map, struct map_part *par
     struct write_buffer_entry *entry =
         write_buffer_find(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
     struct map_node node;
-    if (entry != NULL || !find_node(map, part, name, &node)) {
+    if ((entry != NULL && !write_buffer_is_viewed(nodes, entry)) || !find_node(map, part, name, &node)) {
         return entry;
     }
     store_node(nodes, name, &node);
@@ -263,6 +264,14 @@ static void remove_node(struct map *map, unsigned database, struct map_tree tree
     write_buffer_delete(nodes_of(map, part), name.hash, name.key.bytes, MAP_NODE_KEY_BYTES);
 }
 
+static void report_loss(struct map *map)
+{
+    if (!map_has_failed(map)) {
+        map_store_break(map->store, "%s: a piece of a large value is missing. " STORAGE_DAMAGED_ADVICE,
+                        map->store->directory);
+    }
+}
+
 const struct map_node_calls MAP_NODE_CALLS = {
     .new_tree = new_tree,
     .get = get_node,
@@ -271,6 +280,7 @@ const struct map_node_calls MAP_NODE_CALLS = {
     .overwrite = overwrite_node,
     .reads_ahead = reads_ahead,
     .ask = ask_for_node,
+    .report_loss = report_loss,
 };
 
 /* ---- keys that may have trees ---- */

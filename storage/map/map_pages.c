@@ -70,3 +70,8 @@ void map_note_read(struct map *map, const struct page_list *pages)
 {
     page_cache_note_read(&map->store->checks.cache, pages);
 }
+
+const struct pace *map_pace(const struct map *map)
+{
+    return &map->pace;
+}

@@ -63,9 +63,9 @@ static void map_scan_table(struct map_scan_walk *walk, size_t table, uint64_t ha
     const struct write_buffer_slot *slot = NULL;
     while ((slot = write_buffer_next(walk->tables[table], &walk->slots[table])) != NULL &&
            slot->hash == hash) {
-        const struct write_buffer_entry *entry = slot->entry;
-        const struct map_name name = {entry->key, entry->key_size, hash};
-        if (!entry->deleted && !map_tables_know(walk->tables, table, &name)) {
+        const struct write_buffer_entry *entry = write_buffer_as_of(slot->entry, walk->map->generation);
+        const struct map_name name = {slot->entry->key, slot->entry->key_size, hash};
+        if (entry != NULL && !entry->deleted && !map_tables_know(walk->map, walk->tables, table, &name)) {
             map_scan_show(walk, &name, write_buffer_value(entry));
         }
         walk->steps++;
@@ -78,7 +78,7 @@ static void map_scan_store(struct map_scan_walk *walk, uint64_t hash)
     const unsigned part = map_part_number(walk->map, walk->part);
     while (walk->stored.place.found && walk->stored.place.number == hash) {
         const struct map_name name = {walk->stored.place.name, walk->stored.place.name_size, hash};
-        if (!map_tables_know(walk->tables, walk->tables_count, &name)) {
+        if (!map_tables_know(walk->map, walk->tables, walk->tables_count, &name)) {
             struct map_record record;
             if (map_store_find(walk->map->store, part, name.bytes, name.size, MAP_STORE_CHECK_SMALL,
                                &record)) {
@@ -135,6 +135,9 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
             map_scan_table(&walk, i, hash);
         }
         map_scan_store(&walk, hash);
+        if (map->generation != MAP_GENERATION_LIVE && hash < UINT64_MAX) {
+            walk.slots[0] = write_buffer_seek(walk.tables[0], hash + 1); /* slots move while a view waits */
+        }
     }
     map_store_close_cursor(&walk.stored);
     return next;

@@ -354,6 +354,7 @@ enum storage_status map_store_open(const struct map_store_options *options, stru
 {
     struct map_store *opened = allocate_zeroed(1, sizeof *opened);
     opened->directory = allocate_format("%s", options->directory);
+    opened->shown = &opened->reading;
     *meta = (struct map_meta){0};
     const struct lmdb_environment_options environment = {
         .directory = options->directory,
@@ -401,6 +402,10 @@ static void end_reading(struct map_store *store)
             map_store_close_cursor(&part->expiry_cursors[kind]);
         }
     }
+    if (store->shared != NULL) { /* its last view ends it */
+        store->shared = NULL;
+        store->reading.transaction = NULL;
+    }
     end_transaction(&store->reading);
     page_cache_forget(&store->checks.cache);
 }
@@ -427,7 +432,7 @@ void map_store_renew(struct map_store *store, uint64_t applied_index)
         return;
     }
     end_reading(store);
-    store->checked.round += store->checked.round != 0 ? 1 : 0; /* their places may hold others now */
+    map_store_show(store, &store->reading);
     store->reading = store->next;
     store->next.transaction = NULL;
     const int result = map_store_measure(store);
@@ -438,4 +443,37 @@ void map_store_renew(struct map_store *store, uint64_t applied_index)
                         "%s: the map on disk is not the one that was just written. " STORAGE_DAMAGED_ADVICE,
                         store->directory);
     }
+}
+
+/* ---- views ---- */
+
+struct map_store_shared *map_store_share_reading(struct map_store *store)
+{
+    if (store->shared == NULL) {
+        store->shared = allocate(sizeof *store->shared);
+        *store->shared = (struct map_store_shared){.reading = store->reading};
+        atomic_fetch_add(&store->snapshots_count, 1);
+    }
+    store->shared->views_count++;
+    return store->shared;
+}
+
+void map_store_release_reading(struct map_store *store, struct map_store_shared *shared)
+{
+    if (--shared->views_count > 0) {
+        return;
+    }
+    if (shared == store->shared) {
+        store->shared = NULL;
+    } else {
+        end_transaction(&shared->reading);
+    }
+    atomic_fetch_sub(&store->snapshots_count, 1);
+    free(shared);
+}
+
+void map_store_show(struct map_store *store, const struct map_store_reading *reading)
+{
+    store->shown = reading;
+    store->checked.round += store->checked.round != 0 ? 1 : 0; /* nodes may have other places now */
 }

@@ -69,6 +69,12 @@ struct map_store_reading {
     struct lmdb_tree data[MAP_DATABASES], expiry[MAP_DATABASES], scan[MAP_DATABASES], nodes;
 };
 
+/* A read transaction that views (map_view.h) keep open beyond map_store_renew(). */
+struct map_store_shared {
+    struct map_store_reading reading;
+    uint32_t views_count;
+};
+
 /* In `scan` or `expiry`. map_store_renew() closes those in `expiry`. */
 struct map_store_cursor {
     MDB_cursor *lmdb; /* NULL: it is closed, and has no place */
@@ -105,7 +111,9 @@ struct map_store {
     struct map_store_part parts[MAP_DATABASES];
     struct node_store nodes;
     struct map_store_reading reading;
-    uint64_t lookups_total; /* of keys and nodes */
+    const struct map_store_reading *shown; /* to lookups: `reading`, or that of a view */
+    struct map_store_shared *shared;       /* of `reading`; NULL: it has no view */
+    uint64_t lookups_total;                /* of keys and nodes */
     struct page_checks checks;
     struct map_store_checked checked;
     size_t page_bytes;
@@ -117,7 +125,7 @@ struct map_store {
     struct stored_bytes stored;
     size_t freed_by; /* the transaction whose freed pages may still be in the page cache; 0: none */
     /* For all threads. */
-    atomic_int snapshots_count; /* open ones (map_snapshot.h) */
+    atomic_int snapshots_count; /* open ones (map_snapshot.h), and shared readings */
     atomic_bool write_failed;   /* what is on the disk is in doubt */
     atomic_bool broken;         /* error_text may be read */
     char error_text[512];
@@ -197,6 +205,11 @@ enum storage_status map_store_begin_reading(const struct map_store *store, struc
                                             struct storage_error *error) STORAGE_MUST_CHECK;
 /* From now on reads see the last commit. It must be that of entry `applied_index`. */
 void map_store_renew(struct map_store *store, uint64_t applied_index);
+
+struct map_store_shared *map_store_share_reading(struct map_store *store);
+void map_store_release_reading(struct map_store *store, struct map_store_shared *shared);
+/* Lookups use this transaction from now on. */
+void map_store_show(struct map_store *store, const struct map_store_reading *reading);
 
 /* What a checkpoint writes. */
 struct map_store_changes {

@@ -43,8 +43,8 @@ bool map_store_ask(struct map_store *store, unsigned part, const uint8_t *name, 
 {
     struct lmdb_target target = {.key = map_store_borrow(name, name_size)};
     MDB_val value;
-    return page_checks_ask_way(&store->checks, &store->reading.data[part], &target) &&
-           (mdb_get(store->reading.transaction, store->parts[part].data, &target.key, &value) != 0 ||
+    return page_checks_ask_way(&store->checks, &store->shown->data[part], &target) &&
+           (mdb_get(store->shown->transaction, store->parts[part].data, &target.key, &value) != 0 ||
             value.mv_size == 0 ||
             page_checks_ask_bytes(&store->checks, value.mv_data, bytes_needed(name, &value, check)));
 }
@@ -53,8 +53,8 @@ bool map_store_ask_for_node(struct map_store *store, const struct map_node_key *
 {
     struct lmdb_target target = {.key = node_store_borrow(key->bytes)};
     MDB_val value;
-    return page_checks_ask_way(&store->checks, &store->reading.nodes, &target) &&
-           (mdb_get(store->reading.transaction, store->nodes.nodes, &target.key, &value) != 0 ||
+    return page_checks_ask_way(&store->checks, &store->shown->nodes, &target) &&
+           (mdb_get(store->shown->transaction, store->nodes.nodes, &target.key, &value) != 0 ||
             value.mv_size == 0 || page_checks_ask_bytes(&store->checks, value.mv_data, value.mv_size));
 }
 
@@ -107,11 +107,11 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     MDB_val key = map_store_borrow(name, name_size);
     MDB_val value;
     const bool is_checked = page_checks_begin(&store->checks);
-    if (is_checked && !page_checks_need_way(&store->checks, &store->reading.data[part],
-                                            &(struct lmdb_target){.key = key})) {
+    if (is_checked &&
+        !page_checks_need_way(&store->checks, &store->shown->data[part], &(struct lmdb_target){.key = key})) {
         return false;
     }
-    int result = mdb_get(store->reading.transaction, store->parts[part].data, &key, &value);
+    int result = mdb_get(store->shown->transaction, store->parts[part].data, &key, &value);
     if (result == 0) {
         return need_bytes(store, is_checked, value.mv_data, bytes_needed(name, &value, check)) &&
                !page_checks_have_missed(&store->checks) &&
@@ -140,10 +140,10 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
     MDB_val wanted = node_store_borrow(key->bytes), value;
     const bool is_checked = page_checks_begin(&store->checks);
     if (is_checked &&
-        !page_checks_need_way(&store->checks, &store->reading.nodes, &(struct lmdb_target){.key = wanted})) {
+        !page_checks_need_way(&store->checks, &store->shown->nodes, &(struct lmdb_target){.key = wanted})) {
         return false;
     }
-    const int result = mdb_get(store->reading.transaction, store->nodes.nodes, &wanted, &value);
+    const int result = mdb_get(store->shown->transaction, store->nodes.nodes, &wanted, &value);
     if (result == 0 && !need_bytes(store, is_checked, value.mv_data, value.mv_size)) {
         return false;
     }
@@ -210,7 +210,7 @@ static struct map_store_place *map_store_move(struct map_store *store, struct ma
 {
     struct map_store_place *place = &cursor->place;
     MDB_val value = {0};
-    int result = cursor->lmdb != NULL ? 0 : mdb_cursor_open(store->reading.transaction, table, &cursor->lmdb);
+    int result = cursor->lmdb != NULL ? 0 : mdb_cursor_open(store->shown->transaction, table, &cursor->lmdb);
     result = result != 0 ? result : mdb_cursor_get(cursor->lmdb, &key, &value, step);
     *place = (struct map_store_place){0};
     if (result != 0 && result != MDB_NOTFOUND) {
@@ -234,7 +234,7 @@ static void move_scan(struct map_store *store, unsigned part, struct map_store_c
 {
     struct map_store_part *const tables = &store->parts[part];
     const MDB_val key = {sizeof hash, &hash};
-    if (need_step(store, &store->reading.scan[part], key, &cursor->place)) {
+    if (need_step(store, &store->shown->scan[part], key, &cursor->place)) {
         (void)map_store_move(store, cursor, tables->scan, true, key, step);
     } else {
         cursor->place = NO_PLACE;
@@ -263,7 +263,7 @@ static const struct map_store_place *move_expiry(struct map_store *store, unsign
     uint8_t bytes[8];
     const MDB_val key = {sizeof bytes, bytes};
     storage_put_u64_big(bytes, from);
-    if (!need_step(store, &store->reading.expiry[part], key, &before.place)) {
+    if (!need_step(store, &store->shown->expiry[part], key, &before.place)) {
         return &NO_PLACE;
     }
     if (cursor->lmdb != before.lmdb || cursor->place.name != before.place.name) {
@@ -297,7 +297,7 @@ static int move_in_data(struct map_store *store, unsigned part, MDB_cursor *curs
     const struct lmdb_target target = {
         .key = *key, .goes_on = true, .leaves_ahead = passed / KEYS_PER_LEAF_AHEAD};
     if (page_checks_begin(&store->checks) &&
-        !page_checks_need_way(&store->checks, &store->reading.data[part], &target)) {
+        !page_checks_need_way(&store->checks, &store->shown->data[part], &target)) {
         return MDB_NOTFOUND;
     }
     return mdb_cursor_get(cursor, key, value, passed == 0 ? MDB_SET_RANGE : MDB_NEXT);
@@ -315,7 +315,7 @@ bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
     MDB_cursor *cursor = NULL;
     bool goes_on = true;
     size_t passed = 0;
-    int result = mdb_cursor_open(store->reading.transaction, store->parts[part].data, &cursor);
+    int result = mdb_cursor_open(store->shown->transaction, store->parts[part].data, &cursor);
     if (result == 0) {
         result = move_in_data(store, part, cursor, passed, &key, &value);
     }

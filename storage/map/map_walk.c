@@ -6,9 +6,9 @@
 #include <string.h>
 
 enum {
-    BUFFER_STEP_WORK_BYTES = 24,      /* a key that is passed: 0.04 to 0.07 microseconds (measured) */
-    STORE_STEP_WORK_BYTES = 64,       /* 0.06 to 0.17 */
-    DISK_WAIT_WORK_BYTES = 64 * 1024, /* a wait for pages: 0.1 ms at least */
+    BUFFER_STEP_WORK_BYTES = 24, /* a key that is passed: 0.04 to 0.07 microseconds (measured) */
+    STORE_STEP_WORK_BYTES = 64,  /* 0.06 to 0.17 */
+    PACE_PER_WORK = 2,
     PREFETCH_SLOTS = 8,
 };
 
@@ -18,26 +18,17 @@ struct map_walk_state {
     const struct map_part *part;
     const struct write_buffer *tables[MAP_TABLES_MAX];
     size_t tables_count;
-    uint64_t work, work_seen; /* of this walk; of the map, at the last step */
-    uint32_t waits;           /* of the waiter, at the last step */
+    uint64_t work_seen; /* of the map, at the last step */
 };
 
-static uint32_t count_waits(const struct map *map)
-{
-    const struct page_waiter *waiter = map->store->checks.waiter;
-    return waiter == NULL ? 0 : waiter->waits_count;
-}
-
-/* One more key. False: that is too much. What others have done during a wait does not count. */
+/* One more key. False: the walk is given up. */
 static bool map_walk_step(struct map_walk_state *state, uint64_t work_bytes)
 {
     struct map *map = state->map;
-    const uint32_t waits = count_waits(map);
     map->work_bytes += work_bytes;
-    state->work += waits == state->waits ? map->work_bytes - state->work_seen : DISK_WAIT_WORK_BYTES;
+    const bool goes_on = pace_note(&map->pace, PACE_PER_WORK * (map->work_bytes - state->work_seen));
     state->work_seen = map->work_bytes;
-    state->waits = waits;
-    return state->work <= state->walk->work_max;
+    return goes_on;
 }
 
 /* `stored` becomes the value that users know. */
@@ -49,31 +40,41 @@ static bool map_walk_wants(const struct map_walk *walk, const struct map_name *n
            walk->wants(walk->context, key->bytes, key->size);
 }
 
+static void map_walk_slot(struct map_walk_state *state, size_t table, struct write_buffer_slot slot)
+{
+    const struct write_buffer_entry *entry = write_buffer_as_of(slot.entry, state->map->generation);
+    if (entry == NULL || entry->deleted) {
+        return;
+    }
+    const struct map_name name = {entry->key, entry->key_size, slot.hash};
+    struct map_value value = write_buffer_value(entry);
+    struct map_key key;
+    if (map_walk_wants(state->walk, &name, &value, &key) &&
+        !map_tables_know(state->map, state->tables, table, &name)) {
+        state->walk->visit(state->walk->context, key.bytes, key.size, &value);
+    }
+}
+
 static bool map_walk_table(struct map_walk_state *state, size_t table)
 {
     for (size_t s = 0; s < SLOT_SEGMENTS; s++) {
         const struct slot_segment *segment = &state->tables[table]->segments[s];
         for (size_t i = 0; i < segment->slots_count; i++) {
-            const struct write_buffer_slot *slot = &segment->slots[i];
-            const struct write_buffer_entry *entry = slot->entry;
+            const struct write_buffer_slot slot = segment->slots[i];
+            const size_t entries_count = segment->entries_count;
             if (i + PREFETCH_SLOTS < segment->slots_count) {
-                __builtin_prefetch(slot[PREFETCH_SLOTS].entry);
+                __builtin_prefetch(segment->slots[i + PREFETCH_SLOTS].entry);
             }
-            if (entry == NULL) {
+            if (slot.entry == NULL) {
                 continue;
             }
             if (!map_walk_step(state, BUFFER_STEP_WORK_BYTES)) {
                 return false;
             }
-            if (entry->deleted) {
-                continue;
-            }
-            const struct map_name name = {entry->key, entry->key_size, slot->hash};
-            struct map_value value = write_buffer_value(entry);
-            struct map_key key;
-            if (map_walk_wants(state->walk, &name, &value, &key) &&
-                !map_tables_know(state->tables, table, &name)) {
-                state->walk->visit(state->walk->context, key.bytes, key.size, &value);
+            map_walk_slot(state, table, slot);
+            if (segment->entries_count != entries_count) { /* a view has paused, and slots have moved */
+                i = (size_t)(slot_segment_find(segment, slot.hash, slot.entry->key, slot.entry->key_size) -
+                             segment->slots);
             }
         }
     }
@@ -96,7 +97,7 @@ static bool map_walk_stored(void *context, const uint8_t *name, size_t name_size
         return true;
     }
     const struct map_name hashed = map_name_again(map, name, name_size);
-    if (!map_tables_know(state->tables, state->tables_count, &hashed) &&
+    if (!map_tables_know(state->map, state->tables, state->tables_count, &hashed) &&
         map_store_decode(map->store, name, name_size, stored, MAP_STORE_CHECK_SMALL, &record) &&
         (!is_long || map_walk_wants(state->walk, &known, &record.value, &key))) {
         state->walk->visit(state->walk->context, key.bytes, key.size, &record.value);
@@ -124,7 +125,6 @@ bool map_walk_keys(struct map *map, const struct map_walk *walk)
         .walk = walk,
         .part = map_part_of(map, walk->database),
         .work_seen = map->work_bytes,
-        .waits = count_waits(map),
     };
     state.tables_count = map_get_tables(map, state.part, state.tables);
     for (size_t i = 0; i < state.tables_count; i++) {

@@ -12,6 +12,7 @@ enum {
     KNOWN_MS = 100,          /* a page that was in memory is taken to stay there for so long */
     CHECKS_PER_PAUSE = 8192, /* some milliseconds */
     SIMULATED_COLD_LOOKUPS = 8,
+    PAUSE_WORK_PER_TEST_BYTE = 8,
     WAITS_PER_WAY_MAX = 12, /* then memory is so short that pages leave as others come: the lookup blocks */
 };
 
@@ -185,4 +186,26 @@ bool page_checks_need_way(struct page_checks *checks, const struct lmdb_tree *tr
         }
     }
     return true;
+}
+
+static bool note_work(void *context, uint64_t work)
+{
+    struct page_checks *checks = context;
+    struct page_waiter *waiter = checks->waiter;
+    if (waiter == NULL || (waiter->work += work) < checks->pause_work) {
+        return true;
+    }
+    if (waiter->is_quick) {
+        waiter->was_long = waiter->was_long || !waiter->has_missed;
+        waiter->has_missed = true;
+    } else if (can_wait(waiter) && page_checks_wait(checks)) {
+        waiter->work = 0;
+    }
+    return !waiter->has_missed;
+}
+
+struct pace page_checks_make_pace(struct page_checks *checks, uint32_t test_bytes)
+{
+    checks->pause_work = test_bytes == 0 ? PACE_TURN : (uint64_t)test_bytes * PAUSE_WORK_PER_TEST_BYTE;
+    return (struct pace){note_work, checks};
 }

@@ -5,6 +5,7 @@
 #define PAGE_CHECKS_H
 
 #include "lmdb_tree.h"
+#include "pace.h"
 #include "page_cache.h"
 
 struct page_waiter {
@@ -17,6 +18,9 @@ struct page_waiter {
     bool (*wait)(void *context);
     void *context;
     uint32_t waits_count, checks_count; /* calls of wait(); lookups and checks since the last one */
+    uint64_t work;                      /* reported to the pace since the last pause */
+    bool is_quick; /* it gives up where long work would pause, as if it had missed a page */
+    bool was_long; /* ... and has done so, before any page was missed */
 };
 
 struct page_checks {
@@ -25,7 +29,8 @@ struct page_checks {
     struct page_waiter *waiter; /* NULL: nothing is checked */
     /* By a clock that is cheap to read, and moves every few milliseconds. */
     uint64_t sampled_ms, cold_until_ms, checked_until_ms, forget_ms;
-    long faults; /* that have blocked this thread, by sampled_ms */
+    uint64_t pause_work; /* between two pauses */
+    long faults;         /* that have blocked this thread, by sampled_ms */
 };
 
 /* A lookup is about to begin. True: its pages are to be checked. */
@@ -53,5 +58,8 @@ bool page_checks_ask_way(struct page_checks *checks, const struct lmdb_tree *tre
 bool page_checks_want_pause(const struct page_checks *checks);
 /* False: it cannot wait, and has missed now. */
 bool page_checks_wait(struct page_checks *checks);
+
+/* Of map_pace(). `test_bytes`: map_node_bytes(). */
+struct pace page_checks_make_pace(struct page_checks *checks, uint32_t test_bytes);
 
 #endif

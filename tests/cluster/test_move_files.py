@@ -69,11 +69,11 @@ def test_a_damaged_file_imports_nothing(move):
 
 
 def test_keys_that_do_not_fit_are_listed(move):
-    path = move.file(rdb(b"\0\1a\1b" + b"\1\3big\2\1x" + string(bytes(9 << 20)) + b"\0" + string(b"k" * 70000) + b"\1v" +
+    path = move.file(rdb(b"\0\1a\1b" + b"\1\3big\2\1x" + string(bytes(65 << 20)) + b"\0" + string(b"k" * 70000) + b"\1v" +
                          b"\7\4json\1\5\1x\0" + b"\xfe\x41\x00\0\3far\1v", b"REDIS0099"))
     for words in (["--check"], []):
         text = move.run("import", path, *words, code=1)
-        assert all(cause in text for cause in ("8 MiB", "65,535", "module", "above 255", "newer than kvcli"))
+        assert all(cause in text for cause in ("64 MiB", "65,535", "module", "above 255", "newer than kvcli"))
     assert "kvd has 1 keys" in move.run("import", path, "--skip-unfit")
 
 

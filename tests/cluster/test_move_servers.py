@@ -1,5 +1,6 @@
 """kvcli import and export of live servers, under load and through failures."""
 
+import random
 import signal
 import time
 
@@ -173,13 +174,25 @@ def test_a_key_that_outgrows_kvd_can_be_skipped(move, way):
     old = move.redis()
     old.command("MSET", "page", 1, "a", 1)
     started = move.follow("import", old.url, *way)
-    run_all(old, [["MSET", "b", 1, "page", bytes(9 << 20)], "APPEND page x", "SET c page"])
+    run_all(old, ["MSET b 1 page 2", "DEL page", ["RPUSH", "page", bytes(65 << 20)], "RPUSH page x", "SET c page"])
     assert '"page"' in started.end()[2]
     move.follow("import", old.url, "--skip", "pag?", *way)
     assert "--skip" in move.run("import", old.url, *way, code=1)
     assert "another import" in move.run("import", move.redis().url, "--skip", "pag?", code=1)
     move.switch(old.url)
     assert sorted(move.kvd.command("KEYS", "*")) == [b"a", b"b", b"c"]
+
+
+def test_large_values_move_in_and_out(move):
+    old, value = move.redis(), random.randbytes(1 << 20) * 9
+    run_all(old, [["SET", "first", value, "EX", 9999], ["HSET", "hash", "f", value]])
+    move.follow("import", old.url)
+    run_all(old, [["SET", "later", value * 8, "EX", 9999], ["APPEND", "first", value]])
+    move.switch(old.url)
+    move.expect_equal(old)
+    path = move.file(b"") + ".rdb"
+    move.run("export", path)
+    assert "0 differ" in move.run("diff", path)
 
 
 def test_a_managed_service(move):

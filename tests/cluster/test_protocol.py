@@ -511,7 +511,7 @@ def test_answers_are_byte_for_byte_those_of_redis(leader, scratch):
 
 def test_a_value_that_redis_refuses_too_is_refused_in_its_words_and_with_the_limit(leader):
     assert answer_of(leader.address, b"*1\r\n$99999999999\r\n") == \
-        b"-ERR Protocol error: invalid bulk length: at most 8388608 bytes are possible\r\n<closed>"
+        b"-ERR Protocol error: invalid bulk length: at most 536870912 bytes are possible\r\n<closed>"
 
 
 def tag_keys(request):

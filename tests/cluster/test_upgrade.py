@@ -512,3 +512,30 @@ def test_there_are_users_as_soon_as_no_member_is_of_the_first_release():
                     assert bob.command("GET", "bob:k") is None and bob.command("GET", "k").code == "NOPERM"
             load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
+
+
+@pytest.mark.seconds(400)
+def test_large_things_begin_when_no_member_is_of_the_last_release():
+    old, large = os.urandom(3 << 20), os.urandom(20 << 20)
+    with Growing(3, 3) as cluster:
+        with start_rolling(cluster, earlier.released(earlier.LAST_RELEASE)) as load:
+
+            def expect_old_limits(upgraded):
+                let_lead(cluster, upgraded)
+                assert "needs rules version 9" in upgraded.command("SET", "large", large)
+                assert "finalize" in upgraded.command("SETBIT", "old", 2**27, 1)
+                assert "finalize" in upgraded.command("COPY", "list", "copy")
+                assert upgraded.command("SETRANGE", "old", 0, old[:9]) == len(old)
+                assert upgraded.command("MGET", *["old"] * 23) == [old] * 23
+
+            load.wait_for_success(0, wait_until)
+            assert cluster.leader().command("SET", "old", old) == "OK"
+            assert cluster.leader().command("RPUSH", "list", old, *["x"] * 500000) == 500001
+            roll(cluster, load, kvd_binary(), expect_old_limits)
+            assert max(rules(cluster)) < 9
+            wait_until(lambda: cluster.leader().command("SET", "large", large) == "OK", 40, "a large value")
+            with cluster.leader().connect() as client:
+                assert client.pipeline([("APPEND", "old", "x"), ("COPY", "list", "copy"), ("LPOP", "copy")]) == [len(old) + 1, 1, old]
+                assert client.command("MGET", "old", "large") == [old + b"x", large]
+            load.wait_for_success(time.monotonic(), wait_until)
+        check_all(cluster, load)

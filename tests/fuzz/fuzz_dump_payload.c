@@ -5,9 +5,24 @@
  * Build and run: make fuzz-programs V=fuzz, build-fuzz/fuzz/fuzz_dump_payload
  */
 #include "dump_payload.h"
+#include "rdb_string.h"
 
 #include <stdlib.h>
 #include <string.h>
+
+static enum dump_payload_result read_payload(const uint8_t *bytes, size_t size, size_t bytes_max,
+                                             struct byte_buffer *to)
+{
+    struct byte_buffer room = {0};
+    struct argument value;
+    const enum dump_payload_result result =
+        dump_payload_read((struct argument){bytes, size}, bytes_max, NULL, &room, &value);
+    if (result == DUMP_PAYLOAD_OK) {
+        byte_buffer_append(to, value.bytes, value.size);
+    }
+    byte_buffer_deinit(&room);
+    return result;
+}
 
 int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size);
 
@@ -43,14 +58,16 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
     byte_buffer_append(&payload, version, sizeof version);
     seal(&payload);
     (void)dump_payload_value_bytes(byte_buffer_front(&payload), byte_buffer_size(&payload));
-    if (dump_payload_read(byte_buffer_front(&payload), byte_buffer_size(&payload), VALUE_BYTES_MAX, &value) ==
+    if (read_payload(byte_buffer_front(&payload), byte_buffer_size(&payload), VALUE_BYTES_MAX, &value) ==
         DUMP_PAYLOAD_OK) {
         const size_t length = byte_buffer_size(&value);
         check(length <= VALUE_BYTES_MAX);
         byte_buffer_consume(&payload, byte_buffer_size(&payload));
-        dump_payload_write(&payload, byte_buffer_front(&value), length, DUMP_PAYLOAD_VERSION_OLDEST);
-        check(dump_payload_read(byte_buffer_front(&payload), byte_buffer_size(&payload), VALUE_BYTES_MAX,
-                                &again) == DUMP_PAYLOAD_OK);
+        byte_buffer_append(&payload, "", 1);
+        rdb_string_write(&payload, byte_buffer_front(&value), length);
+        dump_payload_seal(&payload, NULL, DUMP_PAYLOAD_VERSION_OLDEST);
+        check(read_payload(byte_buffer_front(&payload), byte_buffer_size(&payload), VALUE_BYTES_MAX,
+                           &again) == DUMP_PAYLOAD_OK);
         check(byte_buffer_size(&again) == length);
         check(length == 0 || memcmp(byte_buffer_front(&again), byte_buffer_front(&value), length) == 0);
     }

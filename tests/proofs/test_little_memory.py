@@ -3,7 +3,6 @@
 KVD_TEST_PATTERNS: only those requests whose names match this regular expression.
 """
 
-import contextlib
 import os
 import re
 import threading
@@ -11,29 +10,13 @@ import threading
 import large_requests
 import pytest
 from control_groups import Limits
-from kvd_cluster import Cluster, Failure
+from kvd_cluster import Cluster
+from memory_watch import MemoryWatch
 from pings import Pings
 from resp import Connection, ErrorReply, encode_command
 
 MEMORY_MIB = 256
 WANTED = re.compile(os.environ.get("KVD_TEST_PATTERNS", ""))
-
-
-class MemoryWatch(threading.Thread):
-    """The most that a node has taken, without the page cache."""
-
-    def __init__(self, nodes):
-        super().__init__(daemon=True)
-        self.nodes, self.most, self.is_over = nodes, 0, threading.Event()
-
-    def run(self):
-        while not self.is_over.wait(0.01) and all(node.running for node in self.nodes):
-            with contextlib.suppress(Failure, OSError):  # it has just ended
-                self.most = max(self.most, *(node.anonymous_bytes() for node in self.nodes))
-
-    def take_mib(self):
-        most, self.most = self.most, 0
-        return most >> 20
 
 
 def all_requests(special):

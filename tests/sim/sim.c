@@ -15,6 +15,7 @@
 #include "sim_imports.h"
 #include "sim_join.h"
 #include "sim_keys.h"
+#include "sim_large.h"
 #include "sim_ledger.h"
 #include "sim_members.h"
 #include "sim_network.h"
@@ -229,6 +230,7 @@ void sim_destroy(struct sim *sim)
     sim_consumers_destroy(sim);
     sim_feeds_destroy(sim);
     sim_imports_destroy(sim);
+    sim_large_destroy(sim);
     sim_channels_destroy(sim);
     sim_bystanders_destroy(sim);
     sim_caches_destroy(sim);
@@ -286,7 +288,7 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
         wait_for_formation(sim);
     }
     sim_client_start_all(sim);
-    if (options->scenario != NULL || !sim_imports_start(sim)) {
+    if (options->scenario != NULL || !(sim_imports_start(sim) || sim_large_start(sim))) {
         sim_users_start(sim);
         sim_queues_start(sim);
         sim_consumers_start(sim);

@@ -111,6 +111,7 @@ struct sim {
     struct sim_queue_requests *queue_requests;
     struct sim_consumers *consumers; /* NULL: the run has none */
     struct sim_imports *imports;     /* the same */
+    struct sim_large *large;         /* the same */
     struct sim_feeds *feeds;         /* the same */
 
     bool clients_may_begin; /* new commands */

@@ -8,7 +8,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-enum { TEXT_BYTES = 200, REQUEST_BYTES = 512, LEADER_PER_MILLE = 900 };
+enum { TEXT_BYTES = 200, REQUEST_BYTES = 1024, LEADER_PER_MILLE = 900 };
 
 /* A connection, and what was asked on it. */
 struct sim_line {
@@ -78,6 +78,7 @@ void sim_caller_connect_to(struct sim_caller *caller, struct sim_node *node, boo
     line->caller = caller;
     line->connection = sim_connection_open(caller->sim, NULL, node, caller->is_slow);
     line->connection->is_plain = is_plain;
+    line->connection->upload_bytes = caller->upload_bytes;
     line->connection->is_overheard = true;
     line->connection->owner = line;
     line->connection->on_bytes = on_bytes;

@@ -23,7 +23,8 @@ struct sim_caller {
     struct sim *sim;
     struct sim_random *random;
     const struct sim_caller_functions *functions;
-    bool is_slow; /* at times its socket takes no replies */
+    uint32_t upload_bytes; /* of struct client_info */
+    bool is_slow;          /* at times its socket takes no replies */
     void *owner;
     struct sim_connection *connection; /* NULL: none */
     uint64_t moved_us;                 /* since then it has waited for the next answer */

@@ -8,6 +8,7 @@
 #include "command_codec.h"
 #include "entry_codec.h"
 #include "map_inspection.h"
+#include "sim_large.h"
 #include "transaction_walk.h"
 
 #include <inttypes.h>
@@ -67,7 +68,8 @@ static void check_version(struct sim_node *node, const uint8_t *key, size_t key_
     }
     const bool purges = opcode == COMMAND_OPCODE_PURGE || opcode == COMMAND_OPCODE_CLOCK;
     const bool names_it =
-        found && ((purges && value->type == MAP_VALUE_HASH) ||
+        found && (opcode == COMMAND_OPCODE_UPLOADED || opcode == COMMAND_OPCODE_PIECE ||
+                  (purges && value->type == MAP_VALUE_HASH) ||
                   is_about(command_by_opcode(opcode), arguments.items, arguments.count, key, key_size));
     argument_list_deinit(&arguments);
     if (!names_it) {
@@ -108,11 +110,13 @@ void sim_check_content(struct sim_node *node)
                  node->id, key_count, digest, meta->key_count, meta->digest);
     }
     struct walk walk = {.node = node, .earliest_ms = UINT64_MAX, .clock_offset_ms = meta->clock_offset_ms};
-    walk.checks_trees =
-        (sim->knobs.collections_percent > 0 || sim->consumers != NULL || sim->feeds != NULL) &&
-        !map_is_in_entry(map);
-    for (; walk.database < (sim->feeds != NULL ? SIM_FEEDS_DATABASES_END : sim->knobs.databases);
-         walk.database++) {
+    walk.checks_trees = (sim->knobs.collections_percent > 0 || sim->consumers != NULL || sim->feeds != NULL ||
+                         sim->large != NULL) &&
+                        !map_is_in_entry(map);
+    const uint64_t databases = sim->large != NULL   ? SIM_LARGE_DATABASE + 1
+                               : sim->feeds != NULL ? SIM_FEEDS_DATABASES_END
+                                                    : sim->knobs.databases;
+    for (; walk.database < databases; walk.database++) {
         uint64_t cursor = 0;
         do {
             cursor = map_scan(map, walk.database, cursor, 1 + sim_random_below(&node->sim->random, 20),

@@ -72,6 +72,18 @@ static void check_leaf(struct walk *walk, const struct map_node *leaf, struct bo
     }
     require(walk, read.end == end, "a leaf with more items than it says");
     walk->bytes += leaf->size - NODE_HEAD_BYTES;
+    struct pieces large;
+    for (const uint8_t *at = leaf->bytes + NODE_HEAD_BYTES; large_item_next(walk->tree, &at, end, &large);) {
+        for (uint64_t i = 0; i < pieces_count(&large); i++) {
+            struct map_node piece = {0};
+            require(walk,
+                    MAP_NODE_CALLS.get(large.home->map, large.home->database, large.tree, large.first + i,
+                                       &piece),
+                    "an element without all its pieces");
+            walk->hash_sum += piece.hash;
+            walk->bytes += piece.size;
+        }
+    }
 }
 
 /* One item may be of any size, and an inner node is cut only if it has four children. */

@@ -192,7 +192,10 @@ bool sim_connection_node_has_input(const struct sim_node *node)
 
 static void accept_connection(struct sim_connection *connection)
 {
-    struct client_info info = {.id = connection->number, .listener = 0, .is_plain = connection->is_plain};
+    struct client_info info = {.id = connection->number,
+                               .listener = 0,
+                               .is_plain = connection->is_plain,
+                               .upload_bytes = connection->upload_bytes};
     (void)snprintf(info.address, sizeof info.address, "10.0.0.1:%u", (unsigned)(connection->number & 0xffff));
     connection->accepted = true;
     connection->handle = replica_client_open(connection->node->replica, &info, connection);

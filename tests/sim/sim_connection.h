@@ -46,7 +46,8 @@ struct sim_connection {
     uint64_t answers_count; /* that it has taken */
     uint8_t database;       /* that it has selected */
     bool client_closed;
-    bool is_reset;       /* in such a way that the node notices that nobody is there */
+    bool is_reset; /* in such a way that the node notices that nobody is there */
+    uint32_t upload_bytes;
     bool client_is_slow; /* now and then takes no replies for a while */
     bool slow;           /* takes none at the moment */
     struct answer_reader reader;

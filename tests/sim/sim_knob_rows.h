@@ -82,6 +82,7 @@ SIM_KNOB(feed_readers, 0, 2, 4, 60, "clients that keep a copy of some strings by
 SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
 
 SIM_KNOB(importers, 0, 2, 3, 30, "clients that send the same steps of an import, while others wait")
+SIM_KNOB(large_clients, 0, 2, 4, 50, "clients whose writes are uploaded in pieces; others wait for them")
 
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")

@@ -85,6 +85,10 @@ void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed)
     for (size_t i = 0; i < SIM_KNOBS_COUNT; i++) {
         draw(knobs, seed, i);
     }
+    if (knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib) && knobs->node_bytes != 0) {
+        knobs->node_bytes =
+            rows[SIM_KNOB_node_bytes].high; /* tiny pieces take many times their size, unlike kvd's */
+    }
 }
 
 void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed)

@@ -11,6 +11,7 @@
 #include "sim_feeds.h"
 #include "sim_history.h"
 #include "sim_imports.h"
+#include "sim_large.h"
 #include "sim_learner.h"
 #include "sim_ledger.h"
 #include "sim_node.h"
@@ -358,6 +359,8 @@ void sim_verdict(struct sim *sim, bool canary)
         settle_members(sim);
     }
     check_leader_stays(sim);
+    sim_large_finish(sim);
+    wait_until(sim, sim_large_is_done, "no large write and read succeed");
     sim_imports_finish(sim);
     wait_until(sim, sim_imports_are_done, "no step of the import succeeds");
     sim_run_until(sim, sim->now_us + STEP_US * 10);

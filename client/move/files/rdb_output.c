@@ -123,10 +123,14 @@ static void begin_key(struct rdb_output *output, const struct moved_key *key, un
     output->keys_count++;
 }
 
-void rdb_output_string(struct rdb_output *output, const struct moved_key *key, struct argument value)
+void rdb_output_string(struct rdb_output *output, const struct moved_key *key, const struct pieces *value)
 {
     begin_key(output, key, 0);
-    rdb_string_write(&output->bytes, value.bytes, value.size);
+    rdb_length_write(&output->bytes, value->size);
+    FOR_EACH_PART (walk, value, 0, value->size) {
+        byte_buffer_append(&output->bytes, walk.part.bytes, walk.part.size);
+        drain(output, BUFFER_BYTES);
+    }
 }
 
 static bool on_stream_part(void *output, uint64_t bytes)
@@ -179,7 +183,7 @@ static void add_items(struct rdb_output *output, const struct moved_key *key, st
         if (has_times && !is_for_valkey) {
             rdb_collection_write_moment(&output->bytes, first_ms, moment_ms);
         }
-        rdb_collection_write_item(&output->bytes, it->type, &item);
+        rdb_collection_write_item(&output->bytes, it, &item);
         if (has_times && is_for_valkey) {
             add_u64(output, moment_ms == 0 ? UINT64_MAX : moment_ms);
         }

@@ -1,12 +1,14 @@
 /* replay.c: see replay.h. */
 #include "replay.h"
 
+#include "allocate.h"
 #include "key_pieces.h"
 #include "key_removal.h"
 #include "minimum.h"
 #include "number_parse.h"
 #include "rdb_file.h"
 #include "rdb_pass.h"
+#include <stdlib.h>
 
 enum { PIECE_WORDS = 20000, PIECE_BYTES = 1 << 20 };
 
@@ -130,14 +132,14 @@ static bool fits(struct replay *replay, const struct write *write)
     }
     for (uint32_t i = 1; i < write->count; i++) {
         key.name = write->list_at == 1 && (i - 1) % write->step == 0 ? write->words[i] : key.name;
-        const char *misfit = write->words[i].size > MAP_VALUE_BYTES_MAX ? MISFIT_TOO_LARGE : key_misfit(&key);
+        const char *misfit = write->words[i].size > KVD_ELEMENT_BYTES ? MISFIT_TOO_LARGE : key_misfit(&key);
         if (misfit != NULL && !move_skips(replay->kvd.move, key.name) && !is(write, 0, "eval")) {
             return refuse(replay, key.name, misfit);
         }
         bytes += write->words[i].size;
     }
     return write->list_at > 0 || (bytes <= KVD_REQUEST_BYTES && write->count <= KVD_REQUEST_WORDS) ||
-           refuse(replay, key.name, "is written by a command of over 15 MiB or a million arguments");
+           refuse(replay, key.name, "is written by a command of over 70 MiB or a million arguments");
 }
 
 /* ---- what needs another form ---- */
@@ -231,6 +233,20 @@ static void run_code_command(const struct replay *replay, const struct write *wr
     rdb_pass_load_code(replay->steps);
 }
 
+/* No key expires during an import, so the rest finds the head. */
+static void add_long_string(struct replay *replay, const struct write *write)
+{
+    struct argument *words = allocate_copy(write->words, write->count * sizeof *words);
+    const struct write head = {.words = words, .count = write->count};
+    words[2] = key_pieces_head(words[2]);
+    if (fits(replay, &head) && replay->steps != NULL) {
+        add_words(replay, &head, 0, head.count);
+        steps_add_words(replay->steps, replay->database);
+        key_pieces_append_rest(replay->steps, replay->database, words[1], write->words[2]);
+    }
+    free(words);
+}
+
 static void pass_on(struct replay *replay, struct write *write)
 {
     find_list(write);
@@ -239,6 +255,9 @@ static void pass_on(struct replay *replay, struct write *write)
     }
     if (is(write, 0, "restore restore-asking") && write->count >= 4) {
         restore(replay, write);
+    } else if (is(write, 0, "set setnx append") && write->count > 2 &&
+               write->words[2].size > MAP_VALUE_BYTES_MAX) {
+        add_long_string(replay, write);
     } else if (fits(replay, write) && replay->steps != NULL) {
         if (write->list_at > 0) {
             add_in_pieces(replay, write);

@@ -6,7 +6,7 @@
 #include <stdarg.h>
 #include <stdlib.h>
 
-enum { EXAMPLES_MAX = 10, EXAMPLE_BYTES = 640, WHOLE_READ_ELEMENTS_MAX = 1000000 };
+enum { EXAMPLES_MAX = 10, EXAMPLE_BYTES = 640 };
 
 struct finding {
     enum severity severity;
@@ -55,14 +55,12 @@ static void on_begin(void *context, const struct moved_key *key)
     struct findings *findings = context;
     findings->key = key;
     findings->misfit = key_misfit(key);
-    findings->elements_count = 0;
 }
 
 static void on_element(void *context, const struct rdb_element *element)
 {
     struct findings *findings = context;
     findings->misfit = findings->misfit != NULL ? findings->misfit : element_misfit(element);
-    findings->elements_count++;
     findings->bytes += element->item.a.size + element->item.b.size;
     if (element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY) {
         findings->bytes += element->stream->entry.fields.size;
@@ -81,10 +79,6 @@ static void on_end(void *context)
     findings->bytes += findings->key->name.size;
     if (findings->misfit != NULL) {
         findings_add_misfit(findings, findings->key, findings->misfit);
-    } else if (findings->elements_count > WHOLE_READ_ELEMENTS_MAX) {
-        findings_add(findings, DIFFERS, "collections of over a million elements",
-                     "They move, but HGETALL, SMEMBERS and their like are refused. Read them in parts.", "%s",
-                     QUOTED(findings->key->name));
     }
 }
 

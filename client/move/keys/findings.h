@@ -14,7 +14,6 @@ struct findings {
     uint64_t keys_count, bytes;
     const struct moved_key *key;
     const char *misfit; /* of the last key */
-    uint64_t elements_count;
 };
 
 /* `what` and `advice` are static. An example that is shown already does not count again. */

@@ -2,6 +2,7 @@
 #include "key_pieces.h"
 
 #include "double_text.h"
+#include "minimum.h"
 
 enum { PIECE_WORDS = 10000, PIECE_BYTES = 256 << 10 };
 
@@ -88,6 +89,20 @@ static void add_stream_part(struct key_pieces *pieces, enum rdb_stream_part part
 
 /* ---- other types ---- */
 
+struct argument key_pieces_head(struct argument value)
+{
+    return (struct argument){value.bytes, min_u64(value.size, MAP_VALUE_BYTES_MAX)};
+}
+
+void key_pieces_append_rest(struct steps *steps, uint64_t database, struct argument key,
+                            struct argument value)
+{
+    for (size_t at = key_pieces_head(value).size; at < value.size; at += PIECE_BYTES) {
+        steps_add(steps, database, "APPEND %p %p", &key,
+                  &(struct argument){value.bytes + at, min_u64(value.size - at, PIECE_BYTES)});
+    }
+}
+
 static void add_item(const struct key_pieces *pieces, const struct rdb_element *element)
 {
     static const char *const COMMANDS[MAP_VALUE_TYPES_END] = {[MAP_VALUE_STRING] = "SET",
@@ -109,11 +124,14 @@ static void add_item(const struct key_pieces *pieces, const struct rdb_element *
         words_add(words,
                   (struct argument){(uint8_t *)score, double_text_write(score, score_read(item->b.bytes))});
     }
-    words_add(words, item->a);
+    words_add(words, element->type == MAP_VALUE_STRING ? key_pieces_head(item->a) : item->a);
     if (element->type == MAP_VALUE_HASH) {
         words_add(words, item->b);
-    } else if (pieces->is_string && key->expiry_ms != 0) {
+    } else if (pieces->is_short_string && key->expiry_ms != 0) {
         words_format(words, "PXAT %lu", key->expiry_ms);
+    } else if (element->type == MAP_VALUE_STRING) {
+        end_piece(pieces);
+        key_pieces_append_rest(pieces->steps, key->database, key->name, item->a);
     }
     if (element->moment_ms != 0) {
         end_piece(pieces);
@@ -127,15 +145,18 @@ static void on_begin(void *context, const struct moved_key *key)
     struct key_pieces *pieces = context;
     pieces->key = key;
     pieces->misfit = key_misfit(key);
-    pieces->exists = pieces->is_string = pieces->has_head = false;
+    pieces->exists = pieces->is_short_string = pieces->has_head = false;
 }
 
 static void on_element(void *context, const struct rdb_element *element)
 {
     struct key_pieces *pieces = context;
-    pieces->misfit = pieces->misfit != NULL ? pieces->misfit : element_misfit(element);
-    pieces->is_string = element->type == MAP_VALUE_STRING;
-    if (pieces->misfit == NULL && !pieces->exists && pieces->replaces && !pieces->is_string) {
+    if (pieces->misfit == NULL && pieces->steps->source != NULL) { /* Redis takes all that kvd holds */
+        pieces->misfit = element_misfit(element);
+    }
+    pieces->is_short_string =
+        element->type == MAP_VALUE_STRING && element->item.a.size <= MAP_VALUE_BYTES_MAX;
+    if (pieces->misfit == NULL && !pieces->exists && pieces->replaces && !pieces->is_short_string) {
         steps_add(pieces->steps, pieces->key->database, "UNLINK %p", &pieces->key->name);
     }
     if (pieces->misfit == NULL && element->type == MAP_VALUE_STREAM) {
@@ -164,7 +185,7 @@ static void on_end(void *context)
             key_misfit(&(struct moved_key){.database = key->database, .name = key->name}) == NULL) {
             steps_add(pieces->steps, key->database, "UNLINK %p", &key->name);
         }
-    } else if (key->expiry_ms != 0 && !pieces->is_string) {
+    } else if (key->expiry_ms != 0 && !pieces->is_short_string) {
         steps_add(pieces->steps, key->database, "PEXPIREAT %p %lu", &key->name, key->expiry_ms);
     }
 }

@@ -13,9 +13,14 @@ struct key_pieces {
     /* private */
     const struct moved_key *key;
     const char *misfit;
-    bool is_string, has_head;
+    bool is_short_string, has_head;
 };
 
 struct key_sink key_pieces_sink(struct key_pieces *pieces);
+
+/* A long string is written as its head, and then APPENDs for the rest. */
+struct argument key_pieces_head(struct argument value);
+void key_pieces_append_rest(struct steps *steps, uint64_t database, struct argument key,
+                            struct argument value);
 
 #endif

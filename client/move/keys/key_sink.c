@@ -1,10 +1,11 @@
 /* key_sink.c: see key_sink.h. */
 #include "key_sink.h"
+#include "pieces.h"
 
-_Static_assert(MAP_VALUE_BYTES_MAX == 8 << 20 && MAP_KEY_BYTES_MAX == 65535 && MAP_DATABASES == 256,
+_Static_assert(KVD_ELEMENT_BYTES == 64 << 20 && MAP_KEY_BYTES_MAX == 65535 && MAP_DATABASES == 256,
                "as the texts say");
 
-const char MISFIT_TOO_LARGE[] = "has a value or element of over 8 MiB";
+const char MISFIT_TOO_LARGE[] = "has an element of over 64 MiB";
 
 const char *key_misfit(const struct moved_key *key)
 {
@@ -16,12 +17,15 @@ const char *key_misfit(const struct moved_key *key)
 
 static bool fits(struct item item)
 {
-    return item.a.size <= MAP_VALUE_BYTES_MAX && item.b.size <= MAP_VALUE_BYTES_MAX &&
+    return item.a.size <= KVD_ELEMENT_BYTES && item.b.size <= KVD_ELEMENT_BYTES &&
            item.a.size + item.b.size <= KVD_REQUEST_BYTES;
 }
 
 const char *element_misfit(const struct rdb_element *element)
 {
+    if (element->type == MAP_VALUE_STRING) {
+        return element->item.a.size > PIECES_BYTES_MAX ? "has a value of over 512 MiB" : NULL;
+    }
     const bool is_entry = element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY;
     struct argument fields = is_entry ? element->stream->entry.fields : (struct argument){0};
     bool all_fit = fits(element->item) && fields.size <= KVD_REQUEST_BYTES;

@@ -26,6 +26,7 @@ const char *key_misfit(const struct moved_key *key);
 const char *element_misfit(const struct rdb_element *element);
 
 extern const char MISFIT_TOO_LARGE[];
-enum { KVD_REQUEST_BYTES = 15 << 20, KVD_REQUEST_WORDS = 1000000 }; /* these fit into a step */
+/* These fit into a step, if the nodes have enough memory. */
+enum { KVD_ELEMENT_BYTES = 64 << 20, KVD_REQUEST_BYTES = 70 << 20, KVD_REQUEST_WORDS = 1000000 };
 
 #endif

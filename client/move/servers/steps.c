@@ -8,7 +8,7 @@
 enum {
     STEP_BYTES = 1 << 20,
     STEP_COMMANDS = 10000,
-    /* kvd takes 16 MiB and 100,000 commands, and each of ours may need a SELECT. */
+    /* Any kvd takes 16 MiB and 100,000 commands, and each of ours may need a SELECT. */
     STEP_BYTES_MAX = 12 << 20,
     STEP_COMMANDS_MAX = 45000,
     REFUSAL_BYTES = 400,

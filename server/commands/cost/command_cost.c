@@ -22,7 +22,7 @@ bool command_cost_has_long_step(const struct command_call *transaction, uint64_t
     return false;
 }
 
-/* A string or a small collection is copied as a whole, which takes next to no time. */
+/* A short string or a small collection is copied as a whole, which takes next to no time. */
 static uint64_t reach_of_key(struct map *map, const struct command_call *call, const struct argument *key)
 {
     uint64_t bytes = 0, whole = 0;
@@ -53,8 +53,8 @@ static uint64_t reach_of_sources(struct map *map, const struct command_call *cal
 /* A pop of a few bytes answers or moves a whole element. A pipeline of them must not all be on their way. */
 static uint64_t reach_of_large_item(struct map *map, const struct command_call *call)
 {
-    const bool may_have_one = (call->command->flags & COMMAND_COLLECTION) != 0 && map != NULL &&
-                              map_large_nodes_bytes(map) > MAP_VALUE_BYTES_MAX;
+    const bool may_have_one = (call->command->flags & (COMMAND_COLLECTION | COMMAND_TELLS_VALUE)) != 0 &&
+                              map != NULL && map_large_nodes_bytes(map) > MAP_VALUE_BYTES_MAX;
     const uint64_t bytes = may_have_one ? write_cost_taken_item(map, call) : 0;
     return bytes < LARGE_ITEM_BYTES ? 0 : bytes;
 }

@@ -11,6 +11,7 @@
 #define COMMAND_COST_H
 
 #include "command_call.h"
+#include "open_string.h"
 
 /* It may come to many more elements than it names. */
 static inline bool command_cost_has_any_items(const struct command_call *call)
@@ -18,6 +19,12 @@ static inline bool command_cost_has_any_items(const struct command_call *call)
     return (call->command->flags & COMMAND_TAKES_TURNS) != 0 && call->count > 2 &&
            (call->command->cost != COST_TRIM ||
             (call->arguments[2].size > 0 && call->arguments[2].bytes[0] >= 'A'));
+}
+
+/* A change of a part of a string copies no more than this, unless older rules have stored it. */
+static inline uint64_t command_cost_copied_bytes_max(const struct map *map)
+{
+    return map != NULL && command_may_be_large(map) ? STRING_WHOLE_BYTES_MAX : MAP_VALUE_BYTES_MAX;
 }
 
 /* ---- the time of a write: command_cost.c ---- */
@@ -54,7 +61,7 @@ enum {
 #define ERROR_TRANSACTION_WORK                                                                               \
     "ERR the transaction would take too long: of large values, it may copy 512 MiB or read 1 GiB"
 
-/* With the values that the map has now. */
+/* With the values that the map has now. Only older rules have this limit. */
 bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count);
 /* The most that its writes copy of values, without the elements of collections. */
 uint64_t transaction_copied_bytes(struct map *map, const struct argument *arguments, uint32_t count);
@@ -71,7 +78,7 @@ struct write_cost {
 static inline bool write_cost_depends_on_keys(const struct command_call *call)
 {
     enum { FEW_ARGUMENTS = 1024 };
-    const uint64_t flags = COMMAND_TRANSACTION | COMMAND_TAKES_TURNS | COMMAND_COPIES;
+    const uint64_t flags = COMMAND_TRANSACTION | COMMAND_TAKES_TURNS | COMMAND_COPIES | COMMAND_TELLS_VALUE;
     return (call->command->flags & flags) != 0 || call->count > FEW_ARGUMENTS ||
            !command_has_keys(call->command) || call->command->cost == COST_FIELDS;
 }
@@ -80,7 +87,8 @@ static inline bool write_cost_depends_on_keys(const struct command_call *call)
  * no command is half applied, so that trees can be read. */
 struct write_cost write_cost_guess(struct map *map, const struct command_call *call, uint64_t pending_bytes,
                                    uint64_t bytes_max, bool may_try);
-/* For a pop and its like: the mean size of its first key's elements. 0 for other commands, or a cold key. */
+/* For a pop and its like: the mean size of its first key's elements. For GETDEL and its like: that of
+ * the string. 0 for other commands, or a cold key. */
 uint64_t write_cost_taken_item(struct map *map, const struct command_call *call);
 
 /* ---- the memory of a log entry: copy_weight.c ---- */

@@ -17,6 +17,7 @@
 
 #include "feeds.h"
 #include "map_copy_cost.h"
+#include "minimum.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
 
@@ -54,6 +55,9 @@ static void note_one(struct large_values *coming, struct byte_buffer *counted,
 {
     const struct argument *arguments = call->arguments;
     uint64_t largest = makes_values(call->command) ? weight : 0;
+    if (call->command->value_bytes != NULL) {
+        largest = max_u64(largest, call->command->value_bytes(arguments, call->count));
+    }
     for (uint32_t i = 1; i < call->count; i++) {
         largest = arguments[i].size > largest ? arguments[i].size : largest;
     }
@@ -117,7 +121,7 @@ static uint64_t weigh_one(struct map *map, const struct large_values *coming, co
     const struct command *command = call->command;
     const bool is_write = (command->flags & COMMAND_WRITE) != 0; /* a transaction has reads, too */
     if (!is_write || !command_has_keys(command) || command_only_replaces(command, call->count)) {
-        return 0;
+        return command->cost == COST_UPLOAD ? WEIGHT_OF_ENTRY_MAX : 0;
     }
     if ((command->flags & COMMAND_COPIES) != 0) {
         return largest_of_keys(map, coming, call, unknown);
@@ -131,6 +135,9 @@ static uint64_t weigh_one(struct map *map, const struct large_values *coming, co
         bytes = command->value_bytes(call->arguments, call->count);
         largest =
             bytes > largest && bytes > present_size(map, call->database, key, unknown) ? bytes : largest;
+    }
+    if (largest > SMALL_VALUE_BYTES && command->cost != COST_PAYLOAD) {
+        largest = min_u64(largest, command_cost_copied_bytes_max(map));
     }
     if (map == NULL || map_large_values_bytes(map) <= WEIGHT_OF_ENTRY_MAX) {
         return largest;
@@ -171,7 +178,8 @@ uint64_t copy_weight_of_command(struct map *map, const struct large_values *comi
 bool copy_weight_is_too_much(struct map *map, const struct large_values *coming,
                              const struct command_call *transaction)
 {
-    return weigh_transaction(map, coming, transaction, 0) > COMMAND_SOURCES_BYTES_MAX;
+    return (map == NULL || !command_may_be_large(map)) &&
+           weigh_transaction(map, coming, transaction, 0) > COMMAND_SOURCES_BYTES_MAX;
 }
 
 void copy_weight_note_command(struct map *map, struct large_values *coming, struct byte_buffer *counted,

@@ -15,6 +15,7 @@
 #include "allocate.h"
 #include "commands_databases.h"
 #include "map_copy_cost.h"
+#include "minimum.h"
 #include "transaction_walk.h"
 
 #include <stdlib.h>
@@ -72,7 +73,9 @@ static uint64_t work_of_write(const struct sizes *sizes, const struct command_ca
     const struct argument *arguments = call->arguments;
     const uint32_t count = call->count;
     const bool replaces = command_only_replaces(command, count);
-    uint64_t largest = command->value_bytes == NULL ? 0 : command->value_bytes(arguments, count);
+    uint64_t largest = command->value_bytes == NULL ? 0
+                                                    : min_u64(command->value_bytes(arguments, count),
+                                                              command_cost_copied_bytes_max(sizes->map));
     for (uint32_t i = 1; i < count; i++) {
         largest = arguments[i].size > largest ? arguments[i].size : largest;
     }
@@ -152,7 +155,7 @@ static struct work add_up(struct map *map, const struct argument *arguments, uin
 /* A value that only the disk has counts as a small one: nobody is refused on suspicion. */
 bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count)
 {
-    const uint32_t all = map == NULL ? 0 : count_arguments(arguments, count);
+    const uint32_t all = map == NULL || command_may_be_large(map) ? 0 : count_arguments(arguments, count);
     if (all <= TRANSACTION_SHORT) {
         return false;
     }

@@ -19,6 +19,7 @@
 #include "map_pages.h"
 #include "minimum.h"
 #include "open_key.h"
+#include "open_string.h"
 #include "rdb_stream.h"
 #include "transaction_walk.h"
 
@@ -28,6 +29,7 @@ enum {
     COPIES_OF_BYTES = 4, /* a sorted set has its members twice, and a command may hold them twice more */
     COST_PER_STORED_BYTE = 64, /* with elements of one or two bytes */
     UNPACKED_PER_BYTE = 256,
+    RANGE_BYTES = 8,              /* LREM notes where its matches are */
     MADE_VALUE_BYTES = 16 * 1024, /* a dense HyperLogLog */
     TRIAL_ITEMS_MAX = 4096,       /* a trial that comes to more ends at once */
     TRIAL_BYTES_MAX = 1024 * 1024,
@@ -68,7 +70,9 @@ static struct key_size size_of_key(struct map *map, uint8_t database, const stru
         size = (struct key_size){.bytes = value.size,
                                  .items_count = value.has_nodes ? 0 : value.size / 2,
                                  .is_string = !map_type_is_collection(value.type)};
-        if (value.has_nodes) {
+        if (size.is_string) {
+            size.bytes = string_size(&value);
+        } else if (value.has_nodes) {
             const struct tree_home home = {
                 .calls = &MAP_NODE_CALLS, .map = map, .database = database, .is_read_only = true};
             struct collection it;
@@ -86,13 +90,20 @@ static struct key_size size_of_key(struct map *map, uint8_t database, const stru
 /* If all that its keys hold is copied or changed. */
 static uint64_t cost_of_keys(const struct guess *guess, const struct command_call *call)
 {
+    const struct command *command = call->command;
+    /* COPY and MOVE, and removals that answer no elements, hold no copies of single items. */
+    const bool changes_nodes =
+        (command->flags & COMMAND_TAKES_TURNS) != 0 && command_may_be_large(guess->map) &&
+        ((command->flags & COMMAND_COLLECTION) == 0 ||
+         ((command->flags & COMMAND_COPIES) == 0 && (command->key_use & KEY_ACCESS) == 0));
+    const uint64_t item_bytes = changes_nodes ? RANGE_BYTES : 2 * ARGUMENT_BYTES;
     uint64_t cost = 0;
     for (uint32_t i = 0;
          cost < ANY_COST && (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
         const struct key_size size = size_of_key(guess->map, call->database, &call->arguments[i]);
         cost += size.is_unknown  ? size.bytes * COST_PER_STORED_BYTE
                 : size.is_string ? size.bytes
-                                 : size.bytes * COPIES_OF_BYTES + size.items_count * 2 * ARGUMENT_BYTES;
+                                 : size.bytes * COPIES_OF_BYTES + size.items_count * item_bytes;
     }
     return min_u64(cost, ANY_COST);
 }
@@ -160,12 +171,17 @@ static uint64_t bytes_of_arguments(const struct command_call *call)
     return bytes;
 }
 
+static uint64_t largest_item(const struct guess *guess)
+{
+    return max_u64(MAP_VALUE_BYTES_MAX, min_u64(map_large_nodes_bytes(guess->map), PIECES_BYTES_MAX));
+}
+
 /* Beyond its arguments, for a command that names its elements, or takes one. */
 static uint64_t cost_of_named(const struct guess *guess, const struct command_call *call)
 {
     const bool moves = call->command->cost == COST_MOVE;
-    const uint64_t per_item = call->command->cost == COST_FIELDS ? MAP_VALUE_BYTES_MAX : CHANGED_ITEM_BYTES;
-    const uint64_t cost = moves ? MAP_VALUE_BYTES_MAX : (call->count - 1) * per_item;
+    const uint64_t per_item = call->command->cost == COST_FIELDS ? largest_item(guess) : CHANGED_ITEM_BYTES;
+    const uint64_t cost = moves ? largest_item(guess) : (call->count - 1) * per_item;
     return guess->cost + cost <= guess->bytes_max / 4
                ? cost
                : min_u64(cost, cost_of_keys(guess, call) + guess->moved + (moves ? guess->added : 0));
@@ -177,7 +193,8 @@ static uint64_t cost_of_restore(const struct command_call *call)
     const struct argument *payload = &call->arguments[call->count > 3 ? 3 : 0];
     const bool is_string = payload->size == 0 || payload->bytes[0] == 0;
     const uint64_t copies = !is_string && rdb_type_is_stream(payload->bytes[0]) ? payload->size : 1;
-    return min_u64(payload->size * copies * UNPACKED_PER_BYTE, is_string ? MAP_VALUE_BYTES_MAX : ANY_COST);
+    return is_string ? 2 * call->command->value_bytes(call->arguments, call->count)
+                     : min_u64(min_u64(payload->size * copies, ANY_COST) * UNPACKED_PER_BYTE, ANY_COST);
 }
 
 /* The same for one that may come to any number of them. */
@@ -215,7 +232,7 @@ static void add_large_item(struct guess *guess, const struct command_call *call)
     if (guess->large < guess->large_max && takes_item(call->command)) {
         const uint64_t bytes = guess->is_once ? cost_of_keys(guess, call) + guess->moved
                                               : write_cost_taken_item(guess->map, call);
-        guess->large = min_u64(guess->large + min_u64(bytes, MAP_VALUE_BYTES_MAX), guess->large_max);
+        guess->large = min_u64(guess->large + min_u64(bytes, PIECES_BYTES_MAX), guess->large_max);
     }
 }
 
@@ -263,7 +280,15 @@ static void add_command(struct guess *guess, const struct command_call *call)
     } else if (call->command->cost == COST_RENAME) {
         guess->moved += cost_of_keys(guess, call);
     } else if ((flags & COMMAND_COPIES) != 0) {
-        guess->cost += min_u64(guess->moved, MAP_VALUE_BYTES_MAX);
+        const uint64_t made = min_u64(cost_of_keys(guess, call) + guess->moved, PIECES_BYTES_MAX);
+        guess->cost += made;
+        guess->moved = max_u64(guess->moved, made);
+    } else if ((flags & COMMAND_TELLS_VALUE) != 0) {
+        guess->cost += map_large_nodes_bytes(guess->map) > MAP_VALUE_BYTES_MAX
+                           ? write_cost_taken_item(guess->map, call)
+                           : 0;
+    } else if (call->command->value_bytes != NULL) {
+        guess->moved = max_u64(guess->moved, call->command->value_bytes(call->arguments, call->count));
     }
     guess->moved = min_u64(guess->moved, ANY_COST);
 }
@@ -296,9 +321,13 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
 
 uint64_t write_cost_taken_item(struct map *map, const struct command_call *call)
 {
-    const uint32_t at =
-        takes_item(call->command) ? command_first_key(call->command, call->arguments, call->count) : 0;
+    const bool tells_value = (call->command->flags & COMMAND_TELLS_VALUE) != 0;
+    const uint32_t at = tells_value || takes_item(call->command)
+                            ? command_first_key(call->command, call->arguments, call->count)
+                            : 0;
     const struct key_size size =
         at == 0 ? (struct key_size){0} : size_of_key(map, call->database, &call->arguments[at]);
-    return size.is_string || size.items_count == 0 ? 0 : size.bytes / size.items_count;
+    return size.is_string && tells_value             ? size.bytes
+           : size.is_string || size.items_count == 0 ? 0
+                                                     : size.bytes / size.items_count;
 }

@@ -4,6 +4,7 @@
 #include "commands_databases.h"
 #include "feed_entries.h"
 #include "key_access.h"
+#include "open_string.h"
 
 /* ---- before a command ---- */
 
@@ -106,6 +107,7 @@ static struct stream_id append_change(struct open_stream *open, const struct fee
         .op = "put", .key = &key, .command = is_expiry ? NULL : command->name, .first = first};
     struct map_value value;
     struct argument bytes;
+    struct byte_buffer room = {0};
     struct stream_id last_id;
     if (change->b.size > 0) {
         memcpy(&last_id, change->b.bytes, sizeof last_id);
@@ -114,12 +116,14 @@ static struct stream_id append_change(struct open_stream *open, const struct fee
         entry.key = NULL;
     } else if (!key_look(open->context, &key, &value)) {
         entry.op = is_expiry ? "expired" : "del";
-    } else if (feed->has_values && value.type == MAP_VALUE_STRING && value.size <= FEED_VALUE_BYTES_MAX &&
-               key_find(open->context, &key, &value)) {
-        bytes = (struct argument){value.bytes, value.size};
+    } else if (feed->has_values && value.type == MAP_VALUE_STRING &&
+               string_size(&value) <= FEED_VALUE_BYTES_MAX && key_find(open->context, &key, &value)) {
+        bytes = string_join(open->context, &value, &room);
         entry.value = &bytes;
     }
-    return feed_entries_add(open, feed, &entry);
+    const struct stream_id id = feed_entries_add(open, feed, &entry);
+    byte_buffer_deinit(&room);
+    return id;
 }
 
 static void append_to(const struct command_context *cause, const struct feed_walk *walk,
@@ -155,8 +159,9 @@ void feeding_append(const struct command_context *context)
     struct item_list list = events->fed.changes;
     events->fed.changes = (struct item_list){0};
     struct item *changes = item_list_finish(&list);
-    const size_t count =
-        list.count == 1 ? 1 : items_drop_repeated(changes, list.count, map_get_meta(context->map)->hash_seed);
+    const size_t count = list.count == 1 ? 1
+                                         : items_drop_repeated(changes, list.count,
+                                                               map_get_meta(context->map)->hash_seed, NULL);
     const bool *is_abandoned = context->pause.is_abandoned; /* then the draft is gone */
     for (struct feed_walk walk = feeds_begin_walk(context->map);
          (is_abandoned == NULL || !*is_abandoned) && feeds_walk_next(&walk);) {

@@ -6,12 +6,51 @@
 #include "item_limits.h"
 #include "key_access.h"
 #include "key_rows.h"
+#include "large_replies.h"
+#include "map_pages.h"
+#include "minimum.h"
 #include "number_parse.h"
 #include "open_key.h"
+#include "open_string.h"
 #include "rdb_stream.h"
+#include "rdb_string.h"
 #include "request_memory.h"
+#include "request_sizes.h"
 
-enum { BYTES_MAX = MAP_VALUE_BYTES_MAX + DUMP_PAYLOAD_FRAME_BYTES - DUMP_PAYLOAD_TAIL_BYTES };
+enum { HEAD_BYTES = DUMP_PAYLOAD_FRAME_BYTES - DUMP_PAYLOAD_TAIL_BYTES };
+
+_Static_assert(MAP_VALUE_BYTES_MAX == 8 << 20 && ITEMS_WRITTEN_MAX == 500000 && PIECES_BYTES_MAX == 512 << 20,
+               "as the texts say");
+
+static uint64_t value_bytes_max(const struct command_context *context)
+{
+    return items_are_limited(context) ? MAP_VALUE_BYTES_MAX : PIECES_BYTES_MAX;
+}
+
+struct dump {
+    struct open_key *open;
+    struct byte_buffer payload;
+    uint64_t counted_bytes; /* of it, for request-memory */
+};
+
+/* It is refused unless RESTORE would take it. `more`: bytes that are about to be added. */
+static bool fits(struct dump *dump, uint64_t more)
+{
+    struct command_context *context = dump->open->context;
+    const uint64_t bytes = max_u64(byte_buffer_size(&dump->payload) + more, dump->counted_bytes);
+    const bool is_limited = items_are_limited(context);
+    if (bytes > value_bytes_max(context) + HEAD_BYTES ||
+        (is_limited && open_key_count(dump->open) > ITEMS_WRITTEN_MAX)) {
+        context->refusal =
+            is_limited ? "ERR the collection is too large for DUMP: 8 MiB and 500000 elements are possible. "
+                         "Read it in parts, by HSCAN, SSCAN, ZSCAN or LRANGE"
+                       : "ERR the collection is too large for DUMP: 512 MiB are possible. "
+                         "Read it by HGETALL, SMEMBERS, ZRANGE, LRANGE or XRANGE";
+    }
+    more = bytes - dump->counted_bytes;
+    dump->counted_bytes = bytes;
+    return request_memory_take(context, more);
+}
 
 /* Payloads have moments of the wall clock. */
 static uint64_t moment_of(const struct command_context *context, uint64_t due_ms)
@@ -19,14 +58,14 @@ static uint64_t moment_of(const struct command_context *context, uint64_t due_ms
     return due_ms == 0 ? 0 : due_ms + (uint64_t)map_get_meta(context->map)->clock_offset_ms;
 }
 
-/* It is refused unless RESTORE would take it. */
-static void dump_collection(struct open_key *open, const struct map_value *value, struct byte_buffer *payload)
+static void dump_collection(struct dump *dump, const struct map_value *value)
 {
+    struct open_key *open = dump->open;
+    struct byte_buffer *payload = &dump->payload;
     struct command_context *context = open->context;
     const enum collection_type type = open->it.type;
     struct collection_walk walk;
     struct item item;
-    bool fits = open_key_count(open) <= ITEMS_WRITTEN_MAX;
     const bool has_times = collection_has_times(&open->it);
     const uint64_t first_ms =
         has_times ? moment_of(context, field_times_read_root(value->bytes).first_ms) : 0;
@@ -37,91 +76,103 @@ static void dump_collection(struct open_key *open, const struct map_value *value
     }
     collection_walk_begin(&walk, &open->it, 0, false);
     collection_walk_expect(&walk, open_key_count(open));
-    while (fits && collection_walk_next(&walk, &item) && items_may_look_at(context, 1) &&
-           items_may_read(context, item.a.size + item.b.size)) {
+    while (fits(dump, 0) && collection_walk_next(&walk, &item) && items_may_look_at(context, 1) &&
+           items_may_read(context, item.a.size + item.b.size) &&
+           fits(dump, open_key_bytes(open, type == COLLECTION_LIST ? item.a : item.b).size)) {
         if (has_times) {
             rdb_collection_write_moment(payload, first_ms,
                                         moment_of(context, field_times_get(&open->it, item.a)));
         }
-        rdb_collection_write_item(payload, type, &item);
-        fits = byte_buffer_size(payload) <= BYTES_MAX;
+        rdb_collection_write_item(payload, &open->it, &item);
     }
-    _Static_assert(MAP_VALUE_BYTES_MAX == 8 << 20 && ITEMS_WRITTEN_MAX == 500000, "as the text says");
-    if (!fits) {
-        context->refusal =
-            "ERR the collection is too large for DUMP: 8 MiB and 500000 elements are possible. "
-            "Read it in parts, by HSCAN, SSCAN, ZSCAN or LRANGE";
-    } else if (context->refusal == NULL) {
-        dump_payload_seal(payload, 0,
+    if (context->refusal == NULL) {
+        dump_payload_seal(payload, open->home.pace,
                           has_times                       ? DUMP_PAYLOAD_VERSION_OF_FIELD_TIMES
                           : type == COLLECTION_SORTED_SET ? DUMP_PAYLOAD_VERSION_OF_BINARY_SCORES
                                                           : DUMP_PAYLOAD_VERSION_OLDEST);
     }
 }
 
-struct stream_dump {
-    struct open_key *open;
-    const struct byte_buffer *payload;
-};
-
 static bool may_dump_more(void *context, uint64_t bytes)
 {
-    const struct stream_dump *dump = context;
-    if (open_key_count(dump->open) > ITEMS_WRITTEN_MAX || byte_buffer_size(dump->payload) > BYTES_MAX) {
-        dump->open->context->refusal =
-            "ERR the stream is too large for DUMP: 8 MiB and 500000 elements are possible. "
-            "Read it in parts, by XRANGE";
-    }
-    return items_may_go_on(dump->open->context) && items_may_look_at(dump->open->context, 1) &&
-           items_may_read(dump->open->context, bytes);
+    struct dump *dump = context;
+    return fits(dump, 0) && items_may_go_on(dump->open->context) &&
+           items_may_look_at(dump->open->context, 1) && items_may_read(dump->open->context, bytes);
 }
 
 /* The payload counts beside the fields, as it does in RESTORE. */
-static void dump_stream(struct open_key *open, struct byte_buffer *payload)
+static void dump_stream(struct dump *dump)
 {
-    struct stream_dump dump = {open, payload};
+    struct open_key *open = dump->open;
+    struct byte_buffer *payload = &dump->payload;
     struct stream stream;
     stream_open(&stream, &open->it);
     rdb_stream_write(&(struct rdb_stream_writing){payload, &stream, open->context->log_time_ms,
                                                   map_get_meta(open->context->map)->clock_offset_ms,
-                                                  may_dump_more, &dump});
-    if (may_dump_more(&dump, byte_buffer_size(payload))) {
-        dump_payload_seal(payload, 0,
+                                                  may_dump_more, dump});
+    if (may_dump_more(dump, byte_buffer_size(payload))) {
+        dump_payload_seal(payload, open->home.pace,
                           stream_uses_tokens(&stream) ? DUMP_PAYLOAD_VERSION_OF_TOKENS
                                                       : DUMP_PAYLOAD_VERSION_OF_REDIS_7);
     }
     stream_close(&stream);
 }
 
+static struct argument bytes_in(const struct byte_buffer *buffer)
+{
+    return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
+}
+
+static void dump_string(struct command_context *context, const struct map_value *value)
+{
+    struct open_string open;
+    struct byte_buffer head = {0}, tail = {0};
+    open_string_begin_found(&open, context, NULL, value);
+    if (context->read.stream == NULL &&
+        !(items_may_work(context, open.text.size) && request_memory_has(context, open.text.size))) {
+        return;
+    }
+    byte_buffer_append(&head, &(uint8_t){0}, 1); /* its type */
+    rdb_length_write(&head, open.text.size);
+    uint64_t sum = rdb_checksum(byte_buffer_front(&head), byte_buffer_size(&head));
+    reply_bulk_head(context->reply, byte_buffer_size(&head) + open.text.size + DUMP_PAYLOAD_TAIL_BYTES);
+    (void)large_reply_add(context, bytes_in(&head));
+    FOR_EACH_PART (walk, &open.text, 0, open.text.size) {
+        sum = rdb_checksum_add(sum, walk.part.bytes, walk.part.size);
+        (void)large_reply_add(context, walk.part);
+    }
+    dump_payload_end(&tail, sum,
+                     context->write.keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7
+                                                : DUMP_PAYLOAD_VERSION_OLDEST);
+    byte_buffer_append(&tail, "\r\n", 2);
+    (void)(items_may_work(context, 0) && large_reply_add(context, bytes_in(&tail)));
+    byte_buffer_deinit(&head);
+    byte_buffer_deinit(&tail);
+}
+
 void command_dump(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
     struct map_value value;
-    struct byte_buffer payload = {0};
     if (!key_find(context, key, &value)) {
         reply_null(context->reply);
-        return;
-    }
-    if (map_type_is_collection(value.type)) {
+    } else if (value.type == MAP_VALUE_STRING) {
+        dump_string(context, &value);
+    } else if (!map_type_is_collection(value.type)) {
+        context->refusal = ERROR_WRONG_TYPE;
+    } else {
         struct open_key open;
+        struct dump dump = {.open = &open};
         open_key_begin_found(&open, context, key, &value);
         if (value.type == MAP_VALUE_STREAM) {
-            dump_stream(&open, &payload);
+            dump_stream(&dump);
         } else {
-            dump_collection(&open, &value, &payload);
+            dump_collection(&dump, &value);
         }
         open_key_end(&open);
-    } else if (value.type == MAP_VALUE_STRING) {
-        dump_payload_write(&payload, value.bytes, value.size,
-                           context->write.keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7
-                                                      : DUMP_PAYLOAD_VERSION_OLDEST);
-    } else {
-        context->refusal = ERROR_WRONG_TYPE;
+        (void)(context->refusal == NULL && large_reply_bulk(context, bytes_in(&dump.payload)));
+        byte_buffer_deinit(&dump.payload);
     }
-    if (context->refusal == NULL) {
-        reply_bulk(context->reply, byte_buffer_front(&payload), byte_buffer_size(&payload));
-    }
-    byte_buffer_deinit(&payload);
 }
 
 /* ---- RESTORE key ttl payload ---- */
@@ -180,7 +231,9 @@ uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count)
 {
     (void)count;
     const uint64_t bytes = dump_payload_value_bytes(arguments[3].bytes, arguments[3].size);
-    return bytes < MAP_VALUE_BYTES_MAX ? bytes : MAP_VALUE_BYTES_MAX;
+    return min_u64(bytes, dump_payload_has_other_type(arguments[3].bytes, arguments[3].size)
+                              ? MAP_VALUE_BYTES_MAX
+                              : PIECES_BYTES_MAX + 1);
 }
 
 uint32_t command_restore_rules(const struct argument *arguments, uint32_t count)
@@ -276,7 +329,7 @@ static void store_stream(struct open_key *open, struct unpacked *value)
     reading.context = &restore;
     stream_open(&restore.stream, &open->it);
     const enum rdb_collection_result result = rdb_stream_read(&value->reader, &reading);
-    assert(result == RDB_COLLECTION_OK || collection_is_damaged(&open->it));
+    assert(result == RDB_COLLECTION_OK || collection_is_damaged(&open->it) || map_has_missed(map));
     if (head->tokens_added_count == 0 &&
         head->token_seconds == cluster_setting(map, CLUSTER_SETTING_TOKEN_SECONDS) &&
         head->tokens_max == cluster_setting(map, CLUSTER_SETTING_TOKENS_MAX)) {
@@ -300,7 +353,7 @@ static void store_collection(struct command_context *context, struct unpacked *v
     if (collection->type == COLLECTION_STREAM) {
         store_stream(&open, value);
     } else {
-        (void)open_key_add(&open, collection->items, collection->list.count);
+        (void)open_key_fill(&open, collection->items, collection->list.count);
         store_moments(&open, collection);
     }
     open_key_save(&open);
@@ -341,16 +394,42 @@ static enum rdb_collection_result unpack(const struct command_context *context,
                                                                               : result;
 }
 
+/* Nobody has tried an uploaded payload on a draft. It goes by the memory of the node that took it. */
+static struct rdb_collection_limits find_limits(const struct command_context *context)
+{
+    enum { BYTES_PER_ITEM = 256, COPIES = 4, FORM_OF_LIST = 1, FORM_OF_HASH = 4 };
+    const uint64_t memory =
+        context->write.upload != NULL ? context->write.upload->memory_bytes_max : UINT64_MAX;
+    const uint8_t form = context->arguments[3].bytes[0];
+    const bool is_limited = items_are_limited(context);
+    return (struct rdb_collection_limits){
+        .items_max = is_limited ? ITEMS_WRITTEN_MAX - context->items.written
+                                : min_u64(memory / BYTES_PER_ITEM, INT32_MAX),
+        .bytes_max = is_limited ? ITEMS_BYTES_MAX - context->items.bytes : memory / COPIES,
+        .element_bytes_max = form == FORM_OF_LIST || form == FORM_OF_HASH
+                                 ? value_bytes_max(context)
+                                 : min_u64(value_bytes_max(context), REQUEST_WHOLE_BYTES_MAX),
+        .hash_seed = map_get_meta(context->map)->hash_seed,
+        .pace = map_pace(context->map),
+    };
+}
+
+static bool has_long_field(const struct rdb_collection *collection)
+{
+    size_t i = collection->type == COLLECTION_HASH ? collection->list.count : 0;
+    while (i > 0 && collection->items[i - 1].a.size <= REQUEST_WHOLE_BYTES_MAX) {
+        i--;
+    }
+    return i > 0;
+}
+
 /* NULL, or the error. What was read counts for the limits, also if it is refused. */
 static const char *restore_collection(struct command_context *context, uint64_t expiry_ms)
 {
-    const uint64_t bytes_left = ITEMS_BYTES_MAX - context->items.bytes, memory = request_memory_left(context);
-    const struct rdb_collection_limits limits = {
-        .items_max = ITEMS_WRITTEN_MAX - context->items.written,
-        .bytes_max = memory < bytes_left ? memory : bytes_left,
-        .element_bytes_max = MAP_VALUE_BYTES_MAX,
-        .hash_seed = map_get_meta(context->map)->hash_seed,
-    };
+    struct rdb_collection_limits limits = find_limits(context);
+    const uint64_t bytes_left = limits.bytes_max, memory = request_memory_left(context);
+    limits.bytes_max = min_u64(bytes_left, memory);
+    limits.items_max = min_u64(limits.items_max, memory / REQUEST_MEMORY_PER_ITEM + 1);
     struct unpacked value;
     const enum rdb_collection_result result = unpack(context, &limits, &value);
     const uint64_t count = value.collection.list.count + value.stream.items_count;
@@ -359,10 +438,12 @@ static const char *restore_collection(struct command_context *context, uint64_t 
     (void)items_may_read(context, bytes);
     (void)items_may_write(context, count);
     const bool lacks_memory = result == RDB_COLLECTION_TOO_MANY_BYTES && memory < bytes_left;
-    const bool fits = items_may_keep(context, count, lacks_memory ? memory + 1 : bytes);
+    const bool has_memory = items_may_keep(context, count, lacks_memory ? memory + 1 : bytes);
     switch (result) {
     case RDB_COLLECTION_OK:
-        if (fits) {
+        if (has_long_field(&value.collection)) {
+            error = TOO_LONG;
+        } else if (has_memory) {
             store_collection(context, &value, expiry_ms);
         }
         break;
@@ -373,7 +454,7 @@ static const char *restore_collection(struct command_context *context, uint64_t 
         error = BAD_FORMAT;
         break;
     case RDB_COLLECTION_TOO_MANY_ITEMS:
-        (void)items_may_write(context, 1);
+        error = items_may_write(context, 1) ? TOO_LONG : NULL;
         break;
     case RDB_COLLECTION_TOO_MANY_BYTES:
     case RDB_COLLECTION_ELEMENT_TOO_LONG:
@@ -388,14 +469,14 @@ static const char *restore_collection(struct command_context *context, uint64_t 
 static const char *restore_value(struct command_context *context, uint64_t expiry_ms)
 {
     const struct argument *payload = &context->arguments[3];
-    struct byte_buffer value = {0};
+    struct byte_buffer room = {0};
+    struct argument value;
     const enum dump_payload_result result =
-        dump_payload_read(payload->bytes, payload->size, MAP_VALUE_BYTES_MAX, &value);
-    if (result == DUMP_PAYLOAD_OK && key_store(context, &context->arguments[1], byte_buffer_front(&value),
-                                               byte_buffer_size(&value), expiry_ms)) {
+        dump_payload_read(*payload, value_bytes_max(context), map_pace(context->map), &room, &value);
+    if (result == DUMP_PAYLOAD_OK && string_store(context, NULL, &context->arguments[1], &value, expiry_ms)) {
         key_event(context, KEY_EVENTS_GENERIC, "restore", &context->arguments[1]);
     }
-    byte_buffer_deinit(&value);
+    byte_buffer_deinit(&room);
     return result == DUMP_PAYLOAD_OTHER_TYPE && has_rules(context, COMMAND_RULES_VERSION_OF_COLLECTIONS)
                ? restore_collection(context, expiry_ms)
                : restore_error(result);
@@ -418,8 +499,13 @@ void command_restore(struct command_context *context)
         error = restore_value(context, expiry_ms);
     }
     if (error == TOO_LONG && !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS)) {
-        error = "ERR Bad data format: the value is too long: at most 8 MiB are possible for a string or an "
-                "element, and 64 MiB for a collection";
+        context->write.met_limit = items_are_limited(context);
+        error =
+            context->write.met_limit
+                ? "ERR Bad data format: the value is too long: at most 8 MiB are possible for a string or an "
+                  "element, and 64 MiB for a collection" ERROR_UNTIL_FINALIZED
+                : "ERR Bad data format: the value is too long: at most 512 MiB are possible for a string, "
+                  "64 MiB for a member, and a quarter of request-memory for a collection";
     }
     if (error == NULL) {
         reply_simple(context->reply, "OK");

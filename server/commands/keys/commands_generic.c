@@ -4,6 +4,7 @@
 #include "key_access.h"
 #include "key_rows.h"
 #include "purge.h"
+#include "upload.h"
 #include "value_types.h"
 
 #include <assert.h>
@@ -49,7 +50,8 @@ void command_dbsize(struct command_context *context)
     uint64_t due_ms;
     context->read.met_due_key = context->read.can_wait && !import_row_follows(context->map) &&
                                 map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms;
-    reply_integer(context->reply, (int64_t)map_keys(context->map, context->database));
+    reply_integer(context->reply, (int64_t)(map_keys(context->map, context->database) -
+                                            upload_count_keys(context->map, context->database)));
 }
 
 /* ---- FLUSHALL, FLUSHDB ---- */

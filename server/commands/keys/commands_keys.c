@@ -1,12 +1,12 @@
 /* commands_keys.c: KEYS and RANDOMKEY.
  *
- * KEYS looks at all keys in one turn, so it has a limit: it is refused when it would keep other clients,
- * disks and nodes waiting. What stands in front of a pattern's first special character makes it cheap: only
- * keys that begin so are looked at.
+ * KEYS looks only at keys that begin as its pattern does. Its reply begins with their number. So if the reply
+ * is too long to keep, a first walk counts them, and a second one sends them.
  */
 #include "command_text.h"
 #include "key_access.h"
 #include "key_rows.h"
+#include "large_replies.h"
 #include "map_walk.h"
 #include "request_memory.h"
 
@@ -14,8 +14,7 @@
 #include <string.h>
 
 enum {
-    KEYS_LOOKED_AT_MAX = 1000000,
-    KEYS_WORK_BYTES_MAX = 64 * 1024 * 1024, /* in map_work_bytes(): about as many keys, 0.06 to 0.2 s */
+    KEPT_PARTS_MAX = 16, /* of a reply_stream */
     /* RANDOMKEY: keys next to each other in the order of hashes, of which it takes one. The more there are,
      * the more evenly are all chosen: a key's share depends on the gaps between so many hashes. */
     RANDOM_CANDIDATES = 16,
@@ -38,6 +37,7 @@ struct keys_walk {
     bool matches_all;
     struct byte_buffer replies; /* their number comes first and is not known yet */
     size_t count;
+    bool is_too_long; /* for `replies` */
 };
 
 static bool keys_wants(void *walk_pointer, const uint8_t *key, size_t key_size)
@@ -53,10 +53,20 @@ static void keys_visit(void *walk_pointer, const uint8_t *key, size_t key_size, 
         return;
     }
     walk->count++;
-    if (byte_buffer_size(&walk->replies) <= COMMAND_REPLY_BYTES_MAX &&
-        request_memory_take(walk->context, key_size + KEY_REPLY_BYTES)) {
+    const struct reply_stream *stream = walk->context->read.stream;
+    walk->is_too_long =
+        stream != NULL && byte_buffer_size(&walk->replies) > KEPT_PARTS_MAX * stream->part_bytes;
+    if (!walk->is_too_long && request_memory_take(walk->context, key_size + KEY_REPLY_BYTES)) {
         struct reply reply = {.out = &walk->replies, .protocol = walk->context->reply->protocol};
         reply_bulk(&reply, key, key_size);
+    }
+}
+
+static void keys_send(void *walk_pointer, const uint8_t *key, size_t key_size, const struct map_value *value)
+{
+    const struct keys_walk *walk = walk_pointer;
+    if (key_is_visible(walk->context, value)) {
+        (void)large_reply_bulk(walk->context, (struct argument){key, key_size});
     }
 }
 
@@ -78,32 +88,25 @@ void command_keys(struct command_context *context)
         .pattern = pattern,
         .matches_all = pattern->size == 1 && pattern->bytes[0] == '*',
     };
-    const struct map_walk map_walk = {
+    struct map_walk map_walk = {
         .database = context->database,
         .prefix = pattern->bytes,
         .prefix_size = literal_size(pattern),
-        .work_max = KEYS_WORK_BYTES_MAX,
         .wants = keys_wants,
         .visit = keys_visit,
         .context = &walk,
     };
-    const bool are_too_many =
-        map_walk.prefix_size == 0 && map_keys(context->map, context->database) > KEYS_LOOKED_AT_MAX;
     if (pattern->size > COMMAND_PATTERN_BYTES_MAX) {
         reply_error(context->reply, ERROR_PATTERN_TOO_LONG);
-    } else if (are_too_many || !map_walk_keys(context->map, &map_walk)) {
-        reply_error_format(context->reply,
-                           "ERR KEYS would take too long: it can look at about %d keys that begin as the "
-                           "pattern does. Use SCAN",
-                           KEYS_LOOKED_AT_MAX);
-    } else if (byte_buffer_size(&walk.replies) > COMMAND_REPLY_BYTES_MAX) {
-        reply_error_format(context->reply, ERROR_REPLY_TOO_LONG, COMMAND_REPLY_BYTES_MAX);
+    } else if (!map_walk_keys(context->map, &map_walk)) {
+        context->refusal = ERROR_ABANDONED;
     } else if (context->refusal == NULL) {
         reply_array(context->reply, walk.count);
-        if (context->reply->out != NULL && walk.count > 0) {
-            byte_buffer_append(context->reply->out, byte_buffer_front(&walk.replies),
-                               byte_buffer_size(&walk.replies));
-        }
+        map_walk.visit = keys_send;
+        (void)(walk.is_too_long
+                   ? map_walk_keys(context->map, &map_walk)
+                   : large_reply_add(context, (struct argument){byte_buffer_front(&walk.replies),
+                                                                byte_buffer_size(&walk.replies)}));
     }
     byte_buffer_deinit(&walk.replies);
 }

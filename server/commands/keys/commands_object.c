@@ -25,7 +25,8 @@ static bool find_or_null(struct command_context *context, struct map_value *valu
 
 static bool is_integer(const struct map_value *value, int64_t *number)
 {
-    return value->type == MAP_VALUE_STRING && number_parse_int64(value->bytes, value->size, number);
+    return value->type == MAP_VALUE_STRING && !value->has_nodes &&
+           number_parse_int64(value->bytes, value->size, number);
 }
 
 /* Redis would pack it within these limits. */
@@ -39,7 +40,8 @@ static bool fits(struct open_key *open, struct listpack_limits limits, bool only
     collection_walk_begin(&walk, &open->it, 0, false);
     while (all_fit && collection_walk_next(&walk, &item)) {
         all_fit = items_may_read(open->context, item.a.size + item.b.size) &&
-                  item.a.size <= limits.value_bytes && (!has_values || item.b.size <= limits.value_bytes) &&
+                  item.a.size <= limits.value_bytes &&
+                  (!has_values || large_item_bytes(&open->it.nodes, item.b).size <= limits.value_bytes) &&
                   (!only_integers || number_parse_int64(item.a.bytes, item.a.size, &number));
     }
     return all_fit;

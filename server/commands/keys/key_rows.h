@@ -25,7 +25,7 @@ COMMAND_ROW(copy, 219, command_copy,
             COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS | COMMAND_RENEWS_KEY,
             .arity = -3, KEYS(1, 2, 1, KEY_RO | KEY_ACCESS), .other_key_use = KEY_OW | KEY_UPDATE,
             .check = command_check_copy, .rules = 5, .rules_of = command_copy_rules, .group = GROUP_GENERIC,
-            .since = "6.2.0", .complexity = "O(1); kvd copies the value",
+            .since = "6.2.0", .complexity = "O(N) where N is the size of the value",
             .summary = "Stores a key's value under another key as well.",
             .syntax = "source destination [DB destination-db] [REPLACE]")
 COMMAND_ROW(dbsize, 301, command_dbsize, COMMAND_READ | COMMAND_FAST, .arity = 1, .group = GROUP_SERVER,
@@ -73,7 +73,7 @@ COMMAND_ROW(keys, 216, command_keys, COMMAND_READ | COMMAND_DANGEROUS, .arity = 
             .tips = "request_policy:all_shards nondeterministic_output_order")
 COMMAND_ROW(move, 226, command_move, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST,
             .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_move, .rules = 7,
-            .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1); kvd copies the value",
+            .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(N) where N is the size of the value",
             .summary = "Moves a key to another database, if it is not there.", .syntax = "key db")
 CONTAINER_ROW(object, 221, COMMAND_OBJECT_SUBCOMMANDS, COMMAND_READ | COMMAND_LOOKS, KEYS(2, 2, 1, KEY_RO),
               .group = GROUP_GENERIC, .since = "2.2.3", .summary = "About the form that values have.")
@@ -102,17 +102,15 @@ COMMAND_ROW(randomkey, 220, command_randomkey, COMMAND_READ, .arity = 1, .group 
             .tips = "request_policy:all_shards nondeterministic_output")
 COMMAND_ROW(rename, 217, command_rename, COMMAND_WRITE | COMMAND_COPIES, .arity = 3,
             KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_UPDATE,
-            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0",
-            .complexity = "O(1); kvd copies the value", .summary = "Gives a value another key.",
-            .syntax = "key newkey")
+            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Gives a value another key.", .syntax = "key newkey")
 COMMAND_ROW(renamenx, 218, command_renamenx, COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST, .arity = 3,
             KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_INSERT,
-            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0",
-            .complexity = "O(1); kvd copies the value",
+            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Gives a value another key, if that is not there.", .syntax = "key newkey")
 COMMAND_ROW(restore, 225, command_restore,
             COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
-                COMMAND_CARRIES_DUMP,
+                COMMAND_CARRIES_DUMP | COMMAND_TAKES_LARGE,
             .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
             .value_bytes = command_restore_bytes, .rules = 5, .rules_of = command_restore_rules,
             .group = GROUP_GENERIC, .since = "2.6.0", .complexity = "O(N) where N is the size of the value",
@@ -120,7 +118,7 @@ COMMAND_ROW(restore, 225, command_restore,
             .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
 COMMAND_ROW(restore_asking, 893, command_restore,
             COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
-                COMMAND_CARRIES_DUMP | COMMAND_ASKING,
+                COMMAND_CARRIES_DUMP | COMMAND_ASKING | COMMAND_TAKES_LARGE,
             .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
             .value_bytes = command_restore_bytes, .rules = COMMAND_RULES_VERSION_OF_IMPORT,
             .rules_of = command_restore_rules, .group = GROUP_SERVER, .since = "3.0.0",

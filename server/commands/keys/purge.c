@@ -51,6 +51,10 @@ static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, s
 {
     struct purge *purge = pointer;
     const struct argument key = {bytes, size};
+    if (value->type == MAP_VALUE_UPLOAD) {
+        purge->spared++; /* it counts as no key */
+        return false;
+    }
     const bool is_spared = has_fields_left(purge->context, value);
     if (!is_spared) {
         purge->context->write.changes_token = value->type == MAP_VALUE_ANSWER;

@@ -60,7 +60,7 @@ static uint64_t find_number(const struct node_view *node, const char *name)
         return node->port;
     }
     assert(strcmp(name, "proto-max-bulk-len") == 0);
-    return MAP_VALUE_BYTES_MAX;
+    return node->value_bytes_max;
 }
 
 struct config_answer {

@@ -14,6 +14,10 @@ static uint64_t bytes_of_nodes(struct command_context *context, const struct arg
                                const struct map_value *value)
 {
     enum { BYTES_BESIDE_LEAF = 48 }; /* its name, its hash, its head, and its place in the node above */
+    if (value->type == MAP_VALUE_STRING) {
+        const struct pieces text = pieces_read_root(NULL, value->bytes);
+        return text.stored_bytes + text.stored_bytes / text.piece_bytes * BYTES_BESIDE_LEAF;
+    }
     struct open_key open;
     open_key_begin_found(&open, context, key, value);
     const uint64_t bytes = open.it.items.bytes * (open.it.type == COLLECTION_SORTED_SET ? 2 : 1);

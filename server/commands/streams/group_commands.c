@@ -149,11 +149,7 @@ static void xgroup_delconsumer(struct command_context *context)
     }
     const bool is_there = stream_find_consumer(&open.it, &group, context->arguments[CONSUMER_AT], &consumer);
     const uint64_t count = is_there ? stream_pendings(&open.it, &group, consumer.number).count : 0;
-    _Static_assert(ITEMS_REMOVED_MAX == 250000, "as the text says");
-    if (!items_may_remove(context, count)) {
-        context->refusal = "ERR the command would remove more than 250000 pending entries: "
-                           "take some from the consumer first, by XACK or XAUTOCLAIM";
-    } else if (is_there) {
+    if (items_may_remove(context, count) && is_there) {
         remove_pendings(&open, &group, consumer.number, STREAM_ID_MAX);
         stream_remove_consumer(&open.it, &group, &consumer);
         open_stream_save(&open, STREAM_PENDING_CHANGED, "xgroup-delconsumer");

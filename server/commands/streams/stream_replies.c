@@ -2,6 +2,7 @@
 #include "stream_replies.h"
 
 #include "item_limits.h"
+#include "large_replies.h"
 #include "minimum.h"
 
 uint64_t stream_entry_reply_bytes(const struct stream_entry *entry)
@@ -58,6 +59,7 @@ void stream_reply_range(struct open_stream *open, struct stream_range range, uin
            items_may_read(open->context, stream_entry_reply_bytes(&entry));
          count--) {
         stream_reply_entry(open->context->reply, &entry, 0);
+        large_reply_maybe_send(open->context);
     }
 }
 

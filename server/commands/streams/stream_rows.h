@@ -39,8 +39,8 @@ STREAM_ROW(xcfgset, 865, command_xcfgset, COMMAND_WRITE | COMMAND_FAST | COMMAND
            .summary = "Sets for how long, and how many, tokens of XADD IDMP a stream remembers.",
            .syntax = "key [IDMP-DURATION seconds] [IDMP-MAXSIZE count]")
 STREAM_ROW(xclaim, 866, command_xclaim,
-           COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED, .arity = -6,
-           ONE_KEY(KEY_RW | KEY_UPDATE), .tips = "nondeterministic_output", .since = "5.0.0",
+           COMMAND_WRITE | COMMAND_FAST | COMMAND_TAKES_TURNS | COMMAND_ALLOW_FEED | COMMAND_REPEATS,
+           .arity = -6, ONE_KEY(KEY_RW | KEY_UPDATE), .tips = "nondeterministic_output", .since = "5.0.0",
            .complexity = "O(log N) for each ID",
            .summary = "Gives these pending entries to a consumer, if they have been idle for so long.",
            .syntax = "key group consumer min-idle-time id [id ...] [IDLE ms] [TIME unix-time-milliseconds] "

@@ -20,12 +20,3 @@ const char *bit_offset_parse(const struct argument *word, unsigned width, uint64
     *offset = (uint64_t)number * unit;
     return NULL;
 }
-
-const char *bit_offset_check(uint64_t offset, char *buffer, size_t buffer_bytes)
-{
-    if (offset / 8 < MAP_VALUE_BYTES_MAX) {
-        return NULL;
-    }
-    snprintf(buffer, buffer_bytes, ERROR_VALUE_TOO_LONG, (size_t)(offset / 8 + 1), MAP_VALUE_BYTES_MAX);
-    return buffer;
-}

@@ -7,11 +7,9 @@
 #include <stddef.h>
 #include <stdint.h>
 
-#define BIT_OFFSET_MAX UINT32_MAX /* Redis' limit. That of a value is lower, but reads may look beyond it */
+#define BIT_OFFSET_MAX UINT32_MAX /* as in Redis */
 
 /* A number, or "#number" if `width` is not 0: then it counts fields of that many bits. NULL, or the error. */
 const char *bit_offset_parse(const struct argument *word, unsigned width, uint64_t *offset);
-/* NULL if a value can have this bit; else the error, in `buffer`. */
-const char *bit_offset_check(uint64_t offset, char *buffer, size_t buffer_bytes);
 
 #endif

@@ -8,6 +8,7 @@
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "open_string.h"
 #include "string_rows.h"
 
 #include <stdlib.h>
@@ -139,6 +140,7 @@ uint64_t command_bitfield_bytes(const struct argument *arguments, uint32_t count
 const char *command_check_bitfield(const struct command *command, const struct argument *arguments,
                                    uint32_t count, char *buffer, size_t buffer_bytes)
 {
+    (void)buffer, (void)buffer_bytes;
     struct survey survey;
     const char *error = survey_operations(arguments, count, &survey);
     if (error != NULL || survey.size == 0) {
@@ -147,14 +149,17 @@ const char *command_check_bitfield(const struct command *command, const struct a
     if ((command->flags & COMMAND_READ) != 0) {
         return "ERR BITFIELD_RO only supports the GET subcommand";
     }
-    return bit_offset_check(survey.size * 8 - 1, buffer, buffer_bytes);
+    return NULL;
 }
 
-/* `copy`: the same bytes, to write to; NULL: only GETs come. True: they have changed. */
-static bool run_operation(struct reply *reply, const struct operation *operation, const uint8_t *bytes,
-                          size_t size, uint8_t *copy)
+/* True: the string has changed. */
+static bool run_operation(struct open_string *open, const struct operation *operation)
 {
-    const int64_t before = bitfield_get(operation->type, bytes, size, operation->offset);
+    struct reply *reply = open->context->reply;
+    uint8_t bytes[sizeof(int64_t) + 1];
+    const size_t size = (operation->offset % 8 + operation->type.width + 7) / 8;
+    pieces_read(&open->text, operation->offset / 8, bytes, size);
+    const int64_t before = bitfield_get(operation->type, bytes, size, operation->offset % 8);
     if (operation->kind == OPERATION_GET) {
         reply_integer(reply, before);
         return false;
@@ -167,7 +172,10 @@ static bool run_operation(struct reply *reply, const struct operation *operation
         return false;
     }
     reply_integer(reply, adds ? after : before);
-    bitfield_set(operation->type, copy, operation->offset, after);
+    if (after != before) {
+        bitfield_set(operation->type, bytes, operation->offset % 8, after);
+        open_string_write(open, operation->offset / 8, (struct argument){bytes, size});
+    }
     return after != before;
 }
 
@@ -183,23 +191,26 @@ void command_bitfield(struct command_context *context)
     }
     struct survey survey;
     (void)survey_operations(context->arguments, context->arguments_count, &survey);
-    const struct map_value value = key_read(context, key);
-    const size_t size = survey.size > value.size ? (size_t)survey.size : value.size;
-    uint8_t *copy = survey.size == 0 ? NULL : key_copy_value(&value, size);
+    struct open_string open;
+    (void)open_string_begin(&open, context, key);
     /* It grows even if all operations fail then, as in Redis. */
-    bool has_changed = size > value.size;
+    bool has_changed = survey.size > open.text.size;
+    if (survey.size > 0 &&
+        !(open_string_may_grow(&open, survey.size, true) && open_string_prepare(&open, survey.size))) {
+        return;
+    }
 
     struct reader reader = read_operations(context->arguments, context->arguments_count);
     struct operation operation;
     reply_array(context->reply, survey.operations_count);
     while (read_operation(&reader, &operation, &error)) {
-        const uint8_t *bytes = copy == NULL ? value.bytes : copy;
-        has_changed = run_operation(context->reply, &operation, bytes, size, copy) || has_changed;
+        has_changed = run_operation(&open, &operation) || has_changed;
     }
     if (has_changed) {
-        key_store_as(context, "setbit", key, copy, size, value.expiry_ms);
+        (void)open_string_save(&open, "setbit");
+    } else {
+        open_string_discard(&open);
     }
-    free(copy);
 }
 
 uint32_t command_bitfield_key_use(const struct argument *arguments, uint32_t count)

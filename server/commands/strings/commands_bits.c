@@ -7,8 +7,12 @@
 #include "bit_offset.h"
 #include "bits.h"
 #include "command_text.h"
+#include "item_limits.h"
 #include "key_access.h"
+#include "minimum.h"
 #include "number_parse.h"
+#include "open_string.h"
+#include "request_memory.h"
 #include "string_rows.h"
 
 #include <stdlib.h>
@@ -33,11 +37,10 @@ static const char *parse_setbit(const struct argument *arguments, uint64_t *offs
 const char *command_check_setbit(const struct command *command, const struct argument *arguments,
                                  uint32_t count, char *buffer, size_t buffer_bytes)
 {
-    (void)command, (void)count;
+    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
     uint64_t offset = 0;
     bool value;
-    const char *error = parse_setbit(arguments, &offset, &value);
-    return error != NULL ? error : bit_offset_check(offset, buffer, buffer_bytes);
+    return parse_setbit(arguments, &offset, &value);
 }
 
 uint64_t command_setbit_bytes(const struct argument *arguments, uint32_t count)
@@ -51,25 +54,25 @@ uint64_t command_setbit_bytes(const struct argument *arguments, uint32_t count)
 
 void command_setbit(struct command_context *context)
 {
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const struct argument *key = &context->arguments[1];
-    const char *error = command_check_setbit(context->command, context->arguments, context->arguments_count,
-                                             buffer, sizeof buffer);
+    struct open_string open;
+    uint64_t offset = 0;
+    bool bit = false;
+    uint8_t byte;
+    const char *error = parse_setbit(context->arguments, &offset, &bit);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;
     }
-    uint64_t offset = 0;
-    bool bit = false;
-    (void)parse_setbit(context->arguments, &offset, &bit);
-    const struct map_value value = key_read(context, key);
-    const bool before = bits_get(value.bytes, value.size, offset);
-    if (before != bit || offset / 8 >= value.size) {
-        const size_t size = offset / 8 < value.size ? value.size : (size_t)(offset / 8 + 1);
-        uint8_t *bytes = key_copy_value(&value, size);
-        bits_set(bytes, offset, bit);
-        key_store_as(context, "setbit", key, bytes, size, value.expiry_ms);
-        free(bytes);
+    (void)open_string_begin(&open, context, &context->arguments[1]);
+    if (!open_string_may_grow(&open, offset / 8 + 1, true)) {
+        return;
+    }
+    pieces_read(&open.text, offset / 8, &byte, 1);
+    const bool before = bits_get(&byte, 1, offset % 8);
+    if ((before != bit || offset / 8 >= open.text.size) && open_string_prepare(&open, offset / 8 + 1)) {
+        bits_set(&byte, offset % 8, bit);
+        open_string_write(&open, offset / 8, (struct argument){&byte, 1});
+        (void)open_string_save(&open, "setbit");
     }
     reply_integer(context->reply, before ? 1 : 0);
 }
@@ -82,8 +85,11 @@ void command_getbit(struct command_context *context)
         reply_error(context->reply, error);
         return;
     }
-    const struct map_value value = key_read(context, &context->arguments[1]);
-    reply_integer(context->reply, bits_get(value.bytes, value.size, offset) ? 1 : 0);
+    struct open_string open;
+    uint8_t byte;
+    (void)open_string_begin(&open, context, &context->arguments[1]);
+    pieces_read(&open.text, offset / 8, &byte, 1);
+    reply_integer(context->reply, bits_get(&byte, 1, offset % 8) ? 1 : 0);
 }
 
 /* ---- BITCOUNT, BITPOS ---- */
@@ -106,14 +112,41 @@ static bool parse_unit(const struct argument *word, bool *in_bits)
     return *in_bits || command_word_is(word, "byte");
 }
 
+/* The bit of this part that is nearest to a bit of the whole string. */
+static uint64_t bit_within(const struct pieces_walk *walk, uint64_t offset)
+{
+    return min_u64(max_u64(offset, walk->at * 8) - walk->at * 8, walk->part.size * 8 - 1);
+}
+
+static uint64_t count_ones(const struct pieces *text, uint64_t first, uint64_t last)
+{
+    uint64_t ones = 0;
+    FOR_EACH_PART (walk, text, first / 8, last / 8 + 1) {
+        ones += bits_count(walk.part.bytes, bit_within(&walk, first), bit_within(&walk, last));
+    }
+    return ones;
+}
+
+static uint64_t find_bit(const struct pieces *text, uint64_t first, uint64_t last, bool bit)
+{
+    FOR_EACH_PART (walk, text, first / 8, last / 8 + 1) {
+        const uint64_t found =
+            bits_find(walk.part.bytes, bit_within(&walk, first), bit_within(&walk, last), bit);
+        if (found != BITS_NOT_FOUND) {
+            return walk.at * 8 + found;
+        }
+    }
+    return BITS_NOT_FOUND;
+}
+
 void command_bitcount(struct command_context *context)
 {
     const struct argument *arguments = context->arguments;
     const uint32_t count = context->arguments_count;
-    struct map_value value;
+    struct open_string open;
     int64_t start = 0, end = -1;
     bool in_bits = false;
-    if (!key_find_string(context, &arguments[1], &value)) {
+    if (!open_string_begin(&open, context, &arguments[1])) {
         reply_integer(context->reply, 0);
         return;
     }
@@ -135,9 +168,9 @@ void command_bitcount(struct command_context *context)
         return;
     }
     const uint64_t unit = in_bits ? 1 : 8;
-    clip_range((int64_t)(value.size * 8 / unit), &start, &end);
+    clip_range((int64_t)(open.text.size * 8 / unit), &start, &end);
     const uint64_t ones =
-        start > end ? 0 : bits_count(value.bytes, (uint64_t)start * unit, (uint64_t)end * unit + unit - 1);
+        start > end ? 0 : count_ones(&open.text, (uint64_t)start * unit, (uint64_t)end * unit + unit - 1);
     reply_integer(context->reply, (int64_t)ones);
 }
 
@@ -168,7 +201,7 @@ static const char *parse_bitpos_range(const struct argument *arguments, uint32_t
 void command_bitpos(struct command_context *context)
 {
     const struct argument *arguments = context->arguments;
-    struct map_value value;
+    struct open_string open;
     struct bitpos_range range;
     int64_t bit;
     if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &bit)) {
@@ -179,7 +212,7 @@ void command_bitpos(struct command_context *context)
         reply_error(context->reply, "ERR The bit argument must be 1 or 0.");
         return;
     }
-    if (!key_find_string(context, &arguments[1], &value)) {
+    if (!open_string_begin(&open, context, &arguments[1])) {
         reply_integer(context->reply, bit == 0 ? 0 : -1);
         return;
     }
@@ -189,19 +222,19 @@ void command_bitpos(struct command_context *context)
         return;
     }
     const uint64_t unit = range.in_bits ? 1 : 8;
-    clip_range((int64_t)(value.size * 8 / unit), &range.start, &range.end);
+    clip_range((int64_t)(open.text.size * 8 / unit), &range.start, &range.end);
     if (range.start > range.end) {
         reply_integer(context->reply, -1);
         return;
     }
     const uint64_t found =
-        bits_find(value.bytes, (uint64_t)range.start * unit, (uint64_t)range.end * unit + unit - 1, bit == 1);
+        find_bit(&open.text, (uint64_t)range.start * unit, (uint64_t)range.end * unit + unit - 1, bit == 1);
     if (found != BITS_NOT_FOUND) {
         reply_integer(context->reply, (int64_t)found);
     } else {
         /* Behind the value, zeros go on for ever: unless the end of the range was given. */
         const bool goes_on = bit == 0 && context->arguments_count <= 4;
-        reply_integer(context->reply, goes_on ? (int64_t)value.size * 8 : -1);
+        reply_integer(context->reply, goes_on ? (int64_t)open.text.size * 8 : -1);
     }
 }
 
@@ -237,52 +270,65 @@ const char *command_check_bitop(const struct command *command, const struct argu
     return parse_bitop(arguments, count, &operation, &inverts);
 }
 
-/* What the values so far make together. A shorter one has zeros behind its end. */
-struct combination {
-    uint8_t *bytes;
-    size_t size;
-};
-
-static void combine(struct combination *all, enum bits_operation operation, const struct map_value *value)
+/* Of the longest source. Older rules limit all of them together. */
+static const char *measure_sources(struct command_context *context, struct map_value *sources, uint64_t *size)
 {
-    if (value->size > all->size) {
-        all->bytes = allocate_resized(all->bytes, value->size, 1);
-        memset(all->bytes + all->size, 0, value->size - all->size);
-        all->size = value->size;
+    uint64_t sources_bytes = 0;
+    const char *error = NULL;
+    for (uint32_t i = 3; i < context->arguments_count && error == NULL; i++, sources++) {
+        if (!key_find_any_string(context, &context->arguments[i], sources)) {
+            *sources = (struct map_value){0};
+        }
+        (void)items_may_work(context, PACE_LOOKUP + sources->size);
+        *size = max_u64(*size, string_size(sources));
+        error = command_may_be_large(context->map) ? NULL : key_count_source(&sources_bytes, sources);
     }
-    bits_combine(operation, all->bytes, value->bytes, value->size);
-    if (operation == BITS_AND && value->size < all->size) {
-        memset(all->bytes + value->size, 0, all->size - value->size);
+    context->write.met_limit = error != NULL;
+    return error;
+}
+
+/* A slice at a time. A shorter source has zeros behind its end. */
+static void combine(struct open_string *result, const struct map_value *sources,
+                    enum bits_operation operation, bool inverts)
+{
+    enum { SLICE_BYTES = 8 * MAP_NODE_PIECE_BYTES };
+    struct command_context *context = result->context;
+    uint8_t slice[SLICE_BYTES], other[SLICE_BYTES];
+    struct open_string source;
+    for (uint64_t at = 0; at < result->text.size; at += SLICE_BYTES) {
+        const size_t size = min_u64(SLICE_BYTES, result->text.size - at);
+        for (uint32_t i = 0; i < context->arguments_count - 3; i++) {
+            open_string_begin_found(&source, context, NULL, &sources[i]);
+            pieces_read(&source.text, at, i == 0 ? slice : other, size);
+            bits_combine(operation, slice, other, i == 0 ? 0 : size);
+            if (!items_may_work(context, size)) {
+                return;
+            }
+        }
+        bits_invert(slice, inverts ? size : 0);
+        open_string_write(result, at, (struct argument){slice, size});
     }
 }
 
 void command_bitop(struct command_context *context)
 {
-    const struct argument *target = &context->arguments[2];
-    struct combination all = {0};
-    uint64_t sources_bytes = 0;
-    enum bits_operation operation;
+    struct map_value *sources = allocate_zeroed(context->arguments_count - 3, sizeof *sources);
+    struct open_string result;
+    enum bits_operation operation = BITS_OR;
+    uint64_t size = 0;
     bool inverts;
     const char *error = parse_bitop(context->arguments, context->arguments_count, &operation, &inverts);
-    for (uint32_t i = 3; i < context->arguments_count && error == NULL; i++) {
-        const struct map_value value = key_read(context, &context->arguments[i]);
-        error = key_count_source(&sources_bytes, &value);
-        if (error == NULL) {
-            combine(&all, i == 3 ? BITS_OR : operation, &value);
-        }
-    }
+    error = error != NULL ? error : measure_sources(context, sources, &size);
+    open_string_begin_found(&result, context, &context->arguments[2], NULL);
     if (error != NULL) {
         reply_error(context->reply, error);
-    } else {
-        if (inverts) {
-            bits_invert(all.bytes, all.size);
-        }
-        if (all.size > 0) {
-            key_store_as(context, "set", target, all.bytes, all.size, 0);
-        } else {
-            key_delete(context, target);
-        }
-        reply_integer(context->reply, (int64_t)all.size);
+    } else if (size == 0) {
+        key_delete(context, result.key);
+        reply_integer(context->reply, 0);
+    } else if (request_memory_has(context, size) && open_string_prepare(&result, size)) {
+        combine(&result, sources, operation, inverts);
+        (void)open_string_save(&result, "set");
+        reply_integer(context->reply, (int64_t)size);
     }
-    free(all.bytes);
+    free(sources);
 }

@@ -2,6 +2,7 @@
  * DELIFEQ of Valkey 9. SET with such conditions is in commands_set.c. */
 #include "command_text.h"
 #include "key_access.h"
+#include "open_string.h"
 #include "string_rows.h"
 #include "value_condition.h"
 
@@ -10,12 +11,12 @@
 void command_digest(struct command_context *context)
 {
     struct map_value value;
-    if (!key_find_string(context, &context->arguments[1], &value)) {
+    if (!key_find_any_string(context, &context->arguments[1], &value)) {
         reply_null(context->reply);
         return;
     }
     char digest[VALUE_DIGEST_BYTES];
-    value_write_digest(digest, &value);
+    value_write_digest(context, digest, &value);
     reply_bulk(context->reply, digest, sizeof digest);
 }
 
@@ -24,8 +25,9 @@ static void delete_if(struct command_context *context, const struct value_condit
     const struct argument *key = &context->arguments[1];
     struct map_value value;
     const bool is_condition = condition->kind != VALUE_CONDITION_NONE;
-    const bool found = is_condition ? key_find_string(context, key, &value) : key_find(context, key, &value);
-    const bool deletes = found && value_condition_holds(condition, &value);
+    const bool found =
+        is_condition ? key_find_any_string(context, key, &value) : key_find(context, key, &value);
+    const bool deletes = found && value_condition_holds(context, condition, &value);
     if (deletes) {
         key_delete(context, key);
     }

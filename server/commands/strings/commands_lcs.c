@@ -2,7 +2,9 @@
 #include "command_text.h"
 #include "common_subsequence.h"
 #include "key_access.h"
+#include "minimum.h"
 #include "number_parse.h"
+#include "open_string.h"
 #include "string_rows.h"
 
 #include <string.h>
@@ -96,8 +98,9 @@ void command_lcs(struct command_context *context)
 {
     struct lcs_options options;
     const char *error = lcs_parse(context->arguments, context->arguments_count, &options);
-    const struct map_value a = key_read(context, &context->arguments[1]);
-    const struct map_value b = key_read(context, &context->arguments[2]);
+    struct open_string first, second;
+    (void)open_string_begin(&first, context, &context->arguments[1]);
+    (void)open_string_begin(&second, context, &context->arguments[2]);
     if (context->refusal != NULL &&
         !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS)) {
         context->refusal = "ERR The specified keys must contain string values"; /* before wrong options */
@@ -107,7 +110,7 @@ void command_lcs(struct command_context *context)
     if (context->refusal != NULL) {
         return;
     }
-    const uint64_t pairs = (uint64_t)a.size * b.size;
+    const uint64_t pairs = first.text.size * second.text.size;
     if (pairs > LCS_PAIRS_MAX) {
         reply_error_format(
             context->reply,
@@ -116,6 +119,12 @@ void command_lcs(struct command_context *context)
             (unsigned long long)pairs, LCS_PAIRS_MAX);
         return;
     }
+    if (max_u64(first.text.size, second.text.size) > MAP_VALUE_BYTES_MAX) {
+        reply_error(context->reply, "ERR values are too long for LCS: at most 8 MiB are possible");
+        return;
+    }
+    struct byte_buffer rooms[2] = {{0}};
+    const struct argument a = pieces_join(&first.text, &rooms[0]), b = pieces_join(&second.text, &rooms[1]);
     map_add_work(context->map, a.size * (b.size / 64 + 1) * WORK_BYTES_PER_WORD);
     struct common_subsequence common;
     common_subsequence_find(&common, a.bytes, a.size, b.bytes, b.size, !options.has_length);
@@ -127,4 +136,6 @@ void command_lcs(struct command_context *context)
         reply_text(context->reply, &common);
     }
     common_subsequence_deinit(&common);
+    byte_buffer_deinit(&rooms[0]);
+    byte_buffer_deinit(&rooms[1]);
 }

@@ -1,7 +1,9 @@
 /* commands_range.c: GETRANGE and its old name SUBSTR, and SETRANGE: parts of a value. */
 #include "command_text.h"
 #include "key_access.h"
+#include "large_replies.h"
 #include "number_parse.h"
+#include "open_string.h"
 #include "string_rows.h"
 
 #include <stdlib.h>
@@ -42,15 +44,16 @@ void command_getrange(struct command_context *context)
         reply_error(context->reply, error);
         return;
     }
-    const struct map_value value = key_read(context, &context->arguments[1]);
-    const int64_t size = (int64_t)value.size;
+    struct open_string open;
+    (void)open_string_begin(&open, context, &context->arguments[1]);
+    const int64_t size = (int64_t)open.text.size;
     const bool is_backwards = start < 0 && end < 0 && start > end;
     start = position(start, size);
     end = position(end, size);
     end = end < size ? end : size - 1;
     const bool is_empty = is_backwards || start > end;
-    reply_bulk(context->reply, is_empty ? NULL : value.bytes + start,
-               is_empty ? 0 : (size_t)(end - start + 1));
+    (void)large_reply_range(context, &open.text, is_empty ? 0 : (uint64_t)start,
+                            is_empty ? 0 : (uint64_t)(end - start + 1));
 }
 
 /* ---- SETRANGE ---- */
@@ -76,7 +79,7 @@ uint64_t command_setrange_bytes(const struct argument *arguments, uint32_t count
     (void)count;
     int64_t offset;
     const bool changes = setrange_parse(arguments, &offset) == NULL && arguments[3].size > 0 &&
-                         offset <= MAP_VALUE_BYTES_MAX - (int64_t)arguments[3].size;
+                         offset <= PIECES_BYTES_MAX - (int64_t)arguments[3].size;
     return changes ? (uint64_t)offset + arguments[3].size : 0;
 }
 
@@ -89,20 +92,15 @@ void command_setrange(struct command_context *context)
         reply_error(context->reply, error);
         return;
     }
-    const struct map_value value = key_read(context, key);
-    if (part->size == 0) {
-        reply_integer(context->reply, (int64_t)value.size);
-        return;
-    }
+    struct open_string open;
     const uint64_t end = (uint64_t)offset + part->size;
-    if (end > MAP_VALUE_BYTES_MAX) {
-        reply_error_format(context->reply, ERROR_GROWS_TOO_LONG, (size_t)end, MAP_VALUE_BYTES_MAX);
-        return;
+    (void)open_string_begin(&open, context, key);
+    if (part->size > 0) {
+        if (!open_string_may_grow(&open, end, false) || !open_string_prepare(&open, end)) {
+            return;
+        }
+        open_string_write(&open, (uint64_t)offset, *part);
+        (void)open_string_save(&open, "setrange");
     }
-    const size_t size = end > value.size ? (size_t)end : value.size;
-    uint8_t *bytes = key_copy_value(&value, size);
-    memcpy(bytes + offset, part->bytes, part->size);
-    key_store_as(context, "setrange", key, bytes, size, value.expiry_ms);
-    free(bytes);
-    reply_integer(context->reply, (int64_t)size);
+    reply_integer(context->reply, (int64_t)open.text.size);
 }

@@ -7,6 +7,7 @@
 #include "command_text.h"
 #include "key_access.h"
 #include "number_parse.h"
+#include "open_string.h"
 #include "string_rows.h"
 #include "value_condition.h"
 
@@ -142,7 +143,7 @@ static const char *set_parse(const struct command *command, const struct argumen
 static inline void store(struct command_context *context, const struct argument *key,
                          const struct argument *value, uint64_t expiry_ms, bool is_new_expiry)
 {
-    if (key_store_as(context, "set", key, value->bytes, value->size, expiry_ms) && is_new_expiry) {
+    if (string_store(context, "set", key, value, expiry_ms) && is_new_expiry) {
         key_event(context, KEY_EVENTS_GENERIC, "expire", key);
     }
 }
@@ -187,13 +188,13 @@ void command_set(struct command_context *context)
     const bool looks_at_value = options.get || options.condition.kind != VALUE_CONDITION_NONE;
     if (options.nx || options.xx || options.keep_ttl || looks_at_value) {
         struct map_value value;
-        found = looks_at_value ? key_find_string(context, key, &value) : key_find(context, key, &value);
-        holds = value_condition_holds(&options.condition, found ? &value : NULL);
+        found = looks_at_value ? key_find_any_string(context, key, &value) : key_find(context, key, &value);
+        holds = value_condition_holds(context, &options.condition, found ? &value : NULL);
         if (found && options.keep_ttl) {
             expiry_ms = value.expiry_ms;
         }
         if (found && options.get) {
-            reply_bulk(context->reply, value.bytes, value.size);
+            (void)string_reply(context, &value);
         }
     }
     bool refused = (options.nx && found) || (options.xx && !found) || !holds;
@@ -275,7 +276,7 @@ void command_getex(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    if (!key_find_string(context, key, &value)) {
+    if (!key_find_any_string(context, key, &value)) {
         reply_null(context->reply);
         return;
     }
@@ -290,7 +291,7 @@ void command_getex(struct command_context *context)
         }
         expiry_ms = expiry_of_kind(context, options.expiry, expiry_ms);
     }
-    reply_bulk(context->reply, value.bytes, value.size);
+    (void)string_reply(context, &value);
     if (options.expiry != EXPIRY_NONE || (options.persist && value.expiry_ms != 0)) {
         key_store_expiry(context, key, value, expiry_ms);
     }

@@ -1,7 +1,10 @@
 /* commands_string.c: GET, MGET, STRLEN, APPEND, GETDEL, GETSET, MSET, MSETNX. SET is in commands_set.c. */
 #include "allocate.h"
 #include "command_text.h"
+#include "item_limits.h"
 #include "key_access.h"
+#include "large_replies.h"
+#include "open_string.h"
 #include "request_memory.h"
 #include "string_rows.h"
 
@@ -11,8 +14,10 @@
 
 static void reply_value_or_null(struct command_context *context, bool found, const struct map_value *value)
 {
-    if (found) {
+    if (found && !value->has_nodes) {
         reply_bulk(context->reply, value->bytes, value->size);
+    } else if (found) {
+        (void)string_reply(context, value);
     } else {
         reply_null(context->reply);
     }
@@ -21,11 +26,11 @@ static void reply_value_or_null(struct command_context *context, bool found, con
 void command_get(struct command_context *context)
 {
     struct map_value value;
-    bool found = key_find_string(context, &context->arguments[1], &value);
+    bool found = key_find_any_string(context, &context->arguments[1], &value);
     reply_value_or_null(context, found, &value);
 }
 
-/* The same large value asked for a thousand times in one request must not fill the memory. */
+/* A reply that ONCE keeps has a fixed limit. */
 void command_mget(struct command_context *context)
 {
     struct byte_buffer *out = context->reply->out;
@@ -35,12 +40,15 @@ void command_mget(struct command_context *context)
         struct map_value value;
         bool found = key_find(context, &context->arguments[i], &value) && value.type == MAP_VALUE_STRING;
         reply_value_or_null(context, found, &value);
-        if (out != NULL && byte_buffer_size(out) - before_bytes > COMMAND_REPLY_BYTES_MAX) {
+        if (context->write.keeps_reply && out != NULL &&
+            byte_buffer_size(out) - before_bytes > COMMAND_REPLY_BYTES_MAX) {
             out->end = out->start + before_bytes;
             reply_error_format(context->reply, ERROR_REPLY_TOO_LONG, COMMAND_REPLY_BYTES_MAX);
             return;
         }
-        if (!request_memory_take(context, 0)) {
+        large_reply_maybe_send(context);
+        if (!items_may_work(context, PACE_LOOKUP + (found ? value.size : 0)) ||
+            !request_memory_take(context, 0)) {
             return;
         }
     }
@@ -49,43 +57,29 @@ void command_mget(struct command_context *context)
 void command_strlen(struct command_context *context)
 {
     struct map_value value;
-    bool found = key_find_string(context, &context->arguments[1], &value);
-    reply_integer(context->reply, found ? (int64_t)value.size : 0);
+    bool found = key_find_any_string(context, &context->arguments[1], &value);
+    reply_integer(context->reply, found ? (int64_t)string_size(&value) : 0);
 }
 
 void command_append(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
     const struct argument *more = &context->arguments[2];
-    struct map_value value;
-    if (!key_find_string(context, key, &value)) {
-        key_store_as(context, "append", key, more->bytes, more->size, 0);
-        reply_integer(context->reply, (int64_t)more->size);
-        return;
+    struct open_string open;
+    (void)open_string_begin(&open, context, key);
+    const uint64_t at = open.text.size;
+    if (open_string_may_grow(&open, at + more->size, false) && open_string_prepare(&open, at + more->size)) {
+        open_string_write(&open, at, *more);
+        (void)open_string_save(&open, "append");
+        reply_integer(context->reply, (int64_t)open.text.size);
     }
-    if (more->size > MAP_VALUE_BYTES_MAX || value.size > MAP_VALUE_BYTES_MAX - more->size) {
-        reply_error_format(context->reply, ERROR_GROWS_TOO_LONG, value.size + more->size,
-                           MAP_VALUE_BYTES_MAX);
-        return;
-    }
-    size_t size = value.size + more->size;
-    uint8_t *bytes = allocate(size + 1);
-    if (value.size > 0) {
-        memcpy(bytes, value.bytes, value.size);
-    }
-    if (more->size > 0) {
-        memcpy(bytes + value.size, more->bytes, more->size);
-    }
-    key_store_as(context, "append", key, bytes, size, value.expiry_ms);
-    free(bytes);
-    reply_integer(context->reply, (int64_t)size);
 }
 
 void command_getdel(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
     struct map_value value;
-    bool found = key_find_string(context, key, &value);
+    bool found = key_find_any_string(context, key, &value);
     reply_value_or_null(context, found, &value);
     if (found) {
         key_delete(context, key);
@@ -96,9 +90,9 @@ void command_getset(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
     struct map_value value;
-    bool found = key_find_string(context, key, &value);
+    bool found = key_find_any_string(context, key, &value);
     reply_value_or_null(context, found, &value);
-    key_store_as(context, "set", key, context->arguments[2].bytes, context->arguments[2].size, 0);
+    (void)string_store(context, "set", key, &context->arguments[2], 0);
 }
 
 const char *command_check_pairs(const struct command *command, const struct argument *arguments,
@@ -128,7 +122,8 @@ static void store_pairs(struct command_context *context)
 {
     for (uint32_t i = 1; i + 1 < context->arguments_count; i += 2) {
         const struct argument *value = &context->arguments[i + 1];
-        key_store_as(context, "set", &context->arguments[i], value->bytes, value->size, 0);
+        (void)string_store(context, "set", &context->arguments[i], value, 0);
+        (void)items_may_work(context, PACE_LOOKUP + value->size);
     }
 }
 

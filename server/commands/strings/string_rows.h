@@ -26,9 +26,9 @@ COMMAND_KEY_USE(command_delex_key_use);
 COMMAND_KEY_USE(command_bitfield_key_use);
 #endif
 
-COMMAND_ROW(append, 109, command_append, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = 3,
-            ONE_KEY(KEY_RW | KEY_INSERT), .cost = COST_APPEND, .group = GROUP_STRING, .since = "2.0.0",
-            .complexity = "O(1) amortised; kvd copies the value",
+COMMAND_ROW(append, 109, command_append, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
+            .arity = 3, ONE_KEY(KEY_RW | KEY_INSERT), .cost = COST_APPEND, .group = GROUP_STRING,
+            .since = "2.0.0", .complexity = "O(1)",
             .summary = "Adds bytes to the end of a value, or creates it.", .syntax = "key value")
 COMMAND_ROW(bitcount, 132, command_bitcount, COMMAND_READ, .arity = -2, ONE_KEY(KEY_RO | KEY_ACCESS),
             .group = GROUP_BITMAP, .since = "2.6.0", .complexity = "O(N) where N is the size of the value",
@@ -36,8 +36,7 @@ COMMAND_ROW(bitcount, 132, command_bitcount, COMMAND_READ, .arity = -2, ONE_KEY(
 COMMAND_ROW(bitfield, 135, command_bitfield, COMMAND_WRITE | COMMAND_GROWS, .arity = -2,
             ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE | KEY_VARIES), .key_use_of = command_bitfield_key_use,
             .check = command_check_bitfield, .value_bytes = command_bitfield_bytes, .rules = 5,
-            .group = GROUP_BITMAP, .since = "3.2.0",
-            .complexity = "O(1) for each operation; kvd copies the value",
+            .group = GROUP_BITMAP, .since = "3.2.0", .complexity = "O(1) for each operation",
             .summary = "Reads and changes integers of any width inside a value.",
             .syntax = "key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value "
                       "| INCRBY encoding offset increment> ...]")
@@ -95,9 +94,11 @@ COMMAND_ROW(getrange, 118, command_getrange, COMMAND_READ, .arity = 4, ONE_KEY(K
             .check = command_check_getrange, .group = GROUP_STRING, .since = "2.4.0",
             .complexity = "O(N) where N is the number of bytes that are returned",
             .summary = "Returns a part of a value.", .syntax = "key start end")
-COMMAND_ROW(getset, 114, command_getset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TELLS_VALUE,
-            .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .group = GROUP_STRING, .since = "1.0.0",
-            .complexity = "O(1)", .summary = "Sets a value and returns the old one.", .syntax = "key value")
+COMMAND_ROW(getset, 114, command_getset,
+            COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TELLS_VALUE | COMMAND_TAKES_LARGE,
+            .stored_at = 2, .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .group = GROUP_STRING,
+            .since = "1.0.0", .complexity = "O(1)", .summary = "Sets a value and returns the old one.",
+            .syntax = "key value")
 COMMAND_ROW(incr, 105, command_incr, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .group = GROUP_STRING, .since = "1.0.0",
             .complexity = "O(1)", .summary = "Adds one to an integer.", .syntax = "key")
@@ -120,12 +121,12 @@ COMMAND_ROW(mget, 103, command_mget, COMMAND_READ | COMMAND_FAST, .arity = -2,
             KEYS(1, -1, 1, KEY_RO | KEY_ACCESS), .group = GROUP_STRING, .since = "1.0.0",
             .complexity = "O(N) where N is the number of keys", .summary = "Returns several values.",
             .syntax = "key [key ...]", .tips = "request_policy:multi_shard")
-COMMAND_ROW(mset, 104, command_mset, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS, .arity = -3,
-            KEYS(1, -1, 2, KEY_OW | KEY_UPDATE), .check = command_check_pairs, .group = GROUP_STRING,
-            .since = "1.0.1", .complexity = "O(N) where N is the number of keys",
+COMMAND_ROW(mset, 104, command_mset, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE,
+            .arity = -3, KEYS(1, -1, 2, KEY_OW | KEY_UPDATE), .check = command_check_pairs,
+            .group = GROUP_STRING, .since = "1.0.1", .complexity = "O(N) where N is the number of keys",
             .summary = "Sets several values at once.", .syntax = "key value [key value ...]",
             .tips = "request_policy:multi_shard response_policy:all_succeeded")
-COMMAND_ROW(msetex, 123, command_msetex, COMMAND_WRITE | COMMAND_GROWS, .arity = -4,
+COMMAND_ROW(msetex, 123, command_msetex, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = -4,
             KEYS(2, -1, 2, KEY_OW | KEY_UPDATE), .keys_count_at = 1, .check = command_check_msetex,
             .rules = 5, .group = GROUP_STRING, .since = "8.4.0",
             .complexity = "O(N) where N is the number of keys",
@@ -133,7 +134,7 @@ COMMAND_ROW(msetex, 123, command_msetex, COMMAND_WRITE | COMMAND_GROWS, .arity =
             .syntax = "numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | EXAT "
                       "unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
             .tips = "request_policy:multi_shard response_policy:all_succeeded")
-COMMAND_ROW(msetnx, 117, command_msetnx, COMMAND_WRITE | COMMAND_GROWS, .arity = -3,
+COMMAND_ROW(msetnx, 117, command_msetnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = -3,
             KEYS(1, -1, 2, KEY_OW | KEY_INSERT), .check = command_check_pairs, .group = GROUP_STRING,
             .since = "1.0.1", .complexity = "O(N) where N is the number of keys",
             .summary = "Sets several values at once if none of the keys exists.",
@@ -161,34 +162,34 @@ COMMAND_ROW(pfmerge, 142, command_pfmerge, COMMAND_WRITE | COMMAND_GROWS | COMMA
 COMMAND_ROW(pfselftest, 144, command_pfselftest, COMMAND_LOCAL | COMMAND_ADMIN, .arity = 1,
             .group = GROUP_HYPERLOGLOG, .since = "2.8.9", .complexity = "O(1), about a millisecond",
             .summary = "Checks the estimates of HyperLogLogs on this node.", .syntax = "")
-COMMAND_ROW(psetex, 113, command_psetex, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS, .arity = 4,
-            ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_setex, .group = GROUP_STRING,
+COMMAND_ROW(psetex, 113, command_psetex,
+            COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE, .stored_at = 3,
+            .arity = 4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_setex, .group = GROUP_STRING,
             .since = "2.6.0", .complexity = "O(1)", .summary = "Sets a value that expires, in milliseconds.",
             .syntax = "key milliseconds value")
-COMMAND_ROW(set, 102, command_set, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS, .arity = -3,
-            ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE | KEY_VARIES), .key_use_of = command_set_key_use,
-            .check = command_check_set, .rules_of = command_set_rules, .group = GROUP_STRING,
-            .since = "1.0.0", .complexity = "O(1)", .summary = "Sets a value.",
+COMMAND_ROW(set, 102, command_set, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE,
+            .stored_at = 2, .arity = -3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE | KEY_VARIES),
+            .key_use_of = command_set_key_use, .check = command_check_set, .rules_of = command_set_rules,
+            .group = GROUP_STRING, .since = "1.0.0", .complexity = "O(1)", .summary = "Sets a value.",
             .syntax = "key value [NX | XX | IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE "
                       "ifdne-digest] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
                       "unix-time-milliseconds | KEEPTTL]")
 COMMAND_ROW(setbit, 130, command_setbit, COMMAND_WRITE | COMMAND_GROWS, .arity = 4,
             ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_setbit,
             .value_bytes = command_setbit_bytes, .rules = 5, .group = GROUP_BITMAP, .since = "2.2.0",
-            .complexity = "O(1); kvd copies the value",
-            .summary = "Sets a bit of a value and returns the old one.", .syntax = "key offset value")
-COMMAND_ROW(setex, 112, command_setex, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS, .arity = 4,
-            ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_setex, .group = GROUP_STRING,
-            .since = "2.0.0", .complexity = "O(1)", .summary = "Sets a value that expires, in seconds.",
-            .syntax = "key seconds value")
-COMMAND_ROW(setnx, 111, command_setnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = 3,
-            ONE_KEY(KEY_OW | KEY_INSERT), .group = GROUP_STRING, .since = "1.0.0", .complexity = "O(1)",
-            .summary = "Sets a value if the key does not exist.", .syntax = "key value")
-COMMAND_ROW(setrange, 119, command_setrange, COMMAND_WRITE | COMMAND_GROWS, .arity = 4,
+            .complexity = "O(1)", .summary = "Sets a bit of a value and returns the old one.",
+            .syntax = "key offset value")
+COMMAND_ROW(setex, 112, command_setex, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE,
+            .stored_at = 3, .arity = 4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_setex,
+            .group = GROUP_STRING, .since = "2.0.0", .complexity = "O(1)",
+            .summary = "Sets a value that expires, in seconds.", .syntax = "key seconds value")
+COMMAND_ROW(setnx, 111, command_setnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
+            .stored_at = 2, .arity = 3, ONE_KEY(KEY_OW | KEY_INSERT), .group = GROUP_STRING, .since = "1.0.0",
+            .complexity = "O(1)", .summary = "Sets a value if the key does not exist.", .syntax = "key value")
+COMMAND_ROW(setrange, 119, command_setrange, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = 4,
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_setrange,
             .value_bytes = command_setrange_bytes, .rules = 5, .group = GROUP_STRING, .since = "2.2.0",
-            .complexity = "O(1); kvd copies the value", .summary = "Overwrites a part of a value.",
-            .syntax = "key offset value")
+            .complexity = "O(1)", .summary = "Overwrites a part of a value.", .syntax = "key offset value")
 COMMAND_ROW(strlen, 110, command_strlen, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RO), .group = GROUP_STRING, .since = "2.2.0", .complexity = "O(1)",
             .summary = "Tells a value's size in bytes.", .syntax = "key")

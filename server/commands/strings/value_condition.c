@@ -2,6 +2,7 @@
 #include "value_condition.h"
 
 #include "command_text.h"
+#include "open_string.h"
 #include "storage_hash.h"
 
 #include <string.h>
@@ -35,37 +36,47 @@ const char *value_condition_check(const struct value_condition *condition)
                : NULL;
 }
 
-void value_write_digest(char to[VALUE_DIGEST_BYTES], const struct map_value *value)
+void value_write_digest(struct command_context *context, char to[VALUE_DIGEST_BYTES],
+                        const struct map_value *value)
 {
-    uint64_t hash = storage_hash_chain(0, value->bytes, value->size);
+    struct open_string open;
+    struct storage_hasher *hasher = storage_hasher_begin();
+    open_string_begin_found(&open, context, NULL, value);
+    FOR_EACH_PART (walk, &open.text, 0, open.text.size) {
+        storage_hasher_add(hasher, walk.part.bytes, walk.part.size);
+    }
+    uint64_t hash = storage_hasher_end(hasher);
     for (int i = VALUE_DIGEST_BYTES - 1; i >= 0; i--, hash >>= 4) {
         to[i] = "0123456789abcdef"[hash & 15];
     }
 }
 
-static bool equals(const struct value_condition *condition, const struct map_value *value)
+static bool equals(struct command_context *context, const struct value_condition *condition,
+                   const struct map_value *value)
 {
     const struct argument *operand = condition->operand;
     if (is_about_digest(condition)) {
         char digest[VALUE_DIGEST_BYTES + 1] = {0};
-        value_write_digest(digest, value);
+        value_write_digest(context, digest, value);
         return command_word_is(operand, digest);
     }
-    return operand->size == value->size &&
-           (value->size == 0 || memcmp(operand->bytes, value->bytes, value->size) == 0);
+    struct open_string open;
+    open_string_begin_found(&open, context, NULL, value);
+    return pieces_equal(&open.text, *operand);
 }
 
-bool value_condition_holds(const struct value_condition *condition, const struct map_value *value)
+bool value_condition_holds(struct command_context *context, const struct value_condition *condition,
+                           const struct map_value *value)
 {
     switch (condition->kind) {
     case VALUE_CONDITION_NONE:
         return true;
     case VALUE_CONDITION_IFEQ:
     case VALUE_CONDITION_IFDEQ:
-        return value != NULL && equals(condition, value);
+        return value != NULL && equals(context, condition, value);
     case VALUE_CONDITION_IFNE:
     case VALUE_CONDITION_IFDNE:
-        return value == NULL || !equals(condition, value);
+        return value == NULL || !equals(context, condition, value);
     }
     return false;
 }

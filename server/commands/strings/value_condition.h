@@ -28,8 +28,10 @@ enum value_condition_kind value_condition_kind(const struct argument *word);
 /* NULL, or the error: a digest of a wrong form. */
 const char *value_condition_check(const struct value_condition *condition);
 /* `value` is NULL when there is no such key: it is unequal to everything. */
-bool value_condition_holds(const struct value_condition *condition, const struct map_value *value);
+bool value_condition_holds(struct command_context *context, const struct value_condition *condition,
+                           const struct map_value *value);
 
-void value_write_digest(char to[VALUE_DIGEST_BYTES], const struct map_value *value);
+void value_write_digest(struct command_context *context, char to[VALUE_DIGEST_BYTES],
+                        const struct map_value *value);
 
 #endif

@@ -7,6 +7,7 @@
 #include "command_text.h"
 #include "commands_pubsub.h"
 #include "item_draw.h"
+#include "upload.h"
 
 #include <assert.h>
 #include <string.h>
@@ -134,6 +135,37 @@ static const struct command SETTLE = {
     .group = GROUP_GENERIC,
 };
 
+static const struct command PIECE = {
+    .name = "kvd.piece",
+    .opcode = COMMAND_OPCODE_PIECE,
+    .arity = 3,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_GROWS,
+    .run = upload_add_piece,
+    .group = GROUP_GENERIC,
+    .rules = COMMAND_RULES_VERSION_OF_LARGE_THINGS,
+};
+
+static const struct command UPLOADED = {
+    .name = "kvd.uploaded",
+    .opcode = COMMAND_OPCODE_UPLOADED,
+    .arity = 3,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TAKES_TURNS | COMMAND_COPIES,
+    .run = upload_carry_out,
+    .cost = COST_UPLOAD,
+    .group = GROUP_GENERIC,
+    .rules = COMMAND_RULES_VERSION_OF_LARGE_THINGS,
+};
+
+static const struct command DROP_UPLOAD = {
+    .name = "kvd.drop-upload",
+    .opcode = COMMAND_OPCODE_DROP_UPLOAD,
+    .arity = 3,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = upload_drop,
+    .group = GROUP_GENERIC,
+    .rules = COMMAND_RULES_VERSION_OF_LARGE_THINGS,
+};
+
 static const struct command EFFECTS = {
     .name = "eval",
     .opcode = COMMAND_OPCODE_EFFECTS,
@@ -225,7 +257,8 @@ static const struct command *const INTERNAL[] = {
     &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
     &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
     &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE};
+    &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE,
+    &PIECE,           &UPLOADED,  &DROP_UPLOAD};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

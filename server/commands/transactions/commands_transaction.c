@@ -6,7 +6,9 @@
 #include "command_cost.h"
 #include "commands_import.h"
 #include "import_row.h"
+#include "item_limits.h"
 #include "key_access.h"
+#include "large_replies.h"
 #include "once.h"
 #include "request_memory.h"
 #include "transaction_rows.h"
@@ -308,6 +310,7 @@ static void run_one(struct command_context *context, const struct transaction_wa
     inner.arguments = walk->call.arguments;
     inner.arguments_count = walk->call.count;
     inner.database = walk->call.database;
+    inner.read.has_sent = false;
     inner.counts.keys_found = inner.counts.keys_missed = inner.counts.keys_expired = 0;
     inner.items = items != NULL ? *items : (struct command_items){0};
     if (context->session.run_inside != NULL) {
@@ -320,6 +323,7 @@ static void run_one(struct command_context *context, const struct transaction_wa
     }
     context->read.met_due_key = inner.read.met_due_key;
     context->write.blocks = inner.write.blocks;
+    context->read.has_sent = context->read.has_sent || inner.read.has_sent;
     context->counts.keys_found += inner.counts.keys_found;
     context->counts.keys_missed += inner.counts.keys_missed;
     context->counts.keys_expired += inner.counts.keys_expired;
@@ -353,17 +357,19 @@ static void run_within(struct command_context *context, const struct transaction
 }
 
 /* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
- * take as long as one KEYS. Reads of collections are limited by their work, too. The writes share the limits
- * of one command, as they did before the log (script_transactions.c). So do the reads that ONCE keeps. */
+ * take as long as one KEYS. Reads of collections are limited by their work, too. The reads that ONCE keeps
+ * share the limits of one command. Under older rules so do the writes, as on a draft (script_transactions.c). */
 static void run_limited(struct command_context *context, const struct transaction_walk *walk,
                         struct done *done)
 {
     enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 512 * 1024 * 1024 };
     const uint64_t flags = walk->call.command->flags;
-    if (takes_long(&walk->call)) {
+    if (context->read.stream != NULL) { /* it holds up nobody */
+        run_one(context, walk, NULL);
+    } else if (takes_long(&walk->call)) {
         run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
     } else if ((flags & COMMAND_WRITE) != 0) {
-        run_one(context, walk, &done->of_writes);
+        run_one(context, walk, command_may_be_large(context->map) ? NULL : &done->of_writes);
     } else if (context->write.keeps_reply) {
         run_one(context, walk, &done->of_kept_reads);
     } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->cost == COST_PAYLOAD) {
@@ -379,15 +385,18 @@ static void carry_out(struct command_context *context)
     const size_t begin = out == NULL ? 0 : byte_buffer_size(out);
     struct transaction_walk walk = transaction_begin_walk(context->arguments, context->arguments_count);
     struct done done = {0};
-    const bool is_limited = context->memory != NULL && !context->write.keeps_reply &&
-                            context->memory->bytes_max < COMMAND_REPLY_BYTES_MAX;
+    const bool is_limited =
+        context->memory != NULL && !context->write.keeps_reply && !context->write.may_block;
     const uint64_t bytes_max = is_limited ? context->memory->bytes_max : COMMAND_REPLY_BYTES_MAX;
     if (!context->session.replies_alone) {
         reply_array(context->reply, walk.left);
     }
     while (transaction_walk_next(&walk)) {
+        const uint64_t work = map_work_bytes(context->map);
         run_limited(context, &walk, &done);
-        if (context->read.met_due_key) {
+        large_reply_maybe_send(context);
+        if (context->read.met_due_key || ((context->command->flags & COMMAND_WRITE) == 0 &&
+                                          !items_may_work(context, map_work_bytes(context->map) - work))) {
             transaction_end_walk(&walk);
             break;
         }
@@ -516,8 +525,6 @@ void command_read_transaction(struct command_context *context)
         if (!context->read.met_due_key) {
             reply_null_array(context->reply);
         }
-    } else if (transaction_works_too_long(context->map, context->arguments, context->arguments_count)) {
-        reply_error(context->reply, ERROR_TRANSACTION_WORK);
     } else {
         carry_out(context);
     }

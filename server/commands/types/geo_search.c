@@ -118,7 +118,10 @@ static void finish(struct search *search)
     const size_t all = search->items.count;
     const size_t count = query->count > 0 && (uint64_t)query->count < all ? (size_t)query->count : all;
     if (query->order != 0 && all > 1) {
-        qsort(hits, all, sizeof *hits, compare_hits);
+        (void)pace_sort(map_pace(search->context->map), hits, all, sizeof *hits, compare_hits);
+    }
+    if (!items_may_work(search->context, 0)) {
+        return;
     }
     if (query->destination != NULL) {
         store(search, items, hits, count);

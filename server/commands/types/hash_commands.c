@@ -18,12 +18,12 @@ static bool open_hash(struct open_key *open, struct command_context *context)
 
 /* ---- reads ---- */
 
-static void tell_value(struct command_context *context, struct argument value)
+static void tell_value(struct open_key *open, struct argument value)
 {
     if (value.bytes == NULL) {
-        reply_null(context->reply);
-    } else if (items_may_read(context, value.size)) {
-        reply_bulk(context->reply, value.bytes, value.size);
+        reply_null(open->context->reply);
+    } else if (items_may_read(open->context, value.size)) {
+        (void)item_reply_value(open, value);
     }
 }
 
@@ -43,7 +43,9 @@ static void reply_about_field(struct command_context *context, bool tells_size)
     struct item item;
     if (open_hash(&open, context)) {
         const bool is_there = collection_find(&open.it, context->arguments[2], &item);
-        reply_integer(context->reply, !is_there ? 0 : tells_size ? (int64_t)item.b.size : 1);
+        reply_integer(context->reply, !is_there    ? 0
+                                      : tells_size ? (int64_t)open_key_bytes(&open, item.b).size
+                                                   : 1);
         open_key_end(&open);
     }
 }

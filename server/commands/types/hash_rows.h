@@ -33,7 +33,7 @@ TYPE_ROW(hgetdel, 620, command_hgetdel, COMMAND_WRITE | COMMAND_FAST, .arity = -
          .since = "8.0.0", .complexity = "O(log N) for each field",
          .summary = "Returns the values of fields, and removes them.",
          .syntax = "key FIELDS numfields field [field ...]")
-TYPE_ROW(hgetex, 621, command_hgetex, COMMAND_WRITE | COMMAND_FAST, .arity = -5,
+TYPE_ROW(hgetex, 621, command_hgetex, COMMAND_WRITE | COMMAND_FAST | COMMAND_REPEATS, .arity = -5,
          ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .cost = COST_FIELDS, .group = GROUP_HASH,
          .since = "8.0.0", .complexity = "O(log N) for each field",
          .summary = "Returns the values of fields, and changes their expiry.",
@@ -57,8 +57,8 @@ TYPE_ROW(hlen, 608, command_hlen, COMMAND_READ | COMMAND_FAST, .arity = 2, ONE_K
 TYPE_ROW(hmget, 609, command_hmget, COMMAND_READ | COMMAND_FAST, .arity = -3, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_HASH, .since = "2.0.0", .complexity = "O(log N) for each field",
          .summary = "Returns the values of fields.", .syntax = "key field [field ...]")
-TYPE_ROW(hmset, 610, command_hmset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -4,
-         ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "2.0.0",
+TYPE_ROW(hmset, 610, command_hmset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
+         .arity = -4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "2.0.0",
          .complexity = "O(log N) for each field", .summary = "Sets fields of a hash, and answers OK.",
          .syntax = "key field value [field value ...]")
 TYPE_ROW(hpersist, 622, command_hpersist, COMMAND_WRITE | COMMAND_FAST, .arity = -5,
@@ -92,19 +92,20 @@ TYPE_ROW(hscan, 612, command_hscan, COMMAND_READ, .arity = -3, ONE_KEY(KEY_RO | 
          .complexity = "O(log N) for each call, and O(1) for each field",
          .summary = "Walks through the fields of a hash.",
          .syntax = "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", .tips = "nondeterministic_output")
-TYPE_ROW(hset, 613, command_hset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -4,
-         ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "2.0.0",
+TYPE_ROW(hset, 613, command_hset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
+         .arity = -4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "2.0.0",
          .complexity = "O(log N) for each field", .summary = "Sets fields of a hash.",
          .syntax = "key field value [field value ...]")
-TYPE_ROW(hsetex, 627, command_hsetex, COMMAND_WRITE | COMMAND_FAST | COMMAND_GROWS, .arity = -6,
-         ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "8.0.0",
+TYPE_ROW(hsetex, 627, command_hsetex, COMMAND_WRITE | COMMAND_FAST | COMMAND_GROWS | COMMAND_TAKES_LARGE,
+         .arity = -6, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "8.0.0",
          .complexity = "O(log N) for each field", .summary = "Sets fields and their expiry.",
          .syntax = "key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
                    "unix-time-milliseconds | KEEPTTL] FIELDS numfields field value [field value ...]")
 TYPE_ROW(hsetnx, 614, command_hsetnx,
-         COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING, .arity = 4,
-         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_HASH, .since = "2.0.0", .complexity = "O(log N)",
-         .summary = "Sets a field that a hash does not have yet.", .syntax = "key field value")
+         COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_LARGE,
+         .arity = 4, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_HASH, .since = "2.0.0",
+         .complexity = "O(log N)", .summary = "Sets a field that a hash does not have yet.",
+         .syntax = "key field value")
 TYPE_ROW(hstrlen, 615, command_hstrlen, COMMAND_READ | COMMAND_FAST, .arity = 3, ONE_KEY(KEY_RO),
          .group = GROUP_HASH, .since = "3.2.0", .complexity = "O(log N)",
          .summary = "Returns the length of a field's value.", .syntax = "key field")

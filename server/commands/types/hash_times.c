@@ -5,6 +5,7 @@
 #include "field_times.h"
 #include "item_limits.h"
 #include "key_access.h"
+#include "large_replies.h"
 #include "number_parse.h"
 #include "open_key.h"
 
@@ -294,7 +295,7 @@ static void get_fields(struct request *request)
     struct item item;
     for (uint32_t i = request->first; i < context->arguments_count; i++) {
         if (collection_find(&request->open.it, context->arguments[i], &item) &&
-            !items_may_read(context, item.b.size)) {
+            !items_may_read(context, open_key_bytes(&request->open, item.b).size)) {
             return;
         }
         open_key_maybe_pause(&request->open);
@@ -306,7 +307,8 @@ static void get_fields(struct request *request)
             reply_null(context->reply);
             continue;
         }
-        reply_bulk(context->reply, item.b.bytes, item.b.size);
+        const struct pieces value = open_key_bytes(&request->open, item.b);
+        (void)large_reply_range(context, &value, 0, value.size);
         if (request->sets_time) {
             (void)set_time(request, context->arguments[i]);
         }

@@ -53,8 +53,8 @@ static bool read_item(struct open_key *open, uint64_t position, struct item *ite
 {
     struct collection_walk walk;
     collection_walk_begin(&walk, &open->it, position, false);
-    return items_may_go_on(open->context) && collection_walk_next(&walk, item) &&
-           items_may_read(open->context, item->a.size + item->b.size);
+    return items_may_go_on(open->context) && items_may_work(open->context, PACE_LOOKUP) &&
+           collection_walk_next(&walk, item) && items_may_read(open->context, item->a.size + item->b.size);
 }
 
 /* A table of twice as many places as positions are taken; each holds a position + 1. False: it was there. */
@@ -87,11 +87,9 @@ bool item_draw_different(struct open_key *open, uint64_t count, struct item_list
             position = last;
             (void)take_position(taken, 2 * count, position);
         }
-        if (!read_item(open, position, &item) ||
-            !items_may_keep(open->context, 1, item.a.size + item.b.size)) {
+        if (!read_item(open, position, &item) || !open_key_keep(open, &item, list)) {
             break;
         }
-        item_list_add(list, &item);
     }
     free(taken);
     return open->context->refusal == NULL;
@@ -103,7 +101,7 @@ static void reply_different(struct open_key *open, enum item_form form, uint64_t
     if (count >= open_key_count(open)) {
         (void)item_reply_range(open, form, 0, open_key_count(open), false);
     } else if (item_draw_different(open, count, &list)) {
-        item_reply_all(open->context->reply, form, item_list_finish(&list), list.count);
+        item_reply_all(open->context, form, item_list_finish(&list), list.count);
     }
     item_list_deinit(&list);
 }
@@ -114,7 +112,7 @@ static void reply_any(struct open_key *open, enum item_form form, uint64_t count
     struct draw draw = begin_draw(open);
     struct item item;
     for (; count > 0 && read_item(open, draw_below(&draw, open_key_count(open)), &item); count--) {
-        item_reply(open->context->reply, form, &item);
+        (void)item_reply(open, form, &item);
     }
 }
 
@@ -165,7 +163,7 @@ static void reply_among_due(struct open_key *open, enum item_form form, int64_t 
             collection_walk_begin(&walk, &open->it, 0, false);
             (void)open_key_may_walk(open, 1);
         } else if (items_may_read(context, item.a.size + item.b.size)) {
-            item_reply(context->reply, form, &item);
+            (void)item_reply(open, form, &item);
             done++;
         }
     }

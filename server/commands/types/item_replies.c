@@ -2,6 +2,7 @@
 #include "item_replies.h"
 
 #include "item_limits.h"
+#include "large_replies.h"
 
 void item_reply_head(struct reply *reply, enum item_form form, size_t count)
 {
@@ -23,26 +24,45 @@ void item_reply_head(struct reply *reply, enum item_form form, size_t count)
     }
 }
 
-void item_reply(struct reply *reply, enum item_form form, const struct item *item)
+bool item_reply_value(struct open_key *open, struct argument value)
 {
-    if (form == ITEM_FORM_PAIRS || form == ITEM_FORM_SCORES) {
-        reply_pair(reply);
-    }
-    if (form != ITEM_FORM_VALUES) {
-        reply_bulk(reply, item->a.bytes, item->a.size);
-    }
-    if (form == ITEM_FORM_SCORES) {
-        reply_double(reply, score_read(item->b.bytes));
-    } else if (form != ITEM_FORM_NAMES && form != ITEM_FORM_MEMBERS) {
-        reply_bulk(reply, item->b.bytes, item->b.size);
-    }
+    const struct pieces bytes = open_key_bytes(open, value);
+    return bytes.home == NULL ? large_reply_bulk(open->context, value)
+                              : items_may_read(open->context, bytes.size) &&
+                                    large_reply_range(open->context, &bytes, 0, bytes.size);
 }
 
-void item_reply_all(struct reply *reply, enum item_form form, const struct item *items, size_t count)
+/* `open`: NULL for a copy. */
+static bool reply_one(struct command_context *context, struct open_key *open, enum item_form form,
+                      const struct item *item)
 {
-    item_reply_head(reply, form, count);
-    for (size_t i = 0; i < count; i++) {
-        item_reply(reply, form, &items[i]);
+    const bool is_element = open != NULL && open->it.type == COLLECTION_LIST;
+    if (form == ITEM_FORM_PAIRS || form == ITEM_FORM_SCORES) {
+        reply_pair(context->reply);
+    }
+    if (form != ITEM_FORM_VALUES) {
+        (void)(is_element ? item_reply_value(open, item->a) : large_reply_bulk(context, item->a));
+    }
+    if (form == ITEM_FORM_SCORES) {
+        reply_double(context->reply, score_read(item->b.bytes));
+    } else if (form != ITEM_FORM_NAMES && form != ITEM_FORM_MEMBERS) {
+        (void)(open != NULL ? item_reply_value(open, item->b) : large_reply_bulk(context, item->b));
+    }
+    return context->refusal == NULL;
+}
+
+bool item_reply(struct open_key *open, enum item_form form, const struct item *item)
+{
+    return reply_one(open->context, open, form, item);
+}
+
+void item_reply_all(struct command_context *context, enum item_form form, const struct item *items,
+                    size_t count)
+{
+    item_reply_head(context->reply, form, count);
+    for (size_t i = 0; i < count && items_may_work(context, PACE_STEP + items[i].a.size + items[i].b.size);
+         i++) {
+        (void)reply_one(context, NULL, form, &items[i]);
     }
 }
 
@@ -61,10 +81,9 @@ bool item_reply_range(struct open_key *open, enum item_form form, uint64_t first
         collection_walk_expect(&walk, count);
     }
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
-        if (!items_may_read(context, item.a.size + item.b.size)) {
+        if (!items_may_read(context, item.a.size + item.b.size) || !item_reply(open, form, &item)) {
             return false;
         }
-        item_reply(context->reply, form, &item);
     }
     return true;
 }

@@ -16,9 +16,12 @@ enum item_form {
 
 /* What stands before so many items. */
 void item_reply_head(struct reply *reply, enum item_form form, size_t count);
-void item_reply(struct reply *reply, enum item_form form, const struct item *item);
-/* Head and items. */
-void item_reply_all(struct reply *reply, enum item_form form, const struct item *items, size_t count);
+/* A list element or a hash value that was read, as a bulk. */
+bool item_reply_value(struct open_key *open, struct argument value);
+bool item_reply(struct open_key *open, enum item_form form, const struct item *item);
+/* Head and copies of items. */
+void item_reply_all(struct command_context *context, enum item_form form, const struct item *items,
+                    size_t count);
 /* Head, and `count` items from position `first` on. */
 bool item_reply_range(struct open_key *open, enum item_form form, uint64_t first, uint64_t count,
                       bool backwards);

@@ -7,18 +7,31 @@
 
 #include "item_limits.h"
 #include "key_access.h"
+#include "large_replies.h"
+#include "request_memory.h"
 #include "scan_options.h"
 
 enum { CURSOR_SHIFT = 64 - 53 };
 
 struct scan {
     struct command_context *context;
+    const struct open_key *open;
     enum collection_type type;
     const struct argument *pattern;
     bool no_values;
     struct reply found; /* their number comes first, and is not known yet */
     size_t visited, replies;
 };
+
+static void add_value(struct scan *scan, struct pieces value)
+{
+    if (value.home == NULL ||
+        (items_may_read(scan->context, value.size) && request_memory_take(scan->context, value.size))) {
+        reply_bulk_head(&scan->found, value.size);
+        pieces_append_to(&value, scan->found.out);
+        byte_buffer_append(scan->found.out, "\r\n", 2);
+    }
+}
 
 static void visit(void *pointer, const struct item *item)
 {
@@ -30,7 +43,7 @@ static void visit(void *pointer, const struct item *item)
     }
     reply_bulk(&scan->found, item->a.bytes, item->a.size);
     if (scan->type == COLLECTION_HASH && !scan->no_values) {
-        reply_bulk(&scan->found, item->b.bytes, item->b.size);
+        add_value(scan, open_key_bytes(scan->open, item->b));
     } else if (scan->type == COLLECTION_SORTED_SET) {
         reply_double(&scan->found, score_read(item->b.bytes));
     }
@@ -64,7 +77,8 @@ void item_scan_command(struct command_context *context, enum collection_type typ
         return;
     }
     struct byte_buffer found = {0};
-    struct scan scan = {.context = context, .type = type, .found = {.out = &found, .protocol = 2}};
+    struct scan scan = {
+        .context = context, .open = &open, .type = type, .found = {.out = &found, .protocol = 2}};
     uint64_t cursor = 0;
     if (open_key_count(&open) > 0) { /* otherwise Redis does not look at the options */
         const bool is_old = command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS);
@@ -77,7 +91,11 @@ void item_scan_command(struct command_context *context, enum collection_type typ
         scan.pattern = options.pattern;
         cursor = context->refusal == NULL ? scan_leaves(&open, &options, &scan) : 0;
     }
-    scan_options_reply(context->reply, cursor, &found, scan.replies);
+    scan_options_reply(context->reply, cursor, &(struct byte_buffer){0}, scan.replies);
+    if (context->refusal == NULL) {
+        (void)large_reply_add(context,
+                              (struct argument){byte_buffer_front(&found), byte_buffer_size(&found)});
+    }
     byte_buffer_deinit(&found);
     open_key_end(&open);
 }

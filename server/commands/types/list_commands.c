@@ -2,11 +2,14 @@
  * What happens at the ends is in list_ends.c. */
 #include "list_rows.h"
 
+#include "collection_bulk.h"
 #include "command_text.h"
 #include "item_limits.h"
 #include "item_replies.h"
+#include "large_replies.h"
 #include "named_items.h"
 #include "number_parse.h"
+#include "request_memory.h"
 
 static bool open_list(struct open_key *open, struct command_context *context)
 {
@@ -58,7 +61,7 @@ void command_lindex(struct command_context *context)
     if (read_position(&open, &position)) {
         collection_walk_begin(&walk, &open.it, position, false);
         if (collection_walk_next(&walk, &item) && items_may_read(context, item.a.size)) {
-            item_reply(context->reply, ITEM_FORM_NAMES, &item);
+            (void)item_reply_value(&open, item.a);
         }
     } else {
         reply_null(context->reply);
@@ -135,7 +138,8 @@ static void trim(struct open_key *open, struct range kept)
         if (open_key_remove_range(open, kept.first == 0 ? end : 0, removed)) {
             open_key_save_as(open, "ltrim");
         }
-    } else if (removed / ITEMS_OF_LIST_PER_REMOVED > ITEMS_REMOVED_MAX && kept.count <= ITEMS_WRITTEN_MAX) {
+    } else if (removed / ITEMS_OF_LIST_PER_REMOVED > ITEMS_REMOVED_MAX && kept.count <= ITEMS_WRITTEN_MAX &&
+               items_are_limited(open->context)) {
         keep_copy(open, kept);
     } else if (items_may_remove(open->context, removed / ITEMS_OF_LIST_PER_REMOVED) &&
                open_key_may_remove_bytes(open, 0, kept.first, &bytes) &&
@@ -168,7 +172,10 @@ struct search {
     struct collection_walk walk;
     struct argument element;
     bool backwards;
+    bool is_limited;
     uint64_t passed, passed_max;
+    uint64_t work; /* that is not reported yet */
+    uint64_t left; /* matches that LREM has yet to remove */
 };
 
 static void search_begin(struct search *search, struct open_key *open, struct argument element,
@@ -177,20 +184,45 @@ static void search_begin(struct search *search, struct open_key *open, struct ar
     search->open = open;
     search->element = element;
     search->backwards = backwards;
-    search->passed = 0;
+    search->is_limited = items_are_limited(open->context);
+    search->passed = search->work = 0;
     search->passed_max = open_key_count(open);
     collection_walk_begin(&search->walk, &open->it, backwards ? open_key_count(open) - 1 : 0, backwards);
+}
+
+static bool may_pass(struct search *search, uint64_t bytes)
+{
+    struct command_context *context = search->open->context;
+    if (search->is_limited) {
+        return items_may_look_at(context, 1) && items_may_read(context, bytes);
+    }
+    search->work += PACE_STEP + bytes;
+    if (search->work < MAP_NODE_PIECE_BYTES) {
+        return true;
+    }
+    const uint64_t work = search->work;
+    search->work = 0;
+    map_add_work(context->map, work / PACE_STEP);
+    return items_may_work(context, work);
+}
+
+static bool is_sought(const struct search *search, struct argument element)
+{
+    if (search->open->it.nodes.has_large_items) {
+        const struct pieces bytes = open_key_bytes(search->open, element);
+        return pieces_equal(&bytes, search->element);
+    }
+    return element.size == search->element.size && argument_compare(element, search->element) == 0;
 }
 
 /* False: there are no more, or the command is refused. */
 static bool search_next(struct search *search, uint64_t *position)
 {
-    struct command_context *context = search->open->context;
     struct item item;
     while (search->passed < search->passed_max && collection_walk_next(&search->walk, &item) &&
-           items_may_look_at(context, 1) && items_may_read(context, item.a.size)) {
+           may_pass(search, item.a.size)) {
         search->passed++;
-        if (item.a.size == search->element.size && argument_compare(item.a, search->element) == 0) {
+        if (is_sought(search, item.a)) {
             *position =
                 search->backwards ? open_key_count(search->open) - search->passed : search->passed - 1;
             return true;
@@ -242,6 +274,29 @@ static uint64_t find_ranges(struct search *search, uint64_t wanted, struct byte_
     return found;
 }
 
+static bool is_removed(void *context, const struct item *item)
+{
+    struct search *search = context;
+    return search->left > 0 && is_sought(search, item->a) && search->left-- > 0;
+}
+
+static void remove_ranges(struct search *search, const struct range *ranges, size_t count, uint64_t found)
+{
+    struct open_key *open = search->open;
+    if (open_key_are_many(open->home.map, count)) {
+        search->left = found;
+        for (uint64_t at = ranges[search->backwards ? count - 1 : 0].first;
+             search->left > 0 && at < open_key_count(open); open_key_maybe_pause(open)) {
+            at = collection_sift(&open->it, COLLECTION_ITEMS, at, is_removed, search);
+        }
+        return;
+    }
+    for (size_t i = 0; i < count; i++) { /* the last one first, so that the others stay where they are */
+        const struct range range = ranges[search->backwards ? i : count - 1 - i];
+        open_key_remove_in_pieces(open, range.first, range.count);
+    }
+}
+
 void command_lrem(struct command_context *context)
 {
     struct open_key open;
@@ -256,10 +311,7 @@ void command_lrem(struct command_context *context)
     const struct range *ranges = (const struct range *)(const void *)byte_buffer_front(&room);
     const size_t count = byte_buffer_size(&room) / sizeof *ranges;
     if (count > 0 && items_may_remove(context, count + (found - count) / ITEMS_OF_LIST_PER_REMOVED)) {
-        for (size_t i = 0; i < count; i++) { /* the last one first, so that the others stay where they are */
-            const struct range range = ranges[search.backwards ? i : count - 1 - i];
-            open_key_remove_in_pieces(&open, range.first, range.count);
-        }
+        remove_ranges(&search, ranges, count, found);
         open_key_save_as(&open, "lrem");
     }
     reply_integer(context->reply, (int64_t)found);
@@ -319,11 +371,14 @@ static void reply_positions(struct search *search, uint64_t wanted)
     struct reply *reply = search->open->context->reply;
     struct byte_buffer room = {0};
     uint64_t found = 0, position;
-    for (; found < wanted && search_next(search, &position); found++) {
+    for (; found < wanted && search_next(search, &position) &&
+           request_memory_take(search->open->context, sizeof position);
+         found++) {
         byte_buffer_append(&room, &position, sizeof position);
     }
     reply_array(reply, found);
-    for (uint64_t i = 0; i < found; i++) {
+    for (uint64_t i = 0; i < found && items_may_work(search->open->context, PACE_STEP); i++) {
+        large_reply_maybe_send(search->open->context);
         memcpy(&position, byte_buffer_front(&room) + i * sizeof position, sizeof position);
         reply_integer(reply, (int64_t)position);
     }

@@ -6,6 +6,7 @@
 #include "item_replies.h"
 #include "list_rows.h"
 #include "number_parse.h"
+#include "request_memory.h"
 
 static const char *const PUSH_EVENTS[] = {[LIST_LEFT] = "lpush", [LIST_RIGHT] = "rpush"};
 static const char *const POP_EVENTS[] = {[LIST_LEFT] = "lpop", [LIST_RIGHT] = "rpop"};
@@ -97,8 +98,7 @@ static bool reply_popped(struct open_key *open, const struct list_pop *pop, uint
     if (!collection_walk_next(&walk, &item)) {
         return false;
     }
-    item_reply(reply, ITEM_FORM_NAMES, &item);
-    return items_may_read(open->context, item.a.size);
+    return items_may_read(open->context, item.a.size) && item_reply_value(open, item.a);
 }
 
 static void pop_from(struct open_key *open, const struct list_pop *pop)
@@ -200,25 +200,50 @@ void command_lmpop(struct command_context *context)
 
 /* ---- moves ---- */
 
-/* The two may be the same. */
-static void move_element(struct open_key *source, struct open_key *destination, const struct list_move *move)
+/* Its pieces are copied before they are removed. False: it is not such a large element. */
+static bool move_large(struct open_key *source, struct open_key *destination, const struct list_move *move)
+{
+    struct collection_walk walk;
+    struct item item;
+    collection_walk_begin(&walk, &source->it, first_at(source, move->from, 1), false);
+    const struct pieces element =
+        open_key_bytes(source, collection_walk_next(&walk, &item) ? item.a : (struct argument){0});
+    if (element.home != NULL && request_memory_has(source->context, 2 * element.size) &&
+        item_reply_value(source, item.a)) {
+        collection_insert_one(&destination->it, first_at(destination, move->to, 0), &element);
+        collection_remove_range(&source->it, first_at(source, move->from, 1), 1);
+    }
+    return element.home != NULL;
+}
+
+static void move_copy(struct open_key *source, struct open_key *destination, const struct list_move *move)
 {
     const uint64_t position = first_at(source, move->from, 1);
     struct item_list copy = {0};
-    if (open_key_has_room(destination, destination == source ? 0 : 1) &&
-        open_key_gather(source, position, 1, false, &copy) && copy.count == 1 &&
+    if (open_key_gather(source, position, 1, false, &copy) && copy.count == 1 &&
         open_key_remove_range(source, position, 1)) {
         const struct item *element = item_list_finish(&copy);
         open_key_insert(destination, first_at(destination, move->to, 0), element, 1);
+        reply_bulk(source->context->reply, element->a.bytes, element->a.size);
+    }
+    item_list_deinit(&copy);
+}
+
+/* The two may be the same. */
+static void move_element(struct open_key *source, struct open_key *destination, const struct list_move *move)
+{
+    if (open_key_has_room(destination, destination == source ? 0 : 1) &&
+        !(source->it.nodes.has_large_items && move_large(source, destination, move))) {
+        move_copy(source, destination, move);
+    }
+    if (source->context->refusal == NULL) {
         open_key_save_as(destination, PUSH_EVENTS[move->to]);
         if (destination != source) {
             open_key_save_as(source, POP_EVENTS[move->from]);
         } else {
             key_event(source->context, KEY_EVENTS_LIST, POP_EVENTS[move->from], source->key);
         }
-        item_reply(source->context->reply, ITEM_FORM_NAMES, element);
     }
-    item_list_deinit(&copy);
 }
 
 bool list_move(struct command_context *context, const struct list_move *move)

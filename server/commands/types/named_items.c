@@ -45,7 +45,7 @@ void named_items_count(struct command_context *context, enum collection_type typ
 }
 
 void named_items_tell(struct command_context *context, enum collection_type type,
-                      void (*tell)(struct command_context *context, struct argument value))
+                      void (*tell)(struct open_key *open, struct argument value))
 {
     struct open_key open;
     struct byte_buffer room = {0};
@@ -58,20 +58,19 @@ void named_items_tell(struct command_context *context, enum collection_type type
         reply_array(context->reply, count);
     }
     for (size_t i = 0; i < count && request_memory_take(context, 0); i++) {
-        tell(context, items[i].b);
+        tell(&open, items[i].b);
     }
     byte_buffer_deinit(&room);
     open_key_end(&open);
 }
 
 void named_items_tell_one(struct command_context *context, enum collection_type type,
-                          void (*tell)(struct command_context *context, struct argument value))
+                          void (*tell)(struct open_key *open, struct argument value))
 {
     struct open_key open;
     struct item found;
     if (open_key_begin(&open, context, &context->arguments[1], type)) {
-        tell(context,
-             open_key_look_up(&open, context->arguments[2], &found) ? found.b : (struct argument){0});
+        tell(&open, open_key_look_up(&open, context->arguments[2], &found) ? found.b : (struct argument){0});
         open_key_end(&open);
     }
 }

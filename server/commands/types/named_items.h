@@ -15,9 +15,9 @@ void named_items_remove(struct command_context *context, enum collection_type ty
 void named_items_count(struct command_context *context, enum collection_type type);
 /* HMGET, SMISMEMBER, ZMSCORE. tell() replies for one name; value.bytes is NULL if it is not there. */
 void named_items_tell(struct command_context *context, enum collection_type type,
-                      void (*tell)(struct command_context *context, struct argument value));
+                      void (*tell)(struct open_key *open, struct argument value));
 /* HGET, SISMEMBER, ZSCORE: the same for one name, and without an array. */
 void named_items_tell_one(struct command_context *context, enum collection_type type,
-                          void (*tell)(struct command_context *context, struct argument value));
+                          void (*tell)(struct open_key *open, struct argument value));
 
 #endif

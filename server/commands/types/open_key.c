@@ -2,15 +2,16 @@
 #include "open_key.h"
 
 #include "allocate.h"
+#include "collection_bulk.h"
 #include "command_text.h"
 #include "field_times.h"
 #include "item_limits.h"
 #include "key_access.h"
 #include "map_node_record.h"
 #include "map_pages.h"
+#include "minimum.h"
 #include "request_memory.h"
 #include "storage_hash.h"
-#include "stream.h"
 
 #include <stdlib.h>
 
@@ -29,17 +30,7 @@ static void begin(struct open_key *open, struct command_context *context, const 
     open->context = context;
     open->key = key;
     open->expiry_ms = 0;
-    open->home = (struct tree_home){
-        .calls = &MAP_NODE_CALLS,
-        .map = context->map,
-        .database = context->database,
-        .hash_seed = map_get_meta(context->map)->hash_seed,
-        .sizes = collection_sizes(map_node_bytes(context->map)),
-        .now_ms = key_expired_until_ms(context),
-        .is_read_only = context->trial.is_on,
-        .large_node_bytes = &context->items.large_node_bytes,
-    };
-    map_begin_lookups(context->map);
+    key_make_home(context, &open->home);
     open->it = (struct collection){.type = type}; /* the linter takes `open` for const, as its `home` is */
     collection_open(&open->it, &open->home, type, value);
     open->stored_tree = open->last_tree = open->it.nodes.id;
@@ -95,6 +86,9 @@ static void follow_tree(struct open_key *open)
 static bool make_record(struct open_key *open, struct map_value *record)
 {
     struct command_context *context = open->context;
+    if (context->refusal != NULL && (map_draft_is_on(context->map) || map_has_missed(context->map))) {
+        context->trial.is_on = true; /* it has run out of memory or time, and its changes are dropped */
+    }
     context->trial.would_change = context->trial.is_on;
     if (context->trial.is_on || collection_is_damaged(&open->it)) {
         return false;
@@ -154,7 +148,8 @@ void open_key_end(struct open_key *open)
     } else if (collection_is_damaged(&open->it)) {
         map_report_damage(open->home.map, open->home.database, open->key->bytes, open->key->size);
     } else {
-        assert(map_tree_is_same(open->it.nodes.id, open->stored_tree)); /* what was changed was saved */
+        assert(map_tree_is_same(open->it.nodes.id, open->stored_tree) ||
+               map_has_missed(open->home.map)); /* what was changed was saved */
     }
     collection_close(&open->it);
 }
@@ -192,6 +187,14 @@ bool open_key_has_room(struct open_key *open, uint64_t count)
     return open->context->refusal == NULL;
 }
 
+bool open_key_are_many(const struct map *map, uint64_t count)
+{
+    enum { TEST_BYTES_PER_ITEM = 8 }; /* so many members with scores never fit into one node */
+    const uint32_t test_bytes = map_node_bytes(map);
+    return count > (test_bytes != 0 ? test_bytes / TEST_BYTES_PER_ITEM : PIECE_ITEMS) &&
+           command_may_be_large(map);
+}
+
 static size_t piece_of(uint64_t left)
 {
     return left < PIECE_ITEMS ? (size_t)left : PIECE_ITEMS;
@@ -218,6 +221,7 @@ static uint32_t *order_by_hash(const struct open_key *open, const struct item *i
         const uint64_t hash = storage_hash_key(open->home.hash_seed, items[i].a.bytes, items[i].a.size);
         groups[i] = (uint16_t)(hash >> (64 - BITS));
         begins[groups[i] + 1]++;
+        (void)pace_note(open->home.pace, PACE_STEP + items[i].a.size);
     }
     for (size_t group = 0; group < 1 << BITS; group++) {
         begins[group + 1] += begins[group];
@@ -229,17 +233,18 @@ static uint32_t *order_by_hash(const struct open_key *open, const struct item *i
     return order;
 }
 
-/* Pieces of these change different leaves, so that no leaf is written again and again. The caller frees
- * them. */
-static struct item *group_by_hash(const struct open_key *open, const struct item *items, size_t count)
+/* The items that a piece of `order` names. Such pieces change different leaves, so that no leaf is written
+ * again and again. */
+static const struct item *pick(const struct item *items, const uint32_t *order, size_t count,
+                               struct item *room)
 {
-    uint32_t *order = order_by_hash(open, items, count);
-    struct item *grouped = allocate(count * sizeof *grouped);
     for (size_t i = 0; i < count; i++) {
-        grouped[i] = items[order[i]];
+        room[i] = items[order[i]];
     }
-    free(order);
-    return grouped;
+    for (size_t i = 0; i < count; i++) {
+        __builtin_prefetch(room[i].a.bytes);
+    }
+    return room;
 }
 
 uint64_t open_key_add(struct open_key *open, const struct item *items, size_t count)
@@ -256,16 +261,46 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
         }
         return added;
     }
-    struct item *grouped =
-        count > PIECE_ITEMS && open->it.type != COLLECTION_STREAM ? group_by_hash(open, items, count) : NULL;
-    for (size_t done = 0; done < count; done += PIECE_ITEMS) {
-        const struct item *piece = (grouped != NULL ? grouped : items) + done;
+    uint32_t *order =
+        count > PIECE_ITEMS && open->it.type != COLLECTION_STREAM ? order_by_hash(open, items, count) : NULL;
+    struct item *room = order == NULL ? NULL : allocate(PIECE_ITEMS * sizeof *room);
+    for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
+        const struct item *piece =
+            order == NULL ? items + done : pick(items, order + done, piece_of(count - done), room);
         added += collection_put_many(&open->it, piece, piece_of(count - done));
         map_add_work(open->home.map, piece_of(count - done) * SORTED_ITEM_WORK_BYTES);
         open_key_maybe_pause(open);
     }
-    free(grouped);
+    free(room);
+    free(order);
     return added;
+}
+
+/* `order`: NULL if they are taken as they come. */
+static void fill_order(struct open_key *open, enum collection_order which, const struct item *items,
+                       const uint32_t *order, size_t count)
+{
+    struct item *room = allocate(PIECE_ITEMS * sizeof *room);
+    for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
+        const size_t size = piece_of(count - done);
+        collection_fill(&open->it, which,
+                        order == NULL ? items + done : pick(items, order + done, size, room), size);
+        map_add_work(open->home.map, size * SORTED_ITEM_WORK_BYTES);
+        open_key_maybe_pause(open);
+    }
+    free(room);
+}
+
+uint64_t open_key_fill(struct open_key *open, const struct item *items, size_t count)
+{
+    if (open->it.type != COLLECTION_SORTED_SET || !open_key_are_many(open->home.map, count)) {
+        return open_key_add(open, items, count);
+    }
+    uint32_t *order = order_by_hash(open, items, count);
+    fill_order(open, COLLECTION_ITEMS, items, NULL, count);
+    fill_order(open, COLLECTION_MEMBERS, items, order, count);
+    free(order);
+    return count;
 }
 
 /* Returns the bytes of a range. *count is lowered to where they are more than `bytes_max`. */
@@ -278,6 +313,7 @@ static uint64_t measure(struct open_key *open, uint64_t first, uint64_t *count, 
     collection_walk_expect(&walk, *count);
     for (; passed < *count && bytes <= bytes_max && collection_walk_next(&walk, &item); passed++) {
         bytes += item.a.size + item.b.size;
+        (void)pace_note(open->home.pace, PACE_STEP);
     }
     *count = passed;
     return bytes;
@@ -285,7 +321,8 @@ static uint64_t measure(struct open_key *open, uint64_t first, uint64_t *count, 
 
 bool open_key_may_remove_bytes(struct open_key *open, uint64_t first, uint64_t count, uint64_t *bytes)
 {
-    if (open->it.items.bytes <= ITEMS_REMOVED_BYTES_MAX || count <= FEW_ITEMS) {
+    if (open->it.items.bytes <= ITEMS_REMOVED_BYTES_MAX || count <= FEW_ITEMS ||
+        !items_are_limited(open->context)) {
         return true;
     }
     while (count > 0 && items_may_remove_bytes(open->context, *bytes) && !collection_is_damaged(&open->it)) {
@@ -298,8 +335,55 @@ bool open_key_may_remove_bytes(struct open_key *open, uint64_t first, uint64_t c
     return items_may_remove_bytes(open->context, *bytes);
 }
 
+/* Of two members with their scores. */
+static int compare_scored(const struct item *left, const struct item *right)
+{
+    const int order = argument_compare(left->b, right->b);
+    return order != 0 ? order : argument_compare(left->a, right->a);
+}
+
+static bool is_between(void *context, const struct item *item)
+{
+    const struct item *ends = context;
+    return compare_scored(item, &ends[0]) >= 0 && compare_scored(item, &ends[1]) <= 0;
+}
+
+static bool is_among_next(void *context, const struct item *item)
+{
+    uint64_t *left = context;
+    (void)item;
+    return *left > 0 && (*left)-- > 0;
+}
+
+/* The members of a large range are in nearly all leaves of their order. So it passes each leaf once. */
+static void sift_sorted_set(struct open_key *open, uint64_t first, uint64_t count)
+{
+    struct collection *it = &open->it;
+    struct item_list ends = {0};
+    struct collection_walk walk;
+    struct item item;
+    for (uint64_t i = 0; i < 2; i++) {
+        collection_walk_begin(&walk, it, first + i * (count - 1), false);
+        item_list_add(&ends, collection_walk_next(&walk, &item) ? &item : &(struct item){0});
+    }
+    struct item *bounds = item_list_finish(&ends);
+    for (uint64_t at = 0; at < it->members.count; open_key_maybe_pause(open)) {
+        at = collection_sift(it, COLLECTION_MEMBERS, at, is_between, bounds);
+    }
+    while (count > 0 && collection_sift(it, COLLECTION_ITEMS, first, is_among_next, &count) != UINT64_MAX) {
+        open_key_maybe_pause(open);
+    }
+    item_list_deinit(&ends);
+}
+
 void open_key_remove_in_pieces(struct open_key *open, uint64_t first, uint64_t count)
 {
+    enum { SIFTED_PART = 32 };
+    if (open->it.type == COLLECTION_SORTED_SET && count > open_key_count(open) / SIFTED_PART &&
+        open_key_are_many(open->home.map, count)) {
+        sift_sorted_set(open, first, count);
+        return;
+    }
     while (count > 0 && !collection_is_damaged(&open->it)) {
         const uint64_t half = open_key_count(open) / 2; /* with more, it would be made anew */
         uint64_t piece = half == 0 ? 1 : piece_of(count < half ? count : half);
@@ -317,12 +401,33 @@ static bool is_made_anew(struct open_key *open, uint64_t first, uint64_t count, 
 {
     enum { STAYING_MAX = ITEMS_WRITTEN_MAX / 2 };
     const uint64_t all = open_key_count(open), staying = all - count;
-    if (count <= staying || staying > STAYING_MAX) {
+    if (count <= staying || staying > STAYING_MAX || (staying > 0 && open->it.nodes.has_large_items)) {
         return false;
     }
     *bytes = measure(open, 0, &(uint64_t){first}, ITEMS_BYTES_MAX) +
              measure(open, first + count, &(uint64_t){staying - first}, ITEMS_BYTES_MAX);
     return *bytes <= ITEMS_BYTES_MAX;
+}
+
+/* collection_remove_range() does the same without pauses. */
+static void make_anew(struct open_key *open, uint64_t first, uint64_t count)
+{
+    const uint64_t all = open_key_count(open);
+    struct item_list list = {0};
+    struct collection_walk walk;
+    struct item item;
+    for (uint64_t i = 0; i < all - count && pace_note(open->home.pace, PACE_STEP); i++) {
+        if (i == 0 || i == first) {
+            collection_walk_begin(&walk, &open->it, i == first ? first + count : 0, false);
+        }
+        if (collection_walk_next(&walk, &item)) {
+            item_list_add(&list, &item);
+        }
+    }
+    collection_remove_range(&open->it, 0, all);
+    follow_tree(open);
+    (void)open_key_fill(open, item_list_finish(&list), list.count);
+    item_list_deinit(&list);
 }
 
 bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count)
@@ -335,7 +440,11 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
                             2 * bytes)) { /* the copies, and the new tree */
             return false;
         }
-        collection_remove_range(&open->it, first, count);
+        if (open_key_are_many(context->map, open_key_count(open) - count)) {
+            make_anew(open, first, count);
+        } else {
+            collection_remove_range(&open->it, first, count);
+        }
         follow_tree(open);
         return true;
     }
@@ -369,7 +478,8 @@ bool open_key_look_up_all(struct open_key *open, struct item *items, size_t coun
         return false;
     }
     uint32_t *order = count > PIECE_ITEMS ? order_by_hash(open, items, count) : NULL;
-    for (size_t i = 0; i < count && items_may_go_on(open->context); i++) {
+    for (size_t i = 0;
+         i < count && items_may_go_on(open->context) && items_may_work(open->context, PACE_LOOKUP); i++) {
         struct item *item = &items[order != NULL ? order[i] : i], found;
         if (order != NULL && i + ITEMS_AHEAD < count) {
             __builtin_prefetch(&items[order[i + ITEMS_AHEAD]]);
@@ -386,6 +496,28 @@ bool open_key_may_walk(struct open_key *open, uint64_t count)
     return items_may_look_at(open->context, count + open->it.due_count);
 }
 
+bool open_key_keep(struct open_key *open, const struct item *item, struct item_list *list)
+{
+    const struct pieces a =
+        open_key_bytes(open, open->it.type == COLLECTION_LIST ? item->a : (struct argument){0});
+    const struct pieces b = open_key_bytes(open, item->b);
+    const struct pieces *large = a.home != NULL ? &a : b.home != NULL ? &b : NULL;
+    struct byte_buffer room = {0};
+    struct item whole = *item;
+    if (!items_may_keep(open->context, 1,
+                        item->a.size + item->b.size + (large != NULL ? 2 * large->size : 0)) ||
+        (large != NULL && !items_may_read(open->context, large->size))) {
+        return false;
+    }
+    if (large != NULL) {
+        *(large == &a ? &whole.a : &whole.b) = pieces_join(large, &room);
+    }
+    list->pace = open->home.pace;
+    item_list_add(list, &whole);
+    byte_buffer_deinit(&room);
+    return true;
+}
+
 bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool backwards,
                      struct item_list *list)
 {
@@ -397,83 +529,9 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
     collection_walk_begin(&walk, &open->it, first, backwards);
     collection_walk_expect(&walk, count);
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
-        const size_t bytes = item.a.size + item.b.size;
-        if (!items_may_read(open->context, bytes) || !items_may_keep(open->context, 1, bytes)) {
+        if (!items_may_read(open->context, item.a.size + item.b.size) || !open_key_keep(open, &item, list)) {
             return false;
         }
-        item_list_add(list, &item);
     }
     return true;
-}
-
-/* ---- whole keys ---- */
-
-/* SORT and GEORADIUS store by an option. */
-static const char *store_event(const struct command *command, enum collection_type type)
-{
-    return (command->flags & COMMAND_MAY_STORE) == 0 ? command->name
-           : type == COLLECTION_LIST                 ? "sortstore"
-                                                     : "georadiusstore";
-}
-
-bool open_key_replace(struct command_context *context, const struct argument *key, enum collection_type type,
-                      const struct item *items, size_t count, uint64_t *stored)
-{
-    struct open_key open;
-    if (!items_may_write(context, count)) {
-        return false;
-    }
-    open_key_begin_new(&open, context, key, type);
-    *stored = open_key_add(&open, items, count);
-    if (*stored == 0) {
-        open_key_save(&open);
-    } else {
-        open_key_save_as(&open, store_event(context->command, type));
-    }
-    open_key_end(&open);
-    return true;
-}
-
-static bool copy_tree(struct command_context *context, const struct argument *from,
-                      const struct map_value *value, uint8_t database, const struct argument *to)
-{
-    struct open_key source, copy;
-    struct item_list list = {0};
-    open_key_begin_found(&source, context, from, value);
-    const uint64_t count = open_key_count(&source);
-    const bool copies = items_may_write(context, count) && open_key_gather(&source, 0, count, false, &list);
-    if (copies) {
-        const struct item *items = item_list_finish(&list);
-        context->database = database;
-        open_key_begin_new(&copy, context, to, source.it.type);
-        copy.expiry_ms = source.expiry_ms;
-        (void)open_key_add(&copy, items, list.count);
-        for (size_t i = 0; i < list.count && collection_has_times(&source.it); i++) {
-            field_times_set(&copy.it, items[i].a, field_times_get(&source.it, items[i].a));
-            open_key_maybe_pause(&copy);
-        }
-        if (source.it.root_has_head) {
-            stream_copy_head(&source.it, &copy.it);
-        }
-        open_key_save(&copy);
-        open_key_end(&copy);
-    }
-    open_key_end(&source);
-    item_list_deinit(&list);
-    return copies && context->refusal == NULL; /* it may have been abandoned in a pause */
-}
-
-bool open_key_copy(struct command_context *context, const struct argument *from,
-                   const struct map_value *value, uint8_t database, const struct argument *to)
-{
-    const uint8_t own_database = context->database;
-    bool copies = true;
-    if (value->has_nodes) {
-        copies = copy_tree(context, from, value, database, to);
-    } else {
-        context->database = database;
-        key_store_value(context, to, *value);
-    }
-    context->database = own_database;
-    return copies;
 }

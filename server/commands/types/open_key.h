@@ -55,10 +55,14 @@ static inline uint64_t open_key_count(const struct open_key *open)
  * arguments, and for those with COMMAND_TAKES_TURNS. Nothing that was borrowed may be held over it. */
 void open_key_maybe_pause(struct open_key *open);
 
+/* So many items are handled a node at a time (collection_bulk.h). */
+bool open_key_are_many(const struct map *map, uint64_t count);
 /* Before so many items are added. False: the collection would be too large. */
 bool open_key_has_room(struct open_key *open, uint64_t count);
 /* Adds any number of items, with pauses; to a list at its end. Returns how many are new. */
 uint64_t open_key_add(struct open_key *open, const struct item *items, size_t count);
+/* The same for an empty collection, and items of which none is there twice, unless it is a list. */
+uint64_t open_key_fill(struct open_key *open, const struct item *items, size_t count);
 /* The same for a list, before `position`. */
 void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count);
 /* Removes a range of positions, with pauses. False: it is beyond the limits (item_limits.h). */
@@ -72,6 +76,14 @@ bool open_key_look_up(struct open_key *open, struct argument member, struct item
 bool open_key_look_up_all(struct open_key *open, struct item *items, size_t count);
 /* Before a walk over so many items, which passes fields that have expired, too. False: beyond the limits. */
 bool open_key_may_walk(struct open_key *open, uint64_t count);
+/* The bytes of a part of an item that was read, which may be a large one (large_items.h). */
+static inline struct pieces open_key_bytes(const struct open_key *open, struct argument part)
+{
+    return open->it.nodes.has_large_items ? large_item_bytes(&open->it.nodes, part) : pieces_of_bytes(part);
+}
+
+/* Adds a copy of an item that was read, with all its bytes. */
+bool open_key_keep(struct open_key *open, const struct item *item, struct item_list *list);
 /* Adds the items from `first` on to the list, which the caller has to release in any case. False: it is
  * beyond the limits. */
 bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool backwards,

@@ -9,6 +9,7 @@
 #include "item_limits.h"
 #include "item_replies.h"
 #include "number_parse.h"
+#include "request_memory.h"
 #include "set_order.h"
 
 enum operation { INTERSECTION, UNION, DIFFERENCE };
@@ -97,7 +98,8 @@ static bool filter(const struct sets *sets, uint32_t own, bool keeps_common, str
 
 static bool unite(const struct sets *sets, struct result *result)
 {
-    if (sets->members_count > ITEMS_LOOKED_AT_MAX) { /* said before any work is done */
+    if (sets->members_count > ITEMS_LOOKED_AT_MAX &&
+        items_are_limited(sets->context)) { /* said before any work is done */
         return items_may_look_at(sets->context, sets->members_count);
     }
     for (uint32_t i = 0; i < sets->count; i++) {
@@ -107,8 +109,9 @@ static bool unite(const struct sets *sets, struct result *result)
     }
     result->members = item_list_finish(&result->list);
     result->count =
-        items_drop_repeated(result->members, result->list.count, map_get_meta(sets->context->map)->hash_seed);
-    return true;
+        items_drop_repeated(result->members, result->list.count, map_get_meta(sets->context->map)->hash_seed,
+                            map_pace(sets->context->map));
+    return items_may_work(sets->context, 0);
 }
 
 /* Of the keys from this position to the end. False: the command is refused. */
@@ -132,7 +135,7 @@ static void answer(struct command_context *context, enum operation operation)
     struct result result = {0};
     if (compute(context, 1, operation, &result)) {
         set_order_sort(result.members, result.count);
-        item_reply_all(context->reply, ITEM_FORM_MEMBERS, result.members, result.count);
+        item_reply_all(context, ITEM_FORM_MEMBERS, result.members, result.count);
     }
     item_list_deinit(&result.list);
 }
@@ -205,7 +208,7 @@ static const char *read_intercard(struct sets *sets, int64_t *limit)
     return NULL;
 }
 
-/* With a limit it goes piece by piece, and ends when it has found so many. */
+/* It goes piece by piece, and ends when it has found as many as its limit. */
 void command_sintercard(struct command_context *context)
 {
     enum { PIECE_MEMBERS = 1024 };
@@ -214,13 +217,14 @@ void command_sintercard(struct command_context *context)
     context->refusal = read_intercard(&sets, &limit);
     bool goes_on = context->refusal == NULL && count_members(&sets);
     const uint64_t most = limit == 0 ? UINT64_MAX : (uint64_t)limit;
-    const uint64_t piece = limit == 0 ? sets.smallest_count : PIECE_MEMBERS;
+    const uint64_t piece = limit == 0 && items_are_limited(context) ? sets.smallest_count : PIECE_MEMBERS;
     uint64_t found = 0;
     for (uint64_t first = 0; goes_on && first < sets.smallest_count && found < most; first += piece) {
         struct result result = {0};
         goes_on = gather(&sets, sets.smallest, first, piece, &result.list) &&
                   filter(&sets, sets.smallest, true, &result);
         found += result.count;
+        request_memory_release(context);
         item_list_deinit(&result.list);
     }
     reply_integer(context->reply, (int64_t)(found < most ? found : most));

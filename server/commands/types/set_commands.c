@@ -17,9 +17,9 @@ static bool open_set(struct open_key *open, struct command_context *context, uin
 
 /* ---- reads ---- */
 
-static void tell_membership(struct command_context *context, struct argument value)
+static void tell_membership(struct open_key *open, struct argument value)
 {
-    reply_integer(context->reply, value.bytes != NULL ? 1 : 0);
+    reply_integer(open->context->reply, value.bytes != NULL ? 1 : 0);
 }
 
 void command_sismember(struct command_context *context)
@@ -42,7 +42,7 @@ static bool reply_members(struct open_key *open)
     const bool has_all = open_key_gather(open, 0, count, false, &list);
     struct item *members = item_list_finish(&list);
     set_order_sort(members, list.count);
-    item_reply_all(open->context->reply, ITEM_FORM_MEMBERS, members, list.count);
+    item_reply_all(open->context, ITEM_FORM_MEMBERS, members, list.count);
     item_list_deinit(&list);
     return has_all;
 }
@@ -140,7 +140,7 @@ static void pop_some(struct open_key *open, uint64_t count, bool is_array)
             item_reply_head(open->context->reply, ITEM_FORM_MEMBERS, list.count);
         }
         for (size_t i = 0; i < list.count; i++) {
-            item_reply(open->context->reply, ITEM_FORM_MEMBERS, &members[i]);
+            (void)item_reply(open, ITEM_FORM_MEMBERS, &members[i]);
             (void)collection_remove(&open->it, members[i].a);
             open_key_maybe_pause(open);
         }

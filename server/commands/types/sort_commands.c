@@ -1,6 +1,6 @@
 /* sort_commands.c: SORT and SORT_RO.
  *
- * The order is total, so it does not depend on how qsort() works: equal numbers go by the elements' bytes,
+ * The order is total, so it does not depend on how it is sorted: equal numbers go by the elements' bytes,
  * and what is equal still stays as it was in the collection.
  */
 #include "sort_rows.h"
@@ -10,8 +10,11 @@
 #include "double_text.h"
 #include "item_limits.h"
 #include "key_access.h"
+#include "large_replies.h"
 #include "number_parse.h"
 #include "open_key.h"
+#include "open_string.h"
+#include "request_memory.h"
 #include "set_order.h"
 #include "sort_options.h"
 
@@ -61,9 +64,10 @@ static bool find_field(struct sort *sort, const struct argument *key, const stru
     struct item item;
     open_key_begin_found(&open, sort->context, key, hash);
     const bool is_there = collection_find(&open.it, field, &item);
-    if (is_there) {
+    const struct pieces value = open_key_bytes(&open, is_there ? item.b : (struct argument){0});
+    if (is_there && request_memory_has(sort->context, value.size)) {
         byte_buffer_consume(&sort->value, byte_buffer_size(&sort->value));
-        byte_buffer_append(&sort->value, item.b.bytes, item.b.size);
+        pieces_append_to(&value, &sort->value);
     }
     open_key_end(&open);
     return is_there;
@@ -96,9 +100,12 @@ static bool look_up(struct sort *sort, const struct key_pattern *pattern, struct
         *value = (struct argument){byte_buffer_front(&sort->value), byte_buffer_size(&sort->value)};
         return items_may_read(context, value->size);
     }
-    *value = (struct argument){found.bytes, found.size};
-    return !map_type_is_collection(found.type) && items_may_read(context, found.size) && !has_field &&
-           found.type == MAP_VALUE_STRING; /* it was read in any case */
+    if (map_type_is_collection(found.type) || !items_may_read(context, string_size(&found)) || has_field ||
+        found.type != MAP_VALUE_STRING || !request_memory_has(context, string_size(&found))) {
+        return false;
+    }
+    *value = string_join(context, &found, &sort->value);
+    return true;
 }
 
 /* ---- the order ---- */
@@ -167,11 +174,11 @@ static void put_in_order(struct sort *sort)
     struct item_list weights = {0};
     weigh(sort, entries, &weights);
     if (sort->context->refusal == NULL) {
-        qsort(entries, count, sizeof *entries, compare_entries);
-        for (size_t i = 0; i < count; i++) {
+        (void)pace_sort(map_pace(sort->context->map), entries, count, sizeof *entries, compare_entries);
+        for (size_t i = 0; i < count && items_may_work(sort->context, PACE_STEP); i++) {
             entries[i].text = sort->items[entries[i].position].a;
         }
-        for (size_t i = 0; i < count; i++) {
+        for (size_t i = 0; i < count && items_may_work(sort->context, PACE_STEP); i++) {
             sort->items[i].a = entries[i].text;
         }
     }
@@ -261,9 +268,10 @@ static void add_result(struct sort *sort, struct item_list *stored, const struct
         item_list_add(stored, &(struct item){.a = value != NULL ? *value : (struct argument){0}});
         (void)items_may_keep(sort->context, 1, value != NULL ? value->size : 0);
     } else if (value != NULL) {
-        reply_bulk(sort->context->reply, value->bytes, value->size);
+        (void)large_reply_bulk(sort->context, *value);
     } else {
         reply_null(sort->context->reply);
+        large_reply_maybe_send(sort->context);
     }
 }
 
@@ -272,7 +280,7 @@ static void give_result(struct sort *sort, const uint32_t *gets)
     struct command_context *context = sort->context;
     const uint32_t gets_count = sort->options.gets_count, store = sort->options.store;
     struct key_pattern *patterns = allocate((gets_count + 1) * sizeof *patterns);
-    struct item_list stored = {0};
+    struct item_list stored = {.pace = map_pace(context->map)};
     uint64_t count = sort->count * (gets_count == 0 ? 1 : gets_count);
     for (uint32_t get = 0; get < gets_count; get++) {
         patterns[get] = read_pattern(&context->arguments[gets[get]]);
@@ -280,7 +288,8 @@ static void give_result(struct sort *sort, const uint32_t *gets)
     if (store == 0) {
         reply_array(context->reply, count);
     }
-    for (uint64_t i = sort->first; i < sort->first + sort->count && context->refusal == NULL; i++) {
+    for (uint64_t i = sort->first;
+         i < sort->first + sort->count && items_may_work(context, PACE_LOOKUP + sort->items[i].a.size); i++) {
         struct argument value = sort->items[i].a;
         if (gets_count == 0) {
             add_result(sort, &stored, &value);

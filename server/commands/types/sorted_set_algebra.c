@@ -12,6 +12,7 @@
 #include "item_limits.h"
 #include "item_replies.h"
 #include "key_access.h"
+#include "large_replies.h"
 #include "number_parse.h"
 #include "request_memory.h"
 #include "sorted_set_members.h"
@@ -211,6 +212,30 @@ static bool gather(struct algebra *algebra, const struct input *input, uint64_t 
     return has_all;
 }
 
+/* Only new members are copied. */
+static void add_input(struct algebra *algebra, const struct input *input)
+{
+    enum { MEMBER_BYTES = 48 }; /* beside its own, at the most */
+    struct command_context *context = algebra->context;
+    struct open_key open;
+    struct collection_walk walk;
+    struct item item;
+    open_input(&open, context, input);
+    collection_walk_begin(&walk, &open.it, 0, false);
+    collection_walk_expect(&walk, input->count);
+    while (collection_walk_next(&walk, &item) && items_may_read(context, item.a.size + item.b.size) &&
+           items_may_work(context, PACE_LOOKUP)) {
+        const struct scored scored = {item.a, or_zero(weighted(input, &item))};
+        struct scored *earlier = scored_list_find_or_add(&algebra->result, scored);
+        if (earlier != NULL) {
+            aggregate(algebra, &earlier->score, scored.score);
+        } else if (request_memory_take(context, MEMBER_BYTES + item.a.size)) {
+            scored_list_keep_last(&algebra->result);
+        }
+    }
+    open_key_end(&open);
+}
+
 static bool unite(struct algebra *algebra)
 {
     const struct input *input = algebra->inputs, *end = input + algebra->inputs_count;
@@ -218,26 +243,19 @@ static bool unite(struct algebra *algebra)
     for (; input < end; input++) {
         all += input->count;
     }
-    if (all > ITEMS_LOOKED_AT_MAX) { /* said before any work is done */
+    if (all > ITEMS_LOOKED_AT_MAX && items_are_limited(algebra->context)) { /* said before any work is done */
         return items_may_look_at(algebra->context, all);
     }
-    for (input = algebra->inputs; input < end; input++) {
-        if (!gather(algebra, input, 0, input->count)) {
-            return false;
-        }
+    if (!request_memory_take(algebra->context, 2 * all * sizeof *algebra->result.places)) {
+        return false;
     }
-    const struct item *item = item_list_finish(&algebra->copies);
     scored_list_init_with_table(&algebra->result, all, algebra->context->map);
-    for (input = algebra->inputs; input < end && algebra->copies.count == all; input++) { /* else: damage */
-        for (uint64_t i = 0; i < input->count; i++, item++) {
-            const struct scored scored = {item->a, or_zero(weighted(input, item))};
-            struct scored *earlier = scored_list_find_or_add(&algebra->result, scored);
-            if (earlier != NULL) {
-                aggregate(algebra, &earlier->score, scored.score);
-            }
+    for (input = algebra->inputs; input < end && items_may_look_at(algebra->context, input->count); input++) {
+        if (input->count > 0) {
+            add_input(algebra, input);
         }
     }
-    return true;
+    return algebra->context->refusal == NULL;
 }
 
 /* Leaves the members that the input has, or for a difference those that it has not. */
@@ -272,7 +290,8 @@ static bool sift(struct algebra *algebra, uint64_t first, uint64_t count)
     }
     const struct item *items = item_list_finish(&algebra->copies);
     scored_list_init(result, algebra->copies.count);
-    for (; result->count < algebra->copies.count; result->count++) {
+    for (; result->count < algebra->copies.count && items_may_work(algebra->context, PACE_STEP);
+         result->count++) {
         const struct item *item = &items[result->count];
         result->members[result->count] =
             (struct scored){item->a, or_zero(weighted(&algebra->inputs[0], item))};
@@ -293,47 +312,39 @@ static void forget_result(struct algebra *algebra)
 
 /* ---- outcomes ---- */
 
-static int compare_scored(const void *left_pointer, const void *right_pointer)
-{
-    const struct scored *left = left_pointer, *right = right_pointer;
-    if (left->score != right->score) {
-        return left->score < right->score ? -1 : 1;
-    }
-    return argument_compare(left->member, right->member);
-}
-
 static void answer(struct algebra *algebra)
 {
     struct reply *reply = algebra->context->reply;
     struct scored_list *result = &algebra->result;
-    if (!items_may_look_at(algebra->context, result->count)) {
+    if (!items_may_look_at(algebra->context, result->count) || !scored_list_sort(result, algebra->context)) {
         return;
     }
-    qsort(result->members, result->count, sizeof *result->members, compare_scored);
     item_reply_head(reply, algebra->with_scores ? ITEM_FORM_SCORES : ITEM_FORM_NAMES, result->count);
-    for (const struct scored *at = result->members; at < result->members + result->count; at++) {
+    for (const struct scored *at = result->members;
+         at < result->members + result->count && items_may_work(algebra->context, PACE_LOOKUP); at++) {
         if (algebra->with_scores) {
             reply_pair(reply);
         }
-        reply_bulk(reply, at->member.bytes, at->member.size);
+        (void)large_reply_bulk(algebra->context, at->member);
         if (algebra->with_scores) {
             reply_double(reply, at->score);
         }
     }
 }
 
-/* With a limit it goes piece by piece, and ends when it has found so many. */
+/* It goes piece by piece, and ends when it has found as many as its limit. */
 static void count_common(struct algebra *algebra)
 {
     enum { PIECE_MEMBERS = 1024 };
     const uint64_t all = algebra->inputs[0].count;
     const uint64_t most = algebra->limit == 0 ? UINT64_MAX : (uint64_t)algebra->limit;
-    const uint64_t piece = algebra->limit == 0 ? all : PIECE_MEMBERS;
+    const uint64_t piece = algebra->limit == 0 && items_are_limited(algebra->context) ? all : PIECE_MEMBERS;
     uint64_t found = 0;
     for (uint64_t first = 0;
          first < all && found < most && sift(algebra, first, piece < all - first ? piece : all - first);
          first += piece) {
         found += algebra->result.count;
+        request_memory_release(algebra->context);
         forget_result(algebra);
     }
     reply_integer(algebra->context->reply, (int64_t)(found < most ? found : most));

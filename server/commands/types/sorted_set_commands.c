@@ -6,12 +6,12 @@
 #include "item_scan.h"
 #include "named_items.h"
 
-static void tell_score(struct command_context *context, struct argument score)
+static void tell_score(struct open_key *open, struct argument score)
 {
     if (score.bytes == NULL) {
-        reply_null(context->reply);
+        reply_null(open->context->reply);
     } else {
-        reply_double(context->reply, score_read(score.bytes));
+        reply_double(open->context->reply, score_read(score.bytes));
     }
 }
 

@@ -17,6 +17,7 @@ struct scored_list {
     uint32_t *places; /* a hash table; each holds the number of a member + 1 */
     size_t places_count;
     uint64_t hash_seed;
+    struct scored_block *blocks; /* of copies, the newest first */
 };
 
 /* With room for so many members. */
@@ -28,10 +29,14 @@ void scored_list_deinit(struct scored_list *list);
 /* The one with this member; NULL: there was none, and it is added. */
 struct scored *scored_list_find_or_add(struct scored_list *list, struct scored scored);
 
+/* The member that was added last gets a copy of its bytes. */
+void scored_list_keep_last(struct scored_list *list);
+/* By score and member. Nothing can be found afterwards. False: the command is refused. */
+bool scored_list_sort(struct scored_list *list, struct command_context *context);
+
 /* Adds all to an open sorted set, with pauses. */
 void scored_list_add_to(const struct scored_list *list, struct open_key *open);
-/* What *STORE commands end with, see open_key_replace(). It writes their reply. */
-void scored_list_store(const struct scored_list *list, struct command_context *context,
-                       const struct argument *key);
+/* What *STORE commands end with, see open_key_replace(). It writes their reply, and uses the list up. */
+void scored_list_store(struct scored_list *list, struct command_context *context, const struct argument *key);
 
 #endif

@@ -140,7 +140,7 @@ void command_zrangestore(struct command_context *context)
         return;
     }
     const uint64_t count = find_range(&range, &open, &first);
-    const bool has_all = count > ITEMS_WRITTEN_MAX
+    const bool has_all = count > ITEMS_WRITTEN_MAX && items_are_limited(context)
                              ? items_may_write(context, count) /* said before any work */
                              : open_key_gather(&open, first, count, range.backwards, &list);
     open_key_end(&open);

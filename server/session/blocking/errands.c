@@ -9,6 +9,7 @@
 
 struct errands {
     struct replica_client *client; /* NULL: there are none */
+    uint64_t added_count;
 };
 
 static struct replica_client *errand_client(struct replica *replica)
@@ -24,7 +25,7 @@ static struct replica_client *errand_client(struct replica *replica)
     return errands->client;
 }
 
-void errands_add(struct replica *replica, const struct command_call *call)
+uint64_t errands_add(struct replica *replica, const struct command_call *call)
 {
     struct replica_client *client = errand_client(replica);
     const size_t size = command_call_size(call);
@@ -32,6 +33,18 @@ void errands_add(struct replica *replica, const struct command_call *call)
     command_call_write(client_keep_encoded(slot, size), call);
     client_mark_parked(replica, client);
     replica_wake(replica, WAKE_ORDER);
+    return ++replica->sessions->errands->added_count;
+}
+
+uint64_t errands_left_count(const struct replica *replica)
+{
+    const struct replica_client *client = replica->sessions->errands->client;
+    return client == NULL ? 0 : client->end_slot - client->first_slot;
+}
+
+uint64_t errands_done_count(const struct replica *replica)
+{
+    return replica->sessions->errands->added_count - errands_left_count(replica);
 }
 
 bool errands_are_left(const struct replica *replica)
@@ -49,7 +62,7 @@ static void end_turn(struct replica *replica)
 
 static void on_close(struct replica *replica, struct replica_client *client)
 {
-    if (client->kind == CLIENT_INTERNAL) {
+    if (client == replica->sessions->errands->client) {
         replica->sessions->errands->client = NULL;
         client->patient_until_ms = 0;
     }

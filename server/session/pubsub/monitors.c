@@ -21,6 +21,7 @@
 #include "command_text.h"
 #include "commands_databases.h"
 #include "transaction_walk.h"
+#include "upload.h"
 
 #include <string.h>
 
@@ -89,7 +90,8 @@ static void append_quoted(struct byte_buffer *line, const struct argument *argum
 
 static void send_line(struct replica *replica, struct replica_client *monitor, const struct byte_buffer *line)
 {
-    if (monitor->closing || monitor->silence.off) {
+    if (monitor->closing || monitor->silence.off ||
+        client_maybe_hold(replica, monitor, byte_buffer_front(line), byte_buffer_size(line))) {
         return;
     }
     byte_buffer_append(&monitor->output, byte_buffer_front(line), byte_buffer_size(line));
@@ -121,6 +123,10 @@ static void tell(struct replica *replica, const char *who, const struct argument
     for (uint32_t i = 0; i < count; i++) {
         const bool is_hidden = command_argument_is_secret(command, arguments, i);
         byte_buffer_append(&line, " ", 1);
+        if (byte_buffer_size(&line) + arguments[i].size > 2 * (size_t)COMMAND_REQUEST_BYTES_MAX) {
+            command_text_append(&line, "\"(%u more arguments)\"", count - i);
+            break;
+        }
         append_quoted(&line, i == 0 ? name : is_hidden ? &hidden : &arguments[i]);
     }
     byte_buffer_append(&line, "\r\n", 2);
@@ -198,9 +204,12 @@ void monitors_on_run(struct replica *replica, struct requester requester, const 
                      bool is_own)
 {
     const struct slot *slot = client_slot(requester.client, requester.number);
-    if (!command_runs_script(slot->command)) {
+    if (upload_is_errand(call->command)) {
+        return;
+    }
+    if (!command_runs_script(slot->command) && !slot->is_uploaded) {
         monitors_tell(replica, requester.client, call);
-    } else if (!is_own) { /* it ran on the leader: what was sent is told, and not what came of it */
+    } else if (!is_own || slot->is_uploaded) { /* what was sent is told, and not what came of it */
         const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
         monitors_tell(replica, requester.client,
                       &(struct command_call){slot->command, sent->items, sent->count, call->database});

@@ -73,6 +73,10 @@ uint8_t *client_keep_encoded(struct slot *slot, size_t size)
 
 static void drop_encoded(struct slot *slot)
 {
+    if (slot->is_taken) {
+        memcpy(&slot->encoded, slot->room, sizeof slot->encoded);
+        slot->is_taken = false;
+    }
     if (!is_in_room(slot)) {
         free(slot->encoded);
     }
@@ -83,6 +87,28 @@ uint8_t *client_replace_encoded(struct slot *slot, size_t size)
 {
     drop_encoded(slot);
     return client_keep_encoded(slot, size);
+}
+
+/* The first large argument stays where it is. Those before it are written from a copy. */
+void client_take_input(struct slot *slot, struct byte_buffer *input, const struct command_call *call)
+{
+    enum { COPIED_BYTES_MAX = 256 * 1024 };
+    struct argument *arguments = allocate_copy(call->arguments, call->count * sizeof *arguments);
+    const uint8_t *begin = arguments[0].bytes;
+    uint8_t *copy = allocate_copy(begin, COPIED_BYTES_MAX);
+    uint32_t at = 1;
+    for (; arguments[at].bytes + arguments[at].size <= begin + COPIED_BYTES_MAX; at++) {
+        arguments[at].bytes = copy + (arguments[at].bytes - begin);
+    }
+    slot->is_taken = true;
+    slot->encoded = input->bytes + (arguments[at].bytes - input->bytes) + arguments[at].size -
+                    command_codec_size(arguments + 1, at);
+    memcpy(slot->room, &input->bytes, sizeof input->bytes);
+    *input = (struct byte_buffer){0};
+    command_call_write(slot->encoded,
+                       &(struct command_call){call->command, arguments, call->count, call->database});
+    free(copy);
+    free(arguments);
 }
 
 static void move_slot(struct slot *to, const struct slot *from)
@@ -310,12 +336,39 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
     if (client->wait != NULL) {
         assert(number == client->first_slot && !client->wait->is_asleep);
         client->wait->was_sent = true;
-    } else if (!command_runs_script(slot->command)) {
+    } else if (!command_runs_script(slot->command) && !slot->is_uploaded) {
         drop_encoded(slot);
     }
     client->proposed_count++;
     replica->sessions->reach_on_way += slot->reach;
     client->proposed_term = raft_get_term(replica->raft);
+}
+
+void client_begin_long_reply(struct replica *replica, struct replica_client *client, uint64_t number)
+{
+    struct slot *slot = client_slot(client, number);
+    if (slot->state == SLOT_PROPOSED) {
+        end_proposal(replica, client, slot);
+        slot->state = SLOT_READING;
+        client->reading_count++;
+    }
+    assert(slot->state == SLOT_READING);
+    slot->is_long = true;
+    slot->arrived_ns = 0; /* its time depends on the client */
+    client->long_count++;
+}
+
+void client_end_long_reply(struct replica *replica, struct replica_client *client)
+{
+    client->long_count--;
+    if (client_takes_replies(client) &&
+        (client->long_count == 0 || !client_slot(client, client->first_slot)->is_long)) {
+        byte_buffer_move(&client->output, &client->held);
+        client_count_output(replica, client);
+    }
+    if (client->long_count == 0) {
+        byte_buffer_deinit(&client->held);
+    }
 }
 
 const struct argument_list *client_decode(struct replica *replica, const struct command *command,

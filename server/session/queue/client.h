@@ -6,6 +6,7 @@
 #include "channels.h"
 #include "client_info.h"
 #include "command.h"
+#include "command_call.h"
 #include "command_codec.h"
 #include "mailbox.h"
 #include "node_view.h"
@@ -46,25 +47,28 @@ struct slot {
     uint8_t database_before, database; /* ... and what it has changed */
     bool ends_watch;                   /* an EXEC behind WATCH */
     /* Before SLOT_DONE: */
-    bool selects;              /* an EXEC with SELECT inside */
-    bool replies_alone;        /* an EXEC that stands for one command: see large_writes.c */
-    bool has_order;            /* the log is still to tell of it: see audit.h */
-    bool was_begun;            /* it has left SLOT_QUEUED, and may have come back */
-    bool was_counted;          /* a script that runs again, because it only read */
-    bool needs_entry;          /* a write that changes something: see trials.c */
-    bool hides_reads;          /* a script whose leader may be too old for script_reads.h */
-    uint8_t caching;           /* CACHING_ bits */
-    uint32_t capitals;         /* in its name, as it was sent: see command_spell() */
-    uint32_t judged;           /* its client's access->version when it was found to be allowed; 0: never */
+    bool selects;       /* an EXEC with SELECT inside */
+    bool replies_alone; /* an EXEC that stands for one command: see large_writes.c */
+    bool has_order;     /* the log is still to tell of it: see audit.h */
+    bool was_begun;     /* it has left SLOT_QUEUED, and may have come back */
+    bool was_counted;   /* a script that runs again, because it only read */
+    bool needs_entry;   /* a write that changes something: see trials.c */
+    bool is_taken;      /* `encoded` lies within the memory of its connection, whose address is in `room` */
+    bool is_uploaded;   /* its pieces are in the log: see uploads.h */
+    bool hides_reads;   /* a script whose leader may be too old for script_reads.h */
+    uint8_t caching;    /* CACHING_ bits */
+    uint32_t capitals;  /* in its name, as it was sent: see command_spell() */
+    uint32_t judged;    /* its client's access->version when it was found to be allowed; 0: never */
     uint64_t waiting_since_ms; /* when its time began: see patience.c */
     uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
     /* In SLOT_PROPOSED: */
     uint32_t reach; /* counted in reach_on_way; 0: it is no long write (long_writes.c) */
     /* In SLOT_READING: */
+    bool is_long;           /* long_reads.c has it, perhaps without `encoded` */
     bool is_unconfirmed;    /* a script that runs before the leader knows that it still leads */
     uint64_t read_begun_ms; /* waiting_since_ms at the time when it asked for a read index */
     /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
-     * never in SLOT_DONE. In SLOT_PROPOSED only scripts and blocking commands have it. */
+     * never in SLOT_DONE. In SLOT_PROPOSED only scripts, uploads and blocking commands have it. */
     uint8_t *encoded;
     uint8_t room[SLOT_ROOM_BYTES];
 };
@@ -119,6 +123,7 @@ struct replica_client {
     /* Its input, while it is open: */
     bool throttled;   /* it was told to stop sending */
     bool holds_input; /* nothing is read until all is answered: AUTH and SUBSCRIBE change what may follow */
+    struct byte_buffer *lent; /* holds the request that arrives now, and may be taken; or NULL */
     struct silence silence;
     struct transaction transaction;
     size_t gathered_counted; /* the size of the transaction's commands, as counted in gathered_bytes */
@@ -160,6 +165,8 @@ struct replica_client {
     uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
     size_t output_open;       /* its first bytes, which the runtime may be sending */
     struct client_mail *mail; /* NULL: it has never needed any, or is not open */
+    uint32_t long_count;      /* slots with `is_long`; nothing may come in the middle of their replies */
+    struct byte_buffer held;  /* ... so messages wait here */
     uint64_t sent_bytes;      /* that its socket has taken so far */
     size_t doubted_bytes;     /* with `is_deaf`: it may have taken so many more */
     bool is_deaf;             /* nothing reaches it any more */
@@ -241,6 +248,8 @@ void client_count_output(struct replica *replica, struct replica_client *client)
 /* Drops the unsent replies, writes nothing more, and closes the connection. After a gap, the client would
  * take a reply for that to another command. */
 void client_cut_off(struct replica *replica, struct replica_client *client);
+/* The same, and it is counted and logged. */
+void client_cut_off_slow_reader(struct replica *replica, struct replica_client *client);
 /* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some
  * programs end at an error that one Redis server never gives, and go on after a connection that breaks. */
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error);
@@ -250,6 +259,9 @@ void client_limit_output(struct replica *replica, struct replica_client *client)
  * that do not read values have short replies, and may go on for longer. So clients that do not take their
  * replies hold up no writes. */
 bool client_output_is_full(const struct replica *replica, const struct replica_client *client, bool reads);
+/* For what comes unasked. True: it has to wait for the end of a long reply, and was copied. */
+bool client_maybe_hold(struct replica *replica, struct replica_client *client, const uint8_t *bytes,
+                       size_t size);
 /* Cuts off a subscriber that has left too much in its mailbox. True: it did. */
 bool client_limit_mail(struct replica *replica, struct replica_client *client);
 /* If all mailboxes together take too much memory, cuts off those who are furthest behind. */
@@ -323,6 +335,8 @@ void client_drop_behind(struct replica *replica, struct replica_client *client, 
 /* Room for the encoded command of a slot that has none yet. */
 uint8_t *client_keep_encoded(struct slot *slot, size_t size);
 uint8_t *client_replace_encoded(struct slot *slot, size_t size); /* the same for one that may have some */
+/* The same for a request that `input` holds in RESP. It is encoded in that memory, which the slot takes. */
+void client_take_input(struct slot *slot, struct byte_buffer *input, const struct command_call *call);
 uint8_t *client_copy_encoded(const struct slot *slot);
 /* The request has not begun any more. `encoded` is copied; NULL: the slot still has its own. */
 void client_requeue_slot(struct replica *replica, struct replica_client *client, uint64_t number,
@@ -335,6 +349,9 @@ void clients_release_throttled(struct replica *replica);
 bool client_is_fenced(const struct replica *replica, const struct replica_client *client);
 /* The slot's command is in a batch now, which holds its bytes. */
 void client_note_proposed(struct replica *replica, struct replica_client *client, uint64_t number);
+/* The slot is SLOT_READING, and its reply comes in parts. The second call follows client_finish_slot(). */
+void client_begin_long_reply(struct replica *replica, struct replica_client *client, uint64_t number);
+void client_end_long_reply(struct replica *replica, struct replica_client *client);
 /* The arguments of a request that this node encoded, name first. They are valid until the next call. */
 const struct argument_list *client_decode(struct replica *replica, const struct command *command,
                                           const uint8_t *encoded);

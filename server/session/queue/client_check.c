@@ -14,10 +14,11 @@ static void check_slot(const struct replica_client *client, uint64_t number)
         break;
     case SLOT_PROPOSED:
         assert(slot->was_begun);
-        assert((slot->encoded != NULL) == (command_runs_script(slot->command) || client->wait != NULL));
+        assert((slot->encoded != NULL) ==
+               (command_runs_script(slot->command) || slot->is_uploaded || client->wait != NULL));
         break;
     case SLOT_READING:
-        assert(slot->encoded != NULL && slot->was_begun);
+        assert((slot->encoded != NULL || slot->is_long) && slot->was_begun);
         assert(!slot->is_unconfirmed || command_runs_script(slot->command));
         break;
     case SLOT_DONE:

@@ -47,7 +47,8 @@ static void move_replies(struct replica_client *client, size_t size, uint64_t ga
 void client_post(struct replica *replica, struct replica_client *client, struct parcel *parcel)
 {
     struct client_mail *mail = client->mail;
-    if (!client_takes_replies(client) || client_limit_mail(replica, client)) {
+    if (!client_takes_replies(client) || client_limit_mail(replica, client) ||
+        client_maybe_hold(replica, client, parcel->bytes, parcel->size)) {
         return;
     }
     if (byte_buffer_size(&client->output) > 0) {

@@ -4,6 +4,7 @@
 #include "client.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "request_sizes.h"
 #include "statistics.h"
 #include "transaction_walk.h"
 
@@ -64,7 +65,7 @@ void client_maybe_spare_error(struct replica *replica, struct replica_client *cl
     }
 }
 
-static void cut_off(struct replica *replica, struct replica_client *client)
+void client_cut_off_slow_reader(struct replica *replica, struct replica_client *client)
 {
     replica->statistics->counts.slow_readers_total++;
     replica_log(replica, REPLICA_LOG_WARNING, "client-output-limit", "client=%llu address=%s",
@@ -84,7 +85,7 @@ void client_limit_output(struct replica *replica, struct replica_client *client)
     bool too_much_together =
         size > replica->options.client_pending_bytes_max && replica->sessions->output_bytes > limit_together;
     if (too_much || too_much_together) {
-        cut_off(replica, client);
+        client_cut_off_slow_reader(replica, client);
     }
 }
 
@@ -165,7 +166,7 @@ static void shed_output(struct replica *replica)
         if (largest == NULL) {
             return;
         }
-        cut_off(replica, largest);
+        client_cut_off_slow_reader(replica, largest);
     }
 }
 
@@ -184,6 +185,18 @@ const struct feature output_limits_feature = {.node_bytes = sizeof(struct output
                                               .end_turn = shed_output,
                                               .deadline_ms = deadline_ms};
 
+bool client_maybe_hold(struct replica *replica, struct replica_client *client, const uint8_t *bytes,
+                       size_t size)
+{
+    if (client->long_count > 0 &&
+        byte_buffer_size(&client->held) > replica->options.client_pending_bytes_max * OUTPUT_LIMIT_FACTOR) {
+        client_cut_off_slow_reader(replica, client);
+    } else if (client->long_count > 0) {
+        byte_buffer_append(&client->held, bytes, size);
+    }
+    return client->long_count > 0;
+}
+
 /* ---- subscribers ---- */
 
 bool client_limit_mail(struct replica *replica, struct replica_client *client)
@@ -192,7 +205,7 @@ bool client_limit_mail(struct replica *replica, struct replica_client *client)
         return false;
     }
     replica->sessions->mail.dropped_total++;
-    cut_off(replica, client);
+    client_cut_off_slow_reader(replica, client);
     return true;
 }
 
@@ -201,7 +214,8 @@ bool client_limit_mail(struct replica *replica, struct replica_client *client)
 void clients_shed_mail(struct replica *replica)
 {
     while (replica->sessions->mail.memory_bytes >
-           replica->options.pending_bytes_max + COMMAND_REQUEST_BYTES_MAX) {
+           replica->options.pending_bytes_max +
+               2 * request_whole_bytes_max(replica_request_bytes_max(replica))) {
         uint64_t most = 0, count = 0;
         FOR_EACH_CLIENT (client, replica) {
             most = client_mail_bytes(client) > most ? client_mail_bytes(client) : most;

@@ -22,6 +22,8 @@
     ROW(pause)                                                                                               \
     ROW(reads)                                                                                               \
     ROW(locked_read)                                                                                         \
+    ROW(long_reads)                                                                                          \
+    ROW(uploads)                                                                                             \
     ROW(large_writes)                                                                                        \
     ROW(sentinel) /* before plain clients are sent away */                                                   \
     ROW(plain_clients)                                                                                       \

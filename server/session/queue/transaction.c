@@ -11,6 +11,7 @@
 #include "commands_databases.h"
 #include "commands_import.h"
 #include "once.h"
+#include "request_sizes.h"
 #include "transaction_walk.h"
 
 enum { COMMANDS_MAX = 100 * 1000 }; /* they are applied without a pause */
@@ -49,9 +50,12 @@ static const char *add(struct transaction *transaction, const struct command *co
         command->opcode == OPCODE_sentinel || logs_in(command, arguments, count)) {
         return abort_with(transaction, "ERR Command not allowed inside a transaction");
     }
-    if (byte_buffer_size(commands) + size > COMMAND_REQUEST_BYTES_MAX || transaction->count == COMMANDS_MAX) {
+    if (byte_buffer_size(commands) + size >
+            request_whole_bytes_max(transaction->memory_bytes_max) + REQUEST_OTHER_BYTES ||
+        transaction->count == COMMANDS_MAX) {
         return abort_with(transaction,
-                          "ERR the transaction is too large: 16 MiB and 100000 commands are possible");
+                          "ERR the transaction is too large: 100000 commands are possible, and 16 to 72 MiB, "
+                          "depending on request-memory");
     }
     command_codec_write(byte_buffer_reserve(commands, size), command->opcode, arguments + 1, count - 1);
     byte_buffer_commit(commands, size);

@@ -10,6 +10,7 @@
 
 /* Of one connection. */
 struct transaction {
+    uint64_t memory_bytes_max;                         /* request-memory */
     bool is_open;                                      /* MULTI came, and neither EXEC nor DISCARD since */
     bool is_aborted;                                   /* a command was refused, so EXEC will be too */
     bool has_write, has_script, has_clear, has_select; /* among the commands */

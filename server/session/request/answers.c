@@ -9,6 +9,7 @@
 #include "databases.h"
 #include "invalidations.h"
 #include "local_command.h"
+#include "long_reads.h"
 #include "monitors.h"
 #include "patience.h"
 #include "pipeline.h"
@@ -54,6 +55,7 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .replies_alone = slot->replies_alone,
         .has_changed_users = &client->access->has_changed_users,
         .session = client,
+        .uploaded = slot->encoded,
         .may_block = client->wait != NULL,
         .has_waited = client_is_blocked(client),
     };
@@ -150,6 +152,8 @@ const struct requester_functions CLIENT_ANSWERS = {
     .end_answer = end_answer,
     .end_pop = blocking_on_pop,
     .block_read = blocked_reads_sleep,
+    .read_later = long_reads_begin,
+    .answer_in_parts = long_reads_take_reply,
     .note_change = note_change,
     .end_entry = end_entry,
     .note_snapshot = note_snapshot,

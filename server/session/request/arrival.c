@@ -16,6 +16,7 @@
 #include "pipeline.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "request_sizes.h"
 #include "rules.h"
 #include "scripting.h"
 #include "sentinel.h"
@@ -96,6 +97,19 @@ static bool is_too_much_to_gather(const struct replica_client *client, const str
            !client->transaction.is_once && !once_is(command) && disk_space_is_over_maxmemory(client->replica);
 }
 
+static const char *refuse_sizes(const struct replica_client *client, struct command_call call,
+                                char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    const bool has_inner = once_is(call.command) && !client->transaction.is_open;
+    if (has_inner) {
+        call.arguments += 3;
+        call.count -= 3;
+        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
+    }
+    return request_sizes_refuse(replica_request_bytes_max(client->replica), &call,
+                                has_inner || client->transaction.is_open, buffer);
+}
+
 /* Why the command is neither carried out nor gathered: the text of an error, or NULL. */
 static const char *find_refusal(struct replica *replica, struct replica_client *client,
                                 const struct command *command, const struct argument *arguments,
@@ -113,6 +127,9 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
         error = client->transaction.is_open
                     ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
                     : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    }
+    if (error == NULL && (request_sizes_matter(command, arguments, count) || command->cost == COST_ONCE)) {
+        error = refuse_sizes(client, (struct command_call){command, arguments, count, 0}, buffer);
     }
     if (error == NULL && client->sentinel->wants_none) {
         error = sentinel_access_refuses(client, command, arguments, count);
@@ -176,6 +193,7 @@ static const char *judge(struct replica *replica, struct replica_client *client,
         error = "ERR too much waits for EXEC on this node: the transaction is refused";
     }
     if (error == NULL) {
+        client->transaction.memory_bytes_max = replica_request_bytes_max(replica);
         error = transaction_take(&client->transaction, command, arguments, count);
     }
     client_count_gathered(replica, client);
@@ -337,6 +355,15 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
         hidden_request_deinit(&hidden);
     }
     return is_hidden || hidden.has_secret;
+}
+
+bool replica_client_large_request(struct replica *replica, struct replica_client *client,
+                                  const struct argument *arguments, uint32_t count, struct byte_buffer *input)
+{
+    client->lent = input;
+    const bool has_secret = replica_client_request(replica, client, arguments, count);
+    client->lent = NULL;
+    return has_secret;
 }
 
 void replica_client_refuse_request(struct replica *replica, struct replica_client *client, const char *text)

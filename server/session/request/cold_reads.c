@@ -14,6 +14,7 @@
 #include "client.h"
 #include "command_preload.h"
 #include "locked_read.h"
+#include "long_reads.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -31,20 +32,8 @@ struct cold_read {
     uint64_t draws;      /* of its first try */
     uint64_t read_bytes; /* for all tries */
     uint32_t tries_count;
-    bool needs_lock;
+    bool needs_lock, needs_view;
 };
-
-static bool has_local_command(const struct command *command, const struct argument_list *arguments)
-{
-    bool has_one = false;
-    if (transaction_is(command)) {
-        struct transaction_walk walk = transaction_begin_walk(arguments->items, arguments->count);
-        while (transaction_walk_next(&walk)) {
-            has_one = has_one || (walk.call.command->flags & COMMAND_LOCAL) != 0;
-        }
-    }
-    return has_one;
-}
 
 /* The requests behind it would miss their pages one after the other. */
 static void preload_pipeline(struct replica *replica, const struct reader *reader)
@@ -81,12 +70,23 @@ static void wait_for_pages(struct replica *replica, struct cold_read *cold, stru
     page_wait_begin(replica, &cold->wait);
 }
 
+static bool try_on_view(struct replica *replica, struct reader *reader, struct read_run *run)
+{
+    if (!long_reads_have_room(replica)) {
+        read_run_undo(run);
+        cold_of(reader)->needs_view = true;
+        return false;
+    }
+    long_reads_take_over(replica, run);
+    return true;
+}
+
 static bool try_without_lock(struct replica *replica, struct reader *reader,
                              const struct argument_list *arguments)
 {
     const struct cold_read *cold = reader->cold;
     struct read_run run;
-    struct page_waiter waiter = {.bytes_max = PAGE_WAIT_BYTES};
+    struct page_waiter waiter = {.bytes_max = PAGE_WAIT_BYTES, .is_quick = reader->client->wait == NULL};
     if (!read_run_begin(replica, &run, *reader, arguments,
                         client_reply_target(reader->client, reader->slot))) {
         return true;
@@ -100,6 +100,11 @@ static bool try_without_lock(struct replica *replica, struct reader *reader,
     const uint64_t draws = run.draws;
     (void)map_set_waiter(replica->map, &waiter);
     statistics_run(replica, &run.context, &reader->client->info);
+    if (waiter.was_long) {
+        (void)map_set_waiter(replica->map, NULL);
+        page_list_deinit(&waiter.missing);
+        return try_on_view(replica, reader, &run);
+    }
     if (waiter.has_missed) {
         read_run_undo(&run);
         preload_pipeline(replica, reader);
@@ -119,7 +124,9 @@ bool cold_reads_try(struct replica *replica, struct reader *reader)
 {
     const struct slot *slot = client_slot(reader->client, reader->slot);
     const struct argument_list *arguments = client_decode(replica, slot->command, slot->encoded);
-    if ((reader->cold == NULL || !reader->cold->needs_lock) && !has_local_command(slot->command, arguments)) {
+    if ((reader->cold == NULL || !reader->cold->needs_lock) &&
+        !(transaction_is(slot->command) && transaction_has_local_command(&(struct command_call){
+                                               slot->command, arguments->items, arguments->count, 0}))) {
         return try_without_lock(replica, reader, arguments);
     }
     if (!locked_read_may_begin(replica)) {
@@ -134,6 +141,7 @@ bool cold_reads_try(struct replica *replica, struct reader *reader)
 bool cold_reads_wait(const struct replica *replica, const struct reader *reader)
 {
     return !page_wait_is_over(replica, &reader->cold->wait) ||
+           (reader->cold->needs_view && !long_reads_have_room(replica)) ||
            (reader->cold->needs_lock && !locked_read_may_begin(replica));
 }
 

@@ -22,12 +22,9 @@
 #include "client.h"
 #include "client_description.h"
 #include "command_cost.h"
-#include "command_rows.h"
 #include "commands_databases.h"
 #include "databases.h"
-#include "disk_space.h"
 #include "disk_waits.h"
-#include "forwarding.h"
 #include "held_logins.h"
 #include "large_writes.h"
 #include "local_command.h"
@@ -54,28 +51,9 @@
 #include <stdlib.h>
 #include <string.h>
 
-void dispatch_keep(struct slot *slot, const struct request *request)
-{
-    if (slot->encoded != NULL) {
-        return;
-    }
-    command_call_write(client_keep_encoded(slot, command_call_size(&request->call)), &request->call);
-}
-
 static enum begin_result redirect(struct replica *replica, const struct request *request);
 static enum begin_result begin_read(struct replica *replica, const struct request *request);
 static enum begin_result await_read_index(struct replica *replica, const struct request *request);
-
-/* The refusal is answered, or waits while it is not known yet which rules all members know. */
-static enum begin_result refuse(struct replica *replica, const struct request *request, const char *refusal)
-{
-    if (versions_are_awaited(replica, &request->call) &&
-        !patience_with_leader_is_over(replica, request->client)) {
-        return WAIT_LEADER;
-    }
-    client_answer_error(replica, request->client, request->number, refusal);
-    return BEGUN;
-}
 
 /* ---- local commands ------------------------------------------------------------------------------ */
 
@@ -157,7 +135,7 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     const char *refusal = versions_refuse_command(replica, &request->call, buffer);
     if (refusal != NULL) {                         /* SELECT */
         client->info.selection.was_refused = true; /* unless it runs yet */
-        return refuse(replica, request, refusal);
+        return dispatch_refuse(replica, request, refusal);
     }
     struct reply reply = {client_reply_target(client, request->number), client->info.protocol};
     struct request_memory memory;
@@ -211,28 +189,6 @@ static enum begin_result redirect(struct replica *replica, const struct request 
 
 /* ---- writes and reads ---------------------------------------------------------------------------- */
 
-/* A plain client knows no other node: its command travels. */
-static enum begin_result forward(struct replica *replica, const struct request *request)
-{
-    struct replica_client *client = request->client;
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (!replica_has_fresh_leader(replica)) {
-        return WAIT_LEADER;
-    }
-    if (!forwarding_has_room(replica)) {
-        return WAIT_ROOM;
-    }
-    const char *refusal =
-        client->kind == CLIENT_INTERNAL ? NULL : forwarding_refuses(replica, &request->call, buffer);
-    if (refusal != NULL) {
-        return refuse(replica, request, refusal);
-    }
-    patience_begin(replica, client_slot(client, request->number));
-    forwarding_add(replica, (struct requester){client, request->number}, &request->call);
-    client_note_proposed(replica, client, request->number);
-    return BEGUN;
-}
-
 /* How long a transaction takes depends on the values, which earlier commands may make large. */
 static bool waits_for_values(const struct request *request)
 {
@@ -246,17 +202,17 @@ static bool may_travel(const struct request *request)
     return request->client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG;
 }
 
-/* The leader tries it first. A pop that waits for items cannot go that way. */
+/* The leader tries it first. */
 static enum begin_result begin_large_write(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
     struct request_memory memory = {.bytes_max = replica_request_bytes_max(replica)};
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal = request->call.command->opcode == COMMAND_OPCODE_POP
+    const char *refusal = !large_writes_can_be_led(replica, &request->call)
                               ? request_memory_exceed(&memory)
                               : admission_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
-        return refuse(replica, request, refusal);
+        return dispatch_refuse(replica, request, refusal);
     }
     large_writes_lead(client, request->number, &request->call);
     replica_wake(replica, WAKE_ORDER);
@@ -291,25 +247,7 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         long_writes_hold(client, request->number, &request->call)) {
         return WAIT_ROOM;
     }
-    if (!replica_leads(replica)) {
-        return forward(replica, request);
-    }
-    if (!batch_has_room(replica)) {
-        return WAIT_ROOM;
-    }
-    if (disk_space_may_hand_over(replica) && admission_grows(&request->call)) {
-        return WAIT_ORDER;
-    }
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal =
-        client->kind == CLIENT_INTERNAL ? NULL : admission_refuses(replica, &request->call, buffer);
-    if (refusal != NULL) {
-        return refuse(replica, request, refusal);
-    }
-    patience_begin(replica, client_slot(client, request->number));
-    batch_add_write(replica, (struct requester){client, request->number}, &request->call);
-    client_note_proposed(replica, client, request->number);
-    return BEGUN;
+    return dispatch_write(replica, request);
 }
 
 static enum begin_result begin_blocking(struct replica *replica, const struct request *request)
@@ -377,7 +315,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
             return WAIT_ORDER;
         }
         if (!leads) {
-            return forward(replica, request);
+            return dispatch_forward(replica, request);
         }
         patience_begin(replica, slot);
         batch_add_read(replica, (struct requester){client, request->number}, &request->call);
@@ -434,7 +372,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     dispatch_keep(client_slot(client, request->number), request);
     whole.call.arguments = arguments;
     whole.call.count++;
-    const enum begin_result result = forward(replica, &whole);
+    const enum begin_result result = dispatch_forward(replica, &whole);
     byte_buffer_deinit(&description);
     free(arguments);
     client->scripting->script_travels = client->proposed_count > 0;
@@ -463,7 +401,7 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *refusal = admission_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
-        return refuse(replica, request, refusal);
+        return dispatch_refuse(replica, request, refusal);
     }
     if (client_is_fenced(replica, request->client) || client_output_is_full(replica, request->client, true)) {
         return WAIT_ORDER;

@@ -10,6 +10,7 @@
 #include "client.h"
 #include "command_cost.h"
 #include "replica_state.h"
+#include "request_sizes.h"
 #include "rules.h"
 #include "transaction_walk.h"
 
@@ -22,6 +23,14 @@ struct client_large_writes {
 
 const struct feature large_writes_feature = {.client_bytes = sizeof(struct client_large_writes)};
 
+bool large_writes_can_be_led(const struct replica *replica, const struct command_call *call)
+{
+    const uint64_t bytes_max =
+        request_whole_bytes_max(replica_request_bytes_max(replica)) + REQUEST_OTHER_BYTES;
+    return call->command->opcode != COMMAND_OPCODE_POP &&
+           command_call_size(call) <= bytes_max + COMMAND_CODEC_HEADER_BYTES + call->count * sizeof(uint32_t);
+}
+
 enum large_write large_writes_judge(struct replica_client *client, uint64_t number,
                                     const struct command_call *call)
 {
@@ -33,13 +42,20 @@ enum large_write large_writes_judge(struct replica_client *client, uint64_t numb
     if (client->first_slot < client->large_writes->moves_end && client->large_writes->moves_end <= number) {
         return LARGE_WRITE_UNKNOWN;
     }
+    if (client_slot(client, number)->is_uploaded ||
+        (call->command->cost == COST_PAYLOAD && !large_writes_can_be_led(replica, call))) {
+        return LARGE_WRITE_NO; /* it was judged before its upload, or keeps to the limit by itself */
+    }
     const uint64_t before = number == client->first_slot ? 0 : client->pending_bytes;
     const struct write_cost cost = write_cost_guess(
         replica->map, call, before, replica_request_bytes_max(replica), !replica->is_within_command);
     if (cost.moves_much) {
         client->large_writes->moves_end = number + 1;
     }
-    return cost.may_exceed ? LARGE_WRITE_MAYBE : LARGE_WRITE_NO;
+    /* Its draft needs the memory that the checkpoint frees. */
+    return !cost.may_exceed                                                      ? LARGE_WRITE_NO
+           : map_frozen_is_oversized(replica->map) && replica->map_write != NULL ? LARGE_WRITE_UNKNOWN
+                                                                                 : LARGE_WRITE_MAYBE;
 }
 
 void large_writes_lead(struct replica_client *client, uint64_t number, const struct command_call *call)

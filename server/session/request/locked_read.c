@@ -3,11 +3,13 @@
 
 #include "client.h"
 #include "fiber.h"
+#include "long_reads.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "snapshot.h"
 #include "statistics.h"
 #include "subscribers.h"
+#include "transaction_walk.h"
 
 #include <stdlib.h>
 
@@ -61,6 +63,8 @@ static void end(struct replica *replica, struct locked_read *read)
         read_run_undo(&read->run);
         client_answer_error(replica, client, read->run.reader.slot, REPLICA_CLUSTERDOWN_ERROR);
         client_maybe_free(replica, client);
+    } else if (read->wait.waiter.was_long) {
+        long_reads_take_over(replica, &read->run);
     } else {
         read_run_end(replica, &read->run);
     }
@@ -97,6 +101,8 @@ void locked_read_begin(struct replica *replica, struct reader reader, const uint
         release(replica, read);
         return;
     }
+    const struct command_call call = command_call_of(&read->run.context);
+    read->wait.waiter.is_quick = reader.client->wait == NULL && !transaction_has_local_command(&call);
     if (draws != NULL) {
         read->run.draws = *draws;
         read->wait.waiter.checks_all = true;

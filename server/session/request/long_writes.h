@@ -7,7 +7,8 @@
 
 static inline bool long_writes_may_be_one(const struct command *command)
 {
-    return (command->flags & (COMMAND_COLLECTION | COMMAND_TAKES_TURNS | COMMAND_TRANSACTION)) != 0;
+    return (command->flags &
+            (COMMAND_COLLECTION | COMMAND_TAKES_TURNS | COMMAND_TRANSACTION | COMMAND_TELLS_VALUE)) != 0;
 }
 
 /* For such a write, which begins next. True: it waits for WAKE_LOG_ROOM. Sets its slot's `reach`. */

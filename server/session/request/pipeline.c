@@ -27,6 +27,21 @@ void pipeline_keep_waiting(struct replica *replica, struct replica_client *clien
     client_mark_parked(replica, client);
 }
 
+/* It would use up pending-bytes, and so stop all other clients. Its connection counts its memory instead, and
+ * is not read until it is answered. */
+static void keep_large(struct replica *replica, struct slot *slot, const struct request *request)
+{
+    struct replica_client *client = request->client;
+    client_count_slot(replica, client, slot, COMMAND_REQUEST_BYTES_MAX);
+    client->holds_input = true;
+    if ((slot->command->flags & COMMAND_TAKES_LARGE) != 0) {
+        client_take_input(slot, client->lent, &request->call);
+    }
+    dispatch_keep(slot, request);
+    client_mark_parked(replica, client);
+    replica_wake(replica, WAKE_ORDER);
+}
+
 void pipeline_add(struct replica *replica, struct replica_client *client, const struct command *command,
                   const struct argument *arguments, uint32_t count)
 {
@@ -48,6 +63,10 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;
     /* The client may do this: arrival.c has looked. Whether it may do a transaction is still to be judged. */
     slot->judged = transaction_is(command) ? 0 : client->access->version;
+    if (client->lent != NULL) {
+        keep_large(replica, slot, &request);
+        return;
+    }
     enum begin_result result = is_next ? dispatch_begin(replica, &request) : WAIT_ORDER;
     if (result == BEGUN) {
         if (client->next_slot == number) {

@@ -165,7 +165,10 @@ void read_run_end(struct replica *replica, struct read_run *run)
         pubsub_end_read(client, false);
     }
     struct byte_buffer *target = client_reply_target(client, number);
-    if (target != run->reply.out && target != NULL) {
+    const bool is_large = target != run->reply.out &&
+                          byte_buffer_size(run->reply.out) > REQUESTER_REPLY_BYTES_MAX &&
+                          client->wait == NULL;
+    if (target != run->reply.out && target != NULL && !is_large) {
         byte_buffer_move(target, run->reply.out);
     }
     client->info.selection = run->selection;
@@ -173,5 +176,9 @@ void read_run_end(struct replica *replica, struct read_run *run)
         monitors_tell(replica, client, &call);
     }
     watching_maybe_begin(replica, client);
-    client_finish_slot(replica, client, number);
+    if (is_large) {
+        replica->requesters->answer_in_parts(client, number, run->reply.out);
+    } else {
+        client_finish_slot(replica, client, number);
+    }
 }

@@ -20,6 +20,7 @@
 #include "replica.h"
 #include "replica_state.h"
 #include "ticket_reports.h"
+#include "uploads.h"
 
 #include <stdlib.h>
 
@@ -73,6 +74,10 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
             continue;
         }
         if (blocking_holds(client, number)) {
+            return;
+        }
+        if (uploads_hold(client)) {
+            pipeline_keep_waiting(replica, client, slot, WAIT_ORDER);
             return;
         }
         if (bytes >= bytes_max) {

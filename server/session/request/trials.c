@@ -40,7 +40,7 @@ bool trials_are_worth_it(struct replica_client *client, uint64_t number, const s
         .log_time_ms = clocks_stamp_ms(replica),
         .trial.is_on = true,
     };
-    struct page_waiter nobody_waits = {0};
+    struct page_waiter nobody_waits = {.is_quick = true};
     struct page_waiter *before = map_set_waiter(replica->map, &nobody_waits);
     command_run(&context);
     (void)map_set_waiter(replica->map, before);

@@ -16,6 +16,7 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "map_copy_cost.h"
+#include "request_sizes.h"
 #include "script_call.h"
 
 #include <stdio.h>
@@ -86,12 +87,16 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     if ((flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0 || refusal != NULL) {
         return refusal;
     }
-    if (command_grows(call->command, call->arguments, call->count)) {
+    if (request_sizes_matter(call->command, call->arguments, call->count)) {
+        refusal = request_sizes_refuse(scripting->memory.bytes_max, call, true, buffer);
+    }
+    if (refusal == NULL && command_grows(call->command, call->arguments, call->count)) {
         refusal = refuse_growth(scripting);
     }
-    if (refusal == NULL &&
-        script_output_size(&scripting->writes) + command_call_size(call) > SCRIPT_OUTPUT_BYTES_MAX) {
-        scripting->excess = refusal = ERROR_SCRIPT_OUTPUT;
+    if (refusal == NULL) {
+        const size_t bytes = script_output_size(&scripting->writes) + command_call_size(call);
+        scripting->excess = refusal =
+            script_output_refuse(scripting, bytes, "The script wrote more than", SCRIPT_DID_NOTHING);
     }
     return refusal;
 }
@@ -113,6 +118,8 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .write.version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                           .command = scripting->writes.count},
         .write.passes_import = scripting->is_step,
+        .write.brings_large_rules = !command_may_be_large(scripting->replica->map) && call->count > 0 &&
+                                    request_sizes_are_new(call->command, call->arguments, call->count),
         .write.draws = &scripting->round.draws,
         .write.events =
             (waiters_are_in_line(scripting->replica->waiters) || scripting->round.events.feeds != NULL) &&
@@ -209,7 +216,8 @@ static void run_call(void *context, const struct script_call *asked)
     if (!scripting->job.was_counted) {
         monitors_tell_call(scripting->replica, &call);
     }
-    if ((command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
+    /* What has failed at a limit might succeed in the log, if its entry raises the rules. */
+    if ((command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0 && !run.write.met_limit) {
         if (command->run == command_del && call.count == 2 && !was_refused) {
             script_output_add_removal(&scripting->writes, &call);
         } else {

@@ -77,9 +77,9 @@ static void limit_script(struct scripting *scripting, struct byte_buffer *answer
     if (scripting->excess != NULL) {
         scripting->was_stopped = true;
         error = scripting->excess;
-    } else if (bytes > SCRIPT_OUTPUT_BYTES_MAX) {
-        error = "ERR The script's reply is too large: 22 MiB are possible, with what it wrote. That is "
-                "carried out.";
+    } else {
+        error = script_output_refuse(scripting, bytes, "The script's reply is too large:",
+                                     " are possible, with what it wrote. That is carried out.");
     }
     if (error != NULL) {
         byte_buffer_consume(answer, byte_buffer_size(answer));

@@ -1,5 +1,10 @@
 /* script_output.c: gathers the commands that a script leaves for the log. */
+#include "disk_space.h"
+#include "minimum.h"
+#include "replica_state.h"
 #include "scripting_internal.h"
+#include "versions.h"
+#include <stdio.h>
 
 enum { OUTPUT_KEEP_BYTES = 64 * 1024 };
 
@@ -46,4 +51,26 @@ void script_output_clear(struct script_output *output)
     byte_buffer_consume(&output->commands, byte_buffer_size(&output->commands));
     byte_buffer_trim(&output->commands, OUTPUT_KEEP_BYTES);
     output->count = output->messages_count = output->reads_count = output->keys_count = 0;
+}
+
+/* Older members take no larger entry. */
+static uint64_t find_bytes_max(const struct replica *replica)
+{
+    enum { PARTS = 8 };
+    const uint64_t room =
+        min_u64(replica_request_bytes_max(replica), replica->disk_space->log_map_bytes) / PARTS;
+    return versions_agreed(replica) < COMMAND_RULES_VERSION_OF_LARGE_THINGS
+               ? SCRIPT_OUTPUT_BYTES_MIN
+               : max_u64(SCRIPT_OUTPUT_BYTES_MIN, min_u64(room, SCRIPT_OUTPUT_BYTES_MAX));
+}
+
+const char *script_output_refuse(struct scripting *scripting, size_t bytes, const char *before,
+                                 const char *behind)
+{
+    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN || bytes <= find_bytes_max(scripting->replica)) {
+        return NULL;
+    }
+    (void)snprintf(scripting->output_error, sizeof scripting->output_error, "ERR %s %u MiB%s", before,
+                   (unsigned)(find_bytes_max(scripting->replica) >> 20), behind);
+    return scripting->output_error;
 }

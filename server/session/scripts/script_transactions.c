@@ -54,7 +54,8 @@ static void run_on_draft(struct scripting *scripting, const struct transaction_w
     const bool is_write = (walk->call.command->flags & COMMAND_WRITE) != 0;
     struct reply reply = {.out = &shared->replies, .protocol = scripting->client->info.protocol};
     struct command_context context = script_calls_context(scripting, &walk->call, &reply);
-    context.items = is_write && !scripting->is_step ? shared->items : context.items;
+    context.items =
+        is_write && !scripting->is_step && !command_may_be_large(context.map) ? shared->items : context.items;
     command_run(&context);
     script_calls_check_memory(scripting, &context);
     shared->items = is_write ? context.items : shared->items;
@@ -97,11 +98,8 @@ static const char *run_next(struct scripting *scripting, const struct transactio
     if (scripting->excess != NULL) {
         return scripting->excess;
     }
-    if (script_output_size(&scripting->transaction) > SCRIPT_OUTPUT_BYTES_MAX) {
-        return "ERR The transaction's scripts wrote and answered more than 22 MiB. Nothing of it was carried "
-               "out. Let it do less at a time.";
-    }
-    return NULL;
+    return script_output_refuse(scripting, script_output_size(&scripting->transaction),
+                                "The transaction's scripts wrote and answered more than", SCRIPT_DID_NOTHING);
 }
 
 bool script_transactions_run(struct scripting *scripting, const struct argument_list *arguments,

@@ -19,10 +19,9 @@
 
 /* What scripts write, with what they answer, in a log entry. An entry may have entry-bytes before it, and all
  * of that has room in a frame of the bus. */
-enum { SCRIPT_OUTPUT_BYTES_MAX = 22 * 1024 * 1024 };
-#define ERROR_SCRIPT_OUTPUT                                                                                  \
-    "ERR The script wrote more than 22 MiB. Nothing of it was carried out. Let it do less at a time."
+enum { SCRIPT_OUTPUT_BYTES_MIN = 22 * 1024 * 1024, SCRIPT_OUTPUT_BYTES_MAX = 128 * 1024 * 1024 };
 
+#define SCRIPT_DID_NOTHING ". Nothing of it was carried out. Let it do less at a time."
 #define SCRIPT_TIME_OVER                                                                                     \
     "Script ran for too long and was stopped. Nothing of it was carried out. Let it do less at a time, or "  \
     "raise script-timeout."
@@ -109,6 +108,7 @@ struct scripting {
     bool is_over_maxmemory; /* and so a script was refused before it ran */
     uint32_t script_flags;  /* of the one that runs */
     bool changes_users;
+    char output_error[COMMAND_ERROR_BYTES_MAX];
     char call_error[64]; /* the last one that a command answered */
     bool is_step;        /* of an import; its position is not in the draft */
     bool is_once;        /* its answer will be a part of the map, and is not in the draft */
@@ -192,6 +192,9 @@ void script_output_add(struct script_output *output, const struct command_call *
 void script_output_add_removal(struct script_output *output, const struct command_call *call);
 /* In the log, as arguments of one command. */
 size_t script_output_size(const struct script_output *output);
+/* NULL: the log takes so many bytes. Else an error, with these words before and behind the limit. */
+const char *script_output_refuse(struct scripting *scripting, size_t bytes, const char *before,
+                                 const char *behind);
 void script_output_clear(struct script_output *output);
 
 /* ---- script_transactions.c ---- */

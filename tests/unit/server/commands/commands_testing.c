@@ -215,6 +215,7 @@ static void run_found(struct commands_testing *testing, const struct command *co
         .clock_ms = writes || testing->clock_ms == 0 ? testing->log_time_ms : testing->clock_ms,
         .read.can_wait = !writes && !testing->cannot_wait,
         .write.version = {.index = testing->index, .command = 3},
+        .write.keeps_reply = testing->keeps_reply,
         .write.events = writes ? &testing->events : NULL,
         .session.client = has_map ? NULL : &testing->client,
         .local.node = (command->flags & COMMAND_NEEDS_VIEW) != 0 ? &testing->node : NULL,

@@ -28,6 +28,7 @@ struct commands_testing {
     uint64_t clock_ms;    /* 0: as log_time_ms; else what reads see */
     bool cannot_wait;     /* reads go by log time alone, as in an entry */
     bool nobody_listens;  /* replies go nowhere, as on a follower */
+    bool keeps_reply;     /* as under ONCE, where reads have fixed limits */
     bool skip_validation; /* run what command_validate() would refuse */
     struct client_info client;
     struct node_view node;

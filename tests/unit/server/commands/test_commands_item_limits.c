@@ -12,6 +12,7 @@ static void expect_refusal(const char *reply, const char *words)
 
 static void test_a_read_names_a_limited_number_of_elements(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     static const char *const NAMES[] = {"HMGET", "SMISMEMBER", "ZMSCORE", "GEOPOS"};
     for (size_t i = 0; i < sizeof NAMES / sizeof NAMES[0]; i++) {
         assert_int_equal(types_run_many(*state, NAMES[i], "k", "x", 0, 250000)[0], '*');
@@ -31,6 +32,7 @@ static void add_large_member(struct commands_testing *testing, const char *key)
 
 static void test_lookups_beside_large_elements_are_limited(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     add_large_member(*state, "large");
     assert_int_equal(types_run_many(*state, "SMISMEMBER", "large", "#", 0, 100)[0], '*');
     expect_refusal(types_run_many(*state, "SMISMEMBER", "large", "#", 0, 200), "1 GiB");

@@ -14,6 +14,7 @@ enum { VALUES = 24, VALUE_BYTES = 2 << 20, BUFFER_BYTES = 4 << 20, ENTRY_BYTES =
 static struct cluster *start(uint64_t seed)
 {
     struct cluster *cluster = cluster_create(3, seed);
+    cluster->defaults.rules_version_max = 8; /* newer ones copy only a piece */
     cluster->map_buffer_bytes_max = BUFFER_BYTES;
     cluster->data_map_bytes = 512 << 20;
     cluster->log_map_bytes = 512 << 20;

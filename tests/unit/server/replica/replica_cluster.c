@@ -143,6 +143,7 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .map_bytes = node->cluster->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->cluster->map_buffer_bytes_max,
+        .node_bytes = node->cluster->node_bytes,
         .checks = node->cluster->data_is_cold ? PAGE_CHECKS_SIMULATED : PAGE_CHECKS_NEVER,
     };
     return map_open(&options, map, error);
@@ -371,7 +372,13 @@ struct cluster *cluster_create(uint32_t nodes_count, uint64_t seed)
 
 struct cluster *cluster_create_led(uint32_t nodes_count, uint64_t seed)
 {
+    return cluster_create_with_rules(nodes_count, seed, 0);
+}
+
+struct cluster *cluster_create_with_rules(uint32_t nodes_count, uint64_t seed, uint32_t rules)
+{
     struct cluster *cluster = cluster_create(nodes_count, seed);
+    cluster->defaults.rules_version_max = rules;
     cluster_start_all(cluster);
     (void)cluster_await_leader(cluster);
     return cluster;

@@ -114,6 +114,7 @@ struct cluster {
     bool hold_streams;               /* after their first chunk */
     struct replica_options defaults; /* for every start of a node; a test may change them */
     size_t map_buffer_bytes_max, log_map_bytes, data_map_bytes;
+    uint32_t node_bytes; /* as in map_options */
     uint64_t now_ms;
     uint64_t random;
     /* Drawn anew for each message and job: */
@@ -138,6 +139,7 @@ struct cluster *cluster_create(uint32_t nodes_count, uint64_t seed);
 void cluster_destroy(struct cluster *cluster);
 /* The same, all nodes started, the cluster formed and led. */
 struct cluster *cluster_create_led(uint32_t nodes_count, uint64_t seed);
+struct cluster *cluster_create_with_rules(uint32_t nodes_count, uint64_t seed, uint32_t rules);
 /* The first `initial_count` of them; the others are not started. */
 struct cluster *cluster_create_partly(uint32_t nodes_count, uint32_t initial_count, uint64_t seed);
 

@@ -31,8 +31,7 @@ static struct view look(struct map *map, uint64_t *random)
     do {
         cursor = map_scan(map, 0, cursor, testing_random_below(random, 12), UINT64_MAX, add, &view.scanned);
     } while (cursor != 0);
-    const struct map_walk walk = {
-        .work_max = UINT32_MAX, .wants = wants_all, .visit = add, .context = &view.walked};
+    const struct map_walk walk = {.wants = wants_all, .visit = add, .context = &view.walked};
     assert_true(map_walk_keys(map, &walk));
     for (int i = 0; i < KEYS_COUNT; i++) {
         const uint8_t key = (uint8_t)i;

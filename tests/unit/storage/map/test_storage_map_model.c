@@ -610,7 +610,6 @@ static void compare_walk(struct node *node, const struct model *model, const str
     const struct map_walk walk = {.database = model->databases[chosen % DATABASES],
                                   .prefix = prefix,
                                   .prefix_size = prefix_size,
-                                  .work_max = 1 << 20,
                                   .wants = wants_even,
                                   .visit = scan_one,
                                   .context = &walked};

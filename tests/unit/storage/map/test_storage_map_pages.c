@@ -141,8 +141,7 @@ static bool wants_all(void *context, const uint8_t *key, size_t key_size)
 static size_t walk_all(struct map *map)
 {
     size_t count = 0;
-    const struct map_walk walk = {
-        .work_max = UINT64_MAX / 2, .wants = wants_all, .visit = count_key, .context = &count};
+    const struct map_walk walk = {.wants = wants_all, .visit = count_key, .context = &count};
     (void)map_walk_keys(map, &walk);
     return count;
 }

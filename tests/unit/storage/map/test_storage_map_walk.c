@@ -1,5 +1,6 @@
 /* test_storage_map_walk.c: the limit of map_walk.c. What it visits is compared in test_storage_map_model.c.
  * */
+#include "map_pages.h"
 #include "map_walk.h"
 #include "storage_testing.h"
 
@@ -33,15 +34,19 @@ static bool walk(struct map *map, const char *prefix, uint64_t work_max, size_t 
 {
     const struct map_walk walk = {.prefix = (const uint8_t *)prefix,
                                   .prefix_size = strlen(prefix),
-                                  .work_max = work_max,
                                   .wants = wants_all,
                                   .visit = count,
                                   .context = visited};
     *visited = 0;
-    return map_walk_keys(map, &walk);
+    struct page_waiter waiter = {.is_quick = true, .work = (4 << 20) - work_max};
+    (void)map_set_waiter(map, &waiter);
+    const bool is_whole = map_walk_keys(map, &walk);
+    (void)map_set_waiter(map, NULL);
+    assert_true(waiter.was_long != is_whole);
+    return is_whole;
 }
 
-static void a_walk_ends_at_its_limit_in_memory_and_on_disk(void **state)
+static void a_quick_walk_gives_up_in_memory_and_on_disk(void **state)
 {
     struct storage_error error = {{0}};
     char *path = temp_directory_join(*state, "map");
@@ -69,7 +74,7 @@ int main(void)
 {
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
-        testing_in_directory(a_walk_ends_at_its_limit_in_memory_and_on_disk),
+        testing_in_directory(a_quick_walk_gives_up_in_memory_and_on_disk),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,8 +1,23 @@
 /* test_commands_dump.c: the payloads are those of redis-server 7.0.15. */
 #include "commands_testing.h"
 #include "dump_payload.h"
+#include "rdb_string.h"
 
 #include <stdio.h>
+
+static enum dump_payload_result read_payload(const uint8_t *bytes, size_t size, size_t bytes_max,
+                                             struct byte_buffer *to)
+{
+    struct byte_buffer room = {0};
+    struct argument value;
+    const enum dump_payload_result result =
+        dump_payload_read((struct argument){bytes, size}, bytes_max, NULL, &room, &value);
+    if (result == DUMP_PAYLOAD_OK) {
+        byte_buffer_append(to, value.bytes, value.size);
+    }
+    byte_buffer_deinit(&room);
+    return result;
+}
 
 #define BAR "\\x00\\x03bar\\x0a\\x00\\xe6\\xbe\\x49\\x60\\xee\\x66\\xfd\\x17"
 
@@ -102,7 +117,7 @@ static enum dump_payload_result read_sealed(const char *bytes, size_t size, cons
     payload[size] = 10;
     const uint64_t sum = slow_checksum(payload, size + 2);
     memcpy(payload + size + 2, &sum, sizeof sum); /* little-endian, as kvd's machines */
-    const enum dump_payload_result result = dump_payload_read(payload, size + 10, BYTES_MAX, &read);
+    const enum dump_payload_result result = read_payload(payload, size + 10, BYTES_MAX, &read);
     assert_int_equal(byte_buffer_size(&read), strlen(value));
     if (value[0] != '\0') {
         assert_memory_equal(byte_buffer_front(&read), value, strlen(value));
@@ -181,17 +196,19 @@ static void values_of_all_sizes_come_back(void **state)
         for (size_t at = 0; at < size; at++) {
             bytes[at] = (uint8_t)(at * at >> 3);
         }
-        dump_payload_write(&payload, bytes, size, DUMP_PAYLOAD_VERSION_OLDEST);
+        byte_buffer_append(&payload, "", 1);
+        rdb_string_write(&payload, bytes, size);
+        dump_payload_seal(&payload, NULL, DUMP_PAYLOAD_VERSION_OLDEST);
         const size_t summed = byte_buffer_size(&payload) - 8;
         const uint64_t sum = slow_checksum(byte_buffer_front(&payload), summed);
         assert_memory_equal(byte_buffer_front(&payload) + summed, &sum, sizeof sum);
         assert_int_equal(dump_payload_value_bytes(byte_buffer_front(&payload), summed + 8), size);
-        assert_int_equal(dump_payload_read(byte_buffer_front(&payload), summed + 8, size, &value),
+        assert_int_equal(read_payload(byte_buffer_front(&payload), summed + 8, size, &value),
                          DUMP_PAYLOAD_OK);
         assert_int_equal(byte_buffer_size(&value), size);
         assert_true(size == 0 || memcmp(byte_buffer_front(&value), bytes, size) == 0);
         if (size > 0) {
-            assert_int_equal(dump_payload_read(byte_buffer_front(&payload), summed + 8, size - 1, &value),
+            assert_int_equal(read_payload(byte_buffer_front(&payload), summed + 8, size - 1, &value),
                              DUMP_PAYLOAD_TOO_LONG);
         }
         byte_buffer_deinit(&payload);
@@ -208,7 +225,9 @@ static void the_largest_value_travels_too(void **state)
     struct byte_buffer payload = {0};
     uint8_t *bytes = calloc(1, size + 1);
     assert_non_null(bytes);
-    dump_payload_write(&payload, bytes, size, DUMP_PAYLOAD_VERSION_OLDEST);
+    byte_buffer_append(&payload, "", 1);
+    rdb_string_write(&payload, bytes, size);
+    dump_payload_seal(&payload, NULL, DUMP_PAYLOAD_VERSION_OLDEST);
     assert_int_equal(byte_buffer_size(&payload), size + DUMP_PAYLOAD_FRAME_BYTES);
     struct argument words[] = {
         {(const uint8_t *)"ONCE", 4},
@@ -222,17 +241,6 @@ static void the_largest_value_travels_too(void **state)
     assert_string_equal(commands_run_arguments(testing, words + 3, 4), "+OK\r\n");
     expect(testing, "STRLEN k", ":8388608\r\n");
     assert_string_equal(commands_run_arguments(testing, words, 7), "+OK\r\n");
-
-    dump_payload_write(&payload, bytes, size + 1, DUMP_PAYLOAD_VERSION_OLDEST);
-    words[6].size = byte_buffer_size(&payload) - words[6].size;
-    words[6].bytes = byte_buffer_front(&payload) + byte_buffer_size(&payload) - words[6].size;
-    assert_string_equal(commands_run_arguments(testing, words + 3, 4),
-                        "-ERR value is too long: 8388625 bytes, at most 8388624 are possible\r\n");
-    words[3] = (struct argument){(const uint8_t *)"SETEX", 5};
-    words[5] = (struct argument){(const uint8_t *)"9", 1};
-    words[6].size = size + 1;
-    assert_string_equal(commands_run_arguments(testing, words, 7),
-                        "-ERR value is too long: 8388609 bytes, at most 8388608 are possible\r\n");
     byte_buffer_deinit(&payload);
     free(bytes);
 }

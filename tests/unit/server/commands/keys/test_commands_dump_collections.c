@@ -1,5 +1,6 @@
 /* test_commands_dump_collections.c: DUMP and RESTORE of collections. Values are written in hex, without
  * version and checksum. redis-server 7.0.15 wrote or read those of FORMS, but for the set as a listpack. */
+#include "command_text.h"
 #include "dump_payload.h"
 #include "rdb_stream.h"
 #include "rdb_string.h"
@@ -179,6 +180,7 @@ static void trees_travel_with_their_expiry(void **state)
 
 static void dump_answers_only_what_restore_takes(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     static const char TOO_LARGE[] = "-ERR the collection is too large for DUMP";
     types_run_many(*state, "RPUSH", "l", "x", 0, 500000);
     assert_string_equal(restore(*state, dump(*state, "DUMP l"), "0"), OK);
@@ -204,8 +206,9 @@ static void dump_answers_only_what_restore_takes(void **state)
 static void few_bytes_do_not_become_too_many(void **state)
 {
     enum { COPIES = MAP_VALUE_BYTES_MAX / 264 + 1 };
-    static const char TOO_LONG[] = "-ERR Bad data format: the value is too long: at most 8 MiB are possible "
-                                   "for a string or an element, and 64 MiB for a collection\r\n";
+    static const char TOO_LONG[] =
+        "-ERR Bad data format: the value is too long: at most 8 MiB are possible "
+        "for a string or an element, and 64 MiB for a collection" ERROR_UNTIL_FINALIZED "\r\n";
     struct byte_buffer value = from_hex("0101c3");
     rdb_length_write(&value, 2 + 3 * COPIES);
     rdb_length_write(&value, 1 + 264 * COPIES);

@@ -45,11 +45,8 @@ static void keys_that_are_due_are_not_there(void **state)
 }
 
 /* A million and one keys would take long to make: fewer keys with a pattern that is much work do as well. */
-static void what_would_take_too_long_is_refused(void **state)
+static void only_the_length_of_a_pattern_is_limited(void **state)
 {
-    static const char TOO_LONG[] =
-        "-ERR KEYS would take too long: it can look at about 1000000 keys that begin "
-        "as the pattern does. Use SCAN\r\n";
     char line[1100], key[600];
     memset(key, 'b', sizeof key);
     snprintf(line, sizeof line, "KEYS b*%.*sx", 250, key);
@@ -58,7 +55,7 @@ static void what_would_take_too_long_is_refused(void **state)
         snprintf(set, sizeof set, "SET %.*s%03x 1", 507, key, i);
         commands_run(*state, set);
     }
-    expect(*state, line, TOO_LONG);
+    expect(*state, line, "*0\r\n");
     line[5] = 'a';
     expect(*state, line, "*0\r\n"); /* no key begins so */
     memset(line + 5, '*', 1025);
@@ -116,7 +113,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         commands_test(keys_match_a_pattern),
         commands_test(keys_that_are_due_are_not_there),
-        commands_test(what_would_take_too_long_is_refused),
+        commands_test(only_the_length_of_a_pattern_is_limited),
         commands_test(any_key_may_be_the_random_one),
         commands_test(a_random_key_may_have_any_size),
         commands_test(few_keys_are_all_as_likely),

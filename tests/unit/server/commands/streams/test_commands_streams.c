@@ -285,10 +285,11 @@ static void a_reply_ends_at_32_mib_or_is_refused_at_64(void **state)
     assert_memory_equal(commands_run(*state, "XAUTOCLAIM s g c 0 -"), "*3\r\n$4\r\n33-0\r\n*32\r\n", 19);
 #define TEN " 1 2 3 4 5 6 7 8 9 10"
     expect_refusal(*state, "XCLAIM s g new 0" TEN TEN TEN TEN TEN TEN TEN " LASTID 99", "more than 64 MiB");
+    ((struct commands_testing *)*state)->keeps_reply = true;
     expect_refusal(*state, "DUMP s", "too large for DUMP");
 }
 
-static void many_groups_count_for_the_limits_but_never_refuse_xadd(void **state)
+static void many_groups_refuse_no_removal(void **state)
 {
     struct byte_buffer line = {0};
     streams_fill_pending(*state, 501);
@@ -302,10 +303,11 @@ static void many_groups_count_for_the_limits_but_never_refuse_xadd(void **state)
         command_text_append(&line, " %d", i);
     }
     byte_buffer_append(&line, "", 1);
-    expect_refusal(*state, (const char *)line.bytes, "more than 1000000 elements");
-    expect_refusal(*state, "XTRIM s MAXLEN 0 ACKED", "more than 1000000 elements");
     expect_words(*state, "XADD s ACKED MAXLEN 0 600 f v", "600-0");
     expect_words(*state, "XRANGE s - + COUNT 1", "2-0 f v");
+    assert_int_equal(commands_run(*state, "XTRIM s MAXLEN 0 ACKED")[0], ':');
+    expect_among_words(*state, (const char *)line.bytes, "-1 1 -1 1");
+    expect_words(*state, "XLEN s", "1");
     byte_buffer_deinit(&line);
 }
 
@@ -317,22 +319,6 @@ static void acked_finds_entries_behind_any_number_of_pending_ones(void **state)
 }
 
 /* As in a transaction that has nearly reached its limit. */
-static void a_consumer_with_too_many_pending_entries_stays(void **state)
-{
-    struct commands_testing *testing = *state;
-    const struct argument words[] = {argument_of_text("XGROUP"), argument_of_text("DELCONSUMER"),
-                                     argument_of_text("s"), argument_of_text("g"), argument_of_text("c")};
-    struct command_context context = {.command = command_find(words[0].bytes, words[0].size),
-                                      .arguments = words,
-                                      .arguments_count = 5,
-                                      .reply = &(struct reply){0},
-                                      .map = testing->map,
-                                      .items.removed = ITEMS_REMOVED_MAX - 2};
-    streams_fill_pending(testing, 3);
-    command_run(&context);
-    assert_true(context.refusal != NULL && strstr(context.refusal, "XAUTOCLAIM") != NULL);
-    expect_words(testing, "XPENDING s g", "3 1-0 3-0 c 3");
-}
 
 int main(void)
 {
@@ -354,9 +340,8 @@ int main(void)
         streams_test_twice(ids_follow_the_wall_clock_and_idle_times_do_not),
         streams_test(a_reply_ends_at_50000_entries),
         streams_test(a_reply_ends_at_32_mib_or_is_refused_at_64),
-        streams_test(many_groups_count_for_the_limits_but_never_refuse_xadd),
+        streams_test(many_groups_refuse_no_removal),
         streams_test(acked_finds_entries_behind_any_number_of_pending_ones),
-        streams_test(a_consumer_with_too_many_pending_entries_stays),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -167,12 +167,11 @@ static const char *restore_shared(struct commands_testing *testing, uint64_t cou
     return reply;
 }
 
-static void a_stream_that_would_be_too_large_is_refused(void **state)
+static void a_large_stream_is_restored(void **state)
 {
     assert_string_equal(restore_shared(*state, 3, 1 << 20), OK);
-    assert_non_null(strstr(restore_shared(*state, 1024, 1 << 16), "too long"));
-    assert_non_null(strstr(restore_shared(*state, 500000, 1), "more than 500000 elements"));
-    expect_words(*state, "XLEN k", "3");
+    assert_string_equal(restore_shared(*state, 500000, 1), OK);
+    expect_words(*state, "XLEN k", "500000");
 }
 
 int main(void)
@@ -184,7 +183,7 @@ int main(void)
         streams_test_twice(a_payload_has_times_of_the_wall_clock),
         streams_test_twice(tokens_travel_and_keep_their_age),
         streams_test_twice(a_wrong_value_leaves_the_key_as_it_is),
-        streams_test(a_stream_that_would_be_too_large_is_refused),
+        streams_test(a_large_stream_is_restored),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

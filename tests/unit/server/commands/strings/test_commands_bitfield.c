@@ -1,4 +1,5 @@
 /* test_commands_bitfield.c: replies were taken from redis-server 7.0.15. */
+#include "command_text.h"
 #include "commands_testing.h"
 
 #include <stdio.h>
@@ -60,13 +61,14 @@ static void wrong_words_are_refused_before_anything_is_done(void **state)
         {"GET u8 #536870912", "bit offset is not an integer or out of range"},
         {"GET u8 #", "bit offset is not an integer or out of range"},
         {"SET u8 0 x", "value is not an integer or out of range"},
-        {"SET u8 67108857 1", "value is too long: 8388609 bytes, at most 8388608 are possible"},
+        {"SET u8 67108857 1",
+         "value is too long: 8388609 bytes, at most 8388608 are possible" ERROR_UNTIL_FINALIZED},
         {"SET u63 4294967295 1", "value is too long: 536870920 bytes, at most 8388608 are possible"},
     };
     for (int pass = 0; pass < 2; pass++) { /* before the log, and again when applied */
         testing->skip_validation = pass == 1;
         for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
-            char line[128], error[128];
+            char line[128], error[200];
             snprintf(line, sizeof line, "BITFIELD k SET u8 0 1 %s", cases[i].words);
             snprintf(error, sizeof error, "-ERR %s\r\n", cases[i].error);
             expect(testing, line, error);

@@ -1,4 +1,5 @@
 /* test_commands_bits.c: replies were taken from redis-server 7.0.15. */
+#include "command_text.h"
 #include "commands_testing.h"
 
 #include <stdio.h>
@@ -60,9 +61,11 @@ static void wrong_offsets_and_bits_are_refused(void **state)
         expect(testing, "SETBIT k 0 x", "-ERR bit is not an integer or out of range\r\n");
         /* Redis' limit is 512 MiB. */
         expect(testing, "SETBIT k 67108864 1",
-               "-ERR value is too long: 8388609 bytes, at most 8388608 are possible\r\n");
+               "-ERR value is too long: 8388609 bytes, at most 8388608 are possible" ERROR_UNTIL_FINALIZED
+               "\r\n");
         expect(testing, "SETBIT k 4294967295 0",
-               "-ERR value is too long: 536870912 bytes, at most 8388608 are possible\r\n");
+               "-ERR value is too long: 536870912 bytes, at most 8388608 are possible" ERROR_UNTIL_FINALIZED
+               "\r\n");
     }
     expect(testing, "DBSIZE", ":0\r\n");
     expect(testing, "SETBIT k 67108863 1", ":0\r\n");

@@ -1,4 +1,5 @@
 /* test_commands_range.c */
+#include "command_text.h"
 #include "commands_testing.h"
 
 #include <stdio.h>
@@ -38,7 +39,8 @@ static void no_value_grows_beyond_the_limit(void **state)
 {
     expect(*state, "SETRANGE k 8388607 x", ":8388608\r\n");
     expect(*state, "SETRANGE k 8388608 x",
-           "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are possible\r\n");
+           "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are "
+           "possible" ERROR_UNTIL_FINALIZED "\r\n");
     expect(*state, "SETRANGE k 9223372036854775807 xy",
            "-ERR string exceeds maximum allowed size: 9223372036854775809 bytes, at most 8388608 are "
            "possible\r\n");

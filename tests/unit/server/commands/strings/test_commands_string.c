@@ -1,4 +1,5 @@
 /* test_commands_string.c */
+#include "command_text.h"
 #include "commands_testing.h"
 
 static void get_returns_what_is_there(void **state)
@@ -72,21 +73,19 @@ static void a_value_never_grows_over_the_limit(void **state)
         {(const uint8_t *)"APPEND", 6}, {(const uint8_t *)"k", 1}, {bytes, MAP_VALUE_BYTES_MAX - 1}};
     assert_string_equal(commands_run_arguments(testing, append, 3), ":8388607\r\n");
     expect(testing, "APPEND k yz",
-           "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are possible\r\n");
+           "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are "
+           "possible" ERROR_UNTIL_FINALIZED "\r\n");
     expect(testing, "APPEND k y", ":8388608\r\n");
     expect(testing, "APPEND k y",
-           "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are possible\r\n");
-    expect(testing, "STRLEN k", ":8388608\r\n");
-    struct argument set[] = {
-        {(const uint8_t *)"SET", 3}, {(const uint8_t *)"k", 1}, {bytes, MAP_VALUE_BYTES_MAX + 1}};
-    assert_string_equal(commands_run_arguments(testing, set, 3),
-                        "-ERR value is too long: 8388609 bytes, at most 8388608 are possible\r\n");
+           "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are "
+           "possible" ERROR_UNTIL_FINALIZED "\r\n");
     expect(testing, "STRLEN k", ":8388608\r\n");
     free(bytes);
 }
 
 static void one_mget_cannot_fill_the_memory(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     struct commands_testing *testing = *state;
     uint8_t *bytes = calloc(1, MAP_VALUE_BYTES_MAX);
     assert_non_null(bytes);

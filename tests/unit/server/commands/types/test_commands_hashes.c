@@ -107,6 +107,7 @@ static void a_scan_finds_all_that_stays_with_cursors_that_fit_into_a_double(void
 
 static void a_reply_has_a_limit_in_bytes(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     struct commands_testing *testing = *state;
     uint8_t *value = calloc(1, MAP_VALUE_BYTES_MAX);
     const struct argument arguments[] = {{(const uint8_t *)"HSET", 4},

@@ -183,6 +183,7 @@ static void one_push_may_have_250000_elements(void **state)
 
 static void limits_count_what_is_done_and_not_what_is_there(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     static const char TOO_FAR[] = "-ERR the command would look at more than 1000000 elements";
     for (int i = 0; i < 17; i++) {
         types_run_many(*state, "RPUSH", "l", "x", 0, 250000);

@@ -89,6 +89,7 @@ static void expect_limit(struct commands_testing *testing, const char *line, con
 
 static void what_is_beyond_a_limit_is_refused_and_changes_nothing(void **state)
 {
+    ((struct commands_testing *)*state)->keeps_reply = true;
     struct commands_testing *testing = *state;
     assert_string_equal(types_run_many(testing, "SADD", "s", "#", 0, 500001), ":500001\r\n");
     const uint64_t digest = map_digest(testing->map);

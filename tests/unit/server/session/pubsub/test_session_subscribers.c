@@ -250,6 +250,7 @@ static void all_subscribers_together_have_a_limit(void **state)
     struct cluster_node *node = cluster_find_leader(cluster);
     struct cluster_client *reader = subscriber_at(node), *publisher = plain_client(node);
     replica_options(node->replica)->pending_bytes_max = 4 << 20;
+    replica_options(node->replica)->request_bytes_max = 64 << 20;
     for (int i = 0; i < COUNT; i++) { /* each has parcels of its own */
         struct cluster_client *deaf = plain_client(node);
         const char *const lines[COUNT] = {"PSUBSCRIBE c", "PSUBSCRIBE ?", "PSUBSCRIBE *", "PSUBSCRIBE c*"};

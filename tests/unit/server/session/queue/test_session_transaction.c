@@ -317,7 +317,7 @@ static void test_a_transaction_that_copies_too_much_is_refused(void **state)
         {"PING", "SETBIT a 67108863 1"}, /* it becomes large within the transaction */
         {"SETBIT a 67108863 1", "PING"}, /* ... was large before */
     };
-    struct cluster *cluster = cluster_create_led(1, 11);
+    struct cluster *cluster = cluster_create_with_rules(1, 11, 8);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     for (int i = 0; i < 2; i++) {
         cluster_send_lines(client, (const char *const[]){"CLIENT REPLY OFF", "FLUSHALL", before[i][0],
@@ -355,13 +355,13 @@ static bool carries_out(struct cluster_client *client, const char *first, int ti
     return !was_refused(client);
 }
 
-/* On the leader and elsewhere, with a write and without, and also if the value has only just become large. */
+/* Beside a write, under older rules: on the leader and elsewhere, and also if the value has only just become large. */
 static void test_a_transaction_that_reads_too_much_is_refused(void **state)
 {
     (void)state;
-    static const char *const first[] = {"PING", "SET b 1",
+    static const char *const first[] = {"DEL b", "SET b 1",
                                         "EVAL \"redis.call('SETBIT', 'a', 67108863, 1)\" 0"};
-    struct cluster *cluster = cluster_create_led(3, 13);
+    struct cluster *cluster = cluster_create_with_rules(3, 13, 8);
     struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
     for (int i = 0; i < 6; i++) {
         struct cluster_client *client = cluster_connect(nodes[i % 2], CLUSTER_PLAIN_LISTENER);
@@ -381,7 +381,7 @@ static void test_a_large_value_is_known_in_another_database_too(void **state)
 {
     (void)state;
     static const char *const first[] = {"COPY a a DB 1", "MOVE a 1", "SWAPDB 0 1"};
-    struct cluster *cluster = cluster_create_led(1, 18);
+    struct cluster *cluster = cluster_create_with_rules(1, 18, 8);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
     cluster_send(client, "SETBIT a 67108863 1");
     for (int i = 0; i < 3; i++) {
@@ -491,7 +491,7 @@ static void test_a_change_ahead_of_the_transaction_counts(void **state)
 static void test_a_transaction_that_only_the_leader_refuses_is_answered(void **state)
 {
     (void)state;
-    struct cluster *cluster = cluster_create_led(3, 15);
+    struct cluster *cluster = cluster_create_with_rules(3, 15, 8);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
     cluster_send(client, "WATCH b");

@@ -68,7 +68,7 @@ static void test_writes_that_copy_little_do_not_wait(void **state)
     struct cluster *cluster = create_with_sets();
     struct cluster_node *leader = cluster_find_leader(cluster);
     cluster_tell_leader(cluster, "SADD large a", ":1");
-    cluster_tell_leader(cluster, "SETRANGE string 300000 x", ":");
+    cluster_tell_leader(cluster, "SETRANGE string 60000 x", ":");
     assert_int_equal(count_stored_before_a_short_write(leader, "SUNIONSTORE", "small", ":2\r\n"), CLIENTS);
     assert_int_equal(count_stored_before_a_short_write(leader, "SINTERSTORE", "large small", ":1\r\n"),
                      CLIENTS);

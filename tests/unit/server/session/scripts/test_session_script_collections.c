@@ -30,7 +30,7 @@ static void send_all(struct cluster_client *client, const char *line, int count)
 static void test_a_script_sees_that_a_write_before_it_is_beyond_the_limits(void **state)
 {
     (void)state;
-    struct cluster *cluster = cluster_create_led(1, 1);
+    struct cluster *cluster = cluster_create_with_rules(1, 1, 8);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'l', string.rep('x', 8000000))\" 0",
                         ":1");
@@ -111,7 +111,10 @@ static void test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script
         "redis.pcall('SPOP', 's', 900)",
         "for i = 1, 300 do redis.pcall('LMOVE', 'l', 'm', 'LEFT', 'LEFT') end",
     };
-    struct cluster *cluster = cluster_create_led(3, 3);
+    struct cluster *cluster = cluster_create(3, 3);
+    cluster->node_bytes = 64;
+    cluster_start_all(cluster);
+    (void)cluster_await_leader(cluster);
     char line[200];
     fill(cluster, "SADD", "s", "i", 2);
     fill(cluster, "HSET", "h", "i, i", 1);

@@ -1,0 +1,194 @@
+/* pieces.c: see pieces.h. */
+#include "pieces.h"
+
+#include <assert.h>
+
+#include "minimum.h"
+#include "storage_bytes.h"
+
+enum { PIECES_AHEAD = 64 };
+
+static const uint8_t ZEROS[MAP_NODE_PIECE_BYTES];
+
+struct pieces pieces_create(const struct tree_home *home)
+{
+    return (struct pieces){
+        .home = home, .tree = home->calls->new_tree(home->map), .first = 1, .piece_bytes = home->piece_bytes};
+}
+
+struct pieces pieces_read_root(const struct tree_home *home, const uint8_t root[PIECES_ROOT_BYTES])
+{
+    return (struct pieces){
+        .home = home,
+        .tree = {storage_get_u64(root), storage_get_u32(root + 8)},
+        .first = 1,
+        .piece_bytes = max_u64(1, min_u64(storage_get_u32(root + 12), MAP_NODE_PIECE_BYTES)),
+        .size = storage_get_u64(root + 16),
+        .stored_bytes = storage_get_u64(root + 24),
+        .hash_sum = storage_get_u64(root + 32),
+    };
+}
+
+void pieces_write_root(const struct pieces *pieces, uint8_t root[PIECES_ROOT_BYTES])
+{
+    memset(root, 0, PIECES_ROOT_BYTES);
+    storage_put_u64(root, pieces->tree.entry);
+    storage_put_u32(root + 8, pieces->tree.number);
+    storage_put_u32(root + 12, (uint32_t)pieces->piece_bytes);
+    storage_put_u64(root + 16, pieces->size);
+    storage_put_u64(root + 24, pieces->stored_bytes);
+    storage_put_u64(root + 32, pieces->hash_sum);
+}
+
+/* ---- reading ---- */
+
+/* Empty if it is not there. */
+static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
+{
+    const struct tree_home *home = pieces->home;
+    struct map_node node;
+    if (index < pieces_count(pieces)) {
+        if (home->calls->get(home->map, home->database, pieces->tree, pieces->first + index, &node) &&
+            node.size <= pieces->piece_bytes) {
+            return node;
+        }
+        if (pieces->stored_bytes == pieces->size) {
+            home->calls->report_loss(home->map);
+        }
+    }
+    return (struct map_node){.bytes = ZEROS};
+}
+
+static void read_ahead(struct pieces_walk *walk, uint64_t index)
+{
+    const struct pieces *pieces = walk->pieces;
+    const struct tree_home *home = pieces->home;
+    if (index < walk->asked_end || home->calls->reads_ahead == NULL) {
+        return;
+    }
+    for (walk->asked_end = index;
+         walk->asked_end < index + PIECES_AHEAD && walk->asked_end * pieces->piece_bytes < walk->end &&
+         home->calls->reads_ahead(home->map);
+         walk->asked_end++) {
+        (void)home->calls->ask(home->map, home->database, pieces->tree, pieces->first + walk->asked_end);
+    }
+}
+
+bool pieces_walk_next(struct pieces_walk *walk)
+{
+    const struct pieces *pieces = walk->pieces;
+    const uint64_t end = min_u64(walk->end, pieces->size);
+    walk->at += walk->part.size;
+    if (walk->at >= end) {
+        return false;
+    }
+    if (pieces->home == NULL) {
+        walk->part = (struct argument){pieces->bytes + walk->at, end - walk->at};
+        return true;
+    }
+    const uint64_t index = walk->at / pieces->piece_bytes, within = walk->at % pieces->piece_bytes;
+    read_ahead(walk, index);
+    const struct map_node node = get_piece(pieces, index);
+    walk->part = within < node.size ? (struct argument){node.bytes + within, node.size - within}
+                                    : (struct argument){ZEROS, pieces->piece_bytes - within};
+    walk->part.size = min_u64(walk->part.size, end - walk->at);
+    return pace_note(pieces->home->pace, pieces->piece_bytes);
+}
+
+void pieces_read(const struct pieces *pieces, uint64_t at, uint8_t *to, size_t size)
+{
+    memset(to, 0, size);
+    FOR_EACH_PART (walk, pieces, at, at + size) {
+        memcpy(to + (walk.at - at), walk.part.bytes, walk.part.size);
+    }
+}
+
+void pieces_append_to(const struct pieces *pieces, struct byte_buffer *to)
+{
+    (void)byte_buffer_reserve(to, pieces->size);
+    FOR_EACH_PART (walk, pieces, 0, pieces->size) {
+        byte_buffer_append(to, walk.part.bytes, walk.part.size);
+    }
+}
+
+struct argument pieces_join(const struct pieces *pieces, struct byte_buffer *room)
+{
+    if (pieces->home == NULL) {
+        return (struct argument){pieces->bytes, pieces->size};
+    }
+    byte_buffer_consume(room, byte_buffer_size(room));
+    pieces_append_to(pieces, room);
+    return (struct argument){byte_buffer_front(room), byte_buffer_size(room)};
+}
+
+bool pieces_equal(const struct pieces *pieces, struct argument bytes)
+{
+    if (pieces->size != bytes.size) {
+        return false;
+    }
+    FOR_EACH_PART (walk, pieces, 0, bytes.size) {
+        if (memcmp(walk.part.bytes, bytes.bytes + walk.at, walk.part.size) != 0) {
+            return false;
+        }
+    }
+    return true;
+}
+
+/* ---- writing ---- */
+
+static void write_piece(struct pieces *pieces, uint64_t index, size_t within, struct argument bytes)
+{
+    const struct tree_home *home = pieces->home;
+    const struct map_node old = get_piece(pieces, index);
+    const uint64_t number = pieces->first + index;
+    const size_t end = within + bytes.size;
+    uint8_t joined[MAP_NODE_PIECE_BYTES];
+    if (end <= old.size) {
+        pieces->hash_sum += home->calls->overwrite(home->map, home->database, pieces->tree, number, within,
+                                                   bytes.bytes, bytes.size);
+        return;
+    }
+    if (within > 0) {
+        memset(joined, 0, within);
+        memcpy(joined, old.bytes, old.size);
+        memcpy(joined + within, bytes.bytes, bytes.size);
+    }
+    pieces->hash_sum += home->calls->put(home->map, home->database, pieces->tree, number,
+                                         within > 0 ? joined : bytes.bytes, end) -
+                        old.hash;
+    pieces->stored_bytes += end - old.size;
+}
+
+void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes)
+{
+    assert(pieces->piece_bytes > 0 && pieces->piece_bytes <= MAP_NODE_PIECE_BYTES);
+    for (size_t done = 0; done < bytes.size && pace_note(pieces->home->pace, pieces->piece_bytes);) {
+        const size_t within = (at + done) % pieces->piece_bytes;
+        const size_t size = min_u64(bytes.size - done, pieces->piece_bytes - within);
+        write_piece(pieces, (at + done) / pieces->piece_bytes, within,
+                    (struct argument){bytes.bytes + done, size});
+        done += size;
+        pieces->size = max_u64(pieces->size, at + done);
+    }
+}
+
+void pieces_copy(struct pieces *to, const struct pieces *from)
+{
+    FOR_EACH_PART (walk, from, 0, from->size) {
+        if (walk.part.bytes != ZEROS) {
+            pieces_write(to, walk.at, walk.part);
+        }
+    }
+    to->size = from->size;
+}
+
+void pieces_remove(struct pieces *pieces)
+{
+    const struct tree_home *home = pieces->home;
+    struct pieces_walk walk = {.pieces = pieces, .end = pieces->size};
+    for (uint64_t i = 0; i < pieces_count(pieces) && pace_note(home->pace, pieces->piece_bytes); i++) {
+        read_ahead(&walk, i);
+        pieces->hash_sum -= get_piece(pieces, i).hash;
+        home->calls->remove(home->map, home->database, pieces->tree, pieces->first + i);
+    }
+}

@@ -1,0 +1,185 @@
+/* open_string.c: see open_string.h. */
+#include "open_string.h"
+
+#include <stdlib.h>
+
+#include "allocate.h"
+#include "command_text.h"
+#include "item_limits.h"
+#include "large_replies.h"
+#include "minimum.h"
+#include "request_memory.h"
+
+enum { TEST_WHOLE_BYTES_MAX = 24 }; /* integers stay whole */
+
+static uint64_t whole_bytes_max(const struct map *map)
+{
+    return !command_may_be_large(map) ? MAP_VALUE_BYTES_MAX
+           : map_node_bytes(map) != 0 ? TEST_WHOLE_BYTES_MAX
+                                      : STRING_WHOLE_BYTES_MAX;
+}
+
+void open_string_begin_found(struct open_string *open, struct command_context *context,
+                             const struct argument *key, const struct map_value *value)
+{
+    open->context = context;
+    open->key = key;
+    open->copy = NULL;
+    open->expiry_ms = value == NULL ? 0 : value->expiry_ms;
+    if (value != NULL && value->has_nodes) {
+        key_make_home(context, &open->home);
+        open->text = pieces_read_root(&open->home, value->bytes);
+    } else {
+        open->text = pieces_of_bytes(value == NULL ? (struct argument){0}
+                                                   : (struct argument){value->bytes, value->size});
+    }
+}
+
+bool open_string_begin(struct open_string *open, struct command_context *context, const struct argument *key)
+{
+    struct map_value value;
+    const bool exists = key_find_any_string(context, key, &value);
+    open_string_begin_found(open, context, key, exists ? &value : NULL);
+    return exists;
+}
+
+/* On a draft, a large value may come before the rules that its entry brings. */
+bool open_string_may_grow(const struct open_string *open, uint64_t size, bool is_bit)
+{
+    struct command_context *context = open->context;
+    const bool is_large = open->text.home != NULL || context->write.brings_large_rules;
+    const int bytes_max =
+        is_large || command_may_be_large(context->map) ? PIECES_BYTES_MAX : MAP_VALUE_BYTES_MAX;
+    if (size <= (uint64_t)bytes_max) {
+        return true;
+    }
+    context->write.met_limit = size <= PIECES_BYTES_MAX;
+    context->refusal = is_bit ? NULL : context->refusal; /* the offset counts before the type */
+    reply_error_format(context->reply, is_bit ? ERROR_VALUE_TOO_LONG "%s" : ERROR_GROWS_TOO_LONG "%s",
+                       (size_t)size, bytes_max,
+                       context->write.met_limit && !context->write.keeps_reply ? ERROR_UNTIL_FINALIZED : "");
+    return false;
+}
+
+static void cut_into_pieces(struct open_string *open, struct pieces from)
+{
+    key_make_home(open->context, &open->home);
+    open->text = pieces_create(&open->home);
+    pieces_copy(&open->text, &from);
+}
+
+bool open_string_prepare(struct open_string *open, uint64_t size)
+{
+    struct pieces *text = &open->text;
+    size = max_u64(size, text->size);
+    if (open->context->refusal != NULL) {
+        return false;
+    }
+    if (text->home == NULL && size > whole_bytes_max(open->context->map)) {
+        cut_into_pieces(open, *text);
+    } else if (text->home == NULL) {
+        text->bytes = open->copy =
+            key_copy_value(&(struct map_value){.bytes = text->bytes, .size = text->size}, size);
+    }
+    text->size = size;
+    return true;
+}
+
+void open_string_write(struct open_string *open, uint64_t at, struct argument bytes)
+{
+    if (open->text.home != NULL) {
+        pieces_write(&open->text, at, bytes);
+    } else if (bytes.size > 0) {
+        memcpy(open->copy + at, bytes.bytes, bytes.size);
+    }
+}
+
+void open_string_discard(struct open_string *open)
+{
+    free(open->copy);
+    open->copy = NULL;
+}
+
+bool open_string_save(struct open_string *open, const char *event)
+{
+    uint8_t root[PIECES_ROOT_BYTES];
+    struct map_value value = {.type = MAP_VALUE_STRING,
+                              .expiry_ms = open->expiry_ms,
+                              .bytes = open->text.bytes,
+                              .size = open->text.size};
+    if (open->text.home != NULL) {
+        pieces_write_root(&open->text, root);
+        value.has_nodes = true;
+        value.bytes = root;
+        value.size = sizeof root;
+    }
+    const bool is_stored = key_store_value(open->context, open->key, value);
+    if (is_stored && event != NULL) {
+        key_event(open->context, KEY_EVENTS_STRING, event, open->key);
+    }
+    open_string_discard(open);
+    return is_stored;
+}
+
+/* ---- all of a string ---- */
+
+static bool store_in_pieces(struct command_context *context, const char *event, const struct argument *key,
+                            const struct argument *value, uint64_t expiry_ms)
+{
+    const struct command_upload *upload = context->write.upload;
+    const bool is_uploaded = upload != NULL && upload->argument == value;
+    struct open_string open;
+    open_string_begin_found(&open, context, key, is_uploaded ? &upload->value : NULL);
+    open.expiry_ms = expiry_ms;
+    if (!is_uploaded && request_memory_has(context, value->size)) {
+        cut_into_pieces(&open, pieces_of_bytes(*value));
+    }
+    return open_string_save(&open, event);
+}
+
+bool string_store(struct command_context *context, const char *event, const struct argument *key,
+                  const struct argument *value, uint64_t expiry_ms)
+{
+    const struct command_upload *upload = context->write.upload;
+    if ((upload != NULL && upload->argument == value) ||
+        (value->size > TEST_WHOLE_BYTES_MAX && value->size > whole_bytes_max(context->map))) {
+        return store_in_pieces(context, event, key, value, expiry_ms);
+    }
+    return event == NULL ? key_store(context, key, value->bytes, value->size, expiry_ms)
+                         : key_store_as(context, event, key, value->bytes, value->size, expiry_ms);
+}
+
+bool string_reply(struct command_context *context, const struct map_value *value)
+{
+    if (!value->has_nodes) {
+        reply_bulk(context->reply, value->bytes, value->size);
+        return true;
+    }
+    struct open_string open;
+    open_string_begin_found(&open, context, NULL, value);
+    return large_reply_range(context, &open.text, 0, open.text.size);
+}
+
+void string_copy(struct command_context *context, const struct map_value *value, uint8_t database,
+                 const struct argument *to)
+{
+    struct open_string source, copy;
+    const uint8_t own_database = context->database;
+    open_string_begin_found(&source, context, NULL, value);
+    if (request_memory_has(context, source.text.stored_bytes)) {
+        context->database = database;
+        open_string_begin_found(&copy, context, to, NULL);
+        copy.expiry_ms = source.expiry_ms;
+        cut_into_pieces(&copy, source.text);
+        (void)open_string_save(&copy, NULL);
+        context->database = own_database;
+    }
+}
+
+struct argument string_join(struct command_context *context, const struct map_value *value,
+                            struct byte_buffer *room)
+{
+    struct open_string open;
+    open_string_begin_found(&open, context, NULL, value);
+    return pieces_join(&open.text, room);
+}

@@ -1,0 +1,43 @@
+/* request_sizes.h: how large a request may be. The limits follow request-memory (`memory` below), so they
+ * are checked by the node that takes the request, and never in the log.
+ *
+ * Strings, list elements and hash values are handled in pieces, by the commands with COMMAND_TAKES_LARGE.
+ * Everything else is copied at once, and has a lower limit: members, messages, transactions.
+ */
+#ifndef REQUEST_SIZES_H
+#define REQUEST_SIZES_H
+
+#include "command_call.h"
+
+enum {
+    REQUEST_WHOLE_BYTES_MAX = 64 * 1024 * 1024, /* of an argument that is copied at once */
+    REQUEST_OTHER_BYTES = 8 * 1024 * 1024,      /* that a request may have beside the largest argument */
+    REQUEST_OLD_BYTES_MAX = 23 * 1024 * 1024,   /* of any command in the log, under older rules */
+};
+
+uint64_t request_value_bytes_max(uint64_t memory);
+uint64_t request_whole_bytes_max(uint64_t memory);
+
+/* These return NULL, or the error, in `buffer`. */
+/* For a request that is still arriving: of one argument, and of all so far. */
+const char *request_sizes_refuse_early(uint64_t memory, uint64_t argument_bytes, uint64_t bytes,
+                                       char buffer[COMMAND_ERROR_BYTES_MAX]);
+/* For one whose arity fits. `is_inside`: a transaction or script. */
+const char *request_sizes_refuse(uint64_t memory, const struct command_call *call, bool is_inside,
+                                 char buffer[COMMAND_ERROR_BYTES_MAX]);
+
+/* It needs COMMAND_RULES_VERSION_OF_LARGE_THINGS. */
+bool request_sizes_are_new(const struct command *command, const struct argument *arguments, uint32_t count);
+
+/* False: it is within all limits. */
+static inline bool request_sizes_matter(const struct command *command, const struct argument *arguments,
+                                        uint32_t count)
+{
+    uint64_t bytes = 0;
+    for (uint32_t i = 1; i < count; i++) {
+        bytes += arguments[i].size;
+    }
+    return bytes > MAP_VALUE_BYTES_MAX || command->value_bytes != NULL;
+}
+
+#endif

@@ -1,0 +1,46 @@
+/* upload.h: a large write goes through the log in pieces, so that other writes pass between them.
+ *
+ * The pieces are gathered as a string under a key that no client sees. So checkpoints, snapshots and restarts
+ * keep them as they keep any data, and they expire if their sender dies. One last, short command then carries
+ * out the write. If a piece is missing, as after FLUSHALL, it does nothing, and its sender begins again.
+ *
+ * For SET and its like the string is the value alone, and gets its key in O(1). For other writes it is the
+ * whole encoded request, which each node puts together in memory.
+ *
+ * All three commands have a label as their first argument. The second is: of a piece, its bytes; of the last
+ * command, the request without its value, or nothing.
+ */
+#ifndef UPLOAD_H
+#define UPLOAD_H
+
+#include "command.h"
+
+enum {
+    UPLOAD_LANES_PER_NODE = 4,
+    UPLOAD_LANES = 16 * UPLOAD_LANES_PER_NODE,
+};
+
+/* In the log as it is in memory. */
+struct upload_label {
+    uint64_t lane; /* names the key */
+    uint64_t id;
+    uint64_t size; /* of the pieces before this command */
+    uint64_t memory_bytes_max;
+};
+
+/* No client has sent it, so it is neither counted nor shown. */
+static inline bool upload_is_errand(const struct command *command)
+{
+    return command->opcode == COMMAND_OPCODE_PIECE || command->opcode == COMMAND_OPCODE_DROP_UPLOAD;
+}
+
+void upload_add_piece(struct command_context *context);
+void upload_carry_out(struct command_context *context);
+void upload_drop(struct command_context *context);
+
+/* How many bytes of it the map has. */
+uint64_t upload_size(struct map *map, uint8_t database, const struct upload_label *label);
+/* How many of the database's keys are uploads. */
+uint64_t upload_count_keys(struct map *map, uint8_t database);
+
+#endif

@@ -1,0 +1,54 @@
+/* application.h: the state of applying entries. */
+#ifndef APPLICATION_H
+#define APPLICATION_H
+
+#include "entry_commands.h"
+#include "key_events.h"
+#include "page_reads.h"
+#include "raft.h"
+#include "requester.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct batch;
+struct fiber;
+struct replica;
+
+enum {
+    APPLY_BYTES_PER_TURN = 2 << 20,    /* bytes of entries */
+    APPLY_WORK_PER_TURN = 4 << 20,     /* in map_work_bytes(): a turn may end within an entry */
+    APPLY_WORK_PER_ANSWERS = 32 << 10, /* ... while clients wait: some 90 short SETs */
+    APPLY_ENTRIES_PER_TURN = 4096,
+};
+
+/* An entry of commands that is being applied, perhaps over several turns: a few small commands can be much
+ * work. In between, reads may see a part of the entry, but each command as a whole: while one has
+ * paused, because it is long or waits for the disk, reads wait. That is correct, because the entry is
+ * committed. Nothing else sees it: neither the applied index, nor shown digests, nor checkpoints. */
+struct application {
+    struct raft_entry entry; /* holds a reference to its payload */
+    struct entry_commands commands;
+    struct batch *batch; /* the clients that wait for it; NULL: none here */
+    uint32_t next_waiter, next_command;
+    uint32_t prefetched; /* commands whose memory was requested ahead */
+    uint64_t log_time_ms;
+    struct command_draws draws;
+    struct { /* of the last kvd.origin, if it is this process: commands that its clients wait for */
+        uint64_t next;
+        uint32_t left;
+    } own;
+    struct argument_list read_arguments; /* of a read that rides in the entry */
+    bool is_left;                        /* more can be applied, in the next turn */
+    /* Entries are applied on a fiber, so that a command can pause. */
+    struct fiber *fiber;
+    struct page_wait wait;
+    bool is_paused;
+    uint64_t parts_count;     /* how often it has begun or gone on */
+    bool has_applied;         /* a whole entry, since the fiber went on */
+    uint64_t work_end;        /* in map_work_bytes(): then the turn's work is used up */
+    struct byte_buffer reply; /* of the command that runs: its client's buffer may change during a pause */
+    struct key_events events; /* of the last command */
+};
+
+#endif

@@ -1,0 +1,176 @@
+/* apply_command.c: see apply_command.h. */
+#include "apply_command.h"
+
+#include "apply_waiters.h"
+#include "batch.h"
+#include "command_cost.h"
+#include "replica_state.h"
+#include "request_memory.h"
+#include "statistics.h"
+#include "transaction_walk.h"
+#include "upload.h"
+#include "waiters.h"
+
+enum { REPLY_KEEP_BYTES = 64 * 1024 };
+
+static void maybe_pause(void *context)
+{
+    const struct replica *replica = context;
+    if (!apply_has_time(replica)) {
+        page_wait_pause(&replica->application->wait);
+    }
+}
+
+/* Few commands may be much work, too: each may make or copy a large value. */
+static void maybe_pause_late(void *context)
+{
+    const struct replica *replica = context;
+    const uint64_t done = map_work_bytes(replica->map), end = replica->application->work_end;
+    if (done > end && done - end > APPLY_WORK_PER_TURN) {
+        page_wait_pause(&replica->application->wait);
+    }
+}
+
+/* `out`: where its reply belongs. */
+static void end_request(struct replica *replica, struct requester requester,
+                        const struct command_context *context, struct byte_buffer *out)
+{
+    const bool is_large = byte_buffer_size(&replica->application->reply) > REQUESTER_REPLY_BYTES_MAX;
+    if (out != NULL && !is_large) {
+        byte_buffer_move(out, &replica->application->reply);
+    }
+    if (context->write.runs_again) {
+        replica->requesters->give_back(replica, requester, NULL);
+        return;
+    }
+    if (replica->has_monitors || replica->key_listeners_count > 0) {
+        const struct command_call call = command_call_of(context);
+        replica->requesters->was_run(replica, requester, &call, replica->application->batch != NULL);
+    }
+    if (is_large) {
+        replica->requesters->answer_in_parts(requester.client, requester.number,
+                                             &replica->application->reply);
+    } else {
+        replica->requesters->end_answer(replica, requester);
+    }
+}
+
+static void run_counted(struct replica *replica, struct command_context *context,
+                        const struct client_info *info, bool is_counted)
+{
+    if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
+        context->session.run_inside(context); /* a PUBLISH that rides in the entry */
+    } else if (is_counted) {
+        statistics_run(replica, context, info);
+    } else {
+        command_run(context);
+    }
+}
+
+/* After a wait for the disk the turn's work ends with this command. So reads get their turn between two. */
+static void run_on_map(struct replica *replica, struct command_context *context,
+                       const struct client_info *info, bool is_counted, struct applied_pop *pop)
+{
+    struct application *application = replica->application;
+    const uint32_t waits_count = application->wait.waiter.waits_count;
+    application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
+    application->wait.waiter.work = 0;
+    replica->is_within_command = true;
+    (void)map_set_waiter(replica->map, &application->wait.waiter);
+    application->events.fed.has_first_ids = 0;
+    application->events.note_change =
+        replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
+    if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
+        run_counted(replica, context, info, is_counted);
+    }
+    context->pause.maybe = maybe_pause_late;
+    apply_waiters_end_command(replica, context, pop, application->entry.id.term);
+    (void)map_set_waiter(replica->map, NULL);
+    replica->is_within_command = false;
+    if (application->wait.waiter.waits_count != waits_count) {
+        application->work_end = 0;
+    }
+}
+
+/* Tells its client, if it has one here. `out`: where the reply belongs. */
+static void end_command(struct replica *replica, struct command_context *context, struct requester requester,
+                        struct byte_buffer *out)
+{
+    struct page_waiter *waiter = &replica->application->wait.waiter;
+    if (waiter->was_long) {
+        waiter->was_long = waiter->has_missed = false;
+        replica->requesters->read_later(requester.client, requester.number, context);
+    } else if (context->write.blocks) {
+        replica->requesters->block_read(replica, requester, context->reply, 0);
+    } else if (requester.client != NULL) {
+        end_request(replica, requester, context, out);
+    }
+}
+
+void apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
+                   uint32_t number, bool is_read)
+{
+    struct application *application = replica->application;
+    struct answer answer = {.reply = {.protocol = 2}};
+    if (requester.client != NULL) {
+        answer = replica->requesters->begin_answer(replica, requester);
+    }
+    struct byte_buffer *out = answer.reply.out;
+    const uint64_t parts_count = application->parts_count;
+    const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
+    answer.reply.out = is_pop || out != NULL ? &application->reply : NULL;
+    struct request_memory memory;
+    request_memory_init(&memory, replica_request_bytes_max(replica), 0);
+    memory.is_in_log = true;
+    struct command_context context = {
+        .command = call->command,
+        .arguments = call->arguments,
+        .arguments_count = call->count,
+        .reply = &answer.reply,
+        .database = call->database,
+        .map = replica->map,
+        .log_time_ms = application->log_time_ms,
+        .clock_ms = application->log_time_ms,
+        .write.version = {.index = application->entry.id.index, .command = number},
+        .write.draws = &application->draws,
+        .write.may_block = is_read && answer.may_block,
+        .write.has_waited = is_read && answer.has_waited,
+        .write.events = is_read ? NULL : &application->events,
+        .session.watched = answer.watched,
+        .session.selection = answer.selection,
+        .session.run_inside = answer.run_inside,
+        .counts.sent = answer.sent,
+        .counts.subcommand = answer.subcommand,
+        .counts.capitals = answer.capitals,
+        .memory = &memory,
+        .session.replies_alone = answer.replies_alone,
+        .session.has_changed_users = answer.has_changed_users,
+        .session.handle = answer.session,
+        .session.uploaded = answer.uploaded,
+        .encodings = replica->options.encodings,
+        .pause.maybe = command_cost_takes_turns(call, apply_turn_work(replica)) ? maybe_pause
+                       : transaction_is(call->command) && !is_pop               ? maybe_pause_late
+                                                                                : NULL,
+        .pause.context = replica,
+    };
+    /* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE,
+     * where it is answered. */
+    const bool was_counted =
+        answer.replies_alone || upload_is_errand(call->command) ||
+        (application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
+        (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1));
+    application->wait.waiter.is_quick = is_read && !answer.may_block && !transaction_has_local_command(call);
+    struct applied_pop pop;
+    run_on_map(replica, &context, answer.info, !was_counted, is_pop ? &pop : NULL);
+    if (is_pop) {
+        pop.reply = application->wait.gives_up ? NULL : pop.reply;
+        replica->requesters->end_pop(replica, requester, &pop);
+        pop_ticket_end(&pop.content);
+    } else { /* after a pause the reply may belong elsewhere */
+        const bool has_moved = application->parts_count != parts_count && requester.client != NULL;
+        end_command(replica, &context, requester,
+                    has_moved ? replica->requesters->begin_answer(replica, requester).reply.out : out);
+    }
+    byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
+    byte_buffer_trim(&application->reply, REPLY_KEEP_BYTES);
+}

@@ -1,0 +1,393 @@
+/* long_reads.c: see long_reads.h. */
+#include "long_reads.h"
+
+#include <stdlib.h>
+
+#include "allocate.h"
+#include "client.h"
+#include "disk_space.h"
+#include "fiber.h"
+#include "invalidations.h"
+#include "large_replies.h"
+#include "local_command.h"
+#include "map_pages.h"
+#include "map_readers.h"
+#include "map_view.h"
+#include "minimum.h"
+#include "monitors.h"
+#include "page_reads.h"
+#include "replica_state.h"
+#include "statistics.h"
+#include "tracking.h"
+#include "transaction_walk.h"
+
+enum {
+    RUNNING_MAX = 64,
+    VIEWS_MAX = 1024, /* a read that has a place in the log cannot wait for its view */
+    PART_BYTES = 256 * 1024,
+    PARTS_PER_TURN = 8,
+    STALLED_MS = 5000,
+    LOOK_MS = 500,
+};
+
+struct long_read {
+    struct reply_stream stream; /* first: see send() */
+    TAILQ_ENTRY(long_read) link;
+    struct replica_client *client;
+    uint64_t number;
+    struct byte_buffer unsent;
+    uint64_t turn;   /* in which it ran last */
+    bool is_sending; /* it goes on when `unsent` is empty */
+    bool has_sent;
+
+    /* Until its command has ended: */
+    struct map_view *view;
+    struct map *map;     /* that the view is of */
+    struct fiber *fiber; /* NULL: it has not begun */
+    struct page_wait wait;
+    uint8_t *encoded;
+    struct argument_list arguments;
+    struct byte_buffer watched; /* empty: the quick read has compared them */
+    struct read_run run;
+};
+
+struct long_reads {
+    TAILQ_HEAD(, long_read) all; /* the oldest first */
+    uint32_t count;
+    uint64_t turns_count;
+};
+
+#define FOR_EACH_LONG_READ(read, replica)                                                                    \
+    for (struct long_read *read = TAILQ_FIRST(&(replica)->sessions->long_reads->all); read != NULL;          \
+         read = TAILQ_NEXT(read, link))
+
+static bool is_first(const struct long_read *read)
+{
+    return read->number == read->client->first_slot;
+}
+
+bool long_reads_have_room(const struct replica *replica)
+{
+    uint32_t count = 0;
+    FOR_EACH_LONG_READ (read, replica) {
+        count += is_first(read) ? 1 : 0;
+    }
+    return count < RUNNING_MAX;
+}
+
+/* ---- on its fiber ---- */
+
+static void send(struct reply_stream *stream)
+{
+    struct long_read *read = (struct long_read *)(void *)stream;
+    if (!read->wait.gives_up) {
+        read->is_sending = true;
+        read->wait.waiter.work = 0;
+        page_wait_pause(&read->wait);
+    }
+    reply_cut(&read->run.reply, 0);
+}
+
+static void run_command(void *context)
+{
+    struct long_read *read = context;
+    (void)map_set_waiter(read->map, &read->wait.waiter);
+    statistics_run(read->client->replica, &read->run.context, &read->client->info);
+    (void)map_set_waiter(read->map, NULL);
+}
+
+/* ---- beginning and end ---- */
+
+static struct long_read *add(struct replica_client *client, uint64_t number)
+{
+    struct replica *replica = client->replica;
+    struct long_read *read = allocate_zeroed(1, sizeof *read);
+    const uint32_t test_bytes = map_node_bytes(replica->map);
+    read->stream =
+        (struct reply_stream){.part_bytes = test_bytes != 0 ? test_bytes : PART_BYTES, .send = send};
+    read->client = client;
+    read->number = number;
+    client_begin_long_reply(replica, client, number);
+    TAILQ_INSERT_TAIL(&replica->sessions->long_reads->all, read, link);
+    replica->sessions->long_reads->count++;
+    return read;
+}
+
+static void prepare_run(struct long_read *read, const struct command_context *quick)
+{
+    struct read_run *run = &read->run;
+    struct command_call call = command_call_of(quick);
+    const size_t size = command_call_size(&call);
+    read->encoded = allocate(size);
+    command_call_write(read->encoded, &call);
+    (void)command_call_read(read->encoded, size, &read->arguments, &call);
+    run->reply = (struct reply){&read->unsent, quick->reply->protocol};
+    run->draws = map_work_bytes(read->map) ^ read->client->replica->process_id << 32;
+    request_memory_init(&run->memory, quick->memory->bytes_max, 0);
+    run->context = (struct command_context){
+        .command = call.command,
+        .arguments = call.arguments,
+        .arguments_count = call.count,
+        .database = call.database,
+        .reply = &run->reply,
+        .memory = &run->memory,
+        .log_time_ms = quick->log_time_ms,
+        .clock_ms = quick->clock_ms,
+        .encodings = quick->encodings,
+        .read = {.draws = &run->draws, .stream = &read->stream},
+        .trial.is_on = (call.command->flags & COMMAND_WRITE) != 0,
+        .counts.capitals = quick->counts.capitals,
+        .session = {.handle = read->client,
+                    .watched = &read->watched,
+                    .run_inside = local_command_run_inside},
+    };
+}
+
+void long_reads_begin(struct replica_client *client, uint64_t number, const struct command_context *quick)
+{
+    struct replica *replica = client->replica;
+    const struct command_call call = command_call_of(quick);
+    if (replica->sessions->long_reads->count >= VIEWS_MAX) {
+        client_answer_error(
+            replica, client, number,
+            "TRYAGAIN this node has 1024 large reads in flight: send fewer of them behind writes");
+        client_maybe_free(replica, client);
+        return;
+    }
+    monitors_tell(replica, client, &call);
+    struct long_read *read = add(client, number);
+    read->map = replica->map;
+    read->view = map_view_open(replica->map);
+    map_readers_add(replica);
+    prepare_run(read, quick);
+    if (client->info.tracking.is_on) {
+        FOR_EACH_COMMAND (walk, &call) {
+            tracking_note_read(client, &walk.call, false);
+        }
+    }
+}
+
+void long_reads_take_reply(struct replica_client *client, uint64_t number, struct byte_buffer *reply)
+{
+    struct long_read *read = add(client, number);
+    byte_buffer_move(&read->unsent, reply);
+    read->is_sending = true;
+}
+
+/* A reply that has begun cannot wait for log time. So if any key is due, the read takes a place in the log. */
+void long_reads_take_over(struct replica *replica, struct read_run *run)
+{
+    struct command_context *quick = &run->context;
+    uint64_t due_ms;
+    quick->read.met_due_key = quick->read.can_wait && quick->clock_ms > quick->log_time_ms &&
+                              map_next_expiry(replica->map, &due_ms) && due_ms <= quick->clock_ms;
+    quick->trial.is_on = (quick->command->flags & COMMAND_WRITE) != 0;
+    quick->trial.would_change = quick->trial.is_on && (quick->command->flags & COMMAND_MAY_STORE) == 0;
+    if (quick->read.met_due_key || quick->trial.would_change) {
+        read_run_end(replica, run);
+    } else {
+        read_run_undo(run);
+        long_reads_begin(run->reader.client, run->reader.slot, quick);
+    }
+}
+
+static void end_command(struct replica *replica, struct long_read *read)
+{
+    page_wait_deinit(replica, &read->wait);
+    fiber_destroy(read->fiber);
+    map_view_close(read->view);
+    map_readers_remove(replica, read->map);
+    free(read->encoded);
+    argument_list_deinit(&read->arguments);
+    read->view = NULL;
+    read->is_sending = true;
+}
+
+static void run_part(struct replica *replica, struct long_read *read)
+{
+    const bool begins = read->fiber == NULL;
+    if (begins) {
+        read->fiber = fiber_create();
+        page_wait_init(replica, &read->wait, read->fiber);
+        read->wait.viewed = read->map;
+    }
+    read->run.context.map = map_view_enter(read->view);
+    const bool has_ended = begins ? fiber_begin(read->fiber, run_command, read) : fiber_go_on(read->fiber);
+    map_view_leave(read->view);
+    read->stream.is_broken = read->stream.is_broken || map_error(read->map) != NULL;
+    if (has_ended) {
+        end_command(replica, read);
+    }
+}
+
+/* `error`: NULL if all of its reply has left. */
+static void end(struct replica *replica, struct long_read *read, const char *error)
+{
+    struct replica_client *client = read->client;
+    read->wait.gives_up = true;
+    if (read->view != NULL) {
+        (read->fiber != NULL ? run_part : end_command)(replica, read);
+    }
+    assert(read->view == NULL);
+    if (error != NULL && (read->has_sent || read->map == NULL) && client_takes_replies(client)) {
+        client_cut_off_slow_reader(replica, client);
+    }
+    if (error != NULL && client_takes_replies(client)) {
+        client_answer_error(replica, client, read->number, error);
+    } else {
+        client_finish_slot(replica, client, read->number);
+    }
+    client_end_long_reply(replica, client);
+    invalidations_release(replica);
+    client_maybe_free(replica, client);
+    TAILQ_REMOVE(&replica->sessions->long_reads->all, read, link);
+    replica->sessions->long_reads->count--;
+    byte_buffer_deinit(&read->unsent);
+    free(read);
+}
+
+/* ---- the turn ---- */
+
+static bool has_output_room(const struct long_read *read)
+{
+    return byte_buffer_size(&read->client->output) < 2 * read->stream.part_bytes;
+}
+
+/* Commands that sort or combine keep copies. Only the one that has most may go far. */
+static bool waits_for_memory(const struct replica *replica, const struct long_read *read)
+{
+    const uint64_t kept = read->run.memory.kept_bytes;
+    if (kept > read->run.memory.bytes_max / RUNNING_MAX / 2) {
+        FOR_EACH_LONG_READ (other, replica) {
+            if (other->run.memory.kept_bytes > kept) {
+                return true;
+            }
+        }
+    }
+    return false;
+}
+
+static bool can_go_on(const struct replica *replica, const struct long_read *read)
+{
+    return is_first(read) &&
+           (read->is_sending ? has_output_room(read)
+                             : page_wait_is_over(replica, &read->wait) && !waits_for_memory(replica, read));
+}
+
+static void send_part(struct replica *replica, struct long_read *read)
+{
+    struct replica_client *client = read->client;
+    const size_t size = min_u64(byte_buffer_size(&read->unsent), 2 * read->stream.part_bytes);
+    if (!client_slot(client, read->number)->is_silent) {
+        byte_buffer_append(&client->output, byte_buffer_front(&read->unsent), size);
+        client_count_output(replica, client);
+        client_mark_ready(replica, client);
+    }
+    byte_buffer_consume(&read->unsent, size);
+    read->has_sent = true;
+    read->is_sending = byte_buffer_size(&read->unsent) > 0;
+    if (!read->is_sending && read->view == NULL) {
+        end(replica, read, NULL);
+    }
+}
+
+/* The one that ran least recently. */
+static struct long_read *find_next(const struct replica *replica)
+{
+    struct long_read *next = NULL;
+    FOR_EACH_LONG_READ (read, replica) {
+        next = (next == NULL || read->turn < next->turn) && can_go_on(replica, read) ? read : next;
+    }
+    return next;
+}
+
+static bool others_wait(const struct replica *replica)
+{
+    bool wait = !long_reads_have_room(replica) || disk_space_refuses_growth(replica) != NULL ||
+                replica->disk_space->checkpoint_is_full;
+    FOR_EACH_LONG_READ (read, replica) {
+        wait = wait || waits_for_memory(replica, read);
+    }
+    return wait;
+}
+
+/* Why it has to end; NULL: it need not. `unsent_bytes`: of this one and all newer ones. */
+static const char *find_error(const struct replica *replica, const struct long_read *read,
+                              uint64_t unsent_bytes)
+{
+    const uint64_t bytes_max = replica_request_bytes_max(replica),
+                   pinned_max = replica->options.pinned_bytes_max;
+    if (!client_takes_replies(read->client) || read->client->is_deaf ||
+        (page_reads_hang(replica) && !page_wait_is_over(replica, &read->wait))) {
+        return REPLICA_CLUSTERDOWN_ERROR;
+    }
+    const bool keeps_too_much =
+        read->view == NULL ? unsent_bytes > bytes_max && unsent_bytes > byte_buffer_size(&read->unsent) &&
+                                 byte_buffer_size(&read->unsent) > COMMAND_REQUEST_BYTES_MAX
+                           : map_views_keep_too_much(read->map, bytes_max) ||
+                                 (pinned_max != 0 && map_view_growth_bytes(read->view) > pinned_max);
+    const bool is_stalled =
+        !has_output_room(read) && replica_client_takes_nothing_ms(replica, read->client) >= STALLED_MS;
+    return keeps_too_much || (is_stalled && others_wait(replica))
+               ? "TRYAGAIN the read has kept old data for too long (request-memory, snapshot-pinned-bytes)"
+               : NULL;
+}
+
+static void end_failed(struct replica *replica)
+{
+    uint64_t unsent_bytes = 0;
+    FOR_EACH_LONG_READ (read, replica) {
+        unsent_bytes += byte_buffer_size(&read->unsent);
+    }
+    for (struct long_read *read = TAILQ_FIRST(&replica->sessions->long_reads->all), *next; read != NULL;
+         read = next) {
+        const char *error = find_error(replica, read, unsent_bytes);
+        next = TAILQ_NEXT(read, link);
+        unsent_bytes -= byte_buffer_size(&read->unsent);
+        if (error != NULL) {
+            end(replica, read, error);
+        }
+    }
+}
+
+void long_reads_go_on(struct replica *replica)
+{
+    struct long_read *read;
+    end_failed(replica);
+    for (int parts = 0; parts < PARTS_PER_TURN && (read = find_next(replica)) != NULL; parts++) {
+        read->turn = ++replica->sessions->long_reads->turns_count;
+        if (!read->is_sending) {
+            run_part(replica, read);
+        }
+        if (read->stream.is_broken) {
+            end(replica, read, REPLICA_CLUSTERDOWN_ERROR);
+        } else if (!read->is_sending) {
+            return; /* it has worked for a whole turn, or waits for the disk */
+        } else if (has_output_room(read)) {
+            send_part(replica, read);
+        }
+    }
+}
+
+static bool is_busy(const struct replica *replica)
+{
+    return find_next(replica) != NULL;
+}
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    return replica->sessions->long_reads->count > 0 ? replica->now_ms + LOOK_MS : UINT64_MAX;
+}
+
+static void start(struct replica *replica)
+{
+    TAILQ_INIT(&replica->sessions->long_reads->all);
+}
+
+const struct feature long_reads_feature = {
+    .node_bytes = sizeof(struct long_reads),
+    .start = start,
+    .destroy = end_failed,
+    .deadline_ms = deadline_ms,
+    .is_busy = is_busy,
+};

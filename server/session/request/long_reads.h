@@ -1,0 +1,28 @@
+/* long_reads.h: reads that take long, and replies that are large.
+ *
+ * Each read first runs as a quick one, which gives up after a few milliseconds of work. Then it runs again on
+ * a view of the same moment (map_view.h), on a fiber of its own. There it holds up nobody, and its reply
+ * leaves as fast as its client takes it.
+ *
+ * A view keeps memory and disk space from being reused. If that becomes too much, or others wait for a client
+ * that takes nothing, that client is disconnected: half a reply cannot become an error.
+ */
+#ifndef LONG_READS_H
+#define LONG_READS_H
+
+#include "read_run.h"
+
+/* False: so many are running that a new one should wait. */
+bool long_reads_have_room(const struct replica *replica);
+
+/* These take over a request, which need not be its client's first one. */
+/* `quick` has given up, and the map has not changed since. Its reply is undone. */
+void long_reads_begin(struct replica_client *client, uint64_t number, const struct command_context *quick);
+/* Its reply is complete, but too large for the client's output. The buffer is empty afterwards. */
+void long_reads_take_reply(struct replica_client *client, uint64_t number, struct byte_buffer *reply);
+/* In place of read_run_end(), for a quick read outside the log that has given up. */
+void long_reads_take_over(struct replica *replica, struct read_run *run);
+
+void long_reads_go_on(struct replica *replica); /* once in a turn */
+
+#endif

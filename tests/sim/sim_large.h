@@ -1,0 +1,21 @@
+/* sim_large.h: clients whose writes are uploaded in small pieces, and whose reads run on views.
+ *
+ * Each write gives all parts of a string or collection its own number. Others remove half of a sorted set, or
+ * copy it. What must hold: a read shows all parts of one write, which no acknowledged one had replaced before
+ * the read was sent. Other clients wait until these have ended.
+ */
+#ifndef SIM_LARGE_H
+#define SIM_LARGE_H
+
+#include "sim.h"
+
+enum { SIM_LARGE_DATABASE = 6 };
+
+/* False: this run has none. */
+bool sim_large_start(struct sim *sim);
+/* They end after one more write and read, once the faults have ended. */
+void sim_large_finish(struct sim *sim);
+bool sim_large_is_done(struct sim *sim);
+void sim_large_destroy(struct sim *sim);
+
+#endif
