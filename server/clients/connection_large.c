@@ -1,7 +1,7 @@
 /* connection_large.c: requests that are too large for client-memory.
  *
  * They share half of request-memory. Each reserves what it announces, and keeps that until it is answered. A
- * request for which there is no room waits in its socket. A client that has reserved memory and sends nothing
+ * request for which there is no room waits in its socket. A client that has reserved memory and neither sends nor reads
  * loses it to one that waits.
  */
 #include "connection_internal.h"
@@ -41,6 +41,10 @@ static bool refuse_silent_ones(const struct connection *waiting)
     bool other_waits = false;
     for (struct connection *other = TAILQ_FIRST(&owner->clients.all); other != NULL;
          other = TAILQ_NEXT(other, in_group)) {
+        if (other != waiting && other->large.bytes > 0 && !other->large.is_arriving &&
+            replica_client_takes_nothing_ms(owner->loop->replica, other->client) > SILENT_MS_MAX) {
+            replica_client_cut_off(owner->loop->replica, other->client);
+        }
         if (other == waiting || !other->large.is_arriving) {
             continue;
         }

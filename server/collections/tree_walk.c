@@ -8,10 +8,29 @@ void tree_walk_begin(struct tree_walk *walk, struct tree *tree, uint64_t first, 
 {
     walk->tree = tree;
     walk->position = walk->begin = first;
-    walk->expected = 0;
+    walk->expected = walk->parent.number = 0;
     walk->backwards = backwards;
     walk->first = walk->end = walk->known = 0;
     walk->places_count = 0;
+}
+
+/* False: the next leaf has another parent. */
+static bool enter_neighbour(struct tree_walk *walk)
+{
+    struct tree_nodes *nodes = walk->tree->nodes;
+    struct map_node parent;
+    struct node_child child;
+    if (walk->parent.number == 0 || !tree_nodes_get(nodes, walk->parent.number, 1, &parent)) {
+        return false;
+    }
+    walk->parent.child += walk->backwards ? UINT32_MAX : 1;
+    if (walk->parent.child >= node_entries(parent.bytes) ||
+        !node_find_child(&parent, walk->parent.child, &child) ||
+        !tree_nodes_get(nodes, child.number, 0, &walk->leaf)) {
+        return false;
+    }
+    walk->first = walk->backwards ? walk->first - child.items : walk->end;
+    return true;
 }
 
 static bool enter_leaf(struct tree_walk *walk)
@@ -22,12 +41,15 @@ static bool enter_leaf(struct tree_walk *walk)
         tree_read_ahead(walk->tree, walk->position,
                         walk->expected > passed ? walk->expected - passed : passed, walk->backwards);
     }
-    if (!tree_seek_position(walk->tree, walk->position, &path)) {
-        return false;
+    if (!enter_neighbour(walk)) {
+        if (!tree_seek_position(walk->tree, walk->position, &path)) {
+            return false;
+        }
+        walk->leaf = path.leaf;
+        walk->first = path.before;
+        walk->parent = walk->tree->levels > 1 ? path.steps[1] : (struct tree_step){0};
     }
-    walk->leaf = path.leaf;
-    walk->first = path.before;
-    walk->end = path.before + node_entries(path.leaf.bytes);
+    walk->end = walk->first + node_entries(walk->leaf.bytes);
     walk->places_count = 0;
     return (walk->position >= walk->first && walk->position < walk->end) ||
            tree_nodes_damaged(walk->tree->nodes);

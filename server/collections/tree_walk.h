@@ -14,6 +14,7 @@ struct tree_walk {
     /* To read ahead: its first position, and how many items it will take if its caller knows that, or 0. */
     uint64_t begin, expected;
     struct map_node leaf;
+    struct tree_step parent;           /* of the leaf; number 0: none */
     uint64_t first, end;               /* positions of the leaf's items */
     uint64_t known;                    /* the first whose place is known; they are `places_count` */
     uint32_t places[TREE_WALK_PLACES]; /* in the leaf */

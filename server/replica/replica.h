@@ -134,6 +134,8 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
 bool replica_client_large_request(struct replica *replica, struct replica_client *client,
                                   const struct argument *arguments, uint32_t count,
                                   struct byte_buffer *input);
+/* It takes no replies, and others need its memory. */
+void replica_client_cut_off(struct replica *replica, struct replica_client *client);
 /* The client sent a request that is too large to be read. "-ERR <text>" is the answer, in its turn. The
  * connection goes on. */
 void replica_client_refuse_request(struct replica *replica, struct replica_client *client, const char *text);

@@ -17,7 +17,7 @@ struct key_change;
 struct replica;
 struct replica_client;
 
-enum { REQUESTER_REPLY_BYTES_MAX = 16 * 1024 * 1024 };
+enum { REQUESTER_REPLY_BYTES_MAX = 8 * 1024 * 1024 + 1024 };
 
 /* The request of a client that waits for a command. `client` is NULL if nobody waits. */
 struct requester {

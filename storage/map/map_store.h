@@ -116,6 +116,12 @@ struct map_store {
     uint64_t lookups_total;                /* of keys and nodes */
     struct page_checks checks;
     struct map_store_checked checked;
+    struct { /* the node that was read last */
+        uintptr_t page;
+        uint64_t number;
+        MDB_cursor *cursor;
+        uint64_t cursor_round; /* of `checked`, if the cursor is there */
+    } last_node;
     size_t page_bytes;
     /* For the thread that writes. */
     struct map_store_reading next; /* after a checkpoint, until map_store_renew() takes it */

@@ -123,6 +123,40 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     return false;
 }
 
+/* A walk often comes to one page after the other, but the processor does not fetch beyond a page by itself. */
+static void prefetch_next_page(struct map_store *store, const uint8_t *node)
+{
+    enum { PAGE_BYTES = 4096, CACHE_LINE_BYTES = 64 };
+    const uintptr_t page = (uintptr_t)node / PAGE_BYTES;
+    const intptr_t step = (intptr_t)(page - store->last_node.page);
+    store->last_node.page = page;
+    for (size_t at = 0; (step == 1 || step == -1) && at < PAGE_BYTES; at += CACHE_LINE_BYTES) {
+        __builtin_prefetch(node - (uintptr_t)node % PAGE_BYTES + step * PAGE_BYTES + at, 0, 2);
+    }
+}
+
+/* As mdb_get(). A walk often comes to the next node, which needs no search. */
+static int get_node(struct map_store *store, const struct map_node_key *key, MDB_val *value)
+{
+    const uint64_t step = map_node_get_number(key->bytes) - store->last_node.number;
+    const bool has_place = store->checked.round != 0 && store->last_node.cursor_round == store->checked.round;
+    MDB_cursor **cursor = &store->last_node.cursor;
+    MDB_txn *transaction = store->shown->transaction;
+    MDB_val found;
+    store->last_node.number += step;
+    if (has_place && (step == 1 || step == UINT64_MAX) &&
+        mdb_cursor_get(*cursor, &found, value, step == 1 ? MDB_NEXT : MDB_PREV) == 0 &&
+        found.mv_size == MAP_NODE_KEY_BYTES && memcmp(found.mv_data, key->bytes, MAP_NODE_KEY_BYTES) == 0) {
+        return MDB_SUCCESS;
+    }
+    found = node_store_borrow(key->bytes);
+    int result = *cursor == NULL ? mdb_cursor_open(transaction, store->nodes.nodes, cursor)
+                                 : mdb_cursor_renew(transaction, *cursor);
+    result = result != 0 ? result : mdb_cursor_get(*cursor, &found, value, MDB_SET);
+    store->last_node.cursor_round = result == 0 ? store->checked.round : 0;
+    return result;
+}
+
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
                          struct map_node *node, bool *was_checked)
 {
@@ -143,7 +177,8 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
         !page_checks_need_way(&store->checks, &store->shown->nodes, &(struct lmdb_target){.key = wanted})) {
         return false;
     }
-    const int result = mdb_get(store->shown->transaction, store->nodes.nodes, &wanted, &value);
+    const int result = is_checked ? mdb_get(store->shown->transaction, store->nodes.nodes, &wanted, &value)
+                                  : get_node(store, key, &value);
     if (result == 0 && !need_bytes(store, is_checked, value.mv_data, value.mv_size)) {
         return false;
     }
@@ -154,6 +189,7 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
         return false;
     }
     if (result == 0) {
+        prefetch_next_page(store, node->bytes);
         *known = (struct map_store_checked_node){store->checked.round, *key, *node};
     } else if (result != MDB_NOTFOUND) {
         map_store_break_lmdb(store, result, "reading a node of a collection");

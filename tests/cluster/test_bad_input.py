@@ -20,6 +20,15 @@ def leader(shared_cluster):
     return shared_cluster.wait_for_leader()
 
 
+@pytest.fixture
+def small_leader(leader):
+    """With the limits of a node of 256 MiB."""
+    before = leader.command("CONFIG", "GET", "request-memory")[1]
+    assert leader.command("CONFIG", "SET", "request-memory", "32MiB") == "OK"
+    yield
+    assert leader.command("CONFIG", "SET", "request-memory", before) == "OK"
+
+
 def assert_serves(node, seconds=30):
     """A client of good manners is served."""
     with node.connect(seconds) as connection:
@@ -37,7 +46,7 @@ def test_odd_names_are_unknown_commands_and_the_connection_goes_on(leader):
             assert connection.command("PING") == "PONG"
 
 
-def test_a_value_over_the_limit_is_refused_and_nothing_is_stored(leader):
+def test_a_value_over_the_limit_is_refused_and_nothing_is_stored(leader, small_leader):
     """One byte more than 8 MiB, by SET and MSET; all else goes on."""
     for command in [("SET", "big", b"x" * (8 * MIB + 1)), ("MSET", "small", "1", "big", b"x" * (8 * MIB + 1))]:
         with leader.connect() as connection:
@@ -51,7 +60,7 @@ def test_a_value_over_the_limit_is_refused_and_nothing_is_stored(leader):
     assert_serves(leader)
 
 
-def test_what_dump_gave_of_the_largest_value_can_be_restored(leader):
+def test_what_dump_gave_of_the_largest_value_can_be_restored(leader, small_leader):
     """It is longer than a value may be, and travels also by a script and within a transaction."""
     size = 8 * MIB
     with leader.connect(30) as connection:
@@ -73,7 +82,7 @@ def test_what_dump_gave_of_the_largest_value_can_be_restored(leader):
         assert connection.command("DEL", "largest", "copy", "once") == 3
 
 
-def test_requests_far_over_the_limits_are_answered_and_the_connection_goes_on(leader):
+def test_requests_far_over_the_limits_are_answered_and_the_connection_goes_on(leader, small_leader):
     """Whoever sends 20 MB at once, in one value or in many, reads which limit it is, and asks on."""
     half = b"x" * (6 * MIB)
     for command, limit in [(("SET", "far", b"x" * 20_000_000), "8388608"),

@@ -38,9 +38,8 @@ def test_a_quarter_of_a_million_elements_come_in_one_command():
             assert client.pipeline([("LINDEX", "list", 125000), ("HGET", "hash", "m7"), ("ZCOUNT", "zset", 999, 999)]) == \
                 [b"m125000", b"m7", 250]
             assert client.pipeline([("MULTI",), *[("EXPIRE", "hash", 1000)] * 400, ("EXEC",)])[-1] == [1] * 400
-            # The writes of a transaction share their limits.
             replies = client.pipeline([("MULTI",), *[("COPY", "set", "copy%d" % i) for i in range(3)], ("EXEC",)])[-1]
-            assert replies[:2] == [1, 1] and "more than 500000 elements" in replies[2]
+            assert replies == [1, 1, 1]
         cluster.wait_until_equal()
         assert leader.status()["term"] == term
 

@@ -40,7 +40,7 @@ def test_a_pipe_may_begin_with_what_every_node_answers():
 
 def test_a_pipe_goes_on_after_a_value_that_is_too_long():
     """It is refused before all of it has arrived."""
-    with Cluster(settings=STEADY) as cluster:
+    with Cluster(settings={**STEADY, "request-memory": "32MiB"}) as cluster:
         leader = cluster.wait_for_leader()
         result = kvcli([leader], "--pipe", stdin="INCR n\nINCR n\nSET k %s\nINCR n\nINCR n\n" % ("x" * (20 << 20)))
         assert (result.returncode, result.stdout) == (SERVER_ERROR, "errors: 1, replies: 5\n"), result

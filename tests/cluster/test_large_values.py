@@ -128,3 +128,43 @@ def test_a_large_message_reaches_another_node(nodes):
         subscriber.command("SUBSCRIBE", "large")
         assert publisher.command("PUBLISH", "large", VALUE[:16 * MIB]) == 1
         assert subscriber.read_reply()[2] == VALUE[:16 * MIB]
+
+
+@pytest.fixture
+def small_node():
+    with Cluster(1, plain=True, settings={"request-memory": "64MiB"}) as cluster:
+        yield cluster.wait_for_leader()
+
+
+def test_pops_wait_for_the_replies_of_others(small_node):
+    value = VALUE + bytes(6 * MIB)
+
+    def pop(_):
+        with plain(small_node) as client:
+            client.send("LPOP", "queue")
+            time.sleep(1)
+            return client.read_reply() == value
+
+    for _ in range(6):
+        small_node.command("RPUSH", "queue", value)
+    with concurrent.futures.ThreadPoolExecutor(6) as pool:
+        assert all(pool.map(pop, range(6)))
+
+
+def test_a_stuck_client_does_not_keep_the_memory_of_uploads(small_node):
+    with plain(small_node) as stuck:
+        stuck.send("BLPOP", "nothing", 0)
+        stuck.send("SET", "a", VALUE)
+        assert small_node.command("SET", "b", VALUE) == "OK"
+
+
+def test_reads_take_no_more_time_and_memory_than_they_need(small_node):
+    with plain(small_node) as client, plain(small_node) as stuck:
+        client.pipeline([("SADD", "set", *range(50000)), ("RPUSH", "list", *[bytes(2000)] * 9000), ("SET", "text", VALUE)])
+        assert client.command("SUNIONSTORE", "union", *["set"] * 30) == 50000
+        assert "too long" in client.pipeline([("MULTI",), ("INCR", "n"), *[("DIGEST", "text")] * 20000, ("EXEC",)])[-1][-1]
+        client.send_raw(b"CLIENT REPLY SKIP\r\nSRANDMEMBER set -1000000000000\r\n")
+        stuck.send("SORT_RO", "list", "ALPHA")
+        assert stuck.read_exactly(7) == b"*9000\r\n"
+        assert client.command("SORT_RO", "set", "LIMIT", 0, 1) == [b"0"]
+        assert all(stuck.read_reply() == bytes(2000) for _ in range(9000))

@@ -98,11 +98,11 @@ def test_a_switch_is_refused(move):
     started = move.follow("import", old.url)
     assert "does not follow" in move.run("switch", move.redis().url, code=1)
     started.process.send_signal(signal.SIGSTOP)
-    old.command("SETBIT", "bits", 2 ** 27, 1)
+    run_all(old, ["CONFIG SET proto-max-bulk-len 1gb", ["SETRANGE", "bits", 2 ** 29, 1], "DEL bits"])
     assert "behind" in move.run("switch", old.url, code=1)
     started.process.send_signal(signal.SIGCONT)
-    wait_until(lambda: "Failed in kvd: setbit bits" in started.text(), 30, "the error")
-    assert "setbit bits" in move.run("switch", old.url, code=1)
+    wait_until(lambda: "Failed in kvd: setrange bits" in started.text(), 30, "the error")
+    assert "setrange bits" in move.run("switch", old.url, code=1)
     with Load(old):
         assert "still writes" in move.run("switch", old.url, "--anyway", "--writers-stopped", code=1)
     assert is_open(old) and move.status()[b"state"] == b"following"
@@ -112,12 +112,11 @@ def test_a_switch_is_refused(move):
 
 def test_the_check_finds_each_kind_and_changes_nothing(move):
     old = move.redis("maxmemory-policy allkeys-lru", "notify-keyspace-events Ex", "user shop on >hush +get", "user odd on +select|0")
-    run_all(old, ["SET a 1", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0", ["HSET", "wide", "f", bytes(65 << 20)], ["FUNCTION", "LOAD", LIBRARY],
-                  "EVAL for\ti=0,1e6\tdo\tredis.call('rpush','long',i)end 0".split(" ")])
+    run_all(old, ["SET a 1", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0", ["HSET", "wide", "f", bytes(65 << 20)], ["FUNCTION", "LOAD", LIBRARY]])
     move.file(b'rename-command FLUSHALL ""\r\nrequirepass "hush"\r\ntls-port 1\r\nuser json on +json.get\r\n', "more.conf")
     config = move.file("\ufeffinclude mor*.conf\n".encode("utf-16-le"), "redis.conf")
     text = move.run("import", "--check", old.url, "--config", config, "--spool", "/proc", code=1)
-    for finding in ("Will fail: a server that evicts", '"wide"', '"long"', "renamed", "a password", "tls-plain-listen", "notify-keyspace-events xE",
+    for finding in ("Will fail: a server that evicts", '"wide"', "renamed", "a password", "tls-plain-listen", "notify-keyspace-events xE",
                     "Will fail: ACL rules", '"shop"', "room for the spool", "writes a second", "Not checked: options"):
         assert finding in text
     assert "hush" not in text and "libraries" not in text

@@ -24,6 +24,7 @@ from resp import Connection, ErrorReply, encode_command
 
 MIB = 1 << 20
 PARTS = [int(part) for part in os.environ.get("KVD_TEST_PARTS", "10,1").split(",")]
+BATCH = 400000
 END = b"the reply has ended"
 EMPTY_QUEUE = """for done = 0, math.huge do
     local name = redis.call('LPOP', KEYS[1])
@@ -70,11 +71,12 @@ class Bench:
             assert not errors
 
     def fill(self, head, count, words_of, first=0):
-        for at in range(first, first + count, 20000):
-            self.both([*head, *(word for n in range(at, min(at + 20000, first + count)) for word in words_of(n))])
+        for at in range(first, first + count, BATCH):
+            self.both([*head, *(word for n in range(at, min(at + BATCH, first + count)) for word in words_of(n))])
 
     def settle(self):
         for node in self.cluster.nodes:
+            node.read("GET", "other", timeout=300)  # it has caught up
             assert node.command("SAVE", timeout=300) == "OK"
             node.command("MEMORY", "PURGE")
 
@@ -131,16 +133,23 @@ def scripts(bench, part):
     bench.measure("Queue.empty()", "EVAL", EMPTY_QUEUE, 1, "queue", before=fill)
 
 
-def reads(bench, part):
-    count = 10000000 // part
-    for head, words_of, read in [(("MSET",), lambda n: (b"x:%d" % n, 1), ("KEYS", "*x*")),
-                                 (("SADD", "k"), lambda n: (b"m:%d" % n,), ("SMEMBERS", "k")),
-                                 (("HSET", "k"), lambda n: (b"f:%d" % n, n), ("HGETALL", "k")),
-                                 (("RPUSH", "k"), lambda n: (b"e:%d" % n,), ("LRANGE", "k", 0, -1)),
-                                 (("ZADD", "k"), lambda n: (n, b"m:%d" % n), ("ZRANGE", "k", 0, -1, "WITHSCORES"))]:
-        bench.fill(head, count, words_of)
+def reading(head, words_of, *read):
+    def family(bench, part):
+        bench.fill(head, 10000000 // part, words_of)
         bench.measure(read[0], *read)
-        bench.both(("FLUSHALL", "ASYNC"))
+
+    return pytest.param(family, id=read[0])
+
+
+READS = [reading(("MSET",), lambda n: (b"x:%d" % n, 1), "KEYS", "*x*"),
+         reading(("SADD", "k"), lambda n: (b"m:%d" % n,), "SMEMBERS", "k"),
+         reading(("HSET", "k"), lambda n: (b"f:%d" % n, n), "HGETALL", "k"),
+         reading(("RPUSH", "k"), lambda n: (b"e:%d" % n,), "LRANGE", "k", 0, -1),
+         reading(("ZADD", "k"), lambda n: (n, b"m:%d" % n), "ZRANGE", "k", 0, -1, "WITHSCORES")]
+
+
+def streams(bench, part):
+    count = 10000000 // part
     for at in range(1, count, 50000):
         bench.both(("EVAL", "for n = ARGV[1], ARGV[1] + 49999 do redis.call('XADD', 'k', n, 'f', n) end", 0, at))
     bench.measure("XRANGE", "XRANGE", "k", "-", "+")
@@ -163,7 +172,7 @@ def results(bench, part):
 
 
 @pytest.mark.seconds(3600)
-@pytest.mark.parametrize("family", [values, removals, scripts, reads, results])
+@pytest.mark.parametrize("family", [values, removals, scripts, *READS, streams, results])
 def test_at_full_size(family):
     options = ["--appendonly", "yes", "--appendfsync", "always", "--auto-aof-rewrite-percentage", "0", "--proto-max-bulk-len", "1gb"]
     with contextlib.ExitStack() as stack:

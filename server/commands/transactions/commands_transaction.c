@@ -339,7 +339,7 @@ static bool takes_long(const struct command_call *call)
 
 /* What the commands before have done. */
 struct done {
-    uint64_t work_without_keys, work_of_elements; /* in map_work_bytes() */
+    uint64_t work_without_keys, work_of_elements, work_of_strings; /* in map_work_bytes() */
     struct command_items of_writes, of_kept_reads;
 };
 
@@ -357,12 +357,13 @@ static void run_within(struct command_context *context, const struct transaction
 }
 
 /* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
- * take as long as one KEYS. Reads of collections are limited by their work, too. The reads that ONCE keeps
+ * take as long as one KEYS. Other reads are limited by their work, too. The reads that ONCE keeps
  * share the limits of one command. Under older rules so do the writes, as on a draft (script_transactions.c). */
 static void run_limited(struct command_context *context, const struct transaction_walk *walk,
                         struct done *done)
 {
     enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 512 * 1024 * 1024 };
+    const uint64_t work_of_strings_max = UINT64_C(4) << 30;
     const uint64_t flags = walk->call.command->flags;
     if (context->read.stream != NULL) { /* it holds up nobody */
         run_one(context, walk, NULL);
@@ -374,6 +375,8 @@ static void run_limited(struct command_context *context, const struct transactio
         run_one(context, walk, &done->of_kept_reads);
     } else if ((flags & COMMAND_COLLECTION) != 0 || walk->call.command->cost == COST_PAYLOAD) {
         run_within(context, walk, &done->work_of_elements, WORK_OF_ELEMENTS_MAX);
+    } else if ((flags & COMMAND_READ) != 0) {
+        run_within(context, walk, &done->work_of_strings, work_of_strings_max);
     } else {
         run_one(context, walk, NULL);
     }

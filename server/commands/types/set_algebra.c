@@ -96,21 +96,45 @@ static bool filter(const struct sets *sets, uint32_t own, bool keeps_common, str
     return sets->context->refusal == NULL;
 }
 
+static void drop_repeated(struct command_context *context, struct result *result)
+{
+    result->members = item_list_finish(&result->list);
+    result->count = items_drop_repeated(result->members, result->list.count,
+                                        map_get_meta(context->map)->hash_seed, map_pace(context->map));
+}
+
+/* So the memory follows the result, and not the number of sets. */
+static void free_repeated(struct command_context *context, struct result *result)
+{
+    struct item_list different = {0};
+    drop_repeated(context, result);
+    for (size_t i = 0; i < result->count && items_may_work(context, PACE_STEP + result->members[i].a.size) &&
+                       request_memory_take(context, result->members[i].a.size);
+         i++) {
+        item_list_add(&different, &result->members[i]);
+    }
+    item_list_deinit(&result->list);
+    result->list = different;
+    request_memory_release(context);
+    (void)items_may_keep(context, different.count, byte_buffer_size(&different.bytes));
+}
+
 static bool unite(const struct sets *sets, struct result *result)
 {
+    enum { FEW_MEMBERS = 4096 };
     if (sets->members_count > ITEMS_LOOKED_AT_MAX &&
         items_are_limited(sets->context)) { /* said before any work is done */
         return items_may_look_at(sets->context, sets->members_count);
     }
     for (uint32_t i = 0; i < sets->count; i++) {
+        if (i > 1 && result->list.count > 2 * result->count + FEW_MEMBERS) {
+            free_repeated(sets->context, result);
+        }
         if (!gather(sets, i, 0, UINT64_MAX, &result->list)) {
             return false;
         }
     }
-    result->members = item_list_finish(&result->list);
-    result->count =
-        items_drop_repeated(result->members, result->list.count, map_get_meta(sets->context->map)->hash_seed,
-                            map_pace(sets->context->map));
+    drop_repeated(sets->context, result);
     return items_may_work(sets->context, 0);
 }
 

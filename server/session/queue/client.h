@@ -248,8 +248,6 @@ void client_count_output(struct replica *replica, struct replica_client *client)
 /* Drops the unsent replies, writes nothing more, and closes the connection. After a gap, the client would
  * take a reply for that to another command. */
 void client_cut_off(struct replica *replica, struct replica_client *client);
-/* The same, and it is counted and logged. */
-void client_cut_off_slow_reader(struct replica *replica, struct replica_client *client);
 /* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some
  * programs end at an error that one Redis server never gives, and go on after a connection that breaks. */
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error);

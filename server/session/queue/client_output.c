@@ -65,7 +65,7 @@ void client_maybe_spare_error(struct replica *replica, struct replica_client *cl
     }
 }
 
-void client_cut_off_slow_reader(struct replica *replica, struct replica_client *client)
+void replica_client_cut_off(struct replica *replica, struct replica_client *client)
 {
     replica->statistics->counts.slow_readers_total++;
     replica_log(replica, REPLICA_LOG_WARNING, "client-output-limit", "client=%llu address=%s",
@@ -85,7 +85,7 @@ void client_limit_output(struct replica *replica, struct replica_client *client)
     bool too_much_together =
         size > replica->options.client_pending_bytes_max && replica->sessions->output_bytes > limit_together;
     if (too_much || too_much_together) {
-        client_cut_off_slow_reader(replica, client);
+        replica_client_cut_off(replica, client);
     }
 }
 
@@ -166,7 +166,7 @@ static void shed_output(struct replica *replica)
         if (largest == NULL) {
             return;
         }
-        client_cut_off_slow_reader(replica, largest);
+        replica_client_cut_off(replica, largest);
     }
 }
 
@@ -190,7 +190,7 @@ bool client_maybe_hold(struct replica *replica, struct replica_client *client, c
 {
     if (client->long_count > 0 &&
         byte_buffer_size(&client->held) > replica->options.client_pending_bytes_max * OUTPUT_LIMIT_FACTOR) {
-        client_cut_off_slow_reader(replica, client);
+        replica_client_cut_off(replica, client);
     } else if (client->long_count > 0) {
         byte_buffer_append(&client->held, bytes, size);
     }
@@ -205,7 +205,7 @@ bool client_limit_mail(struct replica *replica, struct replica_client *client)
         return false;
     }
     replica->sessions->mail.dropped_total++;
-    client_cut_off_slow_reader(replica, client);
+    replica_client_cut_off(replica, client);
     return true;
 }
 

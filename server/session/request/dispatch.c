@@ -28,6 +28,7 @@
 #include "held_logins.h"
 #include "large_writes.h"
 #include "local_command.h"
+#include "long_reads.h"
 #include "long_writes.h"
 #include "map_pages.h"
 #include "membership_change.h"
@@ -246,6 +247,10 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     if (long_writes_may_be_one(request->call.command) &&
         long_writes_hold(client, request->number, &request->call)) {
         return WAIT_ROOM;
+    }
+    if (client_slot(client, request->number)->reach > 0 &&
+        long_reads_hold_reply(replica, write_cost_taken_item(replica->map, &request->call))) {
+        return WAIT_ORDER;
     }
     return dispatch_write(replica, request);
 }

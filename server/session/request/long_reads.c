@@ -55,6 +55,7 @@ struct long_reads {
     TAILQ_HEAD(, long_read) all; /* the oldest first */
     uint32_t count;
     uint64_t turns_count;
+    bool is_awaited; /* the end of a reply */
 };
 
 #define FOR_EACH_LONG_READ(read, replica)                                                                    \
@@ -73,6 +74,23 @@ bool long_reads_have_room(const struct replica *replica)
         count += is_first(read) ? 1 : 0;
     }
     return count < RUNNING_MAX;
+}
+
+static uint64_t count_unsent(const struct replica *replica)
+{
+    uint64_t bytes = 0;
+    FOR_EACH_LONG_READ (read, replica) {
+        bytes += read->map == NULL ? read->unsent.end : 0;
+    }
+    return bytes;
+}
+
+bool long_reads_hold_reply(struct replica *replica, uint64_t bytes)
+{
+    const uint64_t unsent = bytes > REQUESTER_REPLY_BYTES_MAX ? count_unsent(replica) : 0;
+    const bool holds = unsent > 0 && unsent + bytes > replica_request_bytes_max(replica) / 2;
+    replica->sessions->long_reads->is_awaited |= holds;
+    return holds;
 }
 
 /* ---- on its fiber ---- */
@@ -230,7 +248,7 @@ static void end(struct replica *replica, struct long_read *read, const char *err
     }
     assert(read->view == NULL);
     if (error != NULL && (read->has_sent || read->map == NULL) && client_takes_replies(client)) {
-        client_cut_off_slow_reader(replica, client);
+        replica_client_cut_off(replica, client);
     }
     if (error != NULL && client_takes_replies(client)) {
         client_answer_error(replica, client, read->number, error);
@@ -242,6 +260,8 @@ static void end(struct replica *replica, struct long_read *read, const char *err
     client_maybe_free(replica, client);
     TAILQ_REMOVE(&replica->sessions->long_reads->all, read, link);
     replica->sessions->long_reads->count--;
+    replica->sessions->long_reads->is_awaited = false;
+    replica_wake(replica, WAKE_ORDER);
     byte_buffer_deinit(&read->unsent);
     free(read);
 }
@@ -256,15 +276,15 @@ static bool has_output_room(const struct long_read *read)
 /* Commands that sort or combine keep copies. Only the one that has most may go far. */
 static bool waits_for_memory(const struct replica *replica, const struct long_read *read)
 {
-    const uint64_t kept = read->run.memory.kept_bytes;
-    if (kept > read->run.memory.bytes_max / RUNNING_MAX / 2) {
+    const uint64_t kept = read->run.memory.kept_bytes, share = read->run.memory.bytes_max / 4;
+    uint64_t most = 0, all = 0;
+    if (kept > share / RUNNING_MAX) {
         FOR_EACH_LONG_READ (other, replica) {
-            if (other->run.memory.kept_bytes > kept) {
-                return true;
-            }
+            most = max_u64(most, other->run.memory.kept_bytes);
+            all += other->run.memory.kept_bytes;
         }
     }
-    return false;
+    return kept < most && all - most > share;
 }
 
 static bool can_go_on(const struct replica *replica, const struct long_read *read)
@@ -278,11 +298,9 @@ static void send_part(struct replica *replica, struct long_read *read)
 {
     struct replica_client *client = read->client;
     const size_t size = min_u64(byte_buffer_size(&read->unsent), 2 * read->stream.part_bytes);
-    if (!client_slot(client, read->number)->is_silent) {
-        byte_buffer_append(&client->output, byte_buffer_front(&read->unsent), size);
-        client_count_output(replica, client);
-        client_mark_ready(replica, client);
-    }
+    byte_buffer_append(&client->output, byte_buffer_front(&read->unsent), size);
+    client_count_output(replica, client);
+    client_mark_ready(replica, client);
     byte_buffer_consume(&read->unsent, size);
     read->has_sent = true;
     read->is_sending = byte_buffer_size(&read->unsent) > 0;
@@ -303,8 +321,8 @@ static struct long_read *find_next(const struct replica *replica)
 
 static bool others_wait(const struct replica *replica)
 {
-    bool wait = !long_reads_have_room(replica) || disk_space_refuses_growth(replica) != NULL ||
-                replica->disk_space->checkpoint_is_full;
+    bool wait = replica->sessions->long_reads->is_awaited || !long_reads_have_room(replica) ||
+                disk_space_refuses_growth(replica) != NULL || replica->disk_space->checkpoint_is_full;
     FOR_EACH_LONG_READ (read, replica) {
         wait = wait || waits_for_memory(replica, read);
     }
@@ -318,12 +336,12 @@ static const char *find_error(const struct replica *replica, const struct long_r
     const uint64_t bytes_max = replica_request_bytes_max(replica),
                    pinned_max = replica->options.pinned_bytes_max;
     if (!client_takes_replies(read->client) || read->client->is_deaf ||
+        client_slot(read->client, read->number)->is_silent ||
         (page_reads_hang(replica) && !page_wait_is_over(replica, &read->wait))) {
         return REPLICA_CLUSTERDOWN_ERROR;
     }
     const bool keeps_too_much =
-        read->view == NULL ? unsent_bytes > bytes_max && unsent_bytes > byte_buffer_size(&read->unsent) &&
-                                 byte_buffer_size(&read->unsent) > COMMAND_REQUEST_BYTES_MAX
+        read->view == NULL ? read->map == NULL && unsent_bytes > bytes_max && unsent_bytes > read->unsent.end
                            : map_views_keep_too_much(read->map, bytes_max) ||
                                  (pinned_max != 0 && map_view_growth_bytes(read->view) > pinned_max);
     const bool is_stalled =
@@ -335,15 +353,12 @@ static const char *find_error(const struct replica *replica, const struct long_r
 
 static void end_failed(struct replica *replica)
 {
-    uint64_t unsent_bytes = 0;
-    FOR_EACH_LONG_READ (read, replica) {
-        unsent_bytes += byte_buffer_size(&read->unsent);
-    }
+    uint64_t unsent_bytes = count_unsent(replica);
     for (struct long_read *read = TAILQ_FIRST(&replica->sessions->long_reads->all), *next; read != NULL;
          read = next) {
         const char *error = find_error(replica, read, unsent_bytes);
         next = TAILQ_NEXT(read, link);
-        unsent_bytes -= byte_buffer_size(&read->unsent);
+        unsent_bytes -= read->map == NULL ? read->unsent.end : 0;
         if (error != NULL) {
             end(replica, read, error);
         }
