@@ -7,6 +7,7 @@
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
+#include <unistd.h>
 
 static void *check(void *memory, size_t size)
 {
@@ -17,20 +18,39 @@ static void *check(void *memory, size_t size)
     return memory;
 }
 
+/* New memory is given by the page when it is touched, which takes longer than filling the page: so large
+ * buffers ask for the large pages that lie within them. They are not aligned for that: the C library does not
+ * put an aligned block where one of its size was freed, so the heap would grow to several times as much.
+ * The advice covers the whole block, because realloc() has to copy one whose parts differ. */
+void *allocate_advise_huge(void *bytes, size_t capacity)
+{
+    if (capacity > HUGE_PAGE_BYTES) { /* a system that has none does without */
+        const size_t before = (uintptr_t)bytes % (size_t)sysconf(_SC_PAGESIZE);
+        (void)madvise((uint8_t *)bytes - before, before + capacity, MADV_HUGEPAGE);
+    }
+    return bytes;
+}
+
+static void *check_block(void *memory, size_t size)
+{
+    enum { LARGE_BYTES = 16 << 20 };
+    return size > LARGE_BYTES ? allocate_advise_huge(check(memory, size), size) : check(memory, size);
+}
+
 void *allocate(size_t size)
 {
-    return check(malloc(size == 0 ? 1 : size), size);
+    return check_block(malloc(size == 0 ? 1 : size), size);
 }
 
 void *allocate_zeroed(size_t count, size_t size)
 {
-    return count == 0 || size == 0 ? allocate(0) : check(calloc(count, size), count * size);
+    return count == 0 || size == 0 ? allocate(0) : check_block(calloc(count, size), count * size);
 }
 
 void *allocate_resized(void *memory, size_t count, size_t size)
 {
     assert(size > 0);
-    return check(reallocarray(memory, count == 0 ? 1 : count, size), count * size);
+    return check_block(reallocarray(memory, count == 0 ? 1 : count, size), count * size);
 }
 
 void *allocate_grown(void *items, uint32_t *capacity, uint32_t needed, size_t size)

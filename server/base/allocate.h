@@ -15,6 +15,8 @@ void *allocate_resized(void *memory, size_t count, size_t size) __attribute__((r
 /* Whole huge pages, not zeroed: a multiple of HUGE_PAGE_BYTES. */
 enum { HUGE_PAGE_BYTES = 2 * 1024 * 1024 };
 void *allocate_huge(size_t size);
+/* For a block that will be filled soon. Very large ones get this by themselves. */
+void *allocate_advise_huge(void *bytes, size_t capacity);
 /* A copy of the bytes, with a zero byte behind them. */
 void *allocate_copy(const void *bytes, size_t size) __attribute__((returns_nonnull));
 /* A new string, as printf() writes it. */

@@ -2,6 +2,7 @@
 #include "item_list.h"
 
 #include "allocate.h"
+#include "minimum.h"
 #include "storage_hash.h"
 
 #include <stdlib.h>
@@ -29,6 +30,13 @@ struct item *item_list_finish(struct item_list *list)
         at = items[i].b.bytes + items[i].b.size;
     }
     return items;
+}
+
+void item_list_expect(struct item_list *list, uint64_t count, uint64_t bytes_each, uint64_t bytes_max)
+{
+    count = min_u64(count, bytes_max / 2 / (bytes_each + sizeof(struct item))); /* buffers round up */
+    (void)byte_buffer_reserve(&list->items, count * sizeof(struct item));
+    (void)byte_buffer_reserve(&list->bytes, count * bytes_each);
 }
 
 void item_list_deinit(struct item_list *list)

@@ -11,8 +11,6 @@
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
-#include <sys/mman.h>
-#include <unistd.h>
 
 enum {
     BYTE_BUFFER_CAPACITY_MIN = 256,
@@ -29,19 +27,6 @@ void byte_buffer_deinit(struct byte_buffer *buffer)
 {
     free(buffer->bytes);
     *buffer = (struct byte_buffer){0};
-}
-
-/* New memory is given by the page when it is touched, which takes longer than filling the page: so large
- * buffers ask for the large pages that lie within them. They are not aligned for that: the C library does not
- * put an aligned block where one of its size was freed, so the heap would grow to several times as much.
- * The advice covers the whole block, because realloc() has to copy one whose parts differ. */
-static uint8_t *advise(uint8_t *bytes, size_t capacity)
-{
-    if (capacity > HUGE_PAGE_BYTES) { /* a system that has none does without */
-        const size_t before = (uintptr_t)bytes % (size_t)sysconf(_SC_PAGESIZE);
-        (void)madvise(bytes - before, before + capacity, MADV_HUGEPAGE);
-    }
-    return bytes;
 }
 
 static void byte_buffer_make_room(struct byte_buffer *buffer, size_t size)
@@ -64,10 +49,11 @@ static void byte_buffer_make_room(struct byte_buffer *buffer, size_t size)
     }
     if (used > REMAPPED_BYTES_MIN && buffer->start < used) {
         buffer->capacity = capacity - buffer->end < size ? 2 * capacity : capacity;
-        buffer->bytes = advise(allocate_resized(buffer->bytes, buffer->capacity, 1), buffer->capacity);
+        buffer->bytes =
+            allocate_advise_huge(allocate_resized(buffer->bytes, buffer->capacity, 1), buffer->capacity);
         return;
     }
-    uint8_t *bytes = advise(allocate(capacity), capacity);
+    uint8_t *bytes = allocate_advise_huge(allocate(capacity), capacity);
     if (used > 0) {
         memcpy(bytes, buffer->bytes + buffer->start, used);
     }

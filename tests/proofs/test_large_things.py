@@ -97,9 +97,9 @@ class Bench:
             runs.append((seconds, of_redis, *seen))
         seconds, of_redis, *seen = zip(*runs)
         seconds, of_redis = statistics.median(seconds), statistics.median(of_redis)
-        growth = seconds / self.seconds.setdefault(name, seconds)
+        first = self.seconds.setdefault(name, (seconds, of_redis))
         print("| %s | 1/%d | %.3f | %.3f | %.1f | %.1f | %d | %d | %d |"
-              % (name, self.part, seconds, of_redis, seconds / of_redis, growth, *map(max, seen)), flush=True)
+              % (name, self.part, seconds, of_redis, seconds / of_redis, seconds / first[0], of_redis / first[1], *map(max, seen)), flush=True)
 
 
 def values(bench, part):
@@ -121,8 +121,8 @@ def removals(bench, part):
                   before=lambda: bench.both(("COPY", "all", "seen", "REPLACE")))
     bench.fill(("RPUSH", "queue"), jobs, lambda n: (b"%0600d" % n,))
     bench.measure("LPOS", "LPOS", "queue", b"%0600d" % (jobs - 1))
-    bench.measure("LINSERT", "LINSERT", "queue", "AFTER", b"%0600d" % (jobs - 1), "new")
-    bench.measure("LREM", "LREM", "queue", 1, "new")
+    bench.measure("LINSERT", "LINSERT", "queue", "AFTER", b"%0600d" % (jobs - 1), b"%0600d" % jobs)
+    bench.measure("LREM", "LREM", "queue", 1, b"%0600d" % jobs)
 
 
 def scripts(bench, part):
@@ -168,7 +168,7 @@ def results(bench, part):
                   before=lambda: bench.both(("COPY", "z", "c", "REPLACE")))
     bench.fill(("RPUSH", "l"), count, lambda n: (n * 2654435761 % 2**32,))
     bench.measure("SORT", "SORT", "l")
-    bench.measure("SORT STORE", "SORT", "l", "STORE", "sorted")
+    bench.measure("SORT STORE", "SORT", "l", "STORE", "c", before=lambda: bench.both(("DEL", "c")))
 
 
 @pytest.mark.seconds(3600)
@@ -181,7 +181,7 @@ def test_at_full_size(family):
         redis = stack.enter_context(RedisReference(stack.enter_context(tempfile.TemporaryDirectory()), options=options))
         limits.reboot(cluster, 2048)
         term, bench = cluster.wait_for_leader().status()["term"], Bench(cluster, redis)
-        print("\n| command | size | kvd, s | Redis, s | ratio | growth | longest PING, ms | longest SET or GET, ms | more memory, MiB |")
+        print("\n| command | size | kvd, s | Redis, s | ratio | growth | Redis' growth | longest PING, ms | longest SET or GET, ms | more memory, MiB |")
         for bench.part in PARTS:
             bench.both(("FLUSHALL",))
             family(bench, bench.part)

@@ -96,14 +96,20 @@ static uint64_t cost_of_keys(const struct guess *guess, const struct command_cal
         (command->flags & COMMAND_TAKES_TURNS) != 0 && command_may_be_large(guess->map) &&
         ((command->flags & COMMAND_COLLECTION) == 0 ||
          ((command->flags & COMMAND_COPIES) == 0 && (command->key_use & KEY_ACCESS) == 0));
-    const uint64_t item_bytes = changes_nodes ? RANGE_BYTES : 2 * ARGUMENT_BYTES;
+    const bool has_no_scores =
+        command->group == GROUP_SET || (command->flags & COMMAND_READS_BY_PATTERN) != 0;
+    const uint64_t item_bytes = changes_nodes   ? RANGE_BYTES
+                                : has_no_scores ? ARGUMENT_BYTES
+                                                : 2 * ARGUMENT_BYTES;
     uint64_t cost = 0;
     for (uint32_t i = 0;
          cost < ANY_COST && (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
         const struct key_size size = size_of_key(guess->map, call->database, &call->arguments[i]);
-        cost += size.is_unknown  ? size.bytes * COST_PER_STORED_BYTE
-                : size.is_string ? size.bytes
-                                 : size.bytes * COPIES_OF_BYTES + size.items_count * item_bytes;
+        const uint64_t of_key = size.is_unknown ? size.bytes * COST_PER_STORED_BYTE
+                                : size.is_string
+                                    ? size.bytes
+                                    : size.bytes * COPIES_OF_BYTES + size.items_count * item_bytes;
+        cost = command->cost == COST_INTERSECTION ? max_u64(cost, of_key) : cost + of_key;
     }
     return min_u64(cost, ANY_COST);
 }

@@ -527,6 +527,10 @@ bool open_key_gather(struct open_key *open, uint64_t first, uint64_t count, bool
         return count == 0;
     }
     collection_walk_begin(&walk, &open->it, first, backwards);
+    if (count > PIECE_ITEMS && open->context->memory != NULL) {
+        item_list_expect(list, count, open->it.items.bytes / open->it.items.count,
+                         open->context->memory->bytes_max);
+    }
     collection_walk_expect(&walk, count);
     for (; count > 0 && collection_walk_next(&walk, &item); count--) {
         if (!items_may_read(open->context, item.a.size + item.b.size) || !open_key_keep(open, &item, list)) {
