@@ -98,7 +98,7 @@ class Bench:
         seconds, of_redis, *seen = zip(*runs)
         seconds, of_redis = statistics.median(seconds), statistics.median(of_redis)
         first = self.seconds.setdefault(name, (seconds, of_redis))
-        print("| %s | 1/%d | %.3f | %.3f | %.1f | %.1f | %d | %d | %d |"
+        print("| %s | 1/%d | %.3f | %.3f | %.1f | %.1f | %.1f | %d | %d | %d |"
               % (name, self.part, seconds, of_redis, seconds / of_redis, seconds / first[0], of_redis / first[1], *map(max, seen)), flush=True)
 
 
