@@ -43,6 +43,7 @@ import sizes  # noqa: E402
 import start  # noqa: E402
 import tables  # noqa: E402
 import transactions  # noqa: E402
+import workloads  # noqa: E402
 from loads import BenchError, Load, missing_redis_benchmark  # noqa: E402
 from measurements import Book, progress, run_cells  # noqa: E402
 from systems import DEFAULT_SYSTEMS, SYSTEMS, System, end_on_sigterm, raise_open_files, running  # noqa: E402
@@ -51,7 +52,7 @@ TITLES = {"set": "SET", "get": "GET", "mix": "90/10"}
 SPECIAL_PARTS = {"promise": promise, "sizes": sizes, "restart": start, "checkpoints": checkpoints, "failover": failover,
                  "catch-up": catch_up, "memory": little_memory, "clients": many_clients, "open-loop": open_loop,
                  "transactions": transactions, "io-threads": io_threads, "tls": encryption, "http": scraping,
-                 "databases": databases, "elections": elections}
+                 "databases": databases, "elections": elections, "workloads": workloads}
 
 
 class Bench:
@@ -147,6 +148,8 @@ def parse_arguments():
     level.add_argument("--full", action="store_true")
     level.add_argument("--smoke", action="store_true", help="two cells, a fraction of a second: does it run?")
     parser.add_argument("--parts", help="comma separated: cells, values, %s (all)" % ", ".join(SPECIAL_PARTS))
+    parser.add_argument("--workloads", metavar="NAMES", help="only these of the part workloads, comma separated")
+    parser.add_argument("--before", metavar="BUILD", help="a folder with another kvd, which takes part in workloads")
     parser.add_argument("--only", metavar="CELLS", help="only these cells, comma separated: set-50, get-50x16, set-50-v1000 ...")
     parser.add_argument("--rounds", type=int, help="how often each system takes its turn in each cell")
     parser.add_argument("--seconds", type=float, help="about how long a run takes")

@@ -3,7 +3,7 @@
  *   load --port P [--clients 50] [--pipeline 1] [--seconds S | --requests N] [--read-percent 0]
  *        [--value-bytes 100] [--keys 100000] [--distribution uniform|zipfian|sequential|hot]
  *        [--exponent 0.99] [--rate R] [--keys-per-write 1] [--slices FILE] [--seed 1]
- *        [--commands BYTES --replies N [--integer-min I]]
+ *        [--commands BYTES --replies N [--integer-min I] [--behind BYTES] [--take BYTES]]
  *
  * Closed loop: each client sends `pipeline` requests in one piece and the next ones when all are answered; a
  * time runs from sending to reply. Open loop (--rate): requests are due at random moments (Poisson), R in a
@@ -11,7 +11,9 @@
  * that stands still for a second shows a thousand late replies, not one (no "coordinated omission"); what is
  * unanswered at the end counts with the time until then. --keys-per-write above 1 writes by MSET. --commands
  * sends those bytes as one request, which has N replies; "key:" and twelve zeros in it become the key. With
- * --integer-min, each integer in the replies must be at least I: WAITAOF tells so how many have the write.
+ * --integer-min, each integer in an array must be at least I: WAITAOF tells so how many have the write.
+ * --behind is one more command at the end of each pipeline. With --take, clients are workers: that command
+ * waits for a job, and is not counted. The name of the job then becomes the last argument of --commands.
  *
  * Ends after S seconds, or when N requests are answered, at SIGTERM or SIGINT, and prints one line of JSON.
  * At the first error reply or broken connection it says so and ends with 1. With --slices each tenth of a
@@ -62,7 +64,8 @@ struct options {
     uint32_t keys_per_write;
     const char *slices_path;
     uint64_t seed;
-    const char *commands; /* NULL: SET, GET or MSET */
+    const char *commands;      /* NULL: SET, GET or MSET */
+    const char *behind, *take; /* NULL: none */
     uint32_t replies;
     int64_t integer_min; /* in replies to `commands` */
 };
@@ -74,7 +77,7 @@ struct load {
     struct load_keys keys;
     struct load_random random;
     struct byte_buffer value;
-    struct byte_buffer commands;
+    struct byte_buffer commands, take;
     FILE *slices;
     uint64_t start_ns;
     uint64_t now_ns;
@@ -230,15 +233,38 @@ static void flush(struct load *load, struct load_client *client)
     }
 }
 
+static void add_work(struct load *load, struct load_client *client, uint64_t due_ns)
+{
+    client->is_taking = !client->is_taking;
+    if (client->is_taking) {
+        load_client_commands(client, due_ns, 0, &load->take, 1);
+    } else if (client->job_size == 0) {
+        fail("a worker", "got no job");
+    } else {
+        add_request(load, client, due_ns);
+        load_value(&client->output, client->job, (uint32_t)client->job_size - 2);
+        client->job_size = 0;
+    }
+}
+
+static void on_job(void *context, const struct load_pending *request, bool is_missing)
+{
+    (void)context, (void)request, (void)is_missing;
+}
+
 /* Closed loop: everything is answered, so the next requests go out. */
 static void maybe_send_batch(struct load *load, struct load_client *client)
 {
-    if (load->options.rate > 0 || client->pending_count > 0) {
+    if (load->options.rate > 0 || client->pending_count > 0 ||
+        (client->is_taking && client->skip_bytes > 0)) {
         return;
     }
     uint64_t now_ns = clock_ns();
     for (uint32_t i = 0; i < load->options.pipeline && may_send(load); i++) {
-        add_request(load, client, now_ns);
+        (load->options.take != NULL ? add_work : add_request)(load, client, now_ns);
+    }
+    if (load->options.behind != NULL && client->pending_count > 0) {
+        load_client_extend(client, load->options.behind);
     }
     flush(load, client);
 }
@@ -283,7 +309,7 @@ static void on_event(struct load *load, struct load_client *client, uint32_t eve
         fail("a connection broke", got == 0 ? "closed by the server" : strerror(errno));
     }
     load->now_ns = clock_ns();
-    if (!load_client_receive(client, bytes, (size_t)got, on_reply, load)) {
+    if (!load_client_receive(client, bytes, (size_t)got, client->is_taking ? on_job : on_reply, load)) {
         fail("unexpected reply", client->line);
     }
     maybe_send_batch(load, client);
@@ -368,7 +394,8 @@ static const struct option OPTIONS[] = {
     {"rate", required_argument, NULL, 'r'},         {"keys-per-write", required_argument, NULL, 'm'},
     {"slices", required_argument, NULL, 'S'},       {"seed", required_argument, NULL, 'x'},
     {"commands", required_argument, NULL, 'C'},     {"replies", required_argument, NULL, 'N'},
-    {"integer-min", required_argument, NULL, 'I'},  {NULL, 0, NULL, 0}};
+    {"integer-min", required_argument, NULL, 'I'},  {"behind", required_argument, NULL, 'B'},
+    {"take", required_argument, NULL, 'T'},         {NULL, 0, NULL, 0}};
 
 /* A number in [least, most], or the end. */
 static double number(const char *text, double least, double most)
@@ -442,6 +469,12 @@ static void take_option(struct options *options, int name)
     case 'C':
         options->commands = optarg;
         break;
+    case 'B':
+        options->behind = optarg;
+        break;
+    case 'T':
+        options->take = optarg;
+        break;
     case 'N':
         options->replies = (uint32_t)number(optarg, 1, 1000);
         break;
@@ -468,6 +501,9 @@ static void load_init(struct load *load)
     free(value);
     if (options->commands != NULL) {
         byte_buffer_append(&load->commands, options->commands, strlen(options->commands));
+    }
+    if (options->take != NULL) {
+        byte_buffer_append(&load->take, options->take, strlen(options->take));
     }
     if (options->slices_path != NULL) {
         load->slices = fopen(options->slices_path, "w");
@@ -514,6 +550,7 @@ int main(int argc, char **argv)
     free(load.clients);
     byte_buffer_deinit(&load.value);
     byte_buffer_deinit(&load.commands);
+    byte_buffer_deinit(&load.take);
     close(load.epoll);
     return 0;
 }

@@ -44,7 +44,7 @@ static void append_text(struct byte_buffer *buffer, const char *text)
 
 /* "key:" and twelve digits, as redis-benchmark's. */
 #define KEY "key:000000000000"
-enum { KEY_BYTES = sizeof KEY - 1 };
+enum { KEY_BYTES = sizeof KEY - 1, KEY_DIGITS = 12 };
 
 static void write_key(uint8_t *text, uint64_t key)
 {
@@ -117,7 +117,19 @@ void load_client_commands(struct load_client *client, uint64_t due_ns, uint64_t 
         write_key(text, key);
         text += KEY_BYTES;
     }
+    text = memmem(end - size, size, "999999999999", KEY_DIGITS);
+    uint64_t number = (due_ns + key) * UINT64_C(0x9e3779b97f4a7c15) >> 20;
+    for (int i = 0; text != NULL && i < KEY_DIGITS; i++, number /= 10) {
+        text[i] = (uint8_t)(i == 0 ? '1' : '0' + number % 10);
+    }
     byte_buffer_commit(&client->output, size);
+}
+
+void load_client_extend(struct load_client *client, const char *command)
+{
+    append_text(&client->output, command);
+    client->pending[(client->pending_first + client->pending_count - 1) % client->pending_capacity]
+        .values_left++;
 }
 
 bool load_client_flush(struct load_client *client)
@@ -150,7 +162,8 @@ static bool understand_line(struct load_client *client, load_reply_function *on_
     if (client->pending_count == 0 || !is_expected(request->kind, client->line)) {
         return false;
     }
-    if (client->line[0] == ':' && strtoll(client->line + 1, NULL, 10) < client->integer_min) {
+    if (request->has_array && client->line[0] == ':' &&
+        strtoll(client->line + 1, NULL, 10) < client->integer_min) {
         return false;
     }
     long long size = 0;
@@ -163,8 +176,11 @@ static bool understand_line(struct load_client *client, load_reply_function *on_
     }
     if (client->line[0] == '$') {
         client->skip_bytes = size < 0 ? 0 : (uint64_t)size + 2;
+        client->is_in_job = client->is_taking && size >= LOAD_JOB_BYTES_MIN && size + 2 <= LOAD_JOB_BYTES_MAX;
+        client->job_size = client->is_in_job ? 0 : client->job_size;
     } else if (size > 0) {
         request->values_left += (uint64_t)size;
+        request->has_array = true;
     }
     if (--request->values_left > 0) {
         return true;
@@ -182,6 +198,10 @@ bool load_client_receive(struct load_client *client, const char *bytes, size_t s
     while (size > 0) {
         if (client->skip_bytes > 0) {
             size_t skipped = size < client->skip_bytes ? size : (size_t)client->skip_bytes;
+            if (client->is_in_job) {
+                memcpy(client->job + client->job_size, bytes, skipped);
+                client->job_size += skipped;
+            }
             client->skip_bytes -= skipped;
             bytes += skipped;
             size -= skipped;

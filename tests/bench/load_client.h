@@ -13,11 +13,12 @@
 #include <stdint.h>
 
 enum load_kind { LOAD_READ, LOAD_WRITE, LOAD_OTHER };
-enum { LOAD_KINDS = 3, LOAD_LINE_BYTES = 256 };
+enum { LOAD_KINDS = 3, LOAD_LINE_BYTES = 256, LOAD_JOB_BYTES_MIN = 8, LOAD_JOB_BYTES_MAX = 40 };
 
 struct load_pending {
     uint64_t due_ns;
     enum load_kind kind;
+    bool has_array;
     uint64_t values_left; /* replies, and the elements of arrays in them, that are still to come */
 };
 
@@ -30,10 +31,15 @@ struct load_client {
     uint32_t pending_first;
     uint32_t pending_count;
     uint32_t pending_capacity;
-    int64_t integer_min; /* a smaller integer in a reply to commands is refused; from init on, none is */
+    int64_t
+        integer_min; /* smaller integers are refused, from the first array in the replies to a request on */
     uint64_t skip_bytes; /* of a value and its line end, that are still to come */
     uint32_t line_size;
     char line[LOAD_LINE_BYTES];
+    bool is_taking;               /* its request takes a job, which the next one finishes */
+    char job[LOAD_JOB_BYTES_MAX]; /* the last value with the size of a job's name, and its line end */
+    size_t job_size;
+    bool is_in_job;
 };
 
 /* `is_missing`: a read that found nothing. */
@@ -51,9 +57,11 @@ void load_client_get(struct load_client *client, uint64_t due_ns, uint64_t key);
 void load_client_mset(struct load_client *client, uint64_t due_ns, uint64_t first, uint32_t count,
                       const struct byte_buffer *value);
 /* Commands as they travel, with so many replies, sent and timed as one request. Wherever they have "key:" and
- * twelve zeros, those become the key. */
+ * twelve zeros, those become the key. Twelve nines become a random number. */
 void load_client_commands(struct load_client *client, uint64_t due_ns, uint64_t key,
                           const struct byte_buffer *commands, uint32_t replies);
+/* One more command for the last request. */
+void load_client_extend(struct load_client *client, const char *command);
 /* The bulk string of `size` bytes. */
 void load_value(struct byte_buffer *value, const char *bytes, uint32_t size);
 /* Writes what is queued as far as the socket takes it. False: broken. */

@@ -9,6 +9,7 @@ import databases
 import encryption
 import plan
 import promise
+import workloads
 import scraping
 import transactions
 from measurements import quantile
@@ -64,6 +65,15 @@ def speed_targets(book):
     rows.append(Target("set-1000", "kvd with 256 clients", 0.8, True, "x",
                        book.ratios("set-1000", "kvd", "kvd", other_cell="set-256")))
     return rows
+
+
+def workload_targets(book):
+    return [target for row in workloads.ROWS for target in (
+        Target(row.title, row.rival.capitalize(), row.wanted, True, "x", book.ratios(row.cell, "kvd", row.rival)),
+        Target("  its p99", row.rival.capitalize(), 1.0, False, "x", book.ratios(row.cell, "kvd", row.rival, lambda m: m.result.p99)),
+        Target("  its rate", "the other kvd", 0.97, True, "x", book.ratios(row.cell, "kvd", "before")),
+        Target("  its memory", "the other kvd", 1.05, False, "x", book.ratios(row.cell, "kvd", "before", lambda m: m.anonymous_bytes)))
+        if target.values]
 
 
 def promise_targets(book):
@@ -147,5 +157,5 @@ def time_targets(book):
 
 
 def all_targets(book):
-    return [*speed_targets(book), *promise_targets(book), *checkpoint_targets(book), *transaction_targets(book),
+    return [*speed_targets(book), *promise_targets(book), *workload_targets(book), *checkpoint_targets(book), *transaction_targets(book),
             *encryption_targets(book), *scraping_targets(book), *database_targets(book), *time_targets(book)]
