@@ -1,7 +1,7 @@
 /* export_file.c: kvcli export FILE. It reads a backup, from a file or from the cluster.
  *
- * Short strings and small collections are written at once. The nodes of trees come after all keys, so roots and
- * nodes wait in temporary files. Nodes arrive sorted, so a binary search finds them.
+ * Short strings and small collections are written at once. The nodes of trees come after all keys, so roots
+ * and nodes wait in temporary files. Nodes arrive sorted, so a binary search finds them.
  */
 #include "allocate.h"
 #include "backup_file.h"

@@ -1,8 +1,8 @@
 /* connection_large.c: requests that are too large for client-memory.
  *
  * They share half of request-memory. Each reserves what it announces, and keeps that until it is answered. A
- * request for which there is no room waits in its socket. A client that has reserved memory and neither sends nor reads
- * loses it to one that waits.
+ * request for which there is no room waits in its socket. A client that has reserved memory and neither sends
+ * nor reads loses it to one that waits.
  */
 #include "connection_internal.h"
 

@@ -123,7 +123,8 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     return false;
 }
 
-/* A walk often comes to one page after the other, but the processor does not fetch beyond a page by itself. */
+/* A walk often comes to one page after the other, but the processor does not fetch beyond a page by
+ * itself. */
 static void prefetch_next_page(struct map_store *store, const uint8_t *node)
 {
     enum { PAGE_BYTES = 4096, CACHE_LINE_BYTES = 64 };

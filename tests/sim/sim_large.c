@@ -28,20 +28,20 @@ static const char *const READS[KEYS_COUNT] = {"GET s",         "HGET e f",      
                                               "LRANGE l 0 -1", "ZRANGE z 0 -1", "ZRANGE c 0 -1"};
 
 static const struct write {
-    enum key key;
     const char *cleared; /* this key, in a transaction; or NULL */
     const char *head;
     enum { NO_PARTS, JOINED, APART, NUMBERED } form;
+    enum key key;
 } WRITES[] = {
-    {STRING, NULL, "SET s ", JOINED},
-    {STRING, NULL, "SETRANGE s 0 ", JOINED},
-    {ELEMENT, NULL, "HSET e f ", JOINED},
-    {HASH, NULL, "HSET h", NUMBERED},
-    {LIST, "l", "RPUSH l", APART},
-    {SORTED_SET, "z", "ZADD z", NUMBERED},
-    {SORTED_SET, NULL, "ZREMRANGEBYRANK z 30 -1", NO_PARTS},
-    {COPY, NULL, "COPY z c REPLACE", NO_PARTS},
-    {COPY, NULL, "ZUNIONSTORE c 1 z", NO_PARTS},
+    {NULL, "SET s ", JOINED, STRING},
+    {NULL, "SETRANGE s 0 ", JOINED, STRING},
+    {NULL, "HSET e f ", JOINED, ELEMENT},
+    {NULL, "HSET h", NUMBERED, HASH},
+    {"l", "RPUSH l", APART, LIST},
+    {"z", "ZADD z", NUMBERED, SORTED_SET},
+    {NULL, "ZREMRANGEBYRANK z 30 -1", NO_PARTS, SORTED_SET},
+    {NULL, "COPY z c REPLACE", NO_PARTS, COPY},
+    {NULL, "ZUNIONSTORE c 1 z", NO_PARTS, COPY},
 };
 
 struct large_client {

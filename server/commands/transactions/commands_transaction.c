@@ -358,7 +358,8 @@ static void run_within(struct command_context *context, const struct transaction
 
 /* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
  * take as long as one KEYS. Other reads are limited by their work, too. The reads that ONCE keeps
- * share the limits of one command. Under older rules so do the writes, as on a draft (script_transactions.c). */
+ * share the limits of one command. Under older rules so do the writes, as on a draft
+ * (script_transactions.c). */
 static void run_limited(struct command_context *context, const struct transaction_walk *walk,
                         struct done *done)
 {
@@ -367,7 +368,9 @@ static void run_limited(struct command_context *context, const struct transactio
     const uint64_t flags = walk->call.command->flags;
     if (context->read.stream != NULL) { /* it holds up nobody */
         run_one(context, walk, NULL);
-    } else if (takes_long(&walk->call)) {
+        return;
+    }
+    if (takes_long(&walk->call)) {
         run_within(context, walk, &done->work_without_keys, WORK_WITHOUT_KEYS_MAX);
     } else if ((flags & COMMAND_WRITE) != 0) {
         run_one(context, walk, command_may_be_large(context->map) ? NULL : &done->of_writes);

@@ -2,8 +2,8 @@
  * those for clients that are gone (turns.h).
  *
  * They are the requests of a client without a connection. So they keep their order, travel to the leader, and
- * are carried out once, as those of any plain client. Only pieces are refused, and they wait for as long as it
- * takes. They are lost if the process ends, and may be if a snapshot overtakes them.
+ * are carried out once, as those of any plain client. Only pieces are refused, and they wait for as long as
+ * it takes. They are lost if the process ends, and may be if a snapshot overtakes them.
  */
 #ifndef ERRANDS_H
 #define ERRANDS_H

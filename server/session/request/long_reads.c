@@ -58,9 +58,11 @@ struct long_reads {
     bool is_awaited; /* the end of a reply */
 };
 
+/* NOLINTBEGIN(bugprone-macro-parentheses): it declares `read` */
 #define FOR_EACH_LONG_READ(read, replica)                                                                    \
     for (struct long_read *read = TAILQ_FIRST(&(replica)->sessions->long_reads->all); read != NULL;          \
          read = TAILQ_NEXT(read, link))
+/* NOLINTEND(bugprone-macro-parentheses) */
 
 static bool is_first(const struct long_read *read)
 {
@@ -192,7 +194,8 @@ void long_reads_take_reply(struct replica_client *client, uint64_t number, struc
     read->is_sending = true;
 }
 
-/* A reply that has begun cannot wait for log time. So if any key is due, the read takes a place in the log. */
+/* A reply that has begun cannot wait for log time. So if any key is due, the read takes a place in the
+ * log. */
 void long_reads_take_over(struct replica *replica, struct read_run *run)
 {
     struct command_context *quick = &run->context;

@@ -355,7 +355,8 @@ static bool carries_out(struct cluster_client *client, const char *first, int ti
     return !was_refused(client);
 }
 
-/* Beside a write, under older rules: on the leader and elsewhere, and also if the value has only just become large. */
+/* Beside a write, under older rules: on the leader and elsewhere, and also if the value has only just become
+ * large. */
 static void test_a_transaction_that_reads_too_much_is_refused(void **state)
 {
     (void)state;
