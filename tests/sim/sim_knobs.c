@@ -80,15 +80,20 @@ static void draw(struct sim_knobs *knobs, uint64_t seed, size_t i)
     sim_knob_set(knobs, i, drawn && is_part ? value : rows[i].neutral);
 }
 
+/* Tiny pieces of strings take many times their size, unlike kvd's. A small map has no reserve for that. */
+static void fit_nodes_to_map(struct sim_knobs *knobs)
+{
+    if (knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib) && knobs->node_bytes != 0) {
+        knobs->node_bytes = 512;
+    }
+}
+
 void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed)
 {
     for (size_t i = 0; i < SIM_KNOBS_COUNT; i++) {
         draw(knobs, seed, i);
     }
-    if (knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib) && knobs->node_bytes != 0) {
-        knobs->node_bytes =
-            rows[SIM_KNOB_node_bytes].high; /* tiny pieces take many times their size, unlike kvd's */
-    }
+    fit_nodes_to_map(knobs);
 }
 
 void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed)
@@ -96,6 +101,7 @@ void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed)
     for (size_t i = SIM_KNOB_snapshots + 1; i < SIM_KNOBS_COUNT; i++) {
         draw(knobs, seed, i);
     }
+    fit_nodes_to_map(knobs);
 }
 
 bool sim_knobs_parse(struct sim_knobs *knobs, const char *text)

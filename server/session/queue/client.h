@@ -186,9 +186,10 @@ struct sessions {
     uint64_t parked_next_ms;                /* when the time of the first parked command is over */
     bool anybody_throttled;
     bool has_leavers; /* a blocked client may have left: writes wait for the next tick, which reports that */
-    uint64_t gathered_bytes; /* commands between MULTI and EXEC */
-    uint64_t reach_on_way;   /* of the slots that are proposed */
-    uint64_t output_bytes;   /* replies that are not sent yet */
+    uint64_t gathered_bytes;            /* commands between MULTI and EXEC */
+    uint64_t reach_on_way;              /* of the slots that are proposed */
+    uint64_t output_bytes;              /* replies that are not sent yet */
+    struct byte_buffer nothing_watched; /* always empty */
     struct {
         uint64_t memory_bytes;                /* of parcels and mailboxes */
         LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */

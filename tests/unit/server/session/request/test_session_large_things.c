@@ -133,10 +133,26 @@ static void test_readers_that_take_nothing_make_way_for_others(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_watch_ends_with_its_exec_behind_a_long_read(void **state)
+{
+    struct cluster *cluster = start();
+    struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), CLUSTER_PLAIN_LISTENER);
+    (void)state;
+    write_one(cluster, 2);
+    cluster_send(client, "WATCH s");
+    cluster_expect(client, "+OK\r\n");
+    cluster_send_lines(client, (const char *const[]){"SET s new", "ZRANGE z 0 -1", "MULTI", "GET s", "EXEC",
+                                                     "MULTI", "GET s", "EXEC", NULL});
+    cluster_run(cluster, 100);
+    assert_non_null(strstr(cluster_received(client), "*-1\r\n+OK\r\n+QUEUED\r\n*1\r\n$3\r\nnew"));
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_watch_ends_with_its_exec_behind_a_long_read),
         cmocka_unit_test(test_a_power_cut_at_any_call_leaves_all_of_a_write_or_nothing),
         cmocka_unit_test(test_the_pieces_of_a_dead_sender_expire),
         cmocka_unit_test(test_readers_that_take_nothing_make_way_for_others),
