@@ -80,11 +80,13 @@ static void draw(struct sim_knobs *knobs, uint64_t seed, size_t i)
     sim_knob_set(knobs, i, drawn && is_part ? value : rows[i].neutral);
 }
 
-/* Tiny pieces of strings take many times their size, unlike kvd's. A small map has no reserve for that. */
+/* Tiny pieces of strings take many times their size, unlike kvd's. A small map has no reserve for that,
+ * least of all with the long strings of transactions. */
 static void fit_nodes_to_map(struct sim_knobs *knobs)
 {
-    if (knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib) && knobs->node_bytes != 0) {
-        knobs->node_bytes = 512;
+    if (knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib) &&
+        (knobs->transactions_percent > 0 || knobs->collections_percent == 0)) {
+        knobs->node_bytes = 0;
     }
 }
 
