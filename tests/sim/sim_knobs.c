@@ -81,11 +81,12 @@ static void draw(struct sim_knobs *knobs, uint64_t seed, size_t i)
 }
 
 /* Tiny pieces of strings take many times their size, unlike kvd's. A small map has no reserve for that,
- * least of all with the long strings of transactions. */
-static void fit_nodes_to_map(struct sim_knobs *knobs)
+ * least of all with the long strings of transactions. And values of megabytes would have millions. */
+static void fit_node_size(struct sim_knobs *knobs)
 {
-    if (knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib) &&
-        (knobs->transactions_percent > 0 || knobs->collections_percent == 0)) {
+    const bool is_small = knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib);
+    if (knobs->large_values > 0 ||
+        (is_small && (knobs->transactions_percent > 0 || knobs->collections_percent == 0))) {
         knobs->node_bytes = 0;
     }
 }
@@ -95,7 +96,7 @@ void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed)
     for (size_t i = 0; i < SIM_KNOBS_COUNT; i++) {
         draw(knobs, seed, i);
     }
-    fit_nodes_to_map(knobs);
+    fit_node_size(knobs);
 }
 
 void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed)
@@ -103,7 +104,7 @@ void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed)
     for (size_t i = SIM_KNOB_snapshots + 1; i < SIM_KNOBS_COUNT; i++) {
         draw(knobs, seed, i);
     }
-    fit_nodes_to_map(knobs);
+    fit_node_size(knobs);
 }
 
 bool sim_knobs_parse(struct sim_knobs *knobs, const char *text)
