@@ -30,7 +30,7 @@ static void travel(const struct rdb_collection *read)
     limits.bytes_max = UINT32_MAX; /* numbers have become digits */
     rdb_collection_write_head(&plain, read->type, read->list.count);
     for (size_t i = 0; i < read->list.count; i++) {
-        rdb_collection_write_item(&plain, read->type, &read->items[i]);
+        rdb_collection_write_item(&plain, &(struct collection){.type = read->type}, &read->items[i]);
     }
     check(rdb_collection_read((struct argument){plain.bytes, plain.end}, &limits, &again) ==
           RDB_COLLECTION_OK);
