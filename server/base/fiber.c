@@ -1,9 +1,11 @@
 /* fiber.c: see fiber.h. The address and thread sanitizers have to be told of each change of stacks. */
+#undef _FORTIFY_SOURCE /* it takes a jump to another stack for an error */
 #include "fiber.h"
 
 #include "allocate.h"
 
 #include <assert.h>
+#include <setjmp.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <stdlib.h>
@@ -39,6 +41,8 @@ enum { STACK_BYTES = 8 * 1024 * 1024 };
 /* One of the two sides: the function's, or its caller's. */
 struct side {
     ucontext_t context;
+    sigjmp_buf place; /* where it goes on */
+    bool has_place;
     /* For the sanitizers: */
     const void *stack;
     size_t stack_bytes;
@@ -104,8 +108,19 @@ static void change(struct side *from, struct side *to)
     from->thread = __tsan_get_current_fiber();
     __tsan_switch_to_fiber(to->thread, 0);
 #endif
+#if defined(HAS_ADDRESS_SANITIZER) || defined(HAS_THREAD_SANITIZER)
     const int result = swapcontext(&from->context, &to->context);
     assert(result == 0);
+#else
+    from->has_place = true;
+    if (sigsetjmp(from->place, 0) == 0) { /* swapcontext() would make a system call each time */
+        if (to->has_place) {
+            siglongjmp(to->place, 1);
+        }
+        (void)setcontext(&to->context);
+        abort();
+    }
+#endif
     arrive(from, to);
 }
 

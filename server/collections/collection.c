@@ -14,9 +14,8 @@
  */
 #include "collection_internal.h"
 
+#include "map_node_record.h"
 #include "tree_change.h"
-
-enum { HAS_LARGE_ITEMS = 0x80 }; /* is added to the first byte of levels */
 
 const struct tree_sizes COLLECTION_SIZES = {
     .small_max = COLLECTION_SMALL_BYTES_MAX,
@@ -45,8 +44,8 @@ static bool read_root(struct collection *it, const uint8_t *root, size_t size)
     }
     nodes->has_id = true;
     nodes->id = (struct map_tree){storage_get_u64(root), storage_get_u32(root + 8)};
-    it->items.levels = root[12] % HAS_LARGE_ITEMS;
-    nodes->has_large_items = root[12] >= HAS_LARGE_ITEMS;
+    it->items.levels = root[12] % MAP_ROOT_HAS_SUBTREES;
+    nodes->has_large_items = root[12] >= MAP_ROOT_HAS_SUBTREES;
     it->members.levels = root[13];
     it->items.bytes = storage_get_u64(root + 16);
     it->items.count = it->members.count = storage_get_u64(root + 24);
@@ -74,7 +73,7 @@ static void write_root(struct collection *it)
     memset(root, 0, COLLECTION_ROOT_BYTES);
     storage_put_u64(root, nodes->id.entry);
     storage_put_u32(root + 8, nodes->id.number);
-    root[12] = (uint8_t)(it->items.levels + (nodes->has_large_items ? HAS_LARGE_ITEMS : 0));
+    root[12] = (uint8_t)(it->items.levels + (nodes->has_large_items ? MAP_ROOT_HAS_SUBTREES : 0));
     root[13] = (uint8_t)it->members.levels;
     storage_put_u16(root + 14, it->items.uncounted);
     storage_put_u64(root + 16, it->items.bytes);

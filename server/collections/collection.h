@@ -97,7 +97,7 @@ bool collection_remove(struct collection *it, struct argument member);
 
 /* The items will stand before the one that is at `position`, or at the end. */
 void collection_insert(struct collection *it, uint64_t position, const struct item *items, size_t count);
-/* The same for one element, which may be a large one of any collection. */
+/* The same for one element, which may be a large one that was just removed in this database. */
 void collection_insert_one(struct collection *it, uint64_t position, const struct pieces *element);
 void collection_replace(struct collection *it, uint64_t position, const struct item *item);
 

@@ -6,23 +6,12 @@
 #include "allocate.h"
 #include "collection_internal.h"
 #include "large_items.h"
+#include "prefetch.h"
 #include "tree_ahead.h"
 #include "tree_change.h"
 #include "tree_merge.h"
 
 /* ---- copying ---- */
-
-static void copy_large_items(struct tree_nodes *to, const struct tree *from, const struct map_node *leaf)
-{
-    struct pieces found;
-    for (const uint8_t *at = leaf->bytes + NODE_HEAD_BYTES;
-         large_item_next(from, &at, leaf->bytes + leaf->size, &found);) {
-        struct pieces copy = {
-            .home = to->home, .tree = to->id, .first = found.first, .piece_bytes = found.piece_bytes};
-        pieces_copy(&copy, &found);
-        to->hash_sum += copy.hash_sum;
-    }
-}
 
 static void ask_for_children(const struct tree_nodes *nodes, const struct map_node *node)
 {
@@ -49,7 +38,7 @@ static bool copy_below(struct tree_nodes *to, const struct tree *from, uint64_t 
         return false;
     }
     if (level == 0) {
-        copy_large_items(to, from, &node);
+        large_items_copy(to, from, node.bytes + NODE_HEAD_BYTES, node.bytes + node.size);
         return true;
     }
     ask_for_children(from->nodes, &node);
@@ -76,7 +65,7 @@ void collection_copy(struct collection *to, struct collection *from)
     copy_order(&to->items, &from->items);
     copy_order(&to->members, &from->members);
     to->nodes.next = from->nodes.next;
-    to->nodes.has_large_items = from->nodes.has_large_items;
+
     to->due_count = from->due_count;
     to->root_has_head = from->root_has_head;
     memcpy(to->root, from->root, sizeof to->root);
@@ -89,6 +78,8 @@ void collection_fill(struct collection *it, enum collection_order order, const s
 {
     struct tree_new_item *added = allocate(count * sizeof *added);
     for (size_t i = 0; i < count; i++) {
+        prefetch_line(items[i].a.bytes);
+        prefetch_line(items[i].b.bytes);
         added[i] = (struct tree_new_item){.item = items[i], .arrival = i};
     }
     if (order == COLLECTION_ITEMS) {

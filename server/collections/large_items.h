@@ -1,5 +1,5 @@
-/* large_items.h: list elements and hash values that are too large for a leaf. They are stored in pieces,
- * among the nodes of their collection, and the leaf has a *link* in their place.
+/* large_items.h: list elements and hash values that are too large for a leaf. Each is stored in pieces, in a
+ * subtree of its collection (map_subtrees.h), and the leaf has a *link* in its place.
  *
  * Walks and lookups return the link. Whoever needs the bytes calls large_item_bytes().
  *
@@ -22,15 +22,17 @@ bool large_item_has_mark(const struct tree_home *home, struct argument part);
 static inline bool large_item_is(const struct tree_home *home, struct argument part)
 {
     return (part.size > home->whole_bytes_max ||
+            (part.size == 0 && part.bytes != NULL && part.bytes == home->uploaded_at) ||
             (part.size == LARGE_ITEM_LINK_BYTES && large_item_has_mark(home, part))) &&
            home->whole_bytes_max != 0;
 }
 
-/* Returns the link, which is in `room`. The caller puts it into the tree next. */
+/* Returns the link, which is in `room`. The caller puts it into the tree next. Bytes that are in pieces
+ * already are taken over: they must have no owner. */
 struct argument large_item_store(struct tree *tree, const struct pieces *bytes,
                                  uint8_t room[LARGE_ITEM_LINK_BYTES]);
-/* Finds the next large one among the items of a leaf from *at on. */
-bool large_item_next(const struct tree *tree, const uint8_t **at, const uint8_t *end, struct pieces *found);
+/* These items of a leaf were copied to another collection. */
+void large_items_copy(struct tree_nodes *to, const struct tree *from, const uint8_t *at, const uint8_t *end);
 /* These items of a leaf are about to be removed. */
 void large_items_remove(struct tree *tree, const uint8_t *at, const uint8_t *end);
 

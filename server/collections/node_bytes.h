@@ -15,6 +15,7 @@
 #define NODE_BYTES_H
 
 #include "map_node.h"
+#include "prefetch.h"
 #include "resp_parser.h"
 #include "storage_bytes.h"
 
@@ -24,6 +25,7 @@ enum {
     NODE_PLACE_BYTES = 4,
     NODE_CHILD_ITEMS_AT = 8,
     NODE_ITEM_SIZES_BYTES_MAX = 10,
+    NODE_UNCACHED_LEVELS = 2, /* the lowest ones have too many nodes for the processor's cache */
 };
 
 struct item {
@@ -101,6 +103,27 @@ static inline bool node_read_child(const uint8_t *at, const uint8_t *end, struct
     return true;
 }
 
+/* Takes the places of an inner node out of its size. False: it is no node of this level. */
+static inline bool node_hide_places(struct map_node *node, unsigned level)
+{
+    if (node->size < NODE_HEAD_BYTES || node->bytes[0] != level) {
+        return false;
+    }
+    const size_t places = level > 0 ? (size_t)node_entries(node->bytes) * NODE_PLACE_BYTES : 0;
+    if ((level > 0 && places == 0) || places > node->size - NODE_HEAD_BYTES) {
+        return false;
+    }
+    node->size -= places;
+    return true;
+}
+
+/* A search would wait for its parts one after the other. */
+static inline void node_prefetch(const struct map_node *node)
+{
+    enum { BYTES_MAX = 2048 };
+    prefetch_bytes(node->bytes, node->size <= BYTES_MAX ? node->size : 0);
+}
+
 /* These two are for an inner node as tree_nodes_get() finds it: the places are behind its size. */
 static inline size_t node_child_place(const struct map_node *node, uint32_t index)
 {
@@ -142,6 +165,14 @@ static inline int argument_compare(struct argument left, struct argument right)
         order = memcmp(left.bytes, right.bytes, common);
     }
     return order != 0 ? order : (left.size > right.size) - (left.size < right.size);
+}
+
+/* Members often begin alike, so their last bytes are compared first. */
+static inline bool argument_is_same(struct argument left, struct argument right)
+{
+    return left.size == right.size &&
+           (left.size == 0 || left.bytes[left.size - 1] == right.bytes[left.size - 1]) &&
+           argument_compare(left, right) == 0;
 }
 
 #endif

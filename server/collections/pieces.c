@@ -13,7 +13,7 @@ static const uint8_t ZEROS[MAP_NODE_PIECE_BYTES];
 struct pieces pieces_create(const struct tree_home *home)
 {
     return (struct pieces){
-        .home = home, .tree = home->calls->new_tree(home->map), .first = 1, .piece_bytes = home->piece_bytes};
+        .home = home, .tree = home->calls->new_tree(home->map), .piece_bytes = home->piece_bytes};
 }
 
 struct pieces pieces_read_root(const struct tree_home *home, const uint8_t root[PIECES_ROOT_BYTES])
@@ -21,7 +21,7 @@ struct pieces pieces_read_root(const struct tree_home *home, const uint8_t root[
     return (struct pieces){
         .home = home,
         .tree = {storage_get_u64(root), storage_get_u32(root + 8)},
-        .first = 1,
+
         .piece_bytes = max_u64(1, min_u64(storage_get_u32(root + 12), MAP_NODE_PIECE_BYTES)),
         .size = storage_get_u64(root + 16),
         .stored_bytes = storage_get_u64(root + 24),
@@ -48,7 +48,7 @@ static struct map_node get_piece(const struct pieces *pieces, uint64_t index)
     const struct tree_home *home = pieces->home;
     struct map_node node;
     if (index < pieces_count(pieces)) {
-        if (home->calls->get(home->map, home->database, pieces->tree, pieces->first + index, &node) &&
+        if (home->calls->get(home->map, home->database, pieces->tree, 1 + index, &node) &&
             node.size <= pieces->piece_bytes) {
             return node;
         }
@@ -70,7 +70,7 @@ static void read_ahead(struct pieces_walk *walk, uint64_t index)
          walk->asked_end < index + PIECES_AHEAD && walk->asked_end * pieces->piece_bytes < walk->end &&
          home->calls->reads_ahead(home->map);
          walk->asked_end++) {
-        (void)home->calls->ask(home->map, home->database, pieces->tree, pieces->first + walk->asked_end);
+        (void)home->calls->ask(home->map, home->database, pieces->tree, 1 + walk->asked_end);
     }
 }
 
@@ -140,7 +140,7 @@ static void write_piece(struct pieces *pieces, uint64_t index, size_t within, st
 {
     const struct tree_home *home = pieces->home;
     const struct map_node old = get_piece(pieces, index);
-    const uint64_t number = pieces->first + index;
+    const uint64_t number = 1 + index;
     const size_t end = within + bytes.size;
     uint8_t joined[MAP_NODE_PIECE_BYTES];
     if (end <= old.size) {
@@ -180,15 +180,4 @@ void pieces_copy(struct pieces *to, const struct pieces *from)
         }
     }
     to->size = from->size;
-}
-
-void pieces_remove(struct pieces *pieces)
-{
-    const struct tree_home *home = pieces->home;
-    struct pieces_walk walk = {.pieces = pieces, .end = pieces->size};
-    for (uint64_t i = 0; i < pieces_count(pieces) && pace_note(home->pace, pieces->piece_bytes); i++) {
-        read_ahead(&walk, i);
-        pieces->hash_sum -= get_piece(pieces, i).hash;
-        home->calls->remove(home->map, home->database, pieces->tree, pieces->first + i);
-    }
 }

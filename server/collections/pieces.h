@@ -1,7 +1,7 @@
 /* pieces.h: the bytes of a string or of an element. A large one is stored in pieces, so that a part of it
  * costs only that part, and work on all of it can pause.
  *
- * Pieces are nodes of one size, with consecutive numbers. In a string they may be short or missing: then the
+ * Pieces are nodes of one size, numbered from 1. In a string they may be short or missing: then the
  * rest is zeros. All calls keep to the pace, and end early if that gives up.
  */
 #ifndef PIECES_H
@@ -19,7 +19,7 @@ struct pieces {
     const uint8_t *bytes;         /* if it is whole */
     const struct tree_home *home; /* NULL: it is whole */
     struct map_tree tree;
-    uint64_t first; /* number of a node */
+
     uint64_t piece_bytes;
     uint64_t stored_bytes; /* less than `size` if zeros are left out */
     uint64_t hash_sum;     /* changes add to it */
@@ -62,7 +62,6 @@ bool pieces_equal(const struct pieces *pieces, struct argument bytes);
 void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes);
 /* `to` is empty. */
 void pieces_copy(struct pieces *to, const struct pieces *from);
-void pieces_remove(struct pieces *pieces);
 
 static inline uint64_t pieces_count(const struct pieces *pieces)
 {

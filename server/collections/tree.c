@@ -30,22 +30,40 @@ struct argument tree_key(const struct tree *tree, struct argument a, uint8_t has
 
 /* ---- the last child that begins at the target or before it; false: the node is damaged ---- */
 
+/* The first eight bytes of a key as a number, with zeros behind its end. Eight bytes must be readable. */
+static inline uint64_t head_of(const uint8_t *key, size_t size)
+{
+    return storage_get_u64_big(key) & (size < sizeof(uint64_t) ? ~(UINT64_MAX >> size * 8) : UINT64_MAX);
+}
+
+/* Heads mostly decide, and need no branch that the processor would guess wrong. Places follow each key. */
 static bool choose_by_key(const struct map_node *node, struct argument key, struct tree_path *path,
                           uint32_t *index)
 {
-    uint32_t low = 0, high = node_entries(node->bytes);
-    while (high - low > 1) {
-        const uint32_t middle = (low + high) / 2;
-        struct node_child child;
-        if (!node_find_child(node, middle, &child)) {
+    const uint32_t entries = node_entries(node->bytes);
+    uint8_t padded[sizeof(uint64_t)] = {0};
+    if (key.size > 0 && key.size < sizeof padded) {
+        memcpy(padded, key.bytes, key.size);
+    }
+    const uint64_t wanted = storage_get_u64_big(key.size < sizeof padded ? padded : key.bytes);
+    struct node_child child;
+    uint32_t low = 0;
+    for (uint32_t count = entries; count > 1; count -= count / 2) {
+        if (!node_find_child(node, low + count / 2, &child)) {
             return false;
         }
-        if (argument_compare(child.least, key) > 0) {
-            high = middle;
-            path->bound = child.least;
-        } else {
-            low = middle;
+        const uint64_t head = head_of(child.least.bytes, child.least.size);
+        uint32_t is_passed = head < wanted;
+        if (__builtin_expect(head == wanted, false)) {
+            is_passed = argument_compare(child.least, key) <= 0;
         }
+        low += count / 2 & -is_passed;
+    }
+    if (low + 1 < entries) {
+        if (!node_find_child(node, low + 1, &child)) {
+            return false;
+        }
+        path->bound = child.least;
     }
     *index = low;
     return true;
@@ -117,6 +135,11 @@ static bool seek(struct tree *tree, const struct target *target, struct tree_pat
         if (!tree_nodes_get(tree->nodes, child.number, level, &node)) {
             return false;
         }
+        if (target->key != NULL && level < NODE_UNCACHED_LEVELS && tree->levels > NODE_UNCACHED_LEVELS) {
+            node_prefetch(&node);
+            prefetch_bytes(node.bytes + node.size,
+                           level > 0 ? (size_t)node_entries(node.bytes) * NODE_PLACE_BYTES : 0);
+        }
         *step = (struct tree_step){.number = child.number, .hash = node.hash, .items = items};
         if (level > 0 && !choose_child(&node, target, path, step, &child)) {
             return tree_nodes_damaged(tree->nodes);
@@ -149,9 +172,7 @@ static bool has_come(const struct tree *tree, const struct item *item, struct ar
         *is_there = order == 0;
         return order >= 0;
     }
-    /* Members often begin alike. */
-    *is_there = item->a.size == a.size && (a.size == 0 || item->a.bytes[a.size - 1] == a.bytes[a.size - 1]) &&
-                argument_compare(item->a, a) == 0;
+    *is_there = argument_is_same(item->a, a);
     return *is_there;
 }
 

@@ -44,15 +44,8 @@ bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, s
             return tree_nodes_damaged(nodes);
         }
     }
-    if (node->size < NODE_HEAD_BYTES || node->bytes[0] != level) {
-        return tree_nodes_damaged(nodes);
-    }
-    const size_t entries = node_entries(node->bytes), places = level > 0 ? entries * NODE_PLACE_BYTES : 0;
-    if ((entries == 0 && (number != 0 || level > 0)) || places > node->size - NODE_HEAD_BYTES) {
-        return tree_nodes_damaged(nodes);
-    }
-    node->size -= places;
-    return true;
+    return (node_hide_places(node, level) && (number == 0 || node_entries(node->bytes) > 0)) ||
+           tree_nodes_damaged(nodes);
 }
 
 static void put_small(struct tree_nodes *nodes, const uint8_t *bytes, size_t size)

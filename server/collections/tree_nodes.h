@@ -36,6 +36,8 @@ struct tree_home {
     const struct pace *pace;
     uint32_t piece_bytes;     /* of new pieces (pieces.h) */
     uint32_t whole_bytes_max; /* larger values are stored in pieces (large_items.h); 0: none are */
+    /* An empty element at this address stands for the string with this root: upload.h. NULL: none does. */
+    const uint8_t *uploaded_at, *uploaded_root;
 };
 
 enum { TREE_LARGE_NODE_BYTES = 4096 };

@@ -237,6 +237,7 @@ struct command_context {
         struct command_draws *draws;         /* of its entry; NULL: they are not counted */
         struct key_events *events;           /* see key_events.h; NULL: nobody hears of them */
         const struct command_upload *upload; /* NULL: it has none */
+        struct byte_buffer *deferred;        /* out: see large_replies.h; NULL: the reply must be whole */
         bool may_block, blocks;  /* its client can wait. Out: it has found nothing, and runs again */
         bool has_waited;         /* it has blocked before */
         bool passes_import;      /* it may write while an import follows: import_row.h */
@@ -373,7 +374,8 @@ struct command {
     uint32_t (*key_use_of)(const struct argument *arguments, uint32_t count);
 
     enum command_cost_kind cost;
-    uint8_t stored_at;               /* this argument becomes a string, and is not looked at: SET */
+    uint8_t stored_at;               /* this argument is stored, and not looked at: the value of SET */
+    uint8_t stored_step;             /* ... or those at these steps, from the last one down to there */
     command_value_bytes value_bytes; /* where few bytes make a large value: SETRANGE, SETBIT */
 
     /* Writes that older members do not know, which would have to apply them: */

@@ -275,6 +275,9 @@ static void reply_refusal(struct command_context *context, size_t begin)
         return;
     }
     reply_cut(context->reply, begin);
+    if (context->write.deferred != NULL) {
+        byte_buffer_deinit(context->write.deferred);
+    }
     if (context->write.met_limit && context->write.may_block && command_may_be_large(context->map)) {
         reply_error(context->reply, "ERR a blocking command may take 250000 elements and 64 MiB: "
                                     "use a smaller COUNT, or its form that does not block, such as LPOP");

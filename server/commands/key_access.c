@@ -137,6 +137,10 @@ void key_make_home(struct command_context *context, struct tree_home *home)
         .whole_bytes_max =
             test_bytes != 0 && command_may_be_large(context->map) ? test_bytes / 2 : MAP_VALUE_BYTES_MAX,
     };
+    if (context->write.upload != NULL && context->write.upload->argument != NULL) {
+        home->uploaded_at = context->write.upload->argument->bytes;
+        home->uploaded_root = context->write.upload->value.bytes;
+    }
     map_begin_lookups(context->map);
 }
 

@@ -3,6 +3,9 @@
  * A read that runs on a view has a `reply_stream`. Its reply leaves while it is written, so it takes little
  * memory. Any other reply is kept whole, within request-memory. Calls that return false have refused the
  * command.
+ *
+ * A write, such as LPOP or GETDEL, may *defer* a large value: it only notes where that belongs in its reply.
+ * A view that is opened right after the write still has the pieces, and they are sent from there.
  */
 #ifndef LARGE_REPLIES_H
 #define LARGE_REPLIES_H
@@ -12,7 +15,7 @@
 
 struct reply_stream {
     size_t part_bytes;                         /* so much is worth sending */
-    void (*send)(struct reply_stream *stream); /* returns when the reply's buffer is empty */
+    void (*send)(struct reply_stream *stream); /* returns when more may be written */
     bool is_broken; /* out: a command was refused when a part of its reply had left */
 };
 
@@ -41,5 +44,13 @@ static inline bool large_reply_bulk(struct command_context *context, struct argu
     large_reply_maybe_send(context);
     return true;
 }
+
+/* False: the caller has to write the value itself. All nodes decide alike. */
+bool large_reply_maybe_defer(struct command_context *context, const struct pieces *value);
+/* On the view: all of a reply, with the values that were deferred. */
+void large_reply_send_deferred(struct command_context *context, const struct byte_buffer *reply,
+                               const struct byte_buffer *deferred);
+
+uint64_t large_reply_deferred_bytes(const struct byte_buffer *deferred);
 
 #endif

@@ -157,7 +157,8 @@ bool string_reply(struct command_context *context, const struct map_value *value
     }
     struct open_string open;
     open_string_begin_found(&open, context, NULL, value);
-    return large_reply_range(context, &open.text, 0, open.text.size);
+    return large_reply_maybe_defer(context, &open.text) ||
+           large_reply_range(context, &open.text, 0, open.text.size);
 }
 
 void string_copy(struct command_context *context, const struct map_value *value, uint8_t database,

@@ -102,15 +102,13 @@ void upload_drop(struct command_context *context)
 }
 
 static void run_request(struct command_context *context, struct argument encoded,
-                        struct command_upload *upload, bool lacks_value)
+                        struct command_upload *upload, uint64_t value_at)
 {
     struct argument_list arguments = {0};
     struct command_call call;
     if (command_call_read(encoded.bytes, encoded.size, &arguments, &call) > 0) {
         struct command_context inner = *context;
-        upload->argument = lacks_value && call.command->stored_at < call.count
-                               ? &call.arguments[call.command->stored_at]
-                               : NULL;
+        upload->argument = value_at != 0 && value_at < call.count ? &call.arguments[value_at] : NULL;
         inner.command = call.command;
         inner.arguments = call.arguments;
         inner.arguments_count = call.count;
@@ -132,12 +130,12 @@ void upload_carry_out(struct command_context *context)
     upload.value.bytes = memcpy(root, upload.value.bytes, sizeof root);
     upload_drop(context); /* its tree can be read, and given to a key, until the entry ends */
     if (context->arguments[2].size > 0) {
-        run_request(context, context->arguments[2], &upload, true);
+        run_request(context, context->arguments[2], &upload, label.argument);
     } else if (context->session.uploaded != NULL) {
-        run_request(context, (struct argument){context->session.uploaded, label.size}, &upload, false);
+        run_request(context, (struct argument){context->session.uploaded, label.size}, &upload, 0);
     } else {
         struct byte_buffer room = {0};
-        run_request(context, string_join(context, &upload.value, &room), &upload, false);
+        run_request(context, string_join(context, &upload.value, &room), &upload, 0);
         byte_buffer_deinit(&room);
     }
 }

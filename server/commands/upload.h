@@ -4,8 +4,8 @@
  * keep them as they keep any data, and they expire if their sender dies. One last, short command then carries
  * out the write. If a piece is missing, as after FLUSHALL, it does nothing, and its sender begins again.
  *
- * For SET and its like the string is the value alone, and gets its key in O(1). For other writes it is the
- * whole encoded request, which each node puts together in memory.
+ * If one value is most of the request, the string is that value alone, and gets its key or its collection in
+ * O(1). Otherwise it is the whole encoded request, which each node puts together in memory.
  *
  * All three commands have a label as their first argument. The second is: of a piece, its bytes; of the last
  * command, the request without its value, or nothing.
@@ -26,6 +26,7 @@ struct upload_label {
     uint64_t id;
     uint64_t size; /* of the pieces before this command */
     uint64_t memory_bytes_max;
+    uint64_t argument; /* for which the pieces stand; 0: they are the whole request */
 };
 
 /* No client has sent it, so it is neither counted nor shown. */

@@ -31,7 +31,6 @@ struct application {
     struct entry_commands commands;
     struct batch *batch; /* the clients that wait for it; NULL: none here */
     uint32_t next_waiter, next_command;
-    uint32_t prefetched; /* commands whose memory was requested ahead */
     uint64_t log_time_ms;
     struct command_draws draws;
     struct { /* of the last kvd.origin, if it is this process: commands that its clients wait for */
@@ -44,11 +43,12 @@ struct application {
     struct fiber *fiber;
     struct page_wait wait;
     bool is_paused;
-    uint64_t parts_count;     /* how often it has begun or gone on */
-    bool has_applied;         /* a whole entry, since the fiber went on */
-    uint64_t work_end;        /* in map_work_bytes(): then the turn's work is used up */
-    struct byte_buffer reply; /* of the command that runs: its client's buffer may change during a pause */
-    struct key_events events; /* of the last command */
+    uint64_t parts_count;        /* how often it has begun or gone on */
+    bool has_applied;            /* a whole entry, since the fiber went on */
+    uint64_t work_end;           /* in map_work_bytes(): then the turn's work is used up */
+    struct byte_buffer deferred; /* values of `reply`: large_replies.h */
+    struct byte_buffer reply;    /* of the command that runs: its client's buffer may change during a pause */
+    struct key_events events;    /* of the last command */
 };
 
 #endif

@@ -6,6 +6,7 @@
 #include "apply.h"
 
 #include "apply_command.h"
+#include "apply_prefetch.h"
 #include "batch.h"
 #include "channels.h"
 #include "checkpoint.h"
@@ -30,7 +31,7 @@
 #include <string.h>
 
 enum {
-    PREFETCH_STEP = 8,
+
     PRELOAD_ROUNDS = 2, /* mostly only leaves are missing, and then the pages of large values */
 };
 
@@ -178,31 +179,10 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     replica->is_within_entry = true;
     application->entry = *entry;
     application->batch = batch;
-    application->next_waiter = application->next_command = application->prefetched = 0;
+    application->next_waiter = application->next_command = 0;
     application->own.left = 0;
     application->log_time_ms = map_get_meta(replica->map)->log_time_ms;
     return true;
-}
-
-/* Keys are spread all over the memory, and waiting for it would be much of the work. So the memory that the
- * next commands need is requested ahead, for several of them at a time. Then their waits pass side by
- * side. */
-static void prefetch_keys(struct replica *replica, struct application *application)
-{
-    const struct entry_commands *commands = &application->commands;
-    const uint32_t number = application->next_command;
-    if (number % PREFETCH_STEP != 0) {
-        return;
-    }
-    const uint32_t places_end = number + 2 * PREFETCH_STEP;
-    for (; application->prefetched < commands->count && application->prefetched < places_end;
-         application->prefetched++) {
-        const struct entry_command *command = &commands->list[application->prefetched];
-        map_prefetch_place(replica->map, command->database, command->key_hash);
-    }
-    for (uint32_t i = number; i < commands->count && i < number + PREFETCH_STEP; i++) {
-        map_prefetch_entry(replica->map, commands->list[i].database, commands->list[i].key_hash);
-    }
 }
 
 static void note_origin(struct replica *replica, const struct argument *argument)
@@ -222,7 +202,9 @@ static void apply_next_command(struct replica *replica)
     struct application *application = replica->application;
     const uint32_t number = application->next_command;
     const struct command_call call = entry_commands_call(&application->commands, number);
-    prefetch_keys(replica, application);
+    if (number % APPLY_PREFETCH_STEP == 0) {
+        apply_prefetch(replica->map, &application->commands, number);
+    }
     if (call.command->opcode == COMMAND_OPCODE_PURGE) {
         replica->batches->purge_in_flight = false;
     }

@@ -35,7 +35,8 @@ static void maybe_pause_late(void *context)
 static void end_request(struct replica *replica, struct requester requester,
                         const struct command_context *context, struct byte_buffer *out)
 {
-    const bool is_large = byte_buffer_size(&replica->application->reply) > REQUESTER_REPLY_BYTES_MAX;
+    const bool is_large = byte_buffer_size(&replica->application->reply) > REQUESTER_REPLY_BYTES_MAX ||
+                          replica->application->deferred.end > 0;
     if (out != NULL && !is_large) {
         byte_buffer_move(out, &replica->application->reply);
     }
@@ -48,8 +49,8 @@ static void end_request(struct replica *replica, struct requester requester,
         replica->requesters->was_run(replica, requester, &call, replica->application->batch != NULL);
     }
     if (is_large) {
-        replica->requesters->answer_in_parts(requester.client, requester.number,
-                                             &replica->application->reply);
+        replica->requesters->answer_in_parts(requester.client, requester.number, &replica->application->reply,
+                                             &replica->application->deferred);
     } else {
         replica->requesters->end_answer(replica, requester);
     }
@@ -107,6 +108,15 @@ static void end_command(struct replica *replica, struct command_context *context
     }
 }
 
+static void clear_reply(struct application *application)
+{
+    byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
+    byte_buffer_trim(&application->reply, REPLY_KEEP_BYTES);
+    if (application->deferred.end > 0) {
+        byte_buffer_deinit(&application->deferred);
+    }
+}
+
 void apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
                    uint32_t number, bool is_read)
 {
@@ -132,6 +142,7 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         .log_time_ms = application->log_time_ms,
         .clock_ms = application->log_time_ms,
         .write.version = {.index = application->entry.id.index, .command = number},
+        .write.deferred = is_read ? NULL : &application->deferred,
         .write.draws = &application->draws,
         .write.may_block = is_read && answer.may_block,
         .write.has_waited = is_read && answer.has_waited,
@@ -171,6 +182,5 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         end_command(replica, &context, requester,
                     has_moved ? replica->requesters->begin_answer(replica, requester).reply.out : out);
     }
-    byte_buffer_consume(&application->reply, byte_buffer_size(&application->reply));
-    byte_buffer_trim(&application->reply, REPLY_KEEP_BYTES);
+    clear_reply(application);
 }

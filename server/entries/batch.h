@@ -81,8 +81,10 @@ void batch_note_users_change(struct replica *replica);
 void batch_add_read(struct replica *replica, struct requester requester, const struct command_call *call);
 uint64_t batch_bytes_on_way(const struct replica *replica); /* of entries that are not applied */
 uint32_t batch_commands_bytes(const struct batch *batch);   /* without the header of an entry */
-void batch_seal(struct replica *replica);                   /* proposes the batches that may leave now */
-void batch_return_unsealed(struct replica *replica);        /* when this node does not lead any more */
+/* Nobody sends again in this term what a leader has taken from other nodes. */
+bool batch_has_forwarded(const struct batch_list *list);
+void batch_note_sealed(struct replica *replica);     /* the first unsealed one was proposed */
+void batch_return_unsealed(struct replica *replica); /* when this node does not lead any more */
 /* Users have changed. Commands of other nodes are dropped: those send them again. */
 void batch_judge_anew(struct replica *replica);
 void batch_expire(struct replica *replica); /* answers waiters whose time is over */

@@ -32,6 +32,16 @@ static bool are_answered_now(struct replica *replica)
            (answered->waiters_count > 1 || replica->batches->unsealed.first != NULL) && !apply_waits(replica);
 }
 
+static uint32_t count_answered(const struct replica *replica)
+{
+    uint32_t count = 0;
+    for (const struct batch *batch = replica->batches->in_flight.first;
+         batch != NULL && batch->id.index <= raft_get_commit(replica->raft); batch = batch->next) {
+        count += batch->clients_writes;
+    }
+    return count;
+}
+
 static bool may_wait(const struct replica *replica)
 {
     const struct batch *next = replica->batches->unsealed.first;
@@ -57,7 +67,7 @@ void returning_clients_tick(struct replica *replica)
         returning->are_awaited = true;
         returning->turns = returning->idle_turns = 0;
         returning->arrived_before = arrived;
-        const uint32_t answered = replica->batches->in_flight.first->clients_writes;
+        const uint32_t answered = count_answered(replica);
         returning->arrived_when_back = arrived + answered - answered / LATE_PART;
     }
 }

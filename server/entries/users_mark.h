@@ -3,7 +3,7 @@
  * Whether a client may do something is judged when its command begins, by the users of this node's map. That
  * has to be true for the place where the command stands in the log, too:
  * - The leader lets no clients' commands leave while its log may hold a change of users that it has not
- *   applied (batch_seal()).
+ *   applied (sealing_propose()).
  * - When a node applies a change, what has not left is given back, and judged anew (batch_judge_anew()).
  * - Commands that travel to the leader name the users that they were judged by, and the leader takes them
  *   only if its own are the same. So when their node applies a change, those of which nothing was heard are

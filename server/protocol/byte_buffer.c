@@ -25,7 +25,9 @@ static void byte_buffer_check(const struct byte_buffer *buffer)
 
 void byte_buffer_deinit(struct byte_buffer *buffer)
 {
-    free(buffer->bytes);
+    if (buffer->bytes != NULL) { /* most were never used */
+        free(buffer->bytes);
+    }
     *buffer = (struct byte_buffer){0};
 }
 

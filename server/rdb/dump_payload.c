@@ -83,3 +83,14 @@ uint64_t dump_payload_value_bytes(const uint8_t *payload, size_t size)
     return size < 1 + TAIL_BYTES ? 0
                                  : rdb_string_bytes(storage_reader_init(payload + 1, size - 1 - TAIL_BYTES));
 }
+
+struct argument dump_payload_plain_string(struct argument payload)
+{
+    enum { LENGTH_OF_32_BITS = 0x80, HEAD_BYTES = 6 };
+    const bool is_one =
+        payload.size > HEAD_BYTES + TAIL_BYTES && payload.bytes[0] == TYPE_STRING &&
+        payload.bytes[1] == LENGTH_OF_32_BITS &&
+        dump_payload_value_bytes(payload.bytes, payload.size) == payload.size - HEAD_BYTES - TAIL_BYTES;
+    return is_one ? (struct argument){payload.bytes + HEAD_BYTES, payload.size - HEAD_BYTES - TAIL_BYTES}
+                  : (struct argument){0};
+}

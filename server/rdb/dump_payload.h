@@ -57,4 +57,7 @@ bool dump_payload_has_other_type(const uint8_t *payload, size_t size);
  * its payload. */
 uint64_t dump_payload_value_bytes(const uint8_t *payload, size_t size);
 
+/* The bytes of a long string that is not compressed; else none. The checksum is not looked at. */
+struct argument dump_payload_plain_string(struct argument payload);
+
 #endif

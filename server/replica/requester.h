@@ -65,7 +65,8 @@ struct requester_functions {
     /* The same for a read that takes too long to run within the entry. */
     void (*read_later)(struct replica_client *client, uint64_t number, const struct command_context *quick);
     /* In place of end_answer(), for a reply of more than REQUESTER_REPLY_BYTES_MAX, which is taken. */
-    void (*answer_in_parts)(struct replica_client *client, uint64_t number, struct byte_buffer *reply);
+    void (*answer_in_parts)(struct replica_client *client, uint64_t number, struct byte_buffer *reply,
+                            struct byte_buffer *deferred);
     /* A key has changed; an entry is applied. Called only with replica.key_listeners_count. */
     void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);

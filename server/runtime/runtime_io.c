@@ -217,6 +217,7 @@ enum storage_status runtime_open_map(void *context, uint64_t hash_seed, struct m
         .map_bytes = (size_t)runtime->config->data_map_bytes,
         .hash_seed = hash_seed,
         .buffer_bytes_max = (size_t)runtime->config->write_buffer_bytes,
+        .replay_ms = runtime->config->checkpoint_replay_ms,
         .dirty_bytes_max =
             min_u64(runtime->config->replica.request_bytes_max / 2, process_memory_limit_bytes() / 16),
         .reserve_bytes = runtime->config->disk_reserve_bytes,

@@ -74,6 +74,7 @@ struct config {
     char *old_secret_file;
     uint64_t election_timeout_ms, heartbeat_interval_ms, unreachable_delay_ms;
     uint64_t write_buffer_bytes;
+    uint64_t checkpoint_replay_ms;
     uint64_t log_map_bytes, data_map_bytes, disk_reserve_bytes;
     uint64_t eviction; /* maxmemory-policy has only one */
     uint64_t snapshot_rate_bytes;

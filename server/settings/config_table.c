@@ -266,6 +266,10 @@ const struct setting config_settings[] = {
      "memory."},
     {GROUP_STORAGE, "checkpoint-idle", LIVE, SETTING_DURATION, AT(replica.checkpoint_idle_ms), "10s", 100,
      60 * MINUTE, NULL, "TIME", "A checkpoint is also due when there were no writes for this time."},
+    {GROUP_STORAGE, "checkpoint-replay-time", FIXED, SETTING_DURATION, AT(checkpoint_replay_ms), "750ms", 10,
+     10 * MINUTE, NULL, "TIME",
+     "A checkpoint is also due when replaying the changes would take about this long, or this long for each "
+     "800 MB of data. More of it means fewer disk writes, more memory, and a slower start after a crash."},
     {GROUP_STORAGE, "log-tail-bytes", LIVE, SETTING_SIZE, AT(replica.log_tail_bytes), "1GiB", 1 * MIB,
      1 * TIB, NULL, "SIZE",
      "How much log is kept for members that were down; up to four times this while one lags a little. A "

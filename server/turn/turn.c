@@ -31,6 +31,7 @@
 #include "returning_clients.h"
 #include "scripting.h"
 #include "scrub.h"
+#include "sealing.h"
 #include "sessions.h"
 #include "shutdown.h"
 #include "snapshot.h"
@@ -100,6 +101,16 @@ static void send_now(const struct replica *replica)
     }
 }
 
+/* Nothing may come between what a script saw and its entry. And scripts that were left for the next turn would
+ * wait twice as long if their round ended now. */
+static bool round_goes_on(const struct replica *replica)
+{
+    enum { ROUND_MS_MAX = 25 };
+    return scripting_is_busy(replica) ||
+           (batch_has_scripts(replica) && reads_are_left(replica) &&
+            clocks_stamp_ms(replica) - replica->batches->unsealed.first->script_clock_ms < ROUND_MS_MAX);
+}
+
 /* Proposes, sends, writes, applies and answers, again and again, until nothing more can be done in this
  * turn. */
 static void work(struct replica *replica)
@@ -119,8 +130,8 @@ static void work(struct replica *replica)
             if (batch_has_scripts(replica)) {
                 reads_serve(replica); /* scripts that came meanwhile share the entry */
             }
-            if (!scripting_is_busy(replica)) { /* nothing may come between what a script saw and its entry */
-                batch_seal(replica);
+            if (!round_goes_on(replica)) {
+                sealing_propose(replica);
             }
         }
         reads_ask(replica);

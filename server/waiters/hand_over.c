@@ -63,7 +63,8 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
     const struct command_call call = command_call_of(context);
     struct byte_buffer *reply = context->reply->out;
     const bool waits = context->write.blocks || byte_buffer_size(reply) == 0; /* the map may be broken */
-    if (!waits && !pop_ticket_reply_has_items(content, byte_buffer_front(reply))) {
+    const bool is_too_large = context->write.deferred != NULL && context->write.deferred->end > 0;
+    if (is_too_large || (!waits && !pop_ticket_reply_has_items(content, byte_buffer_front(reply)))) {
         return reply;
     }
     struct pop_waiter *waiter = waiters_add(waiters, &call, content);
@@ -196,7 +197,7 @@ bool hand_over_is_wanted(const struct waiters *waiters, const struct pop_waiter 
 /* Runs a waiter's command again. A reply that has taken nothing needs no claim. ONCE keeps its answer only
  * with the claim. */
 static enum pop_state run_pop(const struct command_context *context, const struct pop_content *content,
-                              struct byte_buffer *out)
+                              struct byte_buffer *out, bool *is_too_large)
 {
     struct reply reply = {out, content->news.protocol};
     struct command_context pop = command_call_caused_by(context, &content->walk.call, &reply);
@@ -206,7 +207,9 @@ static enum pop_state run_pop(const struct command_context *context, const struc
     reply.protocol = content->is_once ? REPLY_PROTOCOL_KEPT : reply.protocol;
     pop.write.may_block = pop.write.has_waited = true;
     command_run(&pop);
-    if (pop.write.blocks || byte_buffer_size(out) == 0) { /* the map is broken, or lacks a page */
+    *is_too_large =
+        pop.write.met_limit && content->pop.type == MAP_VALUE_LIST && command_may_be_large(pop.map);
+    if (*is_too_large || pop.write.blocks || byte_buffer_size(out) == 0) { /* empty: the map is broken */
         return POP_WAITING;
     }
     return byte_buffer_front(out)[0] == '-' ? POP_CLAIMED : POP_OFFERED;
@@ -238,13 +241,17 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
-    if (waiters->bytes >= WAITERS_BYTES_MAX || takes_too_much(context, &content)) {
+    bool is_too_large = waiters->bytes >= WAITERS_BYTES_MAX || takes_too_much(context, &content);
+    enum pop_state state = is_too_large ? POP_WAITING : run_pop(context, &content, &reply, &is_too_large);
+    if (is_too_large) {
+        byte_buffer_deinit(&reply);
         pop_ticket_end(&content);
         waiters_remove(waiters, waiter); /* its node asks again, and so meets the limits of a new request */
+        waiters->asks_again = true;
         waiters->note_ticket(waiters->listener, ticket);
+        waiters->asks_again = false;
         return true;
     }
-    enum pop_state state = run_pop(context, &content, &reply);
     /* Its process has proposed this entry, which proves as well as a claim that it is alive. */
     if (state == POP_OFFERED && content.news.led_term == term && !content.is_once) {
         state = POP_CLAIMED;
@@ -281,7 +288,7 @@ static bool serve_on_draft(const struct command_context *context, struct pop_wai
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
     const bool is_served = content.pop.count <= *items_left && !takes_too_much(context, &content) &&
-                           run_pop(context, &content, &reply) != POP_WAITING;
+                           run_pop(context, &content, &reply, &(bool){false}) != POP_WAITING;
     *items_left -= is_served ? content.pop.count : 0;
     waiter->draft = draft->number;
     draft->bytes += byte_buffer_size(&reply);

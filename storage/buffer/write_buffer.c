@@ -6,6 +6,7 @@
 #include "write_buffer.h"
 
 #include "allocate.h"
+#include "prefetch.h"
 #include "write_buffer_internal.h"
 
 #include <assert.h>
@@ -18,7 +19,7 @@ enum {
     ROOM_MAX = UINT16_MAX - 7, /* a larger value has an allocation of its own */
     PAGE_OVERHEAD_BYTES = 128, /* that a key costs on LMDB's pages: headers and nodes */
     NOT_SHARED_BYTES = 148,    /* key and value share a page if they are so much smaller than half of it */
-    CACHE_LINE_BYTES = 64,
+
     PREFETCH_BYTES = 192,      /* of an entry: its head, its key, and a small value */
     ALLOCATION_BYTES = 16,     /* what malloc() takes beyond a value */
     RELEASE_WORK_BYTES = 2048, /* to free one value takes as long as to free so many bytes of the arena */
@@ -201,24 +202,15 @@ size_t write_buffer_filled_bytes(const struct write_buffer *buffer)
            (buffer->nodes == NULL ? 0 : buffer_arena_free_bytes(&buffer->nodes->arena));
 }
 
-struct write_buffer_entry *write_buffer_find(const struct write_buffer *buffer, uint64_t hash,
-                                             const uint8_t *key, size_t key_size)
-{
-    const struct write_buffer_slot *slot = slot_segment_find(segment_of(buffer, hash), hash, key, key_size);
-    return slot == NULL ? NULL : slot->entry;
-}
-
 void write_buffer_prefetch_place(const struct write_buffer *buffer, uint64_t hash)
 {
     const struct slot_segment *segment = segment_of(buffer, hash);
-    __builtin_prefetch(&segment->slots[slot_segment_home(segment, hash)]);
+    prefetch_line(&segment->slots[slot_segment_home(segment, hash)]);
 }
 
 void write_buffer_prefetch(const struct write_buffer_entry *entry)
 {
-    for (size_t at = 0; at < PREFETCH_BYTES; at += CACHE_LINE_BYTES) {
-        __builtin_prefetch((const uint8_t *)entry + at, 1);
-    }
+    prefetch_bytes(entry, PREFETCH_BYTES);
 }
 
 void write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t hash)
@@ -335,16 +327,33 @@ static void set_head(struct write_buffer *buffer, struct write_buffer_entry *ent
     entry->content_hash = content_hash;
 }
 
+/* `room`: for the value, if the entry is new. */
+static inline struct write_buffer_entry *find_changeable(struct write_buffer *buffer, uint64_t hash,
+                                                         const uint8_t *key, size_t key_size, size_t room)
+{
+    struct write_buffer_entry *entry = write_buffer_find(buffer, hash, key, key_size);
+    return entry == NULL                           ? write_buffer_insert(buffer, hash, key, key_size, room)
+           : write_buffer_is_viewed(buffer, entry) ? replace_entry(buffer, hash, entry, room)
+                                                   : entry;
+}
+
+struct write_buffer_entry *write_buffer_put_node(struct write_buffer *buffer, uint64_t hash,
+                                                 const struct map_node_key *key, const struct map_node *node,
+                                                 size_t spare)
+{
+    struct write_buffer_entry *entry =
+        find_changeable(buffer, hash, key->bytes, MAP_NODE_KEY_BYTES, node->size + spare);
+    write_buffer_store_value(buffer, entry, node->bytes, node->size);
+    entry->deleted = false;
+    entry->content_hash = node->hash;
+    return entry;
+}
+
 void write_buffer_put(struct write_buffer *buffer, uint64_t hash, const uint8_t *key, size_t key_size,
                       const struct map_value *value, uint64_t content_hash)
 {
     assert(value->size <= MAP_NODE_BYTES_MAX);
-    struct write_buffer_entry *entry = write_buffer_find(buffer, hash, key, key_size);
-    if (entry == NULL) {
-        entry = write_buffer_insert(buffer, hash, key, key_size, value->size);
-    } else if (write_buffer_is_viewed(buffer, entry)) {
-        entry = replace_entry(buffer, hash, entry, value->size);
-    }
+    struct write_buffer_entry *entry = find_changeable(buffer, hash, key, key_size, value->size);
     write_buffer_store_value(buffer, entry, value->bytes, value->size);
     entry->type = (uint8_t)value->type;
     entry->has_nodes = value->has_nodes;
@@ -360,12 +369,7 @@ void write_buffer_set_header(struct write_buffer *buffer, struct write_buffer_en
 
 void write_buffer_delete(struct write_buffer *buffer, uint64_t hash, const uint8_t *key, size_t key_size)
 {
-    struct write_buffer_entry *entry = write_buffer_find(buffer, hash, key, key_size);
-    if (entry == NULL) {
-        entry = write_buffer_insert(buffer, hash, key, key_size, 0);
-    } else if (write_buffer_is_viewed(buffer, entry)) {
-        entry = replace_entry(buffer, hash, entry, 0);
-    }
+    struct write_buffer_entry *entry = find_changeable(buffer, hash, key, key_size, 0);
     write_buffer_change_expiry(buffer, entry, true, 0);
     release_outside(buffer, entry);
     write_buffer_count_value(buffer, entry, 0);

@@ -23,6 +23,7 @@
 #include "buffer_arena.h"
 #include "map_name.h"
 #include "map_node.h"
+#include "map_node_record.h"
 #include "slot_segment.h"
 
 struct write_buffer_expiry {
@@ -94,8 +95,13 @@ size_t write_buffer_bytes(const struct write_buffer *buffer);
 size_t write_buffer_filled_bytes(const struct write_buffer *buffer);
 
 /* An entry, which may be a tombstone, or NULL. Valid until the table is destroyed. */
-struct write_buffer_entry *write_buffer_find(const struct write_buffer *buffer, uint64_t hash,
-                                             const uint8_t *key, size_t key_size);
+static inline struct write_buffer_entry *write_buffer_find(const struct write_buffer *buffer, uint64_t hash,
+                                                           const uint8_t *key, size_t key_size)
+{
+    const struct write_buffer_slot *slot =
+        slot_segment_find(&buffer->segments[hash >> (64 - SLOT_SEGMENT_BITS)], hash, key, key_size);
+    return slot == NULL ? NULL : slot->entry;
+}
 
 /* See map_prefetch_place(). */
 void write_buffer_prefetch_place(const struct write_buffer *buffer, uint64_t hash);
@@ -105,6 +111,10 @@ void write_buffer_prefetch(const struct write_buffer_entry *entry);
 /* Stores a copy. Key and value may be those of an entry of this table. */
 void write_buffer_put(struct write_buffer *buffer, uint64_t hash, const uint8_t *key, size_t key_size,
                       const struct map_value *value, uint64_t content_hash);
+/* The same for a node. A new entry has room for `spare` more bytes. */
+struct write_buffer_entry *write_buffer_put_node(struct write_buffer *buffer, uint64_t hash,
+                                                 const struct map_node_key *key, const struct map_node *node,
+                                                 size_t spare);
 /* Changes all but key and value. The entry is no tombstone. */
 void write_buffer_set_header(struct write_buffer *buffer, struct write_buffer_entry *entry,
                              struct map_version version, uint64_t expiry_ms, uint64_t content_hash);

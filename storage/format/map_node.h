@@ -59,6 +59,9 @@ struct map_node_calls {
     bool (*ask)(struct map *map, unsigned database, struct map_tree tree, uint64_t number);
     /* A piece of a large value must be there, and get() has not found it. */
     void (*report_loss)(struct map *map);
+    /* Has the processor fetch what get() will touch. That takes two calls, with some time between them. */
+    void (*prefetch)(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                     bool is_second);
 };
 
 #endif

@@ -51,5 +51,6 @@ struct map_root map_root_read(const uint8_t *name, size_t name_size, const struc
         .tree = {storage_get_u64(value.bytes), storage_get_u32(value.bytes + 8)},
         .items_bytes = storage_get_u64(value.bytes + 16),
         .nodes_sum = storage_get_u64(value.bytes + 32),
+        .has_subtrees = map_type_is_collection(value.type) && value.bytes[12] >= MAP_ROOT_HAS_SUBTREES,
     };
 }

@@ -24,7 +24,8 @@ enum {
     MAP_NODE_KEY_BYTES = 21,
     MAP_NODE_HEAD_BYTES = 8,
     MAP_ROOT_BYTES = 64,
-    MAP_ROOT_BYTES_MAX = 176, /* with what a type keeps behind it */
+    MAP_ROOT_BYTES_MAX = 176,     /* with what a type keeps behind it */
+    MAP_ROOT_HAS_SUBTREES = 0x80, /* in byte 12 of a collection's root */
 };
 
 static inline bool map_root_fits(size_t size)
@@ -40,6 +41,7 @@ struct map_root {
     struct map_tree tree;
     uint64_t items_bytes;
     uint64_t nodes_sum; /* of their hashes */
+    bool has_subtrees;  /* or it has had some: map_subtrees.h */
 };
 
 static inline struct map_node_key map_node_make_key(unsigned part, struct map_tree tree, uint64_t number)

@@ -27,9 +27,15 @@ static int write_out(MDB_txn *transaction)
     return result == MDB_KEYEXIST ? mdb_drop(transaction, table, 1) : result == 0 ? MDB_INCOMPATIBLE : result;
 }
 
+/* Few pages that are used again and again are faster than many new ones. But LMDB sorts the list of all that
+ * it has written out each time, so the steps grow. */
 int dirty_pages_add(struct dirty_pages *dirty, MDB_txn *transaction, uint64_t bytes)
 {
-    const bool is_full = dirty->bytes_max != 0 && dirty->bytes >= dirty->bytes_max;
+    enum { STEP_BYTES_MIN = 8 << 20, GROWTH_PARTS = 16 };
+    const bool is_full =
+        dirty->bytes_max != 0 && (dirty->bytes >= dirty->bytes_max ||
+                                  dirty->bytes >= STEP_BYTES_MIN + dirty->earlier_bytes / GROWTH_PARTS);
+    dirty->earlier_bytes += is_full ? dirty->bytes : 0;
     dirty->bytes = (is_full ? 0 : dirty->bytes) + bytes;
     return is_full ? write_out(transaction) : MDB_SUCCESS;
 }

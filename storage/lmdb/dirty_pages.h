@@ -15,8 +15,9 @@
 enum { DIRTY_PAGES_TABLES = 1 }; /* that the environment must have room for */
 
 struct dirty_pages {
-    uint64_t bytes_max; /* 0: no limit */
-    uint64_t bytes;     /* at most, since pages were last written out */
+    uint64_t bytes_max;     /* 0: no limit */
+    uint64_t bytes;         /* at most, since pages were last written out */
+    uint64_t earlier_bytes; /* the same before that, in this transaction */
 };
 
 /* Before a change that copies so many bytes of pages at most. Keys and values that the transaction has

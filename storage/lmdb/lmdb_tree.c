@@ -2,6 +2,8 @@
 #include "lmdb_tree.h"
 
 #include "lmdb_page.h"
+#include "prefetch.h"
+#include "storage_bytes.h"
 
 #include <string.h>
 
@@ -68,8 +70,8 @@ static const uint8_t *find_page_below(const struct lmdb_tree *tree, const struct
                                (uint64_t)record->head.flags << 32);
 }
 
-static bool read_record(const struct lmdb_tree *tree, const uint8_t *page, size_t number,
-                        struct record *record)
+static inline bool read_record(const struct lmdb_tree *tree, const uint8_t *page, size_t number,
+                               struct record *record)
 {
     uint16_t place;
     memcpy(&place, page + sizeof(struct page_head) + number * sizeof place, sizeof place);
@@ -101,7 +103,16 @@ static bool is_above(const struct lmdb_tree *tree, const struct record *record, 
         return numbers[0] > numbers[1];
     }
     const size_t common = size < key->mv_size ? size : key->mv_size;
-    const int order = common == 0 ? 0 : memcmp(record->key, key->mv_data, common);
+    const uint8_t *wanted = key->mv_data;
+    for (size_t at = 0; at < common && common >= sizeof(uint64_t); at += sizeof(uint64_t)) {
+        const size_t word = at + sizeof(uint64_t) <= common ? at : common - sizeof(uint64_t);
+        const uint64_t own = storage_get_u64_big(record->key + word),
+                       other = storage_get_u64_big(wanted + word);
+        if (own != other) {
+            return own > other;
+        }
+    }
+    const int order = common == 0 || common >= sizeof(uint64_t) ? 0 : memcmp(record->key, wanted, common);
     return order > 0 || (order == 0 && size > key->mv_size);
 }
 
@@ -135,6 +146,31 @@ const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page,
     size_t number;
     return find_record(tree, page, PAGE_IS_BRANCH, key, &record, &number) ? find_page_below(tree, &record)
                                                                           : NULL;
+}
+
+int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value)
+{
+    const uint8_t *page = tree->root;
+    struct record record;
+    for (unsigned level = 1; level < tree->levels && page != NULL; level++) {
+        page = lmdb_tree_step(tree, page, key);
+    }
+    const size_t count = page == NULL ? 0 : count_records(tree, page, PAGE_IS_LEAF);
+    for (size_t i = 0; i < count; i++) {
+        prefetch_line(page + storage_get_u16(page + sizeof(struct page_head) + i * sizeof(uint16_t)) +
+                      sizeof record.head);
+    }
+    if (count == 0 || !find_record(tree, page, PAGE_IS_LEAF, key, &record, &(size_t){0})) {
+        return MDB_INCOMPATIBLE;
+    }
+    if (record.head.key_size != key->mv_size || memcmp(record.key, key->mv_data, key->mv_size) != 0) {
+        return MDB_NOTFOUND;
+    }
+    const uint8_t *bytes = record.key + key->mv_size;
+    *value = (MDB_val){record.head.size[0] | (size_t)record.head.size[1] << 16, (void *)(uintptr_t)bytes};
+    return record.head.flags == 0 && value->mv_size <= (size_t)(page + tree->page_bytes - bytes)
+               ? MDB_SUCCESS
+               : MDB_INCOMPATIBLE;
 }
 
 size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,

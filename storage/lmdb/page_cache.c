@@ -114,6 +114,7 @@ bool page_cache_has(struct page_cache *cache, const void *bytes, size_t size, st
         const size_t count = end - page < ASKED_PAGES_MAX ? (size_t)(end - page) : ASKED_PAGES_MAX;
         has_all = has_pages(cache, page, count, missing) && has_all;
     }
+    cache->hits_in_row = has_all ? cache->hits_in_row + 1 : 0;
     if (has_all && cache->is_contended && !is_known(cache, first)) {
         *place_of(cache, first) = (uint32_t)(first + 1);
         mark_as_used(cache, first, end);

@@ -45,7 +45,8 @@ struct page_cache {
     const uint8_t *begin; /* of the file in memory */
     size_t page_bytes;    /* of the system */
     bool is_simulated;
-    bool is_contended; /* pages leave memory: those that are found are remembered, and marked as used */
+    bool is_contended;    /* pages leave memory: those that are found are remembered, and marked as used */
+    uint64_t hits_in_row; /* answers of the kernel since it last lacked a page */
     uint32_t known[PAGE_CACHE_KNOWN]; /* 1 + the number of a page that was in memory */
 };
 

@@ -5,6 +5,7 @@
  * the hash says which keys stay, and which go to the new pair at the end.
  */
 #include "hash_cache.h"
+#include "prefetch.h"
 
 #include <assert.h>
 #include <sodium/crypto_shorthash.h>
@@ -19,7 +20,6 @@ enum {
     LEVEL_MIN = 4,
     KEYS_PER_TWINS_MAX = 7, /* if there is no memory for more pairs; one key in 140 is forgotten */
     SPARSE_PARTS = 8, /* with keys for one of so many parts, the memory is worth more than what is known */
-    CACHE_LINE_BYTES = 64,
     SMALL_BYTES = 2 * 1024 * 1024, /* memory behind these may come in huge pages: a small map takes little */
     RELEASE_BYTES = 4 * 1024 * 1024,
 };
@@ -193,8 +193,8 @@ void hash_cache_prefetch(const struct hash_cache *cache, uint64_t hash)
 {
     if (cache->buckets != NULL) {
         const uint8_t *bucket = (const uint8_t *)&cache->buckets[bucket_number(cache, (uint32_t)hash)];
-        __builtin_prefetch(bucket, 1);
-        __builtin_prefetch(bucket + CACHE_LINE_BYTES, 1);
+        prefetch_line(bucket);
+        prefetch_line(bucket + CACHE_LINE_BYTES);
     }
 }
 

@@ -84,6 +84,7 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     opened->puts.known_since = map_moment(opened);
     opened->frozen_index = opened->meta.applied_index;
     opened->buffer_bytes_max = options->buffer_bytes_max;
+    opened->replay_ms = options->replay_ms;
     opened->paces_syncs = options->paces_syncs;
     opened->node_bytes = options->node_bytes;
     opened->generation = MAP_GENERATION_LIVE;
@@ -321,6 +322,7 @@ void map_draft_on(struct map *map)
 {
     assert(!map->in_entry && !map->is_drafting);
     if (!map->has_draft) {
+        map_begin_lookups(map);
         memcpy(map->draft_places, map->places, sizeof map->places);
     }
     map->has_draft = map->is_drafting = true;
@@ -373,6 +375,7 @@ void map_begin_entry(struct map *map, uint64_t index, uint64_t term, uint64_t lo
     assert(!map->in_entry);
     assert(index == map->meta.applied_index + 1);
     assert(term >= map->meta.applied_term);
+    map_begin_lookups(map);
     map->entry_trees_count = 0;
     map->in_entry = true;
     map->entry_term = term;
@@ -432,13 +435,8 @@ struct map_row map_get_row(const struct map *map, enum map_row_kind kind)
 struct replaced {
     struct hash_cache_value value;
     bool has_nodes;
-    struct map_tree tree; /* if it has nodes */
+    struct map_root root; /* if it has nodes */
 };
-
-static struct map_tree tree_of(const struct map_name *name, const struct map_value *stored)
-{
-    return map_root_read(name->bytes, name->size, stored).tree;
-}
 
 static bool read_replaced(struct map *map, struct map_part *part, const struct map_name *name,
                           struct replaced *replaced)
@@ -457,7 +455,7 @@ static bool read_replaced(struct map *map, struct map_part *part, const struct m
     replaced->value = map_cached_value(&record);
     if (record.value.has_nodes) {
         replaced->has_nodes = true;
-        replaced->tree = tree_of(name, &record.value);
+        replaced->root = map_root_read(name->bytes, name->size, &record.value);
     }
     return true;
 }
@@ -475,15 +473,16 @@ static inline bool find_replaced(struct map *map, struct map_part *part, const s
 static void change_tree(struct map *map, struct map_part *part, const struct map_name *name,
                         const struct replaced *replaced, const struct map_value *stored)
 {
-    const struct map_tree tree = stored->has_nodes ? tree_of(name, stored) : (struct map_tree){0};
-    if (replaced->has_nodes && stored->has_nodes && map_tree_is_same(replaced->tree, tree)) {
+    const struct map_root root =
+        stored->has_nodes ? map_root_read(name->bytes, name->size, stored) : (struct map_root){0};
+    if (replaced->has_nodes && stored->has_nodes && map_tree_is_same(replaced->root.tree, root.tree)) {
         return;
     }
     if (replaced->has_nodes) {
-        map_kill_tree(map, part, replaced->tree);
+        map_kill_tree(map, part, &replaced->root);
     }
     if (stored->has_nodes) {
-        map_keep_tree(map, part, tree);
+        map_keep_tree(map, part, &root);
     }
 }
 
@@ -493,11 +492,12 @@ static void put(struct map *map, struct map_part *part, const struct map_name *n
     const struct hash_cache_key cache_key = map_cache_key(map, part, name);
     const uint64_t content_hash = hash_stored(name, stored);
     struct replaced replaced;
-    if (find_replaced(map, part, name, cache_key, &replaced)) {
-        subtract(map, part, replaced.value);
-    }
+    const bool was_there = find_replaced(map, part, name, cache_key, &replaced);
     if (replaced.has_nodes || stored->has_nodes) {
-        change_tree(map, part, name, &replaced, stored);
+        change_tree(map, part, name, &replaced, stored); /* it may wait for the disk */
+    }
+    if (was_there) {
+        subtract(map, part, replaced.value);
     }
     add(map, part, cache_key, stored, content_hash);
     write_buffer_put(map_active_of(map, part), name->hash, name->bytes, name->size, stored, content_hash);
@@ -576,7 +576,7 @@ bool map_remove(struct map *map, struct map_part *part, const struct map_name *n
         return false;
     }
     if (replaced.has_nodes) {
-        map_kill_tree(map, part, replaced.tree);
+        map_kill_tree(map, part, &replaced.root);
     }
     subtract(map, part, replaced.value);
     map->changes_since_freeze++;

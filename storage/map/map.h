@@ -48,6 +48,7 @@ struct map_options {
     uint64_t hash_seed;       /* used only when the map is created */
     size_t buffer_bytes_max;  /* memory of one table; the active one may then have to wait: map_is_full() */
     uint64_t dirty_bytes_max; /* memory of a checkpoint's pages (dirty_pages.h); 0: LMDB's own limit */
+    uint64_t replay_ms;       /* for map_replay_part(); 0: the default */
     uint64_t reserve_bytes;   /* disk space for what must go on when the disk is full (space_reserve.h) */
     bool paces_syncs;         /* large checkpoints pause: map_checkpoint_set_part_due() */
     enum page_checks_mode checks;
@@ -111,7 +112,8 @@ size_t map_purge(struct map *map, uint64_t until_ms, size_t keys_max, map_spare 
 extern const struct map_node_calls MAP_NODE_CALLS;
 /* Not 0: a test wants nodes of this size, so that a few items are a tree. The map only keeps the number. */
 uint32_t map_node_bytes(const struct map *map);
-/* From here to the next call, a node on the disk may be checked only once, however often it is read. */
+/* From here to the next call, a node on the disk may be checked only once, however often it is read.
+ * While no pages leave memory, the same holds for a whole entry or draft. */
 void map_begin_lookups(struct map *map);
 /* No key has this tree: it dies. It need not have nodes. */
 void map_drop_tree(struct map *map, unsigned database, struct map_tree tree);
@@ -300,5 +302,8 @@ void map_prefetch_place(const struct map *map, unsigned database, uint64_t hash)
 void map_prefetch_read_place(const struct map *map, unsigned database,
                              uint64_t hash); /* of a key that is only read */
 void map_prefetch_entry(const struct map *map, unsigned database, uint64_t hash);
+/* False also if the key was not written since the last checkpoint began. */
+bool map_peek(const struct map *map, unsigned database, const uint8_t *key, size_t key_size,
+              struct map_value *value);
 
 #endif

@@ -4,6 +4,7 @@
 #include "map_internal.h"
 
 #include "lmdb_environment.h"
+#include "minimum.h"
 #include "node_checkpoint.h"
 #include "spare_pages.h"
 
@@ -26,9 +27,9 @@ enum {
      * know yet, and of another one. Measured with 3.5 million keys, and with 100,000. */
     NEW_KEY_NS = 600,
     KNOWN_KEY_NS = 300,
-    /* So much of that is allowed, and so much for each page, if that is more. */
-    REPLAY_NS = 750 * 1000 * 1000,
-    REPLAY_NS_PER_PAGE = 3750,
+    /* So much of that is allowed by default, or so much for each REPLAY_PAGES if that is more. */
+    REPLAY_MS = 750,
+    REPLAY_PAGES = 200000,
 };
 
 uint64_t map_bytes_since_freeze(const struct map *map)
@@ -80,8 +81,9 @@ static struct tables_size size_of_frozen(const struct map *map)
 
 static uint64_t replay_part(const struct map *map, uint64_t entries, uint64_t changes)
 {
-    const uint64_t for_pages = map->store->reading.used_bytes / map->store->page_bytes * REPLAY_NS_PER_PAGE;
-    const uint64_t whole = for_pages > REPLAY_NS ? for_pages : REPLAY_NS;
+    const uint64_t pages = max_u64(map->store->reading.used_bytes / map->store->page_bytes, REPLAY_PAGES);
+    const uint64_t whole =
+        (map->replay_ms == 0 ? REPLAY_MS : map->replay_ms) * 1000000 / REPLAY_PAGES * pages;
     const uint64_t new_keys = entries < changes ? entries : changes;
     return (new_keys * NEW_KEY_NS + (changes - new_keys) * KNOWN_KEY_NS) * PACED_SYNC_WHOLE / whole;
 }

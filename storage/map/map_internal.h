@@ -64,6 +64,7 @@ struct map {
     uint64_t bytes_since_freeze, changes_since_freeze;
     uint64_t frozen_bytes, frozen_changes; /* what these two were at the last freeze */
     size_t buffer_bytes_max;
+    uint64_t replay_ms;
     bool paces_syncs;
     uint64_t work_bytes;
     struct pace pace;
@@ -223,8 +224,8 @@ static inline uint64_t map_node_place(struct map_tree tree, uint64_t number)
 }
 
 /* No key has this tree any more; a key has got it. Not in drafts. */
-void map_kill_tree(struct map *map, struct map_part *part, struct map_tree tree);
-void map_keep_tree(struct map *map, struct map_part *part, struct map_tree tree);
+void map_kill_tree(struct map *map, struct map_part *part, const struct map_root *root);
+void map_keep_tree(struct map *map, struct map_part *part, const struct map_root *root);
 
 /* From now on this part counts among those that are used. */
 void map_use_part(struct map *map, struct map_part *part);

@@ -7,10 +7,12 @@
  * A new tree has this mark from its first node on, and loses it when a record gets its root. So no tree stays
  * behind that no key has, whatever a command does with it.
  *
- * Drafts have no marks: they are never written.
+ * Drafts have no marks and no hashes: they are never written.
  */
 #include "map_internal.h"
 
+#include "map_subtrees.h"
+#include "prefetch.h"
 #include "storage_error.h"
 #include "storage_hash.h"
 
@@ -21,6 +23,9 @@ enum {
     SMALL_NODE_BYTES = MAP_NODE_PIECE_BYTES - 1,
     SMALL_NODE_BYTES_PER_WORK = 16,
 };
+
+/* A small node of an older tree gets room to grow, so that it stays beside its key. */
+enum { GROWING_NODE_BYTES_MAX = 512 };
 
 #define DRAFT_TREE_ENTRY (UINT64_C(1) << 63) /* no entry has such an index */
 
@@ -60,7 +65,7 @@ static void set_mark(struct write_buffer *nodes, const struct node_name *mark)
     nodes->dead_trees++;
 }
 
-void map_kill_tree(struct map *map, struct map_part *part, struct map_tree tree)
+static void kill_tree(struct map *map, struct map_part *part, struct map_tree tree)
 {
     const struct node_name mark = name_node(map, part, tree, 0);
     const struct write_buffer_entry *entry = find_in(part->active, &mark);
@@ -69,7 +74,7 @@ void map_kill_tree(struct map *map, struct map_part *part, struct map_tree tree)
     }
 }
 
-void map_keep_tree(struct map *map, struct map_part *part, struct map_tree tree)
+static void keep_tree(struct map *map, struct map_part *part, struct map_tree tree)
 {
     const struct node_name mark = name_node(map, part, tree, 0);
     const struct write_buffer_entry *entry = find_in(part->active, &mark);
@@ -81,6 +86,13 @@ void map_keep_tree(struct map *map, struct map_part *part, struct map_tree tree)
     }
 }
 
+static bool is_dead(const struct map *map, const struct map_part *part, struct map_tree tree)
+{
+    const struct node_name mark = name_node(map, part, tree, 0);
+    const struct write_buffer_entry *entry = find_in(part->active, &mark);
+    return entry != NULL && !entry->deleted;
+}
+
 /* Marks a tree of this entry that has had no mark yet. */
 static void maybe_begin_tree(struct map *map, struct map_part *part, struct map_tree tree)
 {
@@ -89,14 +101,6 @@ static void maybe_begin_tree(struct map *map, struct map_part *part, struct map_
         if (find_in(part->active, &mark) == NULL) {
             set_mark(nodes_of(map, part), &mark);
         }
-    }
-}
-
-void map_drop_tree(struct map *map, unsigned database, struct map_tree tree)
-{
-    assert(map->in_entry || map->is_drafting);
-    if (!map->is_drafting) {
-        map_kill_tree(map, map_part_of(map, database), tree);
     }
 }
 
@@ -114,7 +118,9 @@ uint32_t map_node_bytes(const struct map *map)
 
 void map_begin_lookups(struct map *map)
 {
-    map->store->checked.round++;
+    if (!(map->in_entry || map->is_drafting) || map->store->checks.cache.is_contended) {
+        map->store->checked.round++;
+    }
 }
 
 static struct map_tree new_tree(struct map *map)
@@ -178,6 +184,42 @@ static bool get_node(struct map *map, unsigned database, struct map_tree tree, u
     return number > 0 && find_node(map, part, &name, node);
 }
 
+static void mark_subtrees(struct map *map, struct map_part *part, struct map_tree owner, bool are_dead)
+{
+    const struct node_name name = name_node(map, part, owner, MAP_SUBTREES_NODE);
+    struct map_subtree subtree;
+    struct map_node list;
+    if (find_node(map, part, &name, &list)) {
+        for (size_t i = 0; map_subtree_read(&list, i, &subtree); i++) {
+            (are_dead ? kill_tree : keep_tree)(map, part, subtree.tree);
+        }
+    }
+}
+
+void map_kill_tree(struct map *map, struct map_part *part, const struct map_root *root)
+{
+    kill_tree(map, part, root->tree);
+    if (root->has_subtrees) {
+        mark_subtrees(map, part, root->tree, true);
+    }
+}
+
+void map_keep_tree(struct map *map, struct map_part *part, const struct map_root *root)
+{
+    keep_tree(map, part, root->tree);
+    if (root->has_subtrees) {
+        mark_subtrees(map, part, root->tree, false);
+    }
+}
+
+void map_drop_tree(struct map *map, unsigned database, struct map_tree tree)
+{
+    assert(map->in_entry || map->is_drafting);
+    if (!map->is_drafting) {
+        kill_tree(map, map_part_of(map, database), tree); /* its subtrees have never lived */
+    }
+}
+
 static bool reads_ahead(struct map *map)
 {
     return page_checks_may_ask(&map->store->checks);
@@ -191,17 +233,31 @@ static bool ask_for_node(struct map *map, unsigned database, struct map_tree tre
            map_store_ask_for_node(map->store, &name.key);
 }
 
+static void prefetch_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
+                          bool is_second)
+{
+    const struct write_buffer *tables[MAP_TABLES_MAX];
+    prefetch_bytes(map_store_known_node(map->store, map_node_place(tree, number)),
+                   sizeof(struct map_store_checked_node));
+    for (size_t count = map_get_tables(map, map_part_of(map, database), tables); count-- > 0;) {
+        if (tables[count]->nodes != NULL) {
+            (is_second ? write_buffer_prefetch_entry
+                       : write_buffer_prefetch_place)(tables[count]->nodes, map_node_place(tree, number));
+        }
+    }
+}
+
 static void count_change(struct map *map, size_t size)
 {
     count_work(map, size);
     map->changes_since_freeze += map->is_drafting ? 0 : 1;
 }
 
-static void store_node(struct write_buffer *nodes, const struct node_name *name, const struct map_node *node)
+static struct write_buffer_entry *store_node(struct write_buffer *nodes, const struct node_name *name,
+                                             const struct map_node *node, size_t spare)
 {
     nodes->piece_bytes += node->size == MAP_NODE_PIECE_BYTES ? node->size : 0;
-    write_buffer_put(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES,
-                     &(struct map_value){.bytes = node->bytes, .size = node->size}, node->hash);
+    return write_buffer_put_node(nodes, name->hash, &name->key, node, spare);
 }
 
 static uint64_t put_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
@@ -209,13 +265,22 @@ static uint64_t put_node(struct map *map, unsigned database, struct map_tree tre
 {
     struct map_part *part = map_part_of(map, database);
     const struct node_name name = name_node(map, part, tree, number);
-    const uint64_t hash = map_node_hash(name.key.bytes, bytes, size);
+    const uint64_t hash = map->is_drafting ? 0 : map_node_hash(name.key.bytes, bytes, size);
     assert(number > 0 && size <= MAP_NODE_BYTES_MAX);
     count_change(map, size);
     if (!map->is_drafting) {
         maybe_begin_tree(map, part, tree);
     }
-    store_node(nodes_of(map, part), &name, &(struct map_node){bytes, size, hash});
+    const bool changes_subtrees =
+        number == MAP_SUBTREES_NODE && !map->is_drafting && !is_dead(map, part, tree);
+    if (changes_subtrees) {
+        mark_subtrees(map, part, tree, true);
+    }
+    store_node(nodes_of(map, part), &name, &(struct map_node){bytes, size, hash},
+               tree.entry <= map->meta.applied_index && size < GROWING_NODE_BYTES_MAX ? size / 4 : 0);
+    if (changes_subtrees) {
+        mark_subtrees(map, part, tree, false);
+    }
     return hash;
 }
 
@@ -230,8 +295,7 @@ static struct write_buffer_entry *own_node(struct map *map, struct map_part *par
     if ((entry != NULL && !write_buffer_is_viewed(nodes, entry)) || !find_node(map, part, name, &node)) {
         return entry;
     }
-    store_node(nodes, name, &node);
-    return write_buffer_find(nodes, name->hash, name->key.bytes, MAP_NODE_KEY_BYTES);
+    return store_node(nodes, name, &node, 0);
 }
 
 static uint64_t overwrite_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
@@ -247,6 +311,10 @@ static uint64_t overwrite_node(struct map *map, unsigned database, struct map_tr
     assert(number > 0 && at + size <= entry->value_size);
     count_change(map, size);
     uint8_t *node = write_buffer_value_bytes(entry);
+    if (map->is_drafting) {
+        memcpy(node + at, bytes, size);
+        return 0;
+    }
     const uint64_t seed = map_node_seed(name.key.bytes);
     const uint64_t before = storage_hash_blocks(seed, node, entry->value_size, at, at + size);
     memcpy(node + at, bytes, size);
@@ -281,6 +349,7 @@ const struct map_node_calls MAP_NODE_CALLS = {
     .reads_ahead = reads_ahead,
     .ask = ask_for_node,
     .report_loss = report_loss,
+    .prefetch = prefetch_node,
 };
 
 /* ---- keys that may have trees ---- */

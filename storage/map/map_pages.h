@@ -13,7 +13,8 @@
  * Without a waiter, lookups block.
  *
  * A check takes as long as a lookup. So all lookups are checked only for a while after pages were missing:
- * the more there were, the longer, up to two minutes. Otherwise it is one lookup every few milliseconds, and
+ * the more there were, the longer, up to two minutes, unless thousands of checks in a row find their pages.
+ * Otherwise it is one lookup every few milliseconds, and
  * those of large values. So when data turns cold under load, the thread may block for that long, and for the
  * pages of one more lookup. Data is *cold* for a moment after a page was missing: then pages are read ahead.
  *

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "map_internal.h"
+#include "map_subtrees.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
 #include "storage_lmdb_error.h"
@@ -70,8 +71,8 @@ static void begin_tree(struct scrub_progress *progress, struct map_tree tree)
     progress->sum.nodes = 0;
 }
 
-/* The root at the pass's position, as it is now. False: that key has lost the tree. */
-static bool find_root(const struct walk *walk, struct map_root *root)
+/* The root at the pass's position, as it is now. False: that key has none. */
+static bool find_root(const struct walk *walk, struct map_root *root, struct map_node *subtrees)
 {
     struct scrub_progress *progress = walk->progress;
     MDB_val key = {progress->position_size, progress->position}, value;
@@ -82,8 +83,39 @@ static bool find_root(const struct walk *walk, struct map_root *root)
         return false;
     }
     *root = map_root_read(progress->position, progress->position_size, &record.value);
-    return map_node_is_same_tree(map_node_make_key(progress->part, root->tree, 0).bytes,
-                                 progress->node.bytes);
+    const struct map_node_key list = map_node_make_key(progress->part, root->tree, MAP_SUBTREES_NODE);
+    key = node_store_borrow(list.bytes);
+    if (!root->has_subtrees || mdb_get(walk->transaction, walk->store->nodes.nodes, &key, &value) != 0 ||
+        !map_node_decode(list.bytes, sizeof list.bytes, value.mv_data, value.mv_size, subtrees)) {
+        *subtrees = (struct map_node){0};
+    }
+    return true;
+}
+
+static bool is_in(const struct scrub_progress *progress, struct map_tree tree)
+{
+    return map_node_is_same_tree(map_node_make_key(progress->part, tree, 0).bytes, progress->node.bytes);
+}
+
+/* The key's own tree comes first, then its subtrees. `root` has the sum of one of them alone. next->number
+ * is 0 after the last. False: the key has lost the tree that the pass is in. */
+static bool find_tree(const struct walk *walk, struct map_root *root, struct map_subtree *next)
+{
+    struct map_node list;
+    struct map_subtree subtree;
+    if (!find_root(walk, root, &list)) {
+        return false;
+    }
+    for (size_t i = 0; map_subtree_read(&list, i, &subtree); i++) {
+        if (is_in(walk->progress, subtree.tree)) {
+            *root = (struct map_root){.tree = subtree.tree, .nodes_sum = subtree.nodes_sum};
+            (void)map_subtree_read(&list, i + 1, next);
+            return true;
+        }
+        root->nodes_sum -= subtree.nodes_sum;
+    }
+    (void)map_subtree_read(&list, 0, next);
+    return is_in(walk->progress, root->tree);
 }
 
 static enum storage_status check_node(struct walk *walk, MDB_val key, const MDB_val *value,
@@ -137,18 +169,25 @@ static enum storage_status check_nodes(struct walk *walk, MDB_cursor *cursor, co
 /* Goes on in the tree that the pass is in, if any, until its end or that of the slice. */
 static enum storage_status check_tree(struct walk *walk, struct storage_error *error)
 {
-    struct map_root root;
-    MDB_cursor *cursor = NULL;
-    if (!walk->progress->is_in_tree || !find_root(walk, &root)) {
-        walk->progress->is_in_tree = false;
-        return STORAGE_OK;
-    }
-    const int result = mdb_cursor_open(walk->transaction, walk->store->nodes.nodes, &cursor);
-    if (result != 0) {
-        return fail_lmdb(walk, result, error);
-    }
-    const enum storage_status status = check_nodes(walk, cursor, &root, error);
-    mdb_cursor_close(cursor);
+    enum storage_status status;
+    do {
+        struct map_root root;
+        struct map_subtree next = {0};
+        MDB_cursor *cursor = NULL;
+        if (!walk->progress->is_in_tree || !find_tree(walk, &root, &next)) {
+            walk->progress->is_in_tree = false;
+            return STORAGE_OK;
+        }
+        const int result = mdb_cursor_open(walk->transaction, walk->store->nodes.nodes, &cursor);
+        if (result != 0) {
+            return fail_lmdb(walk, result, error);
+        }
+        status = check_nodes(walk, cursor, &root, error);
+        mdb_cursor_close(cursor);
+        if (!walk->progress->is_in_tree && next.number != 0) {
+            begin_tree(walk->progress, next.tree);
+        }
+    } while (status == STORAGE_OK && !is_slice_over(walk));
     return status;
 }
 

@@ -92,10 +92,11 @@ struct map_store_part {
     uint64_t expiring_count; /* keys in `expiry` */
 };
 
-/* Nodes that were found since map_begin_lookups(), and whose hashes were right. */
-enum { MAP_STORE_CHECKED_NODES = 2048 };
+/* Where nodes were found. Their hashes are checked once in a round: see map_begin_lookups(). */
+enum { MAP_STORE_CHECKED_NODES = 8192 };
 struct map_store_checked {
-    uint64_t round; /* 0: none has begun */
+    uint64_t round;       /* 0: none has begun */
+    uint64_t stale_round; /* the last one of another read transaction */
     struct map_store_checked_node {
         uint64_t round;
         struct map_node_key key;
@@ -166,6 +167,11 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
  * the key. */
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
                          struct map_node *node, bool *was_checked);
+
+static inline struct map_store_checked_node *map_store_known_node(struct map_store *store, uint64_t place)
+{
+    return &store->checked.nodes[(place >> 32) % MAP_STORE_CHECKED_NODES];
+}
 
 /* These two only add what is missing to the waiter, if page_checks_may_ask(). False: something is. */
 bool map_store_ask(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,

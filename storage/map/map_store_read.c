@@ -7,6 +7,7 @@
 
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
+#include "prefetch.h"
 #include "storage_bytes.h"
 #include "storage_error.h"
 
@@ -90,8 +91,9 @@ static bool decode(struct map_store *store, const uint8_t *name, size_t name_siz
 bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_size, const MDB_val *stored,
                       enum map_store_check check, struct map_record *record)
 {
-    return need_bytes(store, page_checks_begin(&store->checks), stored->mv_data,
-                      bytes_needed(name, stored, check)) &&
+    const bool is_on_leaf = stored->mv_data == name + name_size;
+    return (is_on_leaf || need_bytes(store, page_checks_begin(&store->checks), stored->mv_data,
+                                     bytes_needed(name, stored, check))) &&
            decode(store, name, name_size, stored, check, record);
 }
 
@@ -111,7 +113,10 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
         !page_checks_need_way(&store->checks, &store->shown->data[part], &(struct lmdb_target){.key = key})) {
         return false;
     }
-    int result = mdb_get(store->shown->transaction, store->parts[part].data, &key, &value);
+    int result = lmdb_tree_get(&store->shown->data[part], &key, &value);
+    if (result == MDB_INCOMPATIBLE) {
+        result = mdb_get(store->shown->transaction, store->parts[part].data, &key, &value);
+    }
     if (result == 0) {
         return need_bytes(store, is_checked, value.mv_data, bytes_needed(name, &value, check)) &&
                !page_checks_have_missed(&store->checks) &&
@@ -127,12 +132,12 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
  * itself. */
 static void prefetch_next_page(struct map_store *store, const uint8_t *node)
 {
-    enum { PAGE_BYTES = 4096, CACHE_LINE_BYTES = 64 };
+    enum { PAGE_BYTES = 4096 };
     const uintptr_t page = (uintptr_t)node / PAGE_BYTES;
     const intptr_t step = (intptr_t)(page - store->last_node.page);
     store->last_node.page = page;
     for (size_t at = 0; (step == 1 || step == -1) && at < PAGE_BYTES; at += CACHE_LINE_BYTES) {
-        __builtin_prefetch(node - (uintptr_t)node % PAGE_BYTES + step * PAGE_BYTES + at, 0, 2);
+        prefetch_line(node - (uintptr_t)node % PAGE_BYTES + step * PAGE_BYTES + at);
     }
 }
 
@@ -151,8 +156,14 @@ static int get_node(struct map_store *store, const struct map_node_key *key, MDB
         return MDB_SUCCESS;
     }
     found = node_store_borrow(key->bytes);
-    int result = *cursor == NULL ? mdb_cursor_open(transaction, store->nodes.nodes, cursor)
-                                 : mdb_cursor_renew(transaction, *cursor);
+    int result = step == 1 || step == UINT64_MAX ? MDB_INCOMPATIBLE
+                                                 : lmdb_tree_get(&store->shown->nodes, &found, value);
+    if (result != MDB_INCOMPATIBLE) {
+        store->last_node.cursor_round = 0;
+        return result;
+    }
+    result = *cursor == NULL ? mdb_cursor_open(transaction, store->nodes.nodes, cursor)
+                             : mdb_cursor_renew(transaction, *cursor);
     result = result != 0 ? result : mdb_cursor_get(*cursor, &found, value, MDB_SET);
     store->last_node.cursor_round = result == 0 ? store->checked.round : 0;
     return result;
@@ -164,9 +175,10 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
     if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
         return false;
     }
-    struct map_store_checked_node *known = &store->checked.nodes[(place >> 32) % MAP_STORE_CHECKED_NODES];
-    *was_checked = known->round == store->checked.round && known->round != 0 &&
-                   memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0;
+    struct map_store_checked_node *known = map_store_known_node(store, place);
+    const bool is_known = known->round > store->checked.stale_round &&
+                          memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0;
+    *was_checked = is_known && known->round == store->checked.round;
     if (*was_checked) {
         *node = known->node; /* its page may have left memory since */
         return !store->checks.cache.is_contended || need_bytes(store, true, node->bytes, node->size);
@@ -178,10 +190,20 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
         !page_checks_need_way(&store->checks, &store->shown->nodes, &(struct lmdb_target){.key = wanted})) {
         return false;
     }
-    const int result = is_checked ? mdb_get(store->shown->transaction, store->nodes.nodes, &wanted, &value)
-                                  : get_node(store, key, &value);
+    int result = MDB_SUCCESS;
+    if (is_checked) {
+        result = mdb_get(store->shown->transaction, store->nodes.nodes, &wanted, &value);
+    } else if (is_known) {
+        value =
+            map_store_borrow(known->node.bytes - MAP_NODE_HEAD_BYTES, MAP_NODE_HEAD_BYTES + known->node.size);
+    } else {
+        result = get_node(store, key, &value);
+    }
     if (result == 0 && !need_bytes(store, is_checked, value.mv_data, value.mv_size)) {
         return false;
+    }
+    if (result == 0 && value.mv_size < store->page_bytes) {
+        prefetch_bytes(value.mv_data, value.mv_size);
     }
     if (result == 0 && !map_node_decode(key->bytes, MAP_NODE_KEY_BYTES, value.mv_data, value.mv_size, node)) {
         map_store_break(store,
@@ -327,13 +349,22 @@ const struct map_store_place *map_store_next_expiry(struct map_store *store, uns
     return move_expiry(store, part, kind, place->number, MDB_NEXT);
 }
 
+/* For a key that a cursor has returned. */
+static bool is_followed_on_leaf(const struct map_store *store, const MDB_val *key)
+{
+    struct lmdb_leaf leaf;
+    MDB_val last, value;
+    return lmdb_leaf_open(&leaf, key->mv_data, store->page_bytes) && leaf.records_count > 0 &&
+           lmdb_leaf_get(&leaf, leaf.records_count - 1, &last, &value) && last.mv_data != key->mv_data;
+}
+
 /* `passed`: names that the walk has come to so far. MDB_NOTFOUND also if a page is missed. */
 static int move_in_data(struct map_store *store, unsigned part, MDB_cursor *cursor, size_t passed,
                         MDB_val *key, MDB_val *value)
 {
     const struct lmdb_target target = {
         .key = *key, .goes_on = true, .leaves_ahead = passed / KEYS_PER_LEAF_AHEAD};
-    if (page_checks_begin(&store->checks) &&
+    if ((passed == 0 || !is_followed_on_leaf(store, key)) && page_checks_begin(&store->checks) &&
         !page_checks_need_way(&store->checks, &store->shown->data[part], &target)) {
         return MDB_NOTFOUND;
     }

@@ -331,7 +331,7 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
         .stored = stored,
     };
     int result = MDB_SUCCESS;
-    store->dirty.bytes = 0;
+    store->dirty.bytes = store->dirty.earlier_bytes = 0;
     checkpoint_prepare_ahead(&first);
     for (unsigned i = 0; i < MAP_DATABASES && result == 0; i++) {
         struct checkpoint_writer writer = first;

@@ -2,6 +2,7 @@
 #include "map_walk.h"
 
 #include "map_internal.h"
+#include "prefetch.h"
 
 #include <string.h>
 
@@ -63,7 +64,7 @@ static bool map_walk_table(struct map_walk_state *state, size_t table)
             const struct write_buffer_slot slot = segment->slots[i];
             const size_t entries_count = segment->entries_count;
             if (i + PREFETCH_SLOTS < segment->slots_count) {
-                __builtin_prefetch(segment->slots[i + PREFETCH_SLOTS].entry);
+                prefetch_line(segment->slots[i + PREFETCH_SLOTS].entry);
             }
             if (slot.entry == NULL) {
                 continue;

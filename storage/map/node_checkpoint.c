@@ -17,6 +17,7 @@ enum {
      * that it keeps up with any load. */
     SWEEP_NODES = 100000,
     SWEEP_TREES = 2048,
+    UPLOAD_BYTES = 8 << 20, /* of pieces: the next table will be full soon, so the sweep only keeps up */
     SWEEP_SHIFT_MAX = 20,
     SWEEP_SHIFT_STEP = 2,
     /* The pages between the ends of a dead tree are freed one by one, and LMDB uses the copy of one for the
@@ -55,7 +56,7 @@ static size_t skip_tree(const struct write_buffer_sorted *sorted, size_t count, 
 /* ---- how much ---- */
 
 struct node_work {
-    uint64_t entries, deaths; /* of the tables */
+    uint64_t entries, deaths, piece_bytes; /* of the tables */
     uint64_t sweep_nodes, sweep_trees;
 };
 
@@ -65,10 +66,11 @@ static struct node_work plan_work(const struct node_store *store, const struct w
     for (unsigned i = 0; i < MAP_DATABASES; i++) {
         const struct write_buffer *nodes = nodes_in(tables[i]);
         work.entries += nodes == NULL ? 0 : nodes->entries_count;
+        work.piece_bytes += nodes == NULL ? 0 : nodes->piece_bytes;
         work.deaths += (nodes == NULL ? 0 : nodes->dead_trees) + (is_cleared(tables[i]) ? 1 : 0);
     }
     work.deaths = store->leaves == 0 ? 0 : work.deaths;
-    work.sweep_nodes = SWEEP_NODES + 2 * work.entries;
+    work.sweep_nodes = (work.piece_bytes > UPLOAD_BYTES ? 0 : SWEEP_NODES) + 2 * work.entries;
     work.sweep_trees =
         min_u64(1 + ((SWEEP_TREES + work.entries) >> store->sweep_shift), store->dead_count + work.deaths);
     return work;
@@ -334,6 +336,9 @@ static int sweep_trees(struct node_checkpoint *checkpoint, MDB_cursor *nodes, co
         }
         (*left)--;
         read_ahead_note(&checkpoint->ahead, key.mv_data);
+        if (value.mv_size > checkpoint->page_bytes / 2) { /* LMDB reads its first page to free it */
+            read_ahead_note(&checkpoint->ahead, value.mv_data);
+        }
         result = mdb_cursor_del(nodes, 0);
         result = result != 0 ? result : node_store_seek(nodes, trees->first.bytes, &key, &value);
     }

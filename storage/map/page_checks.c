@@ -9,6 +9,7 @@ enum {
     COLD_MS = 200,             /* after a page was missing */
     CHECKED_MS_PER_PAGE = 100, /* that was missing: for so much longer all lookups are checked */
     CHECKED_MS_MAX = 120 * 1000,
+    HITS_IN_ROW_MAX = 16384, /* so many needless checks take longer than a wait for the disk */
     KNOWN_MS = 100,          /* a page that was in memory is taken to stay there for so long */
     CHECKS_PER_PAUSE = 8192, /* some milliseconds */
     SIMULATED_COLD_LOOKUPS = 8,
@@ -40,6 +41,7 @@ static void turn_cold(struct page_checks *checks)
                                : longer > now + CHECKED_MS_MAX ? now + CHECKED_MS_MAX
                                                                : longer;
     checks->cache.is_contended = true;
+    checks->cache.hits_in_row = 0;
 }
 
 /* Has the thread blocked on a page that nobody checked, or that has left memory since? */
@@ -50,6 +52,9 @@ static void look_for_faults(struct page_checks *checks)
     if (has_blocked) {
         checks->faults = usage.ru_majflt;
         turn_cold(checks);
+    }
+    if (checks->cache.hits_in_row > HITS_IN_ROW_MAX) {
+        checks->checked_until_ms = checks->cold_until_ms;
     }
     if (checks->cache.is_contended && (has_blocked || checks->sampled_ms >= checks->forget_ms)) {
         page_cache_forget(&checks->cache);

@@ -168,3 +168,47 @@ def test_reads_take_no_more_time_and_memory_than_they_need(small_node):
         assert stuck.read_exactly(7) == b"*9000\r\n"
         assert client.command("SORT_RO", "set", "LIMIT", 0, 1) == [b"0"]
         assert all(stuck.read_reply() == bytes(2000) for _ in range(9000))
+
+
+def test_large_elements_live_and_die_with_their_collection(small_node):
+    value = VALUE[:9 * MIB]
+    with plain(small_node) as client:
+        for request in (["RPUSH", "a", value], ["LMOVE", "a", "a", "LEFT", "LEFT"], ["LMOVE", "a", "b", "LEFT", "LEFT"], ["RENAME", "b", "c"],
+                        ["MOVE", "c", 1], ["SELECT", 1], ["HSETEX", "h", "EX", 99, "FIELDS", 3, "e", "", "f", value, "g", ""], ["COPY", "h", "i"], ["DEL", "h"]):
+            assert client.pipeline([request, ["SAVE"]])[0] in (1, "OK", value)
+        assert client.pipeline([("HMGET", "i", *"efg"), ("LPOP", "c"), ("DEL", "i")]) == [[b"", value, b""], value, 1]
+
+
+def test_pipelined_pops_need_no_memory_for_large_elements(small_node):
+    with plain(small_node) as client:
+        client.pipeline([("RPUSH", "queue", VALUE)] * 6 + [("RPUSH", "queue", *range(50000))])
+        assert client.pipeline([("LPOP", "queue")] * 7 + [("FLUSHALL",)]) == [VALUE] * 6 + [b"0", "OK"]
+
+
+def test_restore_checks_a_payload_while_it_is_uploaded(small_node):
+    with plain(small_node) as client:
+        payload = client.pipeline([("MSET", "a", VALUE, "e", ""), ("DUMP", "a")])[1]
+        assert "checksum" in client.command("RESTORE", "b", 0, payload[:99] + bytes(9) + payload[108:])
+        assert client.pipeline([("RESTORE", "b", 0, payload), ("MGET", "b", "e")]) == ["OK", [VALUE, b""]]
+
+
+@pytest.mark.parametrize("node", [0, 1])
+def test_a_blocking_pop_takes_an_element_that_is_too_large_to_be_held(nodes, node):
+    with plain(nodes[node]) as mover, plain(nodes[0]) as pusher, plain(nodes[node]) as first, plain(nodes[node]) as second:
+        for count, (client, request) in enumerate([(mover, "BLMOVE in out LEFT LEFT 0"), (first, "BLPOP out 0"), (second, "BLPOP out 0")], 1):
+            client.send(*request.split())
+            wait_until(lambda: b"blocked_clients:%d" % count in nodes[node].command("INFO", "clients"), 10, "it waits")
+        assert pusher.command("RPUSH", "in", VALUE * 4) == 1
+        assert mover.read_reply() == VALUE * 4
+        pusher.command("RPUSH", "out", "small")
+        assert {first.read_reply()[1], second.read_reply()[1]} == {VALUE * 4, b"small"}
+        assert first.command("BLPOP", "out", 0.01) is None
+
+
+def test_a_slow_client_gets_what_it_has_popped_while_the_data_file_grows():
+    with Cluster(1, plain=True, settings={"snapshot-pinned-bytes": "16MiB"}) as cluster, plain(cluster.wait_for_leader()) as slow:
+        slow.pipeline([("RPUSH", "queue", VALUE)] * 2)
+        slow.send_raw(encode_command("LPOP", "queue") * 2)
+        with plain(cluster.wait_for_leader()) as other:
+            other.pipeline([("SET", "other", VALUE), ("SAVE",)] * 5)
+        assert [slow.read_reply(), slow.read_reply()] == [VALUE] * 2

@@ -1,10 +1,11 @@
 """What is on disk is what was said: checkpoints and log replay give the same contents on every node."""
 
 import random
+import time
 
 import pytest
 
-from kvd_cluster import STEADY, Cluster, rounds
+from kvd_cluster import STEADY, Cluster, rounds, wait_until
 from test_failover import wait_until_caught_up
 
 SMALL_CHECKPOINTS = {"checkpoint-log-bytes": 64 * 1024, "checkpoint-idle": 300, **STEADY}
@@ -144,3 +145,12 @@ def test_a_single_node_without_arguments_keeps_its_data(scratch):
         node.start()
         cluster.wait_for_leader()
         model.verify(node)
+
+
+def test_checkpoint_replay_time_spaces_checkpoints():
+    for setting, is_due in (("10ms", True), ("1m", False)):
+        with Cluster(1, settings={"checkpoint-replay-time": setting, "checkpoint-idle": "60m"}) as cluster:
+            node = cluster.wait_for_leader()
+            assert node.command("MSET", *range(100000)) == "OK"
+            time.sleep(0.3)
+            wait_until(lambda: (b"checkpoints_total:0" not in node.command("INFO")) == is_due, 20, "a checkpoint, if one is due")

@@ -71,7 +71,8 @@ static uint64_t overwrite(struct map *map, unsigned database, struct map_tree tr
     return 0;
 }
 
-static const struct map_node_calls CALLS = {new_tree, get, put, remove_node, overwrite, NULL, NULL, NULL};
+static const struct map_node_calls CALLS = {
+    .new_tree = new_tree, .get = get, .put = put, .remove = remove_node, .overwrite = overwrite};
 
 static void ignore(void *context, const struct item *item)
 {

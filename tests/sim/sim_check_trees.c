@@ -3,6 +3,7 @@
 
 #include "collection.h"
 #include "map_inspection.h"
+#include "map_subtrees.h"
 #include "storage_hash.h"
 
 #include <inttypes.h>
@@ -50,6 +51,18 @@ static uint64_t hash_of_member(const struct walk *walk, struct item item)
     return is_by_time ? 0 - hash : hash;
 }
 
+static void check_pieces(struct walk *walk, struct argument part)
+{
+    const struct pieces large = large_item_bytes(&walk->it.nodes, part);
+    for (uint64_t i = 0; large.home != NULL && i < pieces_count(&large); i++) {
+        struct map_node piece = {0};
+        require(walk, MAP_NODE_CALLS.get(large.home->map, large.home->database, large.tree, 1 + i, &piece),
+                "an element without all its pieces");
+        walk->hash_sum += piece.hash;
+        walk->bytes += piece.size;
+    }
+}
+
 static void check_leaf(struct walk *walk, const struct map_node *leaf, struct bounds bounds)
 {
     const uint8_t *const end = leaf->bytes + leaf->size;
@@ -69,21 +82,10 @@ static void check_leaf(struct walk *walk, const struct map_node *leaf, struct bo
         require(walk, walk->tree->order != TREE_BY_BYTES || i == 0 || argument_compare(last, read.item.a) < 0,
                 "items that are out of order");
         last = read.item.a;
+        check_pieces(walk, walk->tree->order == TREE_BY_POSITION ? read.item.a : read.item.b);
     }
     require(walk, read.end == end, "a leaf with more items than it says");
     walk->bytes += leaf->size - NODE_HEAD_BYTES;
-    struct pieces large;
-    for (const uint8_t *at = leaf->bytes + NODE_HEAD_BYTES; large_item_next(walk->tree, &at, end, &large);) {
-        for (uint64_t i = 0; i < pieces_count(&large); i++) {
-            struct map_node piece = {0};
-            require(walk,
-                    MAP_NODE_CALLS.get(large.home->map, large.home->database, large.tree, large.first + i,
-                                       &piece),
-                    "an element without all its pieces");
-            walk->hash_sum += piece.hash;
-            walk->bytes += piece.size;
-        }
-    }
 }
 
 /* One item may be of any size, and an inner node is cut only if it has four children. */
@@ -172,6 +174,11 @@ uint64_t sim_check_trees_of_key(struct sim_node *node, unsigned database, const 
         const uint64_t members_sum = collection_has_times(it) ? 0 : walk.members_sum;
         check_order(&walk, &it->members);
         require(&walk, walk.members_sum == members_sum, "other members, scores or times in its two orders");
+    }
+    struct map_node list;
+    if (it->nodes.has_large_items &&
+        MAP_NODE_CALLS.get(map, database, it->nodes.id, MAP_SUBTREES_NODE, &list)) {
+        walk.hash_sum += list.hash;
     }
     require(&walk, walk.hash_sum == it->nodes.hash_sum, "another sum of hashes than it says");
     if (value->has_nodes && value->type != MAP_VALUE_STREAM) { /* a change of groups keeps the version */

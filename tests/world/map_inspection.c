@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "map_internal.h"
+#include "map_subtrees.h"
 #include "storage_error.h"
 #include "storage_hash.h"
 
@@ -103,6 +104,7 @@ struct tree_sum {
 };
 
 struct tree_sums {
+    struct map *map;
     struct tree_sum *list;
     size_t count, capacity;
     const char *wrong;
@@ -123,14 +125,30 @@ static struct tree_sum *sum_of(struct tree_sums *sums, const uint8_t *key)
     return sum;
 }
 
+static void note_root(struct tree_sums *sums, unsigned part, struct map_tree tree, uint64_t nodes_sum)
+{
+    struct tree_sum *sum = sum_of(sums, map_node_make_key(part, tree, 0).bytes);
+    sum->roots++;
+    sum->missing += nodes_sum;
+}
+
 static void note_value(struct tree_sums *sums, unsigned part, const uint8_t *name, size_t name_size,
                        const struct map_value *stored)
 {
     if (stored->has_nodes) {
         const struct map_root root = map_root_read(name, name_size, stored);
-        struct tree_sum *sum = sum_of(sums, map_node_make_key(part, root.tree, 0).bytes);
-        sum->roots++;
-        sum->missing += root.nodes_sum;
+        struct map_node list = {0};
+        struct map_subtree subtree;
+        uint64_t own_sum = root.nodes_sum;
+        if (root.has_subtrees) {
+            (void)MAP_NODE_CALLS.get(sums->map, sums->map->parts[part].is.number, root.tree,
+                                     MAP_SUBTREES_NODE, &list);
+        }
+        for (size_t i = 0; map_subtree_read(&list, i, &subtree); i++) {
+            note_root(sums, part, subtree.tree, subtree.nodes_sum);
+            own_sum -= subtree.nodes_sum;
+        }
+        note_root(sums, part, root.tree, own_sum);
     }
 }
 
@@ -227,7 +245,7 @@ static const char *judge_tree(const struct tree_sum *sum)
 
 const char *map_check_trees(struct map *map)
 {
-    struct tree_sums sums = {0};
+    struct tree_sums sums = {.map = map};
     assert(!map->is_drafting);
     for (unsigned i = 0; i < map->used_count; i++) {
         const struct map_part *part = map->used[i];

@@ -473,7 +473,9 @@ static const char *restore_value(struct command_context *context, uint64_t expir
     struct argument value;
     const enum dump_payload_result result =
         dump_payload_read(*payload, value_bytes_max(context), map_pace(context->map), &room, &value);
-    if (result == DUMP_PAYLOAD_OK && string_store(context, NULL, &context->arguments[1], &value, expiry_ms)) {
+    const bool is_uploaded = context->write.upload != NULL && context->write.upload->argument == payload;
+    if (result == DUMP_PAYLOAD_OK &&
+        string_store(context, NULL, &context->arguments[1], is_uploaded ? payload : &value, expiry_ms)) {
         key_event(context, KEY_EVENTS_GENERIC, "restore", &context->arguments[1]);
     }
     byte_buffer_deinit(&room);

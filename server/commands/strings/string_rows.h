@@ -122,9 +122,10 @@ COMMAND_ROW(mget, 103, command_mget, COMMAND_READ | COMMAND_FAST, .arity = -2,
             .complexity = "O(N) where N is the number of keys", .summary = "Returns several values.",
             .syntax = "key [key ...]", .tips = "request_policy:multi_shard")
 COMMAND_ROW(mset, 104, command_mset, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE,
-            .arity = -3, KEYS(1, -1, 2, KEY_OW | KEY_UPDATE), .check = command_check_pairs,
-            .group = GROUP_STRING, .since = "1.0.1", .complexity = "O(N) where N is the number of keys",
-            .summary = "Sets several values at once.", .syntax = "key value [key value ...]",
+            .stored_at = 2, .stored_step = 2, .arity = -3, KEYS(1, -1, 2, KEY_OW | KEY_UPDATE),
+            .check = command_check_pairs, .group = GROUP_STRING, .since = "1.0.1",
+            .complexity = "O(N) where N is the number of keys", .summary = "Sets several values at once.",
+            .syntax = "key value [key value ...]",
             .tips = "request_policy:multi_shard response_policy:all_succeeded")
 COMMAND_ROW(msetex, 123, command_msetex, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = -4,
             KEYS(2, -1, 2, KEY_OW | KEY_UPDATE), .keys_count_at = 1, .check = command_check_msetex,
@@ -134,9 +135,9 @@ COMMAND_ROW(msetex, 123, command_msetex, COMMAND_WRITE | COMMAND_GROWS | COMMAND
             .syntax = "numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | EXAT "
                       "unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
             .tips = "request_policy:multi_shard response_policy:all_succeeded")
-COMMAND_ROW(msetnx, 117, command_msetnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = -3,
-            KEYS(1, -1, 2, KEY_OW | KEY_INSERT), .check = command_check_pairs, .group = GROUP_STRING,
-            .since = "1.0.1", .complexity = "O(N) where N is the number of keys",
+COMMAND_ROW(msetnx, 117, command_msetnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .stored_at = 2,
+            .stored_step = 2, .arity = -3, KEYS(1, -1, 2, KEY_OW | KEY_INSERT), .check = command_check_pairs,
+            .group = GROUP_STRING, .since = "1.0.1", .complexity = "O(N) where N is the number of keys",
             .summary = "Sets several values at once if none of the keys exists.",
             .syntax = "key value [key value ...]",
             .tips = "request_policy:multi_shard response_policy:agg_min")

@@ -490,6 +490,7 @@ static enum opening read_opening(struct command_context *context, struct once *o
 void command_transaction(struct command_context *context)
 {
     struct once once;
+    context->write.deferred = NULL; /* a later command may change the value, or flush it */
     switch (read_opening(context, &once)) {
     case OPENS_PLAINLY:
         carry_out(context);

@@ -58,9 +58,9 @@ TYPE_ROW(hmget, 609, command_hmget, COMMAND_READ | COMMAND_FAST, .arity = -3, ON
          .group = GROUP_HASH, .since = "2.0.0", .complexity = "O(log N) for each field",
          .summary = "Returns the values of fields.", .syntax = "key field [field ...]")
 TYPE_ROW(hmset, 610, command_hmset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
-         .arity = -4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "2.0.0",
-         .complexity = "O(log N) for each field", .summary = "Sets fields of a hash, and answers OK.",
-         .syntax = "key field value [field value ...]")
+         .stored_at = 3, .stored_step = 2, .arity = -4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH,
+         .since = "2.0.0", .complexity = "O(log N) for each field",
+         .summary = "Sets fields of a hash, and answers OK.", .syntax = "key field value [field value ...]")
 TYPE_ROW(hpersist, 622, command_hpersist, COMMAND_WRITE | COMMAND_FAST, .arity = -5,
          ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "7.4.0",
          .complexity = "O(log N) for each field", .summary = "Removes the expiry of fields.",
@@ -93,17 +93,18 @@ TYPE_ROW(hscan, 612, command_hscan, COMMAND_READ, .arity = -3, ONE_KEY(KEY_RO | 
          .summary = "Walks through the fields of a hash.",
          .syntax = "key cursor [MATCH pattern] [COUNT count] [NOVALUES]", .tips = "nondeterministic_output")
 TYPE_ROW(hset, 613, command_hset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
-         .arity = -4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "2.0.0",
-         .complexity = "O(log N) for each field", .summary = "Sets fields of a hash.",
+         .stored_at = 3, .stored_step = 2, .arity = -4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH,
+         .since = "2.0.0", .complexity = "O(log N) for each field", .summary = "Sets fields of a hash.",
          .syntax = "key field value [field value ...]")
 TYPE_ROW(hsetex, 627, command_hsetex, COMMAND_WRITE | COMMAND_FAST | COMMAND_GROWS | COMMAND_TAKES_LARGE,
-         .arity = -6, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH, .since = "8.0.0",
-         .complexity = "O(log N) for each field", .summary = "Sets fields and their expiry.",
+         .stored_at = 5, .stored_step = 2, .arity = -6, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_HASH,
+         .since = "8.0.0", .complexity = "O(log N) for each field",
+         .summary = "Sets fields and their expiry.",
          .syntax = "key [FNX | FXX] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
                    "unix-time-milliseconds | KEEPTTL] FIELDS numfields field value [field value ...]")
 TYPE_ROW(hsetnx, 614, command_hsetnx,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_LARGE,
-         .arity = 4, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_HASH, .since = "2.0.0",
+         .stored_at = 3, .arity = 4, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_HASH, .since = "2.0.0",
          .complexity = "O(log N)", .summary = "Sets a field that a hash does not have yet.",
          .syntax = "key field value")
 TYPE_ROW(hstrlen, 615, command_hstrlen, COMMAND_READ | COMMAND_FAST, .arity = 3, ONE_KEY(KEY_RO),

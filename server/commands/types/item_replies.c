@@ -28,8 +28,9 @@ bool item_reply_value(struct open_key *open, struct argument value)
 {
     const struct pieces bytes = open_key_bytes(open, value);
     return bytes.home == NULL ? large_reply_bulk(open->context, value)
-                              : items_may_read(open->context, bytes.size) &&
-                                    large_reply_range(open->context, &bytes, 0, bytes.size);
+                              : large_reply_maybe_defer(open->context, &bytes) ||
+                                    (items_may_read(open->context, bytes.size) &&
+                                     large_reply_range(open->context, &bytes, 0, bytes.size));
 }
 
 /* `open`: NULL for a copy. */

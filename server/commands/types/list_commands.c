@@ -212,11 +212,7 @@ static bool is_sought(const struct search *search, struct argument element)
         const struct pieces bytes = open_key_bytes(search->open, element);
         return pieces_equal(&bytes, search->element);
     }
-    /* Elements often begin alike. */
-    return element.size == search->element.size &&
-           (element.size == 0 ||
-            element.bytes[element.size - 1] == search->element.bytes[element.size - 1]) &&
-           argument_compare(element, search->element) == 0;
+    return argument_is_same(element, search->element);
 }
 
 /* False: there are no more, or the command is refused. */

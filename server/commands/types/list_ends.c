@@ -200,7 +200,7 @@ void command_lmpop(struct command_context *context)
 
 /* ---- moves ---- */
 
-/* Its pieces are copied before they are removed. False: it is not such a large element. */
+/* Its pieces change their owner. False: it is not such a large element. */
 static bool move_large(struct open_key *source, struct open_key *destination, const struct list_move *move)
 {
     struct collection_walk walk;
@@ -208,10 +208,11 @@ static bool move_large(struct open_key *source, struct open_key *destination, co
     collection_walk_begin(&walk, &source->it, first_at(source, move->from, 1), false);
     const struct pieces element =
         open_key_bytes(source, collection_walk_next(&walk, &item) ? item.a : (struct argument){0});
-    if (element.home != NULL && request_memory_has(source->context, 2 * element.size) &&
-        item_reply_value(source, item.a)) {
-        collection_insert_one(&destination->it, first_at(destination, move->to, 0), &element);
+    if (element.home != NULL && item_reply_value(source, item.a)) {
+        /* First it is replaced: a list that is removed as a whole takes its subtrees with it. */
+        collection_replace(&source->it, first_at(source, move->from, 1), &(struct item){0});
         collection_remove_range(&source->it, first_at(source, move->from, 1), 1);
+        collection_insert_one(&destination->it, first_at(destination, move->to, 0), &element);
     }
     return element.home != NULL;
 }

@@ -4,8 +4,8 @@
 TYPE_ROW(lindex, 651, command_lindex, COMMAND_READ, .arity = 3, ONE_KEY(KEY_RO | KEY_ACCESS),
          .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(log N)",
          .summary = "Returns the element at a position of a list.", .syntax = "key index")
-TYPE_ROW(linsert, 652, command_linsert, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = 5,
-         ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
+TYPE_ROW(linsert, 652, command_linsert, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .stored_at = 4,
+         .arity = 5, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
          .complexity = "O(N) where N is the position of the pivot",
          .summary = "Inserts an element before or after another one.",
          .syntax = "key <BEFORE | AFTER> pivot element")
@@ -34,13 +34,13 @@ TYPE_ROW(lpos, 657, command_lpos, COMMAND_READ, .arity = -3, ONE_KEY(KEY_RO | KE
          .summary = "Returns the positions of an element in a list.",
          .syntax = "key element [RANK rank] [COUNT num-matches] [MAXLEN len]")
 TYPE_ROW(lpush, 658, command_lpush, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
-         .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "1.0.0",
-         .complexity = "O(M + log N) for M elements", .summary = "Adds elements at the beginning of a list.",
-         .syntax = "key element [element ...]")
+         .stored_at = 2, .stored_step = 1, .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST,
+         .since = "1.0.0", .complexity = "O(M + log N) for M elements",
+         .summary = "Adds elements at the beginning of a list.", .syntax = "key element [element ...]")
 TYPE_ROW(lpushx, 659, command_lpushx,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_LARGE,
-         .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
-         .complexity = "O(M + log N) for M elements",
+         .stored_at = 2, .stored_step = 1, .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST,
+         .since = "2.2.0", .complexity = "O(M + log N) for M elements",
          .summary = "Adds elements at the beginning of a list that exists.",
          .syntax = "key element [element ...]")
 TYPE_ROW(lrange, 660, command_lrange, COMMAND_READ, .arity = 4, ONE_KEY(KEY_RO | KEY_ACCESS),
@@ -51,9 +51,10 @@ TYPE_ROW(lrem, 661, command_lrem, COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_
          .complexity = "O(1) for each element that is compared, and O(log N) for each that is removed",
          .summary = "Removes the elements of a list that are equal to this one.",
          .syntax = "key count element")
-TYPE_ROW(lset, 662, command_lset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = 4,
-         ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_LIST, .since = "1.0.0", .complexity = "O(log N)",
-         .summary = "Replaces the element at a position of a list.", .syntax = "key index element")
+TYPE_ROW(lset, 662, command_lset, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .stored_at = 3,
+         .arity = 4, ONE_KEY(KEY_RW | KEY_UPDATE), .group = GROUP_LIST, .since = "1.0.0",
+         .complexity = "O(log N)", .summary = "Replaces the element at a position of a list.",
+         .syntax = "key index element")
 TYPE_ROW(ltrim, 663, command_ltrim, COMMAND_WRITE | COMMAND_TAKES_TURNS, .arity = 4,
          ONE_KEY(KEY_RW | KEY_DELETE), .group = GROUP_LIST, .since = "1.0.0",
          .complexity = "O(M + log N) for M elements that are removed",
@@ -69,11 +70,11 @@ TYPE_ROW(rpoplpush, 665, command_rpoplpush, COMMAND_WRITE | COMMAND_GROWS | COMM
          .summary = "Moves the last element of one list to the beginning of another, and returns it.",
          .syntax = "source destination")
 TYPE_ROW(rpush, 666, command_rpush, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
-         .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "1.0.0",
-         .complexity = "O(M + log N) for M elements", .summary = "Adds elements at the end of a list.",
-         .syntax = "key element [element ...]")
+         .stored_at = 2, .stored_step = 1, .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST,
+         .since = "1.0.0", .complexity = "O(M + log N) for M elements",
+         .summary = "Adds elements at the end of a list.", .syntax = "key element [element ...]")
 TYPE_ROW(rpushx, 667, command_rpushx,
          COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_MAY_CHANGE_NOTHING | COMMAND_TAKES_LARGE,
-         .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST, .since = "2.2.0",
-         .complexity = "O(M + log N) for M elements",
+         .stored_at = 2, .stored_step = 1, .arity = -3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_LIST,
+         .since = "2.2.0", .complexity = "O(M + log N) for M elements",
          .summary = "Adds elements at the end of a list that exists.", .syntax = "key element [element ...]")

@@ -10,6 +10,7 @@
 #include "map_node_record.h"
 #include "map_pages.h"
 #include "minimum.h"
+#include "prefetch.h"
 #include "request_memory.h"
 #include "storage_hash.h"
 
@@ -213,11 +214,12 @@ void open_key_insert(struct open_key *open, uint64_t position, const struct item
  * came. So those of one leaf are close to each other. The caller frees them. */
 static uint32_t *order_by_hash(const struct open_key *open, const struct item *items, size_t count)
 {
-    enum { BITS = 12 };
+    enum { BITS = 12, AHEAD = 16 };
     size_t begins[(1 << BITS) + 1] = {0};
     uint16_t *groups = allocate(count * sizeof *groups);
     uint32_t *order = allocate(count * sizeof *order);
     for (size_t i = 0; i < count; i++) {
+        prefetch_line(items[min_u64(i + AHEAD, count - 1)].a.bytes);
         const uint64_t hash = storage_hash_key(open->home.hash_seed, items[i].a.bytes, items[i].a.size);
         groups[i] = (uint16_t)(hash >> (64 - BITS));
         begins[groups[i] + 1]++;
@@ -242,7 +244,7 @@ static const struct item *pick(const struct item *items, const uint32_t *order, 
         room[i] = items[order[i]];
     }
     for (size_t i = 0; i < count; i++) {
-        __builtin_prefetch(room[i].a.bytes);
+        prefetch_line(room[i].a.bytes);
     }
     return room;
 }
@@ -482,8 +484,8 @@ bool open_key_look_up_all(struct open_key *open, struct item *items, size_t coun
          i < count && items_may_go_on(open->context) && items_may_work(open->context, PACE_LOOKUP); i++) {
         struct item *item = &items[order != NULL ? order[i] : i], found;
         if (order != NULL && i + ITEMS_AHEAD < count) {
-            __builtin_prefetch(&items[order[i + ITEMS_AHEAD]]);
-            __builtin_prefetch(items[order[i + ITEMS_AHEAD / 2]].a.bytes);
+            prefetch_line(&items[order[i + ITEMS_AHEAD]]);
+            prefetch_line(items[order[i + ITEMS_AHEAD / 2]].a.bytes);
         }
         item->b = find(open, item->a, &found) ? found.b : (struct argument){0};
     }

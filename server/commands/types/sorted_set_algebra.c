@@ -213,24 +213,35 @@ static bool gather(struct algebra *algebra, const struct input *input, uint64_t 
 }
 
 /* Only new members are copied. */
-static void add_input(struct algebra *algebra, const struct input *input)
+static void add_member(struct algebra *algebra, const struct input *input, const struct item *item)
 {
     enum { MEMBER_BYTES = 48 }; /* beside its own, at the most */
+    const struct scored scored = {item->a, or_zero(weighted(input, item))};
+    struct scored *earlier = scored_list_find_or_add(&algebra->result, scored);
+    if (earlier != NULL) {
+        aggregate(algebra, &earlier->score, scored.score);
+    } else if (request_memory_take(algebra->context, MEMBER_BYTES + item->a.size)) {
+        scored_list_keep_last(&algebra->result);
+    }
+}
+
+static void add_input(struct algebra *algebra, const struct input *input)
+{
     struct command_context *context = algebra->context;
     struct open_key open;
     struct collection_walk walk;
-    struct item item;
+    struct item items[SCORED_LIST_AHEAD];
     open_input(&open, context, input);
     collection_walk_begin(&walk, &open.it, 0, false);
     collection_walk_expect(&walk, input->count);
-    while (collection_walk_next(&walk, &item) && items_may_read(context, item.a.size + item.b.size) &&
-           items_may_work(context, PACE_LOOKUP)) {
-        const struct scored scored = {item.a, or_zero(weighted(input, &item))};
-        struct scored *earlier = scored_list_find_or_add(&algebra->result, scored);
-        if (earlier != NULL) {
-            aggregate(algebra, &earlier->score, scored.score);
-        } else if (request_memory_take(context, MEMBER_BYTES + item.a.size)) {
-            scored_list_keep_last(&algebra->result);
+    for (size_t count = SCORED_LIST_AHEAD; count == SCORED_LIST_AHEAD;) {
+        for (count = 0; count < SCORED_LIST_AHEAD && collection_walk_next(&walk, &items[count]) &&
+                        items_may_read(context, items[count].a.size + items[count].b.size);
+             count++) {
+        }
+        scored_list_expect(&algebra->result, items, context->refusal == NULL ? count : 0);
+        for (size_t i = 0; i < count && items_may_work(context, PACE_LOOKUP + items[i].a.size); i++) {
+            add_member(algebra, input, &items[i]);
         }
     }
     open_key_end(&open);

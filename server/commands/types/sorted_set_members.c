@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "item_limits.h"
 #include "minimum.h"
+#include "prefetch.h"
 #include "storage_hash.h"
 
 #include <stdlib.h>
@@ -39,10 +40,32 @@ void scored_list_deinit(struct scored_list *list)
     *list = (struct scored_list){0};
 }
 
+static size_t place_of(const struct scored_list *list, struct argument member)
+{
+    return storage_hash_key(list->hash_seed, member.bytes, member.size) % list->places_count;
+}
+
+void scored_list_expect(const struct scored_list *list, const struct item *items, size_t count)
+{
+    const uint32_t *places[SCORED_LIST_AHEAD];
+    assert(count <= SCORED_LIST_AHEAD);
+    for (size_t i = 0; i < count; i++) {
+        places[i] = &list->places[items[i].a.size <= TREE_LARGE_NODE_BYTES ? place_of(list, items[i].a) : 0];
+        prefetch_line(places[i]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        prefetch_line(&list->members[*places[i] == 0 ? 0 : *places[i] - 1]);
+    }
+    for (size_t i = 0; i < count; i++) {
+        if (*places[i] != 0) {
+            prefetch_line(list->members[*places[i] - 1].member.bytes);
+        }
+    }
+}
+
 struct scored *scored_list_find_or_add(struct scored_list *list, struct scored scored)
 {
-    size_t place =
-        storage_hash_key(list->hash_seed, scored.member.bytes, scored.member.size) % list->places_count;
+    size_t place = place_of(list, scored.member);
     for (; list->places[place] != 0; place = (place + 1) % list->places_count) {
         struct scored *found = &list->members[list->places[place] - 1];
         if (argument_compare(found->member, scored.member) == 0) {

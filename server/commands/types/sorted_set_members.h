@@ -29,6 +29,10 @@ void scored_list_deinit(struct scored_list *list);
 /* The one with this member; NULL: there was none, and it is added. */
 struct scored *scored_list_find_or_add(struct scored_list *list, struct scored scored);
 
+/* These will be looked for next. Only time depends on it. */
+enum { SCORED_LIST_AHEAD = 32 };
+void scored_list_expect(const struct scored_list *list, const struct item *items, size_t count);
+
 /* The member that was added last gets a copy of its bytes. */
 void scored_list_keep_last(struct scored_list *list);
 /* By score and member. Nothing can be found afterwards. False: the command is refused. */

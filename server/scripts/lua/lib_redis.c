@@ -13,6 +13,7 @@
 #include "sha1.h"
 
 #include <assert.h>
+#include <math.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -31,6 +32,17 @@ static struct argument *reserve_arguments(struct script_machine *machine, size_t
     return machine->arguments;
 }
 
+enum { NUMBER_BYTES = 40 };
+
+/* Lua's own form has fewer digits. Integers are much faster to print as such. */
+static size_t write_number(char text[NUMBER_BYTES], double number)
+{
+    const bool is_integer =
+        fabs(number) < 0x1p53 && (double)(long long)number == number && (number != 0 || !signbit(number));
+    return (size_t)(is_integer ? snprintf(text, NUMBER_BYTES, "%lld", (long long)number)
+                               : snprintf(text, NUMBER_BYTES, "%.17g", number));
+}
+
 /* All values of the stack as a command's arguments, which stay there. NULL: an error was pushed. */
 static const struct argument *read_arguments(lua_State *L, uint32_t *count)
 {
@@ -42,8 +54,8 @@ static const struct argument *read_arguments(lua_State *L, uint32_t *count)
     struct argument *arguments = reserve_arguments(script_machine_of(L), (size_t)top);
     for (int i = 1; i <= top; i++) {
         if (lua_type(L, i) == LUA_TNUMBER) {
-            char text[40]; /* Lua's own form of numbers has fewer digits */
-            lua_pushlstring(L, text, (size_t)snprintf(text, sizeof text, "%.17g", lua_tonumber(L, i)));
+            char text[NUMBER_BYTES];
+            lua_pushlstring(L, text, write_number(text, lua_tonumber(L, i)));
             lua_replace(L, i);
         }
         if (lua_type(L, i) != LUA_TSTRING) {

@@ -9,6 +9,7 @@
  */
 #include "blocking.h"
 
+#include "application.h"
 #include "blocked_reads.h"
 #include "membership.h"
 #include "minimum.h"
@@ -167,6 +168,12 @@ static void tell_monitors(struct replica *replica, const struct replica_client *
         &(struct command_call){slot->command, sent->items, sent->count, client->info.selection.database});
 }
 
+/* Such a reply is not kept among the waiters. It leaves as that of LPOP does. */
+static bool has_deferred_value(const struct replica *replica)
+{
+    return byte_buffer_size(&replica->application->deferred) > 0;
+}
+
 /* NULL: the requester does not take the result, and is seen to. A client that has only closed its side still
  * gets a reply that cannot be undone. */
 static struct blocked *find_taker(struct replica *replica, struct requester requester,
@@ -179,7 +186,8 @@ static struct blocked *find_taker(struct replica *replica, struct requester requ
     }
     if (blocked_is_gone(client) &&
         (!client->open || pop->reply == NULL ||
-         pop_ticket_reply_has_items(&pop->content, byte_buffer_front(pop->reply)))) {
+         (!has_deferred_value(replica) &&
+          pop_ticket_reply_has_items(&pop->content, byte_buffer_front(pop->reply))))) {
         blocked_disconnect(client);
         return NULL;
     }
@@ -199,7 +207,12 @@ void blocking_on_pop(struct replica *replica, struct requester requester, const 
     if (pop->content.news.is_v8) {
         turns_on_pop(replica, taker, pop);
     } else {
-        if (taker != NULL) {
+        if (taker != NULL && pop->reply != NULL && has_deferred_value(replica)) {
+            end_wait(replica, requester.client);
+            replica->requesters->answer_in_parts(requester.client, requester.number,
+                                                 &replica->application->reply,
+                                                 &replica->application->deferred);
+        } else if (taker != NULL) {
             tickets_on_pop(taker, pop->reply);
         }
         tickets_follow(replica, pop->content.ticket);

@@ -102,7 +102,8 @@ static void follow_in_line(struct blocked *blocked, const struct pop_waiter *wai
 {
     struct replica_client *client = blocked->client;
     if (waiter == NULL) {
-        blocked->was_dropped = blocked->ticket->fate != TICKET_CANCELLED;
+        blocked->was_dropped =
+            blocked->ticket->fate != TICKET_CANCELLED && !client->replica->waiters->asks_again;
         ticket_reports_remove(client->replica, take_ticket(blocked));
         leave_line(blocked);
     } else if (blocked_is_gone(client)) {

@@ -36,9 +36,11 @@ struct long_read {
     struct replica_client *client;
     uint64_t number;
     struct byte_buffer unsent;
-    uint64_t turn;   /* in which it ran last */
-    bool is_sending; /* it goes on when `unsent` is empty */
-    bool has_sent;
+    uint64_t turn;    /* in which it ran last */
+    bool is_sending;  /* it goes on when `unsent` is empty */
+    uint64_t size;    /* of the reply, if its command has run before; else 0 */
+    bool is_whole;    /* all of it is in `unsent`, or is being copied there */
+    bool cannot_fail; /* it has written or sent something, so no error can be its reply */
 
     /* Until its command has ended: */
     struct map_view *view;
@@ -47,7 +49,7 @@ struct long_read {
     struct page_wait wait;
     uint8_t *encoded;
     struct argument_list arguments;
-    struct byte_buffer watched; /* empty: the quick read has compared them */
+    struct byte_buffer written, deferred; /* of a write, in place of a command */
     struct read_run run;
 };
 
@@ -78,18 +80,23 @@ bool long_reads_have_room(const struct replica *replica)
     return count < RUNNING_MAX;
 }
 
-static uint64_t count_unsent(const struct replica *replica)
+static uint64_t whole_reply_bytes(const struct long_read *read)
+{
+    return read->is_whole ? read->size : 0;
+}
+
+static uint64_t count_unsent(const struct replica *replica, bool only_whole)
 {
     uint64_t bytes = 0;
     FOR_EACH_LONG_READ (read, replica) {
-        bytes += read->map == NULL ? read->unsent.end : 0;
+        bytes += only_whole ? whole_reply_bytes(read) : read->size;
     }
     return bytes;
 }
 
 bool long_reads_hold_reply(struct replica *replica, uint64_t bytes)
 {
-    const uint64_t unsent = bytes > REQUESTER_REPLY_BYTES_MAX ? count_unsent(replica) : 0;
+    const uint64_t unsent = bytes > REQUESTER_REPLY_BYTES_MAX ? count_unsent(replica, false) : 0;
     const bool holds = unsent > 0 && unsent + bytes > replica_request_bytes_max(replica) / 2;
     replica->sessions->long_reads->is_awaited |= holds;
     return holds;
@@ -100,19 +107,26 @@ bool long_reads_hold_reply(struct replica *replica, uint64_t bytes)
 static void send(struct reply_stream *stream)
 {
     struct long_read *read = (struct long_read *)(void *)stream;
-    if (!read->wait.gives_up) {
+    if (!read->wait.gives_up && !read->is_whole) {
         read->is_sending = true;
         read->wait.waiter.work = 0;
         page_wait_pause(&read->wait);
     }
-    reply_cut(&read->run.reply, 0);
+    if (!read->is_whole) {
+        reply_cut(&read->run.reply, 0);
+    }
 }
 
 static void run_command(void *context)
 {
     struct long_read *read = context;
     (void)map_set_waiter(read->map, &read->wait.waiter);
-    statistics_run(read->client->replica, &read->run.context, &read->client->info);
+    if (read->encoded != NULL) {
+        statistics_run(read->client->replica, &read->run.context, &read->client->info);
+    } else {
+        large_reply_send_deferred(&read->run.context, &read->written, &read->deferred);
+        read->stream.is_broken = read->run.context.refusal != NULL;
+    }
     (void)map_set_waiter(read->map, NULL);
 }
 
@@ -131,6 +145,13 @@ static struct long_read *add(struct replica_client *client, uint64_t number)
     TAILQ_INSERT_TAIL(&replica->sessions->long_reads->all, read, link);
     replica->sessions->long_reads->count++;
     return read;
+}
+
+static void open_view(struct replica *replica, struct long_read *read)
+{
+    read->map = replica->map;
+    read->view = map_view_open(replica->map);
+    map_readers_add(replica);
 }
 
 static void prepare_run(struct long_read *read, const struct command_context *quick)
@@ -158,7 +179,7 @@ static void prepare_run(struct long_read *read, const struct command_context *qu
         .trial.is_on = (call.command->flags & COMMAND_WRITE) != 0,
         .counts.capitals = quick->counts.capitals,
         .session = {.handle = read->client,
-                    .watched = &read->watched,
+                    .watched = &read->client->replica->sessions->nothing_watched,
                     .run_inside = local_command_run_inside},
     };
 }
@@ -176,9 +197,7 @@ void long_reads_begin(struct replica_client *client, uint64_t number, const stru
     }
     monitors_tell(replica, client, &call);
     struct long_read *read = add(client, number);
-    read->map = replica->map;
-    read->view = map_view_open(replica->map);
-    map_readers_add(replica);
+    open_view(replica, read);
     prepare_run(read, quick);
     if (client->info.tracking.is_on) {
         FOR_EACH_COMMAND (walk, &call) {
@@ -187,11 +206,23 @@ void long_reads_begin(struct replica_client *client, uint64_t number, const stru
     }
 }
 
-void long_reads_take_reply(struct replica_client *client, uint64_t number, struct byte_buffer *reply)
+void long_reads_take_reply(struct replica_client *client, uint64_t number, struct byte_buffer *reply,
+                           struct byte_buffer *deferred)
 {
     struct long_read *read = add(client, number);
-    byte_buffer_move(&read->unsent, reply);
-    read->is_sending = true;
+    read->cannot_fail = true;
+    read->size = byte_buffer_size(reply) + large_reply_deferred_bytes(deferred);
+    read->is_whole = read->is_sending = byte_buffer_size(deferred) == 0;
+    byte_buffer_move(read->is_sending ? &read->unsent : &read->written, reply);
+    if (!read->is_sending) {
+        byte_buffer_move(&read->deferred, deferred);
+        open_view(client->replica, read);
+        read->run.reply = (struct reply){&read->unsent, client->info.protocol};
+        read->run.context =
+            (struct command_context){.command = command_by_opcode(COMMAND_OPCODE_READ_TRANSACTION),
+                                     .reply = &read->run.reply,
+                                     .read.stream = &read->stream};
+    }
 }
 
 /* A reply that has begun cannot wait for log time. So if any key is due, the read takes a place in the
@@ -219,6 +250,8 @@ static void end_command(struct replica *replica, struct long_read *read)
     map_view_close(read->view);
     map_readers_remove(replica, read->map);
     free(read->encoded);
+    byte_buffer_deinit(&read->written);
+    byte_buffer_deinit(&read->deferred);
     argument_list_deinit(&read->arguments);
     read->view = NULL;
     read->is_sending = true;
@@ -250,7 +283,8 @@ static void end(struct replica *replica, struct long_read *read, const char *err
         (read->fiber != NULL ? run_part : end_command)(replica, read);
     }
     assert(read->view == NULL);
-    if (error != NULL && (read->has_sent || read->map == NULL) && client_takes_replies(client)) {
+    error = client_slot(client, read->number)->is_silent ? NULL : error;
+    if (error != NULL && read->cannot_fail && client_takes_replies(client)) {
         replica_client_cut_off(replica, client);
     }
     if (error != NULL && client_takes_replies(client)) {
@@ -292,7 +326,7 @@ static bool waits_for_memory(const struct replica *replica, const struct long_re
 
 static bool can_go_on(const struct replica *replica, const struct long_read *read)
 {
-    return is_first(read) &&
+    return (is_first(read) || (read->is_whole && read->view != NULL)) &&
            (read->is_sending ? has_output_room(read)
                              : page_wait_is_over(replica, &read->wait) && !waits_for_memory(replica, read));
 }
@@ -305,7 +339,7 @@ static void send_part(struct replica *replica, struct long_read *read)
     client_count_output(replica, client);
     client_mark_ready(replica, client);
     byte_buffer_consume(&read->unsent, size);
-    read->has_sent = true;
+    read->cannot_fail = true;
     read->is_sending = byte_buffer_size(&read->unsent) > 0;
     if (!read->is_sending && read->view == NULL) {
         end(replica, read, NULL);
@@ -332,21 +366,26 @@ static bool others_wait(const struct replica *replica)
     return wait;
 }
 
+static bool keeps_old_data(const struct replica *replica, const struct long_read *read)
+{
+    const uint64_t pinned_max = replica->options.pinned_bytes_max;
+    return read->view != NULL && (map_views_keep_too_much(read->map, replica_request_bytes_max(replica)) ||
+                                  (pinned_max != 0 && map_view_growth_bytes(read->view) > pinned_max));
+}
+
 /* Why it has to end; NULL: it need not. `unsent_bytes`: of this one and all newer ones. */
 static const char *find_error(const struct replica *replica, const struct long_read *read,
                               uint64_t unsent_bytes)
 {
-    const uint64_t bytes_max = replica_request_bytes_max(replica),
-                   pinned_max = replica->options.pinned_bytes_max;
+
     if (!client_takes_replies(read->client) || read->client->is_deaf ||
         client_slot(read->client, read->number)->is_silent ||
         (page_reads_hang(replica) && !page_wait_is_over(replica, &read->wait))) {
         return REPLICA_CLUSTERDOWN_ERROR;
     }
     const bool keeps_too_much =
-        read->view == NULL ? read->map == NULL && unsent_bytes > bytes_max && unsent_bytes > read->unsent.end
-                           : map_views_keep_too_much(read->map, bytes_max) ||
-                                 (pinned_max != 0 && map_view_growth_bytes(read->view) > pinned_max);
+        read->is_whole ? unsent_bytes > replica_request_bytes_max(replica) && unsent_bytes > read->size
+                       : keeps_old_data(replica, read);
     const bool is_stalled =
         !has_output_room(read) && replica_client_takes_nothing_ms(replica, read->client) >= STALLED_MS;
     return keeps_too_much || (is_stalled && others_wait(replica))
@@ -356,12 +395,19 @@ static const char *find_error(const struct replica *replica, const struct long_r
 
 static void end_failed(struct replica *replica)
 {
-    uint64_t unsent_bytes = count_unsent(replica);
+    FOR_EACH_LONG_READ (read, replica) {
+        if (read->size > 0 && read->size <= replica_request_bytes_max(replica) &&
+            keeps_old_data(replica, read)) {
+            read->is_whole = true;
+            read->is_sending = false;
+        }
+    }
+    uint64_t unsent_bytes = count_unsent(replica, true);
     for (struct long_read *read = TAILQ_FIRST(&replica->sessions->long_reads->all), *next; read != NULL;
          read = next) {
         const char *error = find_error(replica, read, unsent_bytes);
         next = TAILQ_NEXT(read, link);
-        unsent_bytes -= read->map == NULL ? read->unsent.end : 0;
+        unsent_bytes -= whole_reply_bytes(read);
         if (error != NULL) {
             end(replica, read, error);
         }
@@ -381,7 +427,7 @@ void long_reads_go_on(struct replica *replica)
             end(replica, read, REPLICA_CLUSTERDOWN_ERROR);
         } else if (!read->is_sending) {
             return; /* it has worked for a whole turn, or waits for the disk */
-        } else if (has_output_room(read)) {
+        } else if (can_go_on(replica, read)) {
             send_part(replica, read);
         }
     }

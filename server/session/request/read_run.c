@@ -177,7 +177,7 @@ void read_run_end(struct replica *replica, struct read_run *run)
     }
     watching_maybe_begin(replica, client);
     if (is_large) {
-        replica->requesters->answer_in_parts(client, number, run->reply.out);
+        replica->requesters->answer_in_parts(client, number, run->reply.out, &(struct byte_buffer){0});
     } else {
         client_finish_slot(replica, client, number);
     }

@@ -435,8 +435,7 @@ void reads_serve(struct replica *replica)
     reads_ask(replica); /* there may be room for another round */
 }
 
-/* More reads could be served, but the budget of this turn is used up. */
-static bool are_left(const struct replica *replica)
+bool reads_are_left(const struct replica *replica)
 {
     if (replica->is_within_command) {
         return false; /* they go on when it does */
@@ -468,5 +467,7 @@ static void destroy(struct replica *replica)
     }
 }
 
-const struct feature reads_feature = {
-    .node_bytes = sizeof(struct reads), .destroy = destroy, .deadline_ms = next_due_ms, .is_busy = are_left};
+const struct feature reads_feature = {.node_bytes = sizeof(struct reads),
+                                      .destroy = destroy,
+                                      .deadline_ms = next_due_ms,
+                                      .is_busy = reads_are_left};

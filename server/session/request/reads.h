@@ -30,4 +30,7 @@ void reads_on_result(struct replica *replica, const struct raft_read_result *res
 void reads_serve(struct replica *replica);  /* serves what can be served in this turn */
 void reads_expire(struct replica *replica); /* once in a turn: ends what has waited too long */
 
+/* More reads could be served, but the budget of this turn is used up. */
+bool reads_are_left(const struct replica *replica);
+
 #endif

@@ -4,16 +4,19 @@
 #include <stdlib.h>
 
 #include "allocate.h"
+#include "dump_payload.h"
 #include "errands.h"
 #include "minimum.h"
 #include "peers.h"
+#include "rdb_string.h"
 #include "replica_state.h"
 
 enum {
     PIECES_IN_FLIGHT_MAX = 4,
     TRIES_MAX = 4,
-    SHORT_REQUEST_BYTES = 256 * 1024, /* without its value */
+    SHORT_REQUEST_BYTES = 4 * 1024 * 1024, /* without its value */
     NO_LANE = UPLOAD_LANES,
+    PAYLOAD_AT = 3,
 };
 
 struct upload {
@@ -22,6 +25,8 @@ struct upload {
     uint64_t number; /* of its request */
     uint8_t database;
     size_t begin, size;        /* what is sent of the encoded request */
+    size_t head_size;          /* of the payload before that; 0: it is no RESTORE */
+    uint64_t checksum;         /* of the payload so far */
     struct byte_buffer rest;   /* the request without its value, or nothing */
     struct upload_label label; /* with the size of what was sent */
     uint64_t errands_end;      /* so many errands are done when its last piece is */
@@ -51,21 +56,62 @@ static struct command_call make_call(struct upload *upload, uint16_t opcode, str
 
 /* ---- beginning and end ---- */
 
+/* What is stored of this argument; nothing if the command looks at it. */
+static struct argument value_at(const struct command_call *call, uint32_t at)
+{
+    const struct command *command = call->command;
+    if ((command->flags & COMMAND_CARRIES_DUMP) != 0 && at == PAYLOAD_AT) {
+        return dump_payload_plain_string(call->arguments[at]);
+    }
+    const bool is_stored = command->stored_step == 0 ? at == command->stored_at
+                                                     : at >= command->stored_at &&
+                                                           (call->count - 1 - at) % command->stored_step == 0;
+    return is_stored ? call->arguments[at] : (struct argument){0};
+}
+
 static void maybe_leave_value_out(struct upload *upload, const struct command_call *call)
 {
-    const uint32_t at = call->command->stored_at;
-    if (at == 0 || call->arguments[at].size <= upload->size / 2 ||
-        upload->size - call->arguments[at].size > SHORT_REQUEST_BYTES) {
-        return;
+    for (uint32_t at = 1; at < call->count && upload->label.argument == 0; at++) {
+        const struct argument value = value_at(call, at);
+        if (value.size > upload->size / 2 && upload->size - value.size <= SHORT_REQUEST_BYTES) {
+            upload->label.argument = at;
+            upload->size = value.size;
+            upload->head_size = (size_t)(value.bytes - call->arguments[at].bytes);
+            upload->begin =
+                command_codec_size(call->arguments + 1, at) - call->arguments[at].size + upload->head_size;
+        }
     }
-    struct argument *arguments = allocate_copy(call->arguments, call->count * sizeof *arguments);
-    const struct command_call rest = {call->command, arguments, call->count, call->database};
-    upload->size = arguments[at].size;
-    arguments[at].size = 0;
-    upload->begin = command_codec_size(arguments + 1, at);
-    command_call_write(byte_buffer_reserve(&upload->rest, command_call_size(&rest)), &rest);
-    byte_buffer_commit(&upload->rest, command_call_size(&rest));
-    free(arguments);
+}
+
+/* RESTORE gets the payload of an empty string, or a damaged one if the client's is damaged. */
+static void make_payload(const struct upload *upload, struct argument sent, struct byte_buffer *payload)
+{
+    const uint8_t *tail = sent.bytes + sent.size - DUMP_PAYLOAD_TAIL_BYTES;
+    if (rdb_checksum_add(upload->checksum, tail, sizeof(uint16_t)) ==
+        storage_get_u64(tail + sizeof(uint16_t))) {
+        byte_buffer_append(payload, (const uint8_t[]){0, 0}, 2);
+        dump_payload_seal(payload, NULL, DUMP_PAYLOAD_VERSION_OLDEST);
+    }
+}
+
+/* The request without its value, or nothing. */
+static struct argument make_rest(struct upload *upload, const struct command_call *call)
+{
+    const uint64_t at = upload->label.argument;
+    struct byte_buffer payload = {0};
+    if (at != 0 && byte_buffer_size(&upload->rest) == 0) {
+        struct argument *arguments = allocate_copy(call->arguments, call->count * sizeof *arguments);
+        const struct command_call rest = {call->command, arguments, call->count, call->database};
+        if (upload->head_size > 0) {
+            make_payload(upload, arguments[at], &payload);
+        }
+        arguments[at] = (struct argument){payload.bytes, byte_buffer_size(&payload)};
+        command_call_write(byte_buffer_reserve(&upload->rest, command_call_size(&rest)), &rest);
+        byte_buffer_commit(&upload->rest, command_call_size(&rest));
+        byte_buffer_deinit(&payload);
+        free(arguments);
+    }
+    return (struct argument){byte_buffer_front(&upload->rest), byte_buffer_size(&upload->rest)};
 }
 
 static struct upload *begin(struct replica_client *client, const struct command_call *call)
@@ -125,9 +171,7 @@ enum upload_step uploads_continue(struct replica_client *client, const struct co
     } else if (upload->is_sending) {
         return UPLOAD_GOES_ON;
     } else if (upload_size(replica->map, upload->database, &upload->label) == upload->size) {
-        *last =
-            make_call(upload, COMMAND_OPCODE_UPLOADED,
-                      (struct argument){byte_buffer_front(&upload->rest), byte_buffer_size(&upload->rest)});
+        *last = make_call(upload, COMMAND_OPCODE_UPLOADED, make_rest(upload, call));
         return UPLOAD_IS_WHOLE;
     }
     if (++upload->tries_count > TRIES_MAX) {
@@ -164,10 +208,11 @@ static bool has_lane(struct replica *replica, struct upload *upload)
     return upload->label.lane != NO_LANE;
 }
 
+/* From a quarter on, the leader would slow down all writes (proposal_pace.c). */
 static bool has_room(const struct replica *replica)
 {
     return errands_left_count(replica) < PIECES_IN_FLIGHT_MAX &&
-           !(map_has_frozen(replica->map) && map_is_filled(replica->map, 1, 2));
+           !(map_has_frozen(replica->map) && map_is_filled(replica->map, 1, 4));
 }
 
 static void send_piece(struct replica *replica, struct upload *upload)
@@ -178,6 +223,12 @@ static void send_piece(struct replica *replica, struct upload *upload)
                                    min_u64(most, upload->size - upload->label.size)};
     const struct command_call call = make_call(upload, COMMAND_OPCODE_PIECE, piece);
     upload->errands_end = errands_add(replica, &call);
+    if (upload->head_size > 0) {
+        const uint64_t before = upload->label.size > 0
+                                    ? upload->checksum
+                                    : rdb_checksum(bytes - upload->head_size, upload->head_size);
+        upload->checksum = rdb_checksum_add(before, piece.bytes, piece.size);
+    }
     upload->label.size += piece.size;
 }
 

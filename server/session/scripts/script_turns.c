@@ -18,6 +18,7 @@
 #include "patience.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
+#include "sealing.h"
 #include "statistics.h"
 
 #include <assert.h>
@@ -70,7 +71,7 @@ static void seal_earlier(struct replica *replica)
     unsealed->first->next = NULL;
     unsealed->last = unsealed->first;
     unsealed->count = 1;
-    batch_seal(replica);
+    sealing_propose(replica);
     if (behind.first != NULL) {
         *(unsealed->first == NULL ? &unsealed->first : &unsealed->last->next) = behind.first;
         unsealed->last = behind.last;

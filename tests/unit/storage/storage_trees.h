@@ -12,6 +12,7 @@ static inline void testing_write_root(uint8_t bytes[MAP_ROOT_BYTES], const struc
     memset(bytes, 0, MAP_ROOT_BYTES);
     storage_put_u64(bytes, root->tree.entry);
     storage_put_u32(bytes + 8, root->tree.number);
+    bytes[12] = root->has_subtrees ? MAP_ROOT_HAS_SUBTREES : 0;
     storage_put_u64(bytes + 16, root->items_bytes);
     storage_put_u64(bytes + 32, root->nodes_sum);
 }
@@ -145,7 +146,8 @@ static inline void testing_step_trees(struct map *map, uint64_t index)
     if (is_there && way > 3) {
         tree.root = (struct map_root){{storage_get_u64(value.bytes), storage_get_u32(value.bytes + 8)},
                                       storage_get_u64(value.bytes + 16),
-                                      storage_get_u64(value.bytes + 32)};
+                                      storage_get_u64(value.bytes + 32),
+                                      false};
     } else {
         tree.root.tree = MAP_NODE_CALLS.new_tree(map);
     }

@@ -142,8 +142,8 @@ static uint64_t overwrite(struct map *map, unsigned database, struct map_tree id
     return storage_hash_chain(number, node->bytes, node->size) - before;
 }
 
-const struct map_node_calls TESTING_NODE_CALLS = {new_tree,  get,  put,  remove_node,
-                                                  overwrite, NULL, NULL, NULL};
+const struct map_node_calls TESTING_NODE_CALLS = {
+    .new_tree = new_tree, .get = get, .put = put, .remove = remove_node, .overwrite = overwrite};
 
 struct map *testing_map_create(void)
 {

@@ -61,8 +61,10 @@ static void overwrite(struct map *map, struct testing_tree *tree, uint8_t *wante
     testing_put_root(map, tree);
     assert_true(MAP_NODE_CALLS.get(map, 0, tree->root.tree, 1, &node) && node.size == OVERWRITTEN_BYTES);
     assert_memory_equal(node.bytes, wanted, node.size);
-    assert_int_equal(node.hash, map_node_hash(key.bytes, wanted, node.size));
-    assert_int_equal(tree->root.nodes_sum, node.hash);
+    if (!map_draft_is_on(map)) { /* a draft has no hashes */
+        assert_int_equal(node.hash, map_node_hash(key.bytes, wanted, node.size));
+        assert_int_equal(tree->root.nodes_sum, node.hash);
+    }
 }
 
 static void bytes_are_overwritten_in_the_newest_layer_only(void **state)

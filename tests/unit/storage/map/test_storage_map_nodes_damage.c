@@ -3,6 +3,7 @@
 #include "map_internal.h"
 #include "map_scrub.h"
 #include "map_stream.h"
+#include "map_subtrees.h"
 #include "storage_snapshots.h"
 #include "storage_trees.h"
 
@@ -261,10 +262,42 @@ static void a_stream_whose_nodes_are_not_those_of_its_roots_is_refused(void **st
     map_close(map);
 }
 
+static void subtrees_are_scrubbed_and_die_with_their_owner(void **state)
+{
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    struct testing_tree owner = testing_put_tree(map, 0, "key", NODES, NODE_BYTES), subtree;
+    struct storage_error error = {{0}};
+    uint8_t list[2 * MAP_SUBTREE_BYTES];
+    testing_begin(map);
+    for (size_t i = 0; i < 2; i++) {
+        subtree = (struct testing_tree){.root.tree = MAP_NODE_CALLS.new_tree(map)};
+        testing_set_node(map, &subtree, 1, NODE_BYTES);
+        map_subtree_write(list + i * MAP_SUBTREE_BYTES,
+                          &(struct map_subtree){subtree.root.tree, subtree.root.nodes_sum, 1 + i});
+        owner.root.nodes_sum += subtree.root.nodes_sum;
+    }
+    owner.root.nodes_sum += MAP_NODE_CALLS.put(map, 0, owner.root.tree, MAP_SUBTREES_NODE, list, sizeof list);
+    owner.root.has_subtrees = true;
+    testing_put_root(map, &owner);
+    map_end_entry(map, 1);
+    testing_checkpoint(map);
+    assert_null(map_check_trees(map));
+    assert_int_equal(scrub(map, 1, &error), STORAGE_OK);
+    map_close(map);
+    harm_node(*state, &subtree, 1, HARM_OTHER);
+    map = testing_open_map(*state, TESTING_MAP_BYTES);
+    assert_int_equal(scrub(map, 1, &error), STORAGE_CORRUPT);
+    testing_delete_tree(map, &owner);
+    (void)testing_sweep(map);
+    assert_int_equal(map_stored_nodes(map), 0);
+    map_close(map);
+}
+
 int main(void)
 {
     temp_directory_prefer_memory();
     const struct CMUnitTest tests[] = {
+        testing_in_directory(subtrees_are_scrubbed_and_die_with_their_owner),
         testing_in_directory(an_altered_node_is_reported_and_never_served),
         testing_in_directory(a_node_that_is_missing_old_or_too_many_stops_the_scrub_and_snapshots),
         testing_in_directory(nodes_without_a_key_stop_snapshots),

@@ -158,9 +158,29 @@ static void cold_keys_bring_little_but_their_own_pages(void **state)
     map_close(map);
 }
 
+static void checks_end_when_no_page_is_missing_any_more(void **state)
+{
+    enum { LOOKUPS_MAX = 1000000 };
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    struct page_checks *checks = &map->store->checks;
+    struct page_waiter waiter = {0};
+    struct map_value value;
+    put_keys(map, KEYS);
+    testing_checkpoint(map);
+    checks->mode = PAGE_CHECKS_COLD_DATA;
+    checks->checked_until_ms = UINT64_MAX / 2;
+    (void)map_set_waiter(map, &waiter);
+    for (int i = 0; page_checks_begin(checks); i++) {
+        assert_true(i < LOOKUPS_MAX && map_get(map, 0, (const uint8_t *)"key:1", 5, &value));
+        page_cache_forget(&checks->cache); /* as with many different keys */
+    }
+    map_close(map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        testing_in_directory(checks_end_when_no_page_is_missing_any_more),
         testing_in_directory(pages_are_dropped_when_the_map_reads_others),
         testing_in_directory(pages_that_a_snapshot_reads_are_kept),
         testing_in_directory(small_checkpoints_drop_nothing),

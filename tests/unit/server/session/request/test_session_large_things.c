@@ -9,7 +9,7 @@
 
 #include <cmocka.h>
 
-enum { NODE_BYTES = 128, UPLOAD_BYTES = 512, PARTS = 200, WRITES = 7, STATE_BYTES = 200, CALLS_MAX = 3000 };
+enum { NODE_BYTES = 128, UPLOAD_BYTES = 512, PARTS = 200, WRITES = 9, STATE_BYTES = 200, CALLS_MAX = 3000 };
 
 static struct cluster *start(void)
 {
@@ -30,8 +30,15 @@ static bool has_reply(struct cluster *cluster, void *client)
 
 static struct cluster_client *send_write(struct cluster *cluster, int number)
 {
-    static const char *const HEADS[WRITES] = {
-        "SET s ", "RPUSH l ", "ZADD z", "COPY z c", "ZREMRANGEBYRANK z 9 99", "COPY l m", "LSET l 0 x"};
+    static const char *const HEADS[WRITES] = {"SET s ",
+                                              "RPUSH l ",
+                                              "ZADD z",
+                                              "COPY z c",
+                                              "ZREMRANGEBYRANK z 9 99",
+                                              "COPY l m",
+                                              "LSET l 0 x",
+                                              "LMOVE m l LEFT LEFT",
+                                              "LPOP l"};
     struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), CLUSTER_PLAIN_LISTENER);
     struct byte_buffer line = {0};
     replica_client_info(client->client)->upload_bytes = UPLOAD_BYTES;

@@ -51,6 +51,33 @@ static void test_scripts_that_a_connection_sends_at_once_share_an_entry(void **s
     cluster_destroy(cluster);
 }
 
+static bool has_more_entries(struct cluster *cluster, void *index)
+{
+    return cluster_last_index(cluster_find_leader(cluster)) > *(uint64_t *)index;
+}
+
+/* Else it would wait for as long as more scripts come. */
+static void test_a_small_write_leaves_with_the_scripts_that_held_it_back(void **state)
+{
+    (void)state;
+    static const char SCRIPT[] = "EVAL \"return redis.call('SET', 'a-longer-key', 'a-longer-value')\" 0";
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(node, 0);
+    replica_options(node->replica)->gather_idle_turns = 2;
+    cluster_send(client, SCRIPT);
+    cluster_expect(client, "+OK\r\n");
+    uint64_t before = cluster_last_index(node);
+    cluster_send(cluster_connect(node, 0), "SET first 1");
+    cluster_run_until(cluster, has_more_entries, &before, 100);
+    cluster_send(client, SCRIPT);
+    cluster_send(cluster_connect(node, 0), "SET k v");
+    before++;
+    cluster_run_until(cluster, has_more_entries, &before, 100);
+    assert_int_equal(cluster_last_index(node), before + 2);
+    cluster_destroy(cluster);
+}
+
 /* Once, whether or not they write. */
 static void test_scripts_are_counted_where_they_run(void **state)
 {
@@ -359,6 +386,7 @@ static void test_a_script_finds_no_key_gone_before_log_time_says_so(void **state
 int main(void)
 {
     const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_a_small_write_leaves_with_the_scripts_that_held_it_back),
         cmocka_unit_test(test_each_script_has_other_random_numbers),
         cmocka_unit_test(test_scripts_that_a_connection_sends_at_once_share_an_entry),
         cmocka_unit_test(test_scripts_are_counted_where_they_run),

@@ -1,0 +1,116 @@
+/* sealing.c: see sealing.h. */
+#include "sealing.h"
+
+#include "apply_waiters.h"
+#include "batch.h"
+#include "clocks.h"
+#include "commit_times.h"
+#include "entry_codec.h"
+#include "map.h"
+#include "proposal_pace.h"
+#include "replica_state.h"
+#include "versions.h"
+
+enum { SLOW_LINK_BYTES_PER_MS = 4000 }; /* 100 Mbit/s for three followers */
+
+/* No change of users is ahead of what is next in the log (users_mark.h). What leaders before this one have
+ * left is applied when an entry of its own is. */
+static bool users_are_settled(const struct replica *replica)
+{
+    return replica->batches->users_changes == 0 &&
+           map_get_meta(replica->map)->applied_term == raft_get_term(replica->raft);
+}
+
+/* True: the next entry may leave now. It leaves at once if no other is on its way. Otherwise it must be as
+ * large as all of those together. So one client alone waits for nobody, and many clients make large entries,
+ * each of which costs a commit on every node, while disks and links are busy all the time.
+ *
+ * A committed entry is not on its way any more, so the next one may leave before it is applied. But only so
+ * many may wait to be applied: clients' commands should not be taken faster than they are answered. */
+static bool may_seal(const struct replica *replica, const struct batch *next, bool is_last_chance)
+{
+    if (next->script_clock_ms == 0 && !users_are_settled(replica)) {
+        return false; /* scripts were judged when all was applied */
+    }
+    uint64_t limit = replica->options.entries_in_flight_max;
+    uint64_t commit = raft_get_commit(replica->raft);
+    uint64_t bytes = 0;
+    uint32_t count = 0;
+    for (const struct batch *batch = replica->batches->in_flight.first; batch != NULL; batch = batch->next) {
+        count += batch->id.index > commit ? 1 : 0;
+        bytes += batch->id.index > commit ? batch_commands_bytes(batch) : 0;
+    }
+    bool is_full = next->next != NULL || next->payload->size >= replica->options.entry_bytes_max;
+    bool may_be_small = is_full || is_last_chance || replica->options.gather_idle_turns == 0;
+    return count < limit && (may_be_small || batch_commands_bytes(next) >= bytes) &&
+           replica->batches->in_flight.count < 2 * limit;
+}
+
+/* Clients of other nodes may wait for it. And followers should apply many scripts while the next ones run here,
+ * not when the next entry waits for them. */
+static bool announces_commit(const struct replica *replica, const struct batch *batch)
+{
+    enum { MANY_SCRIPTS = 32 };
+    return batch->origin.end != 0 || batch->changes_users ||
+           (batch->may_fill && apply_waiters_are_elsewhere(replica)) ||
+           (batch->script_clock_ms != 0 && batch->commands_count >= MANY_SCRIPTS);
+}
+
+/* A large entry may take seconds on a slow link. The entries behind it are late, and not lost. */
+static void note_large_entry(struct replica *replica, uint64_t bytes)
+{
+    struct batches *batches = replica->batches;
+    const uint64_t begin_ms =
+        batches->large_entries_until_ms > replica->now_ms ? batches->large_entries_until_ms : replica->now_ms;
+    if (bytes > replica->options.entry_bytes_max) {
+        batches->large_entries_until_ms = begin_ms + bytes / SLOW_LINK_BYTES_PER_MS;
+    }
+}
+
+void sealing_propose(struct replica *replica)
+{
+    /* What does not leave with these scripts may have to wait for the next ones, again and again. */
+    const bool has_scripts = batch_has_scripts(replica);
+    if (replica->scripts_wait && !has_scripts) {
+        return;
+    }
+    while (replica->batches->unsealed.first != NULL && replica_can_propose(replica) &&
+           may_seal(replica, replica->batches->unsealed.first, has_scripts) &&
+           proposal_pace_allows(replica) && (replica->map == NULL || !map_is_full(replica->map))) {
+        struct batch *batch = replica->batches->unsealed.first;
+        const bool had_room = batch_has_room(replica);
+        const uint32_t rules = versions_of_entry(replica, &batch->rules);
+        if (rules == 0) { /* members have come or gone since: begin_write() looks again */
+            if (batch_has_forwarded(&replica->batches->unsealed)) {
+                (void)raft_transfer_leadership(replica->raft, RAFT_NODE_NONE); /* whose term gets them anew */
+            }
+            batch_return_unsealed(replica);
+            return;
+        }
+        struct entry_header header = {
+            .rules_version = (uint16_t)rules,
+            .commands_count = batch->commands_count,
+            .clock_ms = batch->script_clock_ms != 0 ? batch->script_clock_ms | ENTRY_CLOCK_IS_LOG_TIME
+                                                    : clocks_entry_ms(replica),
+        };
+        entry_codec_write_header(batch->payload->bytes, &header);
+        switch (raft_propose(replica->raft, batch->payload, &batch->id)) {
+        case RAFT_PROPOSE_OK:
+            proposal_pace_note(replica, batch->payload->size);
+            commit_times_begin(replica, batch->id);
+            if (announces_commit(replica, batch)) {
+                raft_await_commit(replica->raft, batch->id.index);
+            }
+            note_large_entry(replica, batch->payload->size);
+            batch_note_sealed(replica);
+            if (!had_room && batch_has_room(replica)) {
+                replica_wake(replica, WAKE_LOG_ROOM);
+            }
+            break;
+        case RAFT_PROPOSE_NOT_LEADER:
+        case RAFT_PROPOSE_TRANSFERRING:
+        case RAFT_PROPOSE_FULL:
+            return; /* certainly not appended: it stays, or goes back if this node does not lead any more */
+        }
+    }
+}
