@@ -72,7 +72,13 @@ OPTIMISE_fuzz = -O1 -fsanitize=fuzzer-no-link,address,undefined -fno-sanitize-re
 DEBUG := $(if $(filter asan tsan fuzz clang,$(V)),-g1,-g)
 # Without -ffp-contract=off, a * b + c is rounded once on arm64 and twice on x86: members would differ.
 CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread
-LDFLAGS := $(OPTIMISE_$(V)) -pthread
+LDFLAGS = $(OPTIMISE_$(V)) -pthread
+# The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
+ifneq ($(filter release-gcc package-gcc,$(V)-$(CC)),)
+CFLAGS += -fno-plt $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),-mstringop-strategy=libcall)
+LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-flto -ffat-lto-objects -frandom-seed=$<)
+LDFLAGS += $(if $(filter $(B)/kvd,$@),-flto=auto,-fno-lto)
+endif
 
 # Commands are shown in short; VERBOSE=1 shows them whole.
 ifdef VERBOSE
@@ -193,7 +199,7 @@ INCLUDES = $(addprefix -iquote ,$(SEES_$(<D)))
 $(B)/objects/%.o: %.c
 	$(if $(realpath $(@D)),,@mkdir -p $(@D))
 	$(call say,CC,$<)
-	$(Q)$(CC) $(CFLAGS) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
+	$(Q)$(CC) $(CFLAGS) $(LTO) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
 # The page is a part of the program, as one file.
 $(B)/objects/server/http/http_page.o: $(B)/page.html
 $(B)/objects/server/http/http_page.o: CFLAGS += -Wa,-I$(B)
