@@ -127,9 +127,14 @@ void load_client_commands(struct load_client *client, uint64_t due_ns, uint64_t 
 
 void load_client_extend(struct load_client *client, const char *command)
 {
+    struct load_pending *first = &client->pending[client->pending_first];
     append_text(&client->output, command);
-    client->pending[(client->pending_first + client->pending_count - 1) % client->pending_capacity]
-        .values_left++;
+    first->values_left++;
+    for (; client->pending_count > 1; first->joined_count++) {
+        first->values_left +=
+            client->pending[(client->pending_first + --client->pending_count) % client->pending_capacity]
+                .values_left;
+    }
 }
 
 bool load_client_flush(struct load_client *client)
@@ -188,7 +193,9 @@ static bool understand_line(struct load_client *client, load_reply_function *on_
     const struct load_pending answered = *request;
     client->pending_first = (client->pending_first + 1) % client->pending_capacity;
     client->pending_count--;
-    on_reply(context, &answered, size < 0);
+    for (uint32_t i = 0; i <= answered.joined_count; i++) {
+        on_reply(context, &answered, size < 0);
+    }
     return true;
 }
 

@@ -19,7 +19,8 @@ struct load_pending {
     uint64_t due_ns;
     enum load_kind kind;
     bool has_array;
-    uint64_t values_left; /* replies, and the elements of arrays in them, that are still to come */
+    uint32_t joined_count; /* of other requests that are answered with it */
+    uint64_t values_left;  /* replies, and the elements of arrays in them, that are still to come */
 };
 
 struct load_client {
@@ -60,7 +61,7 @@ void load_client_mset(struct load_client *client, uint64_t due_ns, uint64_t firs
  * twelve zeros, those become the key. Twelve nines become a random number. */
 void load_client_commands(struct load_client *client, uint64_t due_ns, uint64_t key,
                           const struct byte_buffer *commands, uint32_t replies);
-/* One more command for the last request. */
+/* One more command. Only its reply answers the requests before it. */
 void load_client_extend(struct load_client *client, const char *command);
 /* The bulk string of `size` bytes. */
 void load_value(struct byte_buffer *value, const char *bytes, uint32_t size);

@@ -70,6 +70,8 @@ def speed_targets(book):
 def workload_targets(book):
     return [target for row in workloads.ROWS for target in (
         Target(row.title, row.rival.capitalize(), row.wanted, True, "x", book.ratios(row.cell, "kvd", row.rival)),
+        Target("  its limit by processor time", row.rival.capitalize(), row.wanted, True, "x",
+               book.event_ratios("workloads", row.name + ": limit", row.name, row.rival)),
         Target("  its p99", row.rival.capitalize(), 1.0, False, "x", book.ratios(row.cell, "kvd", row.rival, lambda m: m.result.p99)),
         Target("  its rate", "the other kvd", 0.97, True, "x", book.ratios(row.cell, "kvd", "before")),
         Target("  its memory", "the other kvd", 1.05, False, "x", book.ratios(row.cell, "kvd", "before", lambda m: m.anonymous_bytes)))

@@ -115,6 +115,16 @@ def start_other_build(stack: contextlib.ExitStack, directory: str, options: argp
     return system
 
 
+def take(bench: Any, system: System, row: Row, number: int) -> None:
+    """Also notes the rate at which the servers and the load would use all processors all the time."""
+    before = sum(os.times()[2:4])
+    taken = bench.book.take("workloads", row.cell, number, system, row.load,
+                            functools.partial(measure, system, row, bench.options.build, bench.level.seconds))
+    seconds = taken.cpu_seconds_per_million / MILLION + (sum(os.times()[2:4]) - before) / taken.result.requests
+    bench.book.note("workloads", row.name + ": limit", system.name, number, len(os.sched_getaffinity(0)) / seconds, "/s")
+    bench.book.note("workloads", row.name, system.name, number, taken.rps, "/s")
+
+
 def run(bench: Any) -> None:
     options, rounds, measured = bench.options, bench.options.rounds or bench.level.rounds, {}
     chosen = [row for row in ROWS if not options.workloads or row.name in options.workloads.split(",")]
@@ -129,6 +139,5 @@ def run(bench: Any) -> None:
                 measured[system.name] = system
             for row, number in itertools.product(rows, range(1, rounds + 1)):
                 for system in systems if number % 2 else systems[::-1]:
-                    bench.book.take("workloads", row.cell, number, system, row.load,
-                                    functools.partial(measure, system, row, options.build, bench.level.seconds))
+                    take(bench, system, row, number)
     bench.show_cells("Workloads", "workloads", [plan.Cell(row.cell, row.title, row.load, {None: rounds}) for row in chosen], list(measured.values()))

@@ -16,7 +16,8 @@ class MemoryWatch(threading.Thread):
     def run(self):
         while not self.is_over.wait(0.01) and all(node.running for node in self.nodes):
             with contextlib.suppress(Failure, OSError):  # it has just ended
-                self.most = max(self.most, *(node.anonymous_bytes() for node in self.nodes))
+                now = max(node.anonymous_bytes() for node in self.nodes)  # take_mib() may run meanwhile
+                self.most = max(self.most, now)
 
     def take_mib(self):
         most, self.most = self.most, 0

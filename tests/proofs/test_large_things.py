@@ -80,37 +80,43 @@ class Bench:
             assert node.command("SAVE", timeout=300) == "OK"
             node.command("MEMORY", "PURGE")
 
-    def measure(self, name, *words, before=None, same_reply=True):
-        request, runs = encode_command(*words), []
-        for _ in range(rounds(3)):
+    def read_mib(self):
+        """What the nodes have read from the disk so far."""
+        return sum(int(open("/proc/%d/io" % node.process.pid).read().split("read_bytes:")[1].split()[0]) for node in self.cluster.nodes) >> 20
+
+    def measure(self, name, *words, before=None, same_reply=True, only_reads=False):
+        """A read is repeated at once, before its pages can leave memory, and Redis runs it once."""
+        request, runs, of_redis = encode_command(*words), [], []
+        for left in reversed(range(rounds(3))):
             if before:
                 before()
             self.settle()
-            resting = max(node.anonymous_bytes() for node in self.cluster.nodes) >> 20
+            resting, read = max(node.anonymous_bytes() for node in self.cluster.nodes) >> 20, self.read_mib()
             self.pings.take_ms(), self.others.take_ms(), self.memory.take_mib()
             seconds, reply = timed(self.servers[0], request)
             time.sleep(0.3)
-            seen = max(self.pings.take_ms()), max(self.others.take_ms()), self.memory.take_mib() - resting
-            self.settle()
-            of_redis, wanted = timed(self.servers[1], request)
-            assert reply == wanted if same_reply else reply[0][:1] == wanted[0][:1], name
-            runs.append((seconds, of_redis, *seen))
-        seconds, of_redis, *seen = zip(*runs)
-        seconds, of_redis = statistics.median(seconds), statistics.median(of_redis)
+            runs.append((seconds, self.read_mib() - read, max(self.pings.take_ms()), max(self.others.take_ms()), self.memory.take_mib() - resting))
+            if left == 0 or not only_reads:
+                self.settle()
+                seconds, wanted = timed(self.servers[1], request)
+                assert reply == wanted if same_reply else reply[0][:1] == wanted[0][:1], name
+                of_redis.append(seconds)
+        seconds, read, *seen = zip(*runs)
+        seconds, read, of_redis = map(statistics.median, (seconds, read, of_redis))
         first = self.seconds.setdefault(name, (seconds, of_redis))
-        print("| %s | 1/%d | %.3f | %.3f | %.1f | %.1f | %.1f | %d | %d | %d |"
-              % (name, self.part, seconds, of_redis, seconds / of_redis, seconds / first[0], of_redis / first[1], *map(max, seen)), flush=True)
+        print("| %s | 1/%d | %.3f | %.3f | %.1f | %.1f | %.1f | %d | %d | %d | %d |"
+              % (name, self.part, seconds, of_redis, seconds / of_redis, seconds / first[0], of_redis / first[1], *map(max, seen), read), flush=True)
 
 
 def values(bench, part):
     value = random.Random(1).randbytes(MIB) * (512 // part)
     bench.measure("SET", "SET", "value", value)
-    bench.measure("GET", "GET", "value")
+    bench.measure("GET", "GET", "value", only_reads=True)
     assert zlib.crc32(bench.servers[0].command("GET", "value")) == zlib.crc32(value)
-    bench.measure("DUMP", "DUMP", "value", same_reply=False)
+    bench.measure("DUMP", "DUMP", "value", same_reply=False, only_reads=True)
     bench.measure("RESTORE", "RESTORE", "value", 0, bench.servers[0].command("DUMP", "value"), "REPLACE")
     bench.measure("HSET", "HSET", "hash", "field", value, before=lambda: bench.both(("DEL", "value", "hash")))
-    bench.measure("HGET", "HGET", "hash", "field")
+    bench.measure("HGET", "HGET", "hash", "field", only_reads=True)
     bench.measure("LPOP", "LPOP", "list", before=lambda: bench.both(("DEL", "hash"), ("RPUSH", "list", value)))
 
 
@@ -136,7 +142,7 @@ def scripts(bench, part):
 def reading(head, words_of, *read):
     def family(bench, part):
         bench.fill(head, 10000000 // part, words_of)
-        bench.measure(read[0], *read)
+        bench.measure(read[0], *read, only_reads=True)
 
     return pytest.param(family, id=read[0])
 
@@ -152,14 +158,14 @@ def streams(bench, part):
     count = 10000000 // part
     for at in range(1, count, 50000):
         bench.both(("EVAL", "for n = ARGV[1], ARGV[1] + 49999 do redis.call('XADD', 'k', n, 'f', n) end", 0, at))
-    bench.measure("XRANGE", "XRANGE", "k", "-", "+")
+    bench.measure("XRANGE", "XRANGE", "k", "-", "+", only_reads=True)
 
 
 def results(bench, part):
     count = 5000000 // part
     bench.fill(("SADD", "a"), count, lambda n: (b"member:%d" % n,))
     bench.measure("COPY of a set", "COPY", "a", "b", before=lambda: bench.both(("DEL", "b")))
-    bench.measure("SINTER", "SINTER", "a", "b")
+    bench.measure("SINTER", "SINTER", "a", "b", only_reads=True)
     bench.measure("SINTERSTORE", "SINTERSTORE", "c", "a", "b", before=lambda: bench.both(("DEL", "c")))
     bench.measure("MOVE", "MOVE", "b", 1, before=lambda: bench.both(("SELECT", 1), ("MOVE", "b", 0), ("SELECT", 0)))
     bench.fill(("ZADD", "z"), count, lambda n: (n, b"member:%d" % n))
@@ -167,7 +173,7 @@ def results(bench, part):
     bench.measure("ZREMRANGEBYRANK", "ZREMRANGEBYRANK", "c", 0, count // 2,
                   before=lambda: bench.both(("COPY", "z", "c", "REPLACE")))
     bench.fill(("RPUSH", "l"), count, lambda n: (n * 2654435761 % 2**32,))
-    bench.measure("SORT", "SORT", "l")
+    bench.measure("SORT", "SORT", "l", only_reads=True)
     bench.measure("SORT STORE", "SORT", "l", "STORE", "c", before=lambda: bench.both(("DEL", "c")))
 
 
@@ -181,7 +187,7 @@ def test_at_full_size(family):
         redis = stack.enter_context(RedisReference(stack.enter_context(tempfile.TemporaryDirectory()), options=options))
         limits.reboot(cluster, 2048)
         term, bench = cluster.wait_for_leader().status()["term"], Bench(cluster, redis)
-        print("\n| command | size | kvd, s | Redis, s | ratio | growth | Redis' growth | longest PING, ms | longest SET or GET, ms | more memory, MiB |")
+        print("\n| command | size | kvd, s | Redis, s | ratio | growth | Redis' growth | longest PING, ms | longest SET or GET, ms | more memory, MiB | read from disk, MiB |")
         for bench.part in PARTS:
             bench.both(("FLUSHALL",))
             family(bench, bench.part)
