@@ -423,6 +423,7 @@ void apply_destroy(struct replica *replica)
     fiber_destroy(application->fiber);
     page_wait_deinit(replica, &application->wait);
     byte_buffer_deinit(&application->reply);
+    byte_buffer_deinit(&application->deferred);
     byte_buffer_deinit(&application->events.waiting);
     if (replica->is_within_entry) {
         replica->is_within_entry = false;

@@ -1,5 +1,6 @@
 /* apply_prefetch.h: data is spread all over the memory, and waiting for it would be much of the work. So what
- * the next commands of an entry need is fetched ahead, for several of them at a time. Only time depends on it.
+ * the next commands of an entry need is fetched ahead, for several of them at a time. Only time depends
+ * on it.
  */
 #ifndef APPLY_PREFETCH_H
 #define APPLY_PREFETCH_H

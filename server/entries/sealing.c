@@ -46,8 +46,8 @@ static bool may_seal(const struct replica *replica, const struct batch *next, bo
            replica->batches->in_flight.count < 2 * limit;
 }
 
-/* Clients of other nodes may wait for it. And followers should apply many scripts while the next ones run here,
- * not when the next entry waits for them. */
+/* Clients of other nodes may wait for it. And followers should apply many scripts while the next ones run
+ * here, not when the next entry waits for them. */
 static bool announces_commit(const struct replica *replica, const struct batch *batch)
 {
     enum { MANY_SCRIPTS = 32 };

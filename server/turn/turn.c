@@ -101,8 +101,8 @@ static void send_now(const struct replica *replica)
     }
 }
 
-/* Nothing may come between what a script saw and its entry. And scripts that were left for the next turn would
- * wait twice as long if their round ended now. */
+/* Nothing may come between what a script saw and its entry. And scripts that were left for the next turn
+ * would wait twice as long if their round ended now. */
 static bool round_goes_on(const struct replica *replica)
 {
     enum { ROUND_MS_MAX = 25 };

@@ -30,8 +30,8 @@ bool lmdb_tree_open(struct lmdb_tree *tree, MDB_txn *transaction, MDB_dbi tables
 /* The page below this one on the way to the key; looks at `page` only. NULL: `page` is not as expected. */
 const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page, const MDB_val *key);
 
-/* As mdb_get(), in a table without duplicates. It is faster, because the processor fetches all keys of the leaf
- * at once. MDB_INCOMPATIBLE: the value has pages of its own, or a page is not as expected. */
+/* As mdb_get(), in a table without duplicates. It is faster, because the processor fetches all keys of
+ * the leaf at once. MDB_INCOMPATIBLE: the value has pages of its own, or a page is not as expected. */
 int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value);
 
 /* The leaves on which this key and its neighbours lie: each leaf is in one such group, with those that the

@@ -5,8 +5,8 @@
  * leaves as fast as its client takes it.
  *
  * A view keeps memory and disk space from being reused. If that becomes too much, or others wait for a client
- * that takes nothing, that client is disconnected: half a reply cannot become an error. A write cannot be repeated, so its
- * reply is copied into memory instead.
+ * that takes nothing, that client is disconnected: half a reply cannot become an error. A write cannot be
+ * repeated, so its reply is copied into memory instead.
  */
 #ifndef LONG_READS_H
 #define LONG_READS_H

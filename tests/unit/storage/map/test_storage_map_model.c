@@ -647,6 +647,9 @@ static void compare_values(struct map *map, const struct model *model, const str
         assert_int_equal(found.expiry_ms, expected->expiry_ms);
         assert_int_equal(found.version.index, expected->version.index);
         assert_int_equal(found.version.command, expected->version.command);
+        if (found.has_nodes && map_draft_is_on(map)) { /* a draft has no hashes */
+            storage_put_u64(bytes + 32, storage_get_u64(found.bytes + 32));
+        }
         if (found.size > 0) {
             assert_memory_equal(found.bytes, bytes, found.size);
         }
