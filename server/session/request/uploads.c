@@ -4,6 +4,7 @@
 #include <stdlib.h>
 
 #include "allocate.h"
+#include "checkpoint.h"
 #include "dump_payload.h"
 #include "errands.h"
 #include "minimum.h"
@@ -266,6 +267,9 @@ static void tick(struct replica *replica)
     }
     while (has_room(replica) && (upload = find_next(replica)) != NULL) {
         send_piece(replica, upload);
+    }
+    if (map_has_frozen(replica->map) && find_next(replica) != NULL) {
+        checkpoint_ask(replica, map_durable_index(replica->map) + 1); /* it must not pause */
     }
 }
 
