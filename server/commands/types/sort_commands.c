@@ -303,6 +303,7 @@ static void give_result(struct sort *sort, const uint32_t *gets)
                        look_up(sort, &patterns[get], sort->items[i].a, &value) ? &value : NULL);
         }
     }
+    item_list_deinit(&sort->elements); /* not together with the result: it takes time */
     if (store != 0 && context->refusal == NULL &&
         open_key_replace(context, &context->arguments[store], COLLECTION_LIST, item_list_finish(&stored),
                          stored.count, &count)) {
