@@ -21,6 +21,7 @@ def main() -> int:
     parser.add_argument("--seconds", type=float, default=300, help="of the run (300)")
     parser.add_argument("--restarts", type=int, default=3, help="how often all nodes are killed afterwards (3)")
     parser.add_argument("--kvd-option", action="append", default=[], metavar="NAME=VALUE")
+    parser.set_defaults(systems=["kvd"])
     options = parser.parse_args()
     options.build = os.path.abspath(options.build)
     row = workloads.Row("zadd", "ZADD", workloads.Data(workloads.ZADD, options.members, workloads.ZADD), 0, pipeline=16)

@@ -199,7 +199,8 @@ def test_at_full_size(family):
 
 @pytest.mark.seconds(600)
 def test_a_part_of_a_string():
-    """Prints the processor time of all three nodes for each command, at random offsets, with its checkpoint."""
+    """Prints the processor time of all three nodes for each command, at random offsets, with its checkpoint.
+    The first access to a page of the data file also pays for a page fault, so both cases are shown."""
     def processor_us():
         for node in cluster.nodes:
             assert node.command("SAVE") == "OK"
@@ -207,10 +208,12 @@ def test_a_part_of_a_string():
                  for node in cluster.nodes for task in os.listdir("/proc/%d/task" % node.process.pid)]
         return sum(int(open(task).read().split()[0]) for task in tasks) / 1000
 
-    def cost_us(name, size, words_of):
+    def cost_us(name, size, words_of, was_read):
         assert client.command("SET", "k", random.randbytes(8192) * (size // 8192)) == "OK"
         for node in cluster.nodes:
             wait_for_checkpoint(node)
+        for node in cluster.nodes * 2 if was_read else ():
+            node.read("BITCOUNT", "k", timeout=60)
         before = processor_us()
         for _ in range(500):
             replies = client.pipeline([(name, "k", *words_of(random.randrange(size))) for _ in range(10)])
@@ -218,9 +221,10 @@ def test_a_part_of_a_string():
         return (processor_us() - before) / 5000
 
     with Cluster(3, settings={"checkpoint-idle": "500ms", "scrub-rate": "0"}) as cluster, cluster.wait_for_leader().connect() as client:
-        print("\n| command | 8 KiB, µs | 256 MiB, µs | ratio |")
+        print("\n| command | 8 KiB, µs | 256 MiB, µs | ratio | ratio at the first access |")
         for name, words_of in [("GETBIT", lambda at: (at * 8,)), ("SETBIT", lambda at: (at * 8, random.getrandbits(1))),
                                ("APPEND", lambda at: ("x",)), ("GETRANGE", lambda at: (at, at + 99)),
                                ("EXPIRE", lambda at: (1000 + at,))]:
-            small, large = (statistics.median(cost_us(name, size, words_of) for _ in range(rounds(3))) for size in (8192, 256 * MIB))
-            print("| %s | %.1f | %.1f | %.2f |" % (name, small, large, large / small), flush=True)
+            small, large, first = (statistics.median(cost_us(name, size, words_of, was_read) for _ in range(rounds(3)))
+                                   for size, was_read in ((8192, True), (256 * MIB, True), (256 * MIB, False)))
+            print("| %s | %.1f | %.1f | %.2f | %.2f |" % (name, small, large, large / small, first / small), flush=True)
