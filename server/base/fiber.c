@@ -1,5 +1,5 @@
 /* fiber.c: see fiber.h. The address and thread sanitizers have to be told of each change of stacks. */
-#undef _FORTIFY_SOURCE /* it takes a jump to another stack for an error */
+#undef _FORTIFY_SOURCE /* with it, longjmp() to another stack aborts */
 #include "fiber.h"
 
 #include "allocate.h"

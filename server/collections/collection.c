@@ -156,10 +156,10 @@ struct item collection_scored_item(struct collection *it, const struct item *ite
 
 /* ---- one item ---- */
 
-/* In a small sorted set. Members often begin alike, so their last bytes are compared first. */
+/* In a small sorted set. */
 static bool find_scored(struct collection *it, struct argument member, struct item *found)
 {
-    const size_t size = SCORE_BYTES + member.size;
+
     struct map_node leaf;
     if (!tree_nodes_get(&it->nodes, 0, 0, &leaf)) {
         return false;
@@ -170,10 +170,8 @@ static bool find_scored(struct collection *it, struct argument member, struct it
             (void)tree_nodes_damaged(&it->nodes);
             return false;
         }
-        const uint8_t *bytes = read.item.a.bytes;
-        if (read.item.a.size == size &&
-            (member.size == 0 || (bytes[size - 1] == member.bytes[member.size - 1] &&
-                                  memcmp(bytes + SCORE_BYTES, member.bytes, member.size) == 0))) {
+        if (argument_is_same(
+                (struct argument){read.item.a.bytes + SCORE_BYTES, read.item.a.size - SCORE_BYTES}, member)) {
             *found = read.item;
             return collection_show_item(it, found);
         }

@@ -9,7 +9,7 @@
 #include "collection_internal.h"
 #include "tree_change.h"
 
-enum { TIME_BYTES = 8, BY_FIELD = 'f', BY_TIME = 't' };
+enum { TIME_BYTES = 8 };
 
 /* Borrowed until the next call. `field` must not lie in the collection's own key. */
 static struct argument make_key(struct collection *it, uint8_t kind, uint64_t due_ms, struct argument field)
@@ -17,7 +17,7 @@ static struct argument make_key(struct collection *it, uint8_t kind, uint64_t du
     uint8_t head[1 + TIME_BYTES] = {kind};
     storage_put_u64_big(head + 1, due_ms);
     byte_buffer_consume(&it->key, byte_buffer_size(&it->key));
-    byte_buffer_append(&it->key, head, kind == BY_TIME ? sizeof head : 1);
+    byte_buffer_append(&it->key, head, kind == FIELD_TIMES_BY_TIME ? sizeof head : 1);
     byte_buffer_append(&it->key, field.bytes, field.size);
     return (struct argument){byte_buffer_front(&it->key), byte_buffer_size(&it->key)};
 }
@@ -27,16 +27,23 @@ static uint64_t expiring_count(const struct collection *it)
     return it->members.count / 2;
 }
 
+static uint64_t find_time(struct collection *it, struct argument field, struct tree_path *path,
+                          struct tree_place *place)
+{
+    if (!collection_has_times(it) ||
+        !tree_find(&it->members, make_key(it, FIELD_TIMES_BY_FIELD, 0, field), path, place) ||
+        !place->is_there) {
+        return 0;
+    }
+    return place->item.b.size == TIME_BYTES ? storage_get_u64_big(place->item.b.bytes)
+                                            : tree_nodes_damaged(&it->nodes);
+}
+
 uint64_t field_times_get(struct collection *it, struct argument field)
 {
     struct tree_path path;
     struct tree_place place;
-    if (!collection_has_times(it) ||
-        !tree_find(&it->members, make_key(it, BY_FIELD, 0, field), &path, &place) || !place.is_there) {
-        return 0;
-    }
-    return place.item.b.size == TIME_BYTES ? storage_get_u64_big(place.item.b.bytes)
-                                           : tree_nodes_damaged(&it->nodes);
+    return find_time(it, field, &path, &place);
 }
 
 bool field_times_is_due(struct collection *it, struct argument field)
@@ -51,7 +58,8 @@ static bool read_by_time(struct collection *it, uint64_t n, uint64_t *due_ms, st
     struct tree_walk walk;
     struct item item;
     tree_walk_begin(&walk, &it->members, expiring_count(it) + n, false);
-    if (!tree_walk_next(&walk, &item) || item.a.size < 1 + TIME_BYTES || item.a.bytes[0] != BY_TIME) {
+    if (!tree_walk_next(&walk, &item) || item.a.size < 1 + TIME_BYTES ||
+        item.a.bytes[0] != FIELD_TIMES_BY_TIME) {
         return tree_nodes_damaged(&it->nodes);
     }
     *due_ms = storage_get_u64_big(item.a.bytes + 1);
@@ -63,13 +71,15 @@ static bool read_by_time(struct collection *it, uint64_t n, uint64_t *due_ms, st
 
 void field_times_clear(struct collection *it, struct argument field)
 {
-    const uint64_t due_ms = field_times_get(it, field);
+    struct tree_path path;
+    struct tree_place place;
+    const uint64_t due_ms = find_time(it, field, &path, &place);
     if (due_ms == 0) {
         return;
     }
     const bool is_due = due_ms <= it->nodes.home->now_ms;
-    if (!collection_take_out(&it->members, make_key(it, BY_FIELD, 0, field)) ||
-        !collection_take_out(&it->members, make_key(it, BY_TIME, due_ms, field)) ||
+    tree_splice(&it->members, &path, &(struct tree_splice){.from = place.from, .to = place.to, .removed = 1});
+    if (!collection_take_out(&it->members, make_key(it, FIELD_TIMES_BY_TIME, due_ms, field)) ||
         (is_due && (it->due_count == 0 || !collection_take_out(&it->items, field)))) {
         (void)tree_nodes_damaged(&it->nodes);
         return;
@@ -109,9 +119,10 @@ void field_times_set(struct collection *it, struct argument field, uint64_t due_
         begin_times(it);
     }
     storage_put_u64_big(time, due_ms);
+    (void)collection_put_in(
+        &it->members, &(struct item){make_key(it, FIELD_TIMES_BY_FIELD, 0, field), {time, sizeof time}});
     (void)collection_put_in(&it->members,
-                            &(struct item){make_key(it, BY_FIELD, 0, field), {time, sizeof time}});
-    (void)collection_put_in(&it->members, &(struct item){.a = make_key(it, BY_TIME, due_ms, field)});
+                            &(struct item){.a = make_key(it, FIELD_TIMES_BY_TIME, due_ms, field)});
 }
 
 bool field_times_remove_due(struct collection *it)
@@ -175,7 +186,8 @@ bool field_times_open(struct collection *it, const uint8_t *root)
     if (times.first_ms > now_ms) {
         return true;
     }
-    if (!tree_rank(&it->members, make_key(it, BY_TIME, now_ms + 1, (struct argument){0}), &rank)) {
+    if (!tree_rank(&it->members, make_key(it, FIELD_TIMES_BY_TIME, now_ms + 1, (struct argument){0}),
+                   &rank)) {
         return false;
     }
     it->due_count = rank - times.count;

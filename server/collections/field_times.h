@@ -44,4 +44,7 @@ uint64_t field_times_next_ms(const struct field_times_root *times);
 /* When the key is gone. */
 uint64_t field_times_end_ms(const struct field_times_root *times);
 
+/* The first byte of an item of the second order. */
+enum { FIELD_TIMES_BY_FIELD = 'f', FIELD_TIMES_BY_TIME = 't' };
+
 #endif

@@ -36,7 +36,7 @@ static inline uint64_t head_of(const uint8_t *key, size_t size)
     return storage_get_u64_big(key) & (size < sizeof(uint64_t) ? ~(UINT64_MAX >> size * 8) : UINT64_MAX);
 }
 
-/* Heads mostly decide, and need no branch that the processor would guess wrong. Places follow each key. */
+/* Compares the first eight bytes without a branch, and the rest only if those are equal. */
 static bool choose_by_key(const struct map_node *node, struct argument key, struct tree_path *path,
                           uint32_t *index)
 {

@@ -1,17 +1,18 @@
 /* tree_prefetch.c: see tree_prefetch.h. */
 #include "tree_prefetch.h"
 
+#include "field_times.h"
 #include "minimum.h"
 
 enum { CACHED_ITEMS_MAX = 4096 }; /* a smaller tree that is in use stays in the cache */
 
-static void aim_at_score(struct tree_probe *probe, const uint8_t *score)
+/* The key is `head` and the member. */
+static void aim_at_second(struct tree_probe *probe, const uint8_t *head, size_t head_size)
 {
-    probe->key_size = min_u64(SCORE_BYTES + probe->member.size, sizeof probe->key);
-    memcpy(mempcpy(probe->key, score, SCORE_BYTES), probe->member.bytes, probe->key_size - SCORE_BYTES);
-    probe->number = probe->scored_top;
-    probe->levels = probe->scored_levels;
-    probe->scored_levels = 0;
+    probe->key_size = min_u64(head_size + probe->member.size, sizeof probe->key);
+    memcpy(mempcpy(probe->key, head, head_size), probe->member.bytes, probe->key_size - head_size);
+    probe->next.number = probe->second_top;
+    probe->levels = probe->second_levels;
 }
 
 void tree_prefetch_add(struct tree_prefetch *prefetch, const struct collection *it, struct argument member,
@@ -19,32 +20,46 @@ void tree_prefetch_add(struct tree_prefetch *prefetch, const struct collection *
 {
     const bool is_sorted = it->type == COLLECTION_SORTED_SET;
     const struct tree *by_hash = is_sorted ? &it->members : &it->items;
+    const struct tree *second = is_sorted ? &it->items : &it->members;
     if (it->items.count <= CACHED_ITEMS_MAX || by_hash->order != TREE_BY_HASH ||
         member.size > TREE_LARGE_NODE_BYTES || prefetch->count + 2 > TREE_PREFETCH_PROBES) {
         return;
     }
     struct tree_probe *probe = &prefetch->probes[prefetch->count++];
-    *probe = (struct tree_probe){.tree = it->nodes.id,
-                                 .database = it->nodes.home->database,
+    *probe = (struct tree_probe){.next = {it->nodes.id, by_hash->top, it->nodes.home->database},
                                  .levels = by_hash->levels,
-                                 .number = by_hash->top,
                                  .member = member,
-                                 .scored_levels = is_sorted ? it->items.levels : 0,
-                                 .scored_top = it->items.top};
+                                 .second_levels = second->levels,
+                                 .second_top = second->top};
     probe->key_size = tree_key(by_hash, member, probe->key).size;
-    if (is_sorted && score != NULL) {
-        prefetch->probes[prefetch->count] = *probe;
-        aim_at_score(&prefetch->probes[prefetch->count++], score);
+    if (second->levels == 0 || (is_sorted && score == NULL)) {
+        return;
+    }
+    struct tree_probe *other = &prefetch->probes[prefetch->count++];
+    *other = *probe;
+    if (is_sorted) {
+        aim_at_second(other, score, SCORE_BYTES);
+        other->second_levels = 0;
+    } else {
+        aim_at_second(other, &(uint8_t){FIELD_TIMES_BY_FIELD}, 1);
+        other->is_timed = true;
+        probe->second_levels = 0;
     }
 }
 
-static void follow_score(struct tree_probe *probe)
+static void follow_to_second(struct tree_probe *probe)
 {
+    const size_t tag = probe->is_timed ? 1 : 0;
     struct node_item read = {.end = probe->node.bytes + NODE_HEAD_BYTES};
-    while (probe->scored_levels > 0 &&
+    while (probe->second_levels > 0 &&
            node_read_item(read.end, probe->node.bytes + probe->node.size, &read)) {
-        if (argument_is_same(read.item.a, probe->member) && read.item.b.size == SCORE_BYTES) {
-            aim_at_score(probe, read.item.b.bytes);
+        const struct item *item = &read.item;
+        if (item->b.size == SCORE_BYTES && item->a.size >= tag &&
+            argument_is_same((struct argument){item->a.bytes + tag, item->a.size - tag}, probe->member)) {
+            uint8_t head[1 + SCORE_BYTES] = {FIELD_TIMES_BY_TIME};
+            memcpy(head + tag, item->b.bytes, SCORE_BYTES);
+            aim_at_second(probe, head, tag + SCORE_BYTES);
+            probe->second_levels = 0;
         }
     }
 }
@@ -52,12 +67,12 @@ static void follow_score(struct tree_probe *probe)
 static void go_down(struct tree_probe *probe)
 {
     struct node_child child;
-    const bool is_sound = node_hide_places(&probe->node, --probe->levels);
+    const bool is_sound = probe->levels > 0 && node_hide_places(&probe->node, --probe->levels);
     if (is_sound && probe->levels == 0) {
-        follow_score(probe);
+        follow_to_second(probe);
     } else if (is_sound &&
                tree_find_child(&probe->node, (struct argument){probe->key, probe->key_size}, &child)) {
-        probe->number = child.number;
+        probe->next.number = child.number;
     } else {
         probe->levels = 0;
     }
@@ -65,7 +80,7 @@ static void go_down(struct tree_probe *probe)
 
 static void get_node(struct tree_probe *probe, const struct map_node_calls *calls, struct map *map)
 {
-    if (!calls->get(map, probe->database, probe->tree, probe->number, &probe->node)) {
+    if (!calls->get(map, probe->next.database, probe->next.tree, probe->next.number, &probe->node)) {
         probe->node = (struct map_node){0};
     }
 }
@@ -73,17 +88,16 @@ static void get_node(struct tree_probe *probe, const struct map_node_calls *call
 void tree_prefetch_run(struct tree_prefetch *prefetch, const struct map_node_calls *calls, struct map *map)
 {
     struct tree_probe *const first = prefetch->probes, *end = first + prefetch->count;
+    struct map_next_node nodes[TREE_PREFETCH_PROBES];
     while (end > first) {
         for (struct tree_probe *probe = first; probe < end; probe++) {
             while (probe->levels > NODE_UNCACHED_LEVELS) {
                 get_node(probe, calls, map);
                 go_down(probe);
             }
-            calls->prefetch(map, probe->database, probe->tree, probe->number, false);
+            nodes[probe - first] = probe->next;
         }
-        for (const struct tree_probe *probe = first; probe < end; probe++) {
-            calls->prefetch(map, probe->database, probe->tree, probe->number, true);
-        }
+        calls->prefetch(map, nodes, (size_t)(end - first));
         for (struct tree_probe *probe = first; probe < end; probe++) {
             get_node(probe, calls, map);
             node_prefetch(&probe->node);

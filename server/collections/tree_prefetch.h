@@ -9,18 +9,19 @@
 #include "collection.h"
 #include "score.h"
 
-enum { TREE_PREFETCH_PROBES = 64, TREE_PREFETCH_KEY_BYTES = 48 };
+enum { TREE_PREFETCH_PROBES = MAP_PREFETCH_MAX, TREE_PREFETCH_KEY_BYTES = 48 };
 
 /* The way to one leaf. */
 struct tree_probe {
-    struct map_tree tree;
-    unsigned database;
+    struct map_next_node next;
     unsigned levels; /* that are left */
-    uint64_t number;
+
     struct map_node node;
     struct argument member;
-    unsigned scored_levels; /* not 0: the member's score leads on into this order */
-    uint64_t scored_top;
+    /* A member's score, or a field's time, leads on to its second item, in this order. No levels: it has none. */
+    unsigned second_levels;
+    uint64_t second_top;
+    bool is_timed;
     size_t key_size;
     uint8_t key[TREE_PREFETCH_KEY_BYTES]; /* its beginning */
 };

@@ -375,7 +375,7 @@ struct command {
 
     enum command_cost_kind cost;
     uint8_t stored_at;               /* this argument is stored, and not looked at: the value of SET */
-    uint8_t stored_step;             /* ... or those at these steps, from the last one down to there */
+    uint8_t stored_step;             /* not 0: so is every n-th one from the end: the values of MSET */
     command_value_bytes value_bytes; /* where few bytes make a large value: SETRANGE, SETBIT */
 
     /* Writes that older members do not know, which would have to apply them: */

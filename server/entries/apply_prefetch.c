@@ -12,18 +12,17 @@ enum { INNER_COMMANDS_MAX = 16, SHORT_BYTES_MAX = 4096, GUESSES_MAX = 32, SCORE_
 
 /* What a command probably changes. */
 struct guess {
-    uint8_t database;
-    uint64_t key_hash;
-    struct argument key, member, score;
+    struct argument member, score;
 };
 
 struct guesses {
     size_t count;
     struct guess list[GUESSES_MAX];
+    struct map_next_key keys[GUESSES_MAX];
 };
 
 /* Most commands end with a member, or with a field and its value. */
-static void maybe_guess(const struct map *map, const struct command_call *call, struct guesses *guesses)
+static void maybe_guess(const struct command_call *call, struct guesses *guesses)
 {
     const struct command *command = call->command;
     if ((command->group != GROUP_HASH && command->group != GROUP_SET && command->group != GROUP_SORTED_SET) ||
@@ -33,34 +32,34 @@ static void maybe_guess(const struct map *map, const struct command_call *call, 
     }
     const struct argument *key = &call->arguments[1], *last = &call->arguments[call->count - 1];
     const bool adds = (command->flags & COMMAND_GROWS) != 0;
-    const uint64_t hash = map_hash_key(map, key->bytes, key->size);
+    guesses->keys[guesses->count] = (struct map_next_key){key->bytes, key->size, call->database};
     guesses->list[guesses->count++] =
-        (struct guess){call->database, hash, *key, last[adds && command->group == GROUP_HASH ? -1 : 0],
+        (struct guess){last[adds && command->group == GROUP_HASH ? -1 : 0],
                        adds && command->group == GROUP_SORTED_SET ? last[-1] : (struct argument){0}};
-    map_prefetch_place(map, call->database, hash);
 }
 
-static void guess_inside(const struct map *map, const struct command_call *call, struct guesses *guesses)
+static void guess_inside(const struct command_call *call, struct guesses *guesses)
 {
     struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
     for (int i = 0; i < INNER_COMMANDS_MAX && walk.left > 0 && walk.next->size <= SHORT_BYTES_MAX &&
                     transaction_walk_next(&walk);
          i++) {
-        maybe_guess(map, &walk.call, guesses);
+        maybe_guess(&walk.call, guesses);
     }
     transaction_end_walk(&walk);
 }
 
-static void maybe_add_probes(struct map *map, const struct guess *guess, struct tree_prefetch *prefetch)
+static void maybe_add_probes(struct map *map, const struct map_next_key *key, const struct guess *guess,
+                             struct tree_prefetch *prefetch)
 {
     struct map_value value;
-    if (!map_peek(map, guess->database, guess->key.bytes, guess->key.size, &value) || !value.has_nodes ||
+    if (!map_peek(map, key->database, key->bytes, key->size, &value) || !value.has_nodes ||
         !map_type_is_collection(value.type)) {
         return;
     }
     const struct tree_home home = {.calls = &MAP_NODE_CALLS,
                                    .map = map,
-                                   .database = guess->database,
+                                   .database = key->database,
                                    .hash_seed = map_get_meta(map)->hash_seed};
     uint8_t bytes[SCORE_BYTES];
     double score;
@@ -79,11 +78,9 @@ static void prefetch_members(struct map *map, const struct guesses *guesses)
     struct page_waiter nobody_waits = {0}, *before = map_set_waiter(map, &nobody_waits);
     struct tree_prefetch prefetch;
     prefetch.count = 0;
+    map_prefetch_keys(map, guesses->keys, guesses->count);
     for (size_t i = 0; i < guesses->count; i++) {
-        map_prefetch_entry(map, guesses->list[i].database, guesses->list[i].key_hash);
-    }
-    for (size_t i = 0; i < guesses->count; i++) {
-        maybe_add_probes(map, &guesses->list[i], &prefetch);
+        maybe_add_probes(map, &guesses->keys[i], &guesses->list[i], &prefetch);
     }
     tree_prefetch_run(&prefetch, &MAP_NODE_CALLS, map);
     (void)map_set_waiter(map, before);
@@ -102,7 +99,7 @@ void apply_prefetch(struct map *map, const struct entry_commands *commands, uint
         map_prefetch_entry(map, next->database, next->key_hash);
         if ((next->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0) {
             const struct command_call call = entry_commands_call(commands, i);
-            (transaction_is(call.command) ? guess_inside : maybe_guess)(map, &call, &guesses);
+            (transaction_is(call.command) ? guess_inside : maybe_guess)(&call, &guesses);
         }
     }
     if (guesses.count > 1 && !map_is_cold(map)) {

@@ -145,3 +145,10 @@ size_t command_codec_whole_size(const uint8_t *encoded)
 {
     return (size_t)load_u32(encoded) + LENGTH_BYTES;
 }
+
+struct argument command_codec_first_argument(const uint8_t *encoded)
+{
+    const uint8_t *first = encoded + COMMAND_CODEC_HEADER_BYTES;
+    return load_u32(encoded + 8) == 0 ? (struct argument){first, 0}
+                                      : (struct argument){first + ARGUMENT_HEADER_BYTES, load_u32(first)};
+}

@@ -44,5 +44,7 @@ size_t command_codec_read(const uint8_t *bytes, size_t size, uint16_t *opcode,
                           struct argument_list *arguments);
 /* The whole size of one that this process wrote itself. */
 size_t command_codec_whole_size(const uint8_t *encoded);
+/* Of such a one, too. Empty if it has none. */
+struct argument command_codec_first_argument(const uint8_t *encoded);
 
 #endif

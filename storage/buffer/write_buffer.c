@@ -31,11 +31,6 @@ struct outside_value {
     uint8_t bytes[];
 };
 
-static const struct slot_segment *segment_of(const struct write_buffer *buffer, uint64_t hash)
-{
-    return &buffer->segments[hash >> (64 - SLOT_SEGMENT_BITS)];
-}
-
 /* After this segment has got more slots. */
 static void number_slots(struct write_buffer *buffer, size_t segment)
 {
@@ -204,7 +199,7 @@ size_t write_buffer_filled_bytes(const struct write_buffer *buffer)
 
 void write_buffer_prefetch_place(const struct write_buffer *buffer, uint64_t hash)
 {
-    const struct slot_segment *segment = segment_of(buffer, hash);
+    const struct slot_segment *segment = write_buffer_segment(buffer, hash);
     prefetch_line(&segment->slots[slot_segment_home(segment, hash)]);
 }
 
@@ -213,13 +208,15 @@ void write_buffer_prefetch(const struct write_buffer_entry *entry)
     prefetch_bytes(entry, PREFETCH_BYTES);
 }
 
-void write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t hash)
+bool write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t hash)
 {
-    const struct slot_segment *segment = segment_of(buffer, hash);
+    const struct slot_segment *segment = write_buffer_segment(buffer, hash);
     const struct write_buffer_slot *slot = &segment->slots[slot_segment_seek(segment, hash)];
-    if (slot->entry != NULL && slot->hash == hash) {
+    const bool is_there = slot->entry != NULL && slot->hash == hash;
+    if (is_there) {
         write_buffer_prefetch(slot->entry);
     }
+    return is_there;
 }
 
 /* A tombstone without a slot. */
@@ -261,7 +258,7 @@ static struct write_buffer_entry *replace_entry(struct write_buffer *buffer, uin
     write_buffer_change_expiry(buffer, old, old->deleted, 0); /* it leaves the heap */
     old->expiry_ms = expiry_ms;
     old->is_replaced = true;
-    slot_segment_find(segment_of(buffer, hash), hash, old->key, old->key_size)->entry = entry;
+    slot_segment_find(write_buffer_segment(buffer, hash), hash, old->key, old->key_size)->entry = entry;
     return entry;
 }
 
@@ -269,7 +266,7 @@ static struct write_buffer_entry *write_buffer_insert(struct write_buffer *buffe
                                                       const uint8_t *key, size_t key_size, size_t value_size)
 {
     struct write_buffer_entry *entry = make_entry(buffer, key, key_size, value_size, NULL);
-    const size_t number = (size_t)(segment_of(buffer, hash) - buffer->segments);
+    const size_t number = (size_t)(write_buffer_segment(buffer, hash) - buffer->segments);
     struct slot_segment *segment = &buffer->segments[number];
     const size_t slots_count = segment->slots_count;
     slot_segment_insert(segment, hash, key, key_size)->entry = entry;
@@ -403,7 +400,7 @@ uint8_t *write_buffer_value_bytes(struct write_buffer_entry *entry)
 
 size_t write_buffer_seek(const struct write_buffer *buffer, uint64_t hash)
 {
-    const struct slot_segment *segment = segment_of(buffer, hash);
+    const struct slot_segment *segment = write_buffer_segment(buffer, hash);
     return buffer->first_numbers[segment - buffer->segments] + slot_segment_seek(segment, hash);
 }
 

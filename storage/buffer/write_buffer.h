@@ -94,18 +94,24 @@ uint64_t write_buffer_page_bytes(const struct write_buffer *buffer, size_t key_s
 size_t write_buffer_bytes(const struct write_buffer *buffer);
 size_t write_buffer_filled_bytes(const struct write_buffer *buffer);
 
+static inline const struct slot_segment *write_buffer_segment(const struct write_buffer *buffer,
+                                                              uint64_t hash)
+{
+    return &buffer->segments[hash >> (64 - SLOT_SEGMENT_BITS)];
+}
+
 /* An entry, which may be a tombstone, or NULL. Valid until the table is destroyed. */
 static inline struct write_buffer_entry *write_buffer_find(const struct write_buffer *buffer, uint64_t hash,
                                                            const uint8_t *key, size_t key_size)
 {
     const struct write_buffer_slot *slot =
-        slot_segment_find(&buffer->segments[hash >> (64 - SLOT_SEGMENT_BITS)], hash, key, key_size);
+        slot_segment_find(write_buffer_segment(buffer, hash), hash, key, key_size);
     return slot == NULL ? NULL : slot->entry;
 }
 
 /* See map_prefetch_place(). */
 void write_buffer_prefetch_place(const struct write_buffer *buffer, uint64_t hash);
-void write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t hash);
+bool write_buffer_prefetch_entry(const struct write_buffer *buffer, uint64_t hash); /* false: it has none */
 void write_buffer_prefetch(const struct write_buffer_entry *entry);
 
 /* Stores a copy. Key and value may be those of an entry of this table. */

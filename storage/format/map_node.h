@@ -39,6 +39,14 @@ struct map_node {
     uint64_t hash; /* of the node and its place */
 };
 
+enum { MAP_PREFETCH_MAX = 64 }; /* keys or nodes in one call */
+
+struct map_next_node {
+    struct map_tree tree;
+    uint64_t number;
+    unsigned database;
+};
+
 /* A tree's nodes have numbers from 1 on. */
 struct map_node_calls {
     struct map_tree (*new_tree)(struct map *map); /* an id that was never used */
@@ -59,9 +67,8 @@ struct map_node_calls {
     bool (*ask)(struct map *map, unsigned database, struct map_tree tree, uint64_t number);
     /* A piece of a large value must be there, and get() has not found it. */
     void (*report_loss)(struct map *map);
-    /* Has the processor fetch what get() will touch. That takes two calls, with some time between them. */
-    void (*prefetch)(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
-                     bool is_second);
+    /* Has the processor fetch what get() will touch for these nodes. */
+    void (*prefetch)(struct map *map, const struct map_next_node *nodes, size_t count);
 };
 
 #endif

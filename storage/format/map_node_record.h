@@ -48,10 +48,11 @@ static inline struct map_node_key map_node_make_key(unsigned part, struct map_tr
 {
     struct map_node_key key;
     assert(part < MAP_DATABASES);
-    key.bytes[0] = (uint8_t)part;
-    storage_put_u64_big(key.bytes + 1, tree.entry);
-    storage_put_u32(key.bytes + 9, __builtin_bswap32(tree.number));
-    storage_put_u64_big(key.bytes + MAP_TREE_KEY_BYTES, number);
+    /* Written in the same words in which it is compared. Otherwise the processor stalls. */
+    storage_put_u64_big(key.bytes, (uint64_t)part << 56 | tree.entry >> 8);
+    storage_put_u64_big(key.bytes + 8, tree.entry << 56 | (uint64_t)tree.number << 24 | number >> 40);
+    storage_put_u32(key.bytes + 16, __builtin_bswap32((uint32_t)(number >> 8)));
+    key.bytes[20] = (uint8_t)number;
     return key;
 }
 

@@ -148,6 +148,29 @@ const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page,
                                                                           : NULL;
 }
 
+static void prefetch_record(const uint8_t *page, size_t number)
+{
+    const uint8_t *record =
+        page + storage_get_u16(page + sizeof(struct page_head) + number * sizeof(uint16_t));
+    prefetch_line(record);
+    prefetch_line(record + CACHE_LINE_BYTES / 2);
+}
+
+static int read_value(const struct lmdb_tree *tree, const uint8_t *leaf, const struct record *record,
+                      const MDB_val *key, MDB_val *value)
+{
+    if (record->head.key_size != key->mv_size || memcmp(record->key, key->mv_data, key->mv_size) != 0) {
+        return MDB_NOTFOUND;
+    }
+    const uint8_t *bytes = record->key + key->mv_size;
+    const size_t size = record->head.size[0] | (size_t)record->head.size[1] << 16;
+    if (record->head.flags != 0 || size > (size_t)(leaf + tree->page_bytes - bytes)) {
+        return MDB_INCOMPATIBLE;
+    }
+    *value = (MDB_val){size, (void *)(uintptr_t)bytes};
+    return MDB_SUCCESS;
+}
+
 int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value)
 {
     const uint8_t *page = tree->root;
@@ -157,20 +180,54 @@ int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *val
     }
     const size_t count = page == NULL ? 0 : count_records(tree, page, PAGE_IS_LEAF);
     for (size_t i = 0; i < count; i++) {
-        prefetch_line(page + storage_get_u16(page + sizeof(struct page_head) + i * sizeof(uint16_t)) +
-                      sizeof record.head);
+        prefetch_record(page, i);
     }
     if (count == 0 || !find_record(tree, page, PAGE_IS_LEAF, key, &record, &(size_t){0})) {
         return MDB_INCOMPATIBLE;
     }
-    if (record.head.key_size != key->mv_size || memcmp(record.key, key->mv_data, key->mv_size) != 0) {
-        return MDB_NOTFOUND;
+    return read_value(tree, page, &record, key, value);
+}
+
+/* One record of the page is left. False: the search is over. */
+static bool leave_page(struct lmdb_search *search)
+{
+    enum { PLACES_BYTES = 4 * CACHE_LINE_BYTES };
+    struct record record;
+    if (!read_record(search->tree, search->page, search->first, &record)) {
+        return false;
     }
-    const uint8_t *bytes = record.key + key->mv_size;
-    *value = (MDB_val){record.head.size[0] | (size_t)record.head.size[1] << 16, (void *)(uintptr_t)bytes};
-    return record.head.flags == 0 && value->mv_size <= (size_t)(page + tree->page_bytes - bytes)
-               ? MDB_SUCCESS
-               : MDB_INCOMPATIBLE;
+    if (--search->levels > 0) {
+        search->page = find_page_below(search->tree, &record);
+        search->first = search->count = 0;
+        prefetch_bytes(search->page, search->page == NULL ? 0 : search->levels > 1 ? PLACES_BYTES : 1);
+    } else if (read_value(search->tree, search->page, &record, &search->key, &search->value) == MDB_SUCCESS) {
+        search->key.mv_data = (void *)(uintptr_t)record.key;
+        prefetch_bytes(search->value.mv_data, search->value.mv_size);
+    }
+    return search->levels > 0;
+}
+
+bool lmdb_search_step(struct lmdb_search *search)
+{
+    const struct lmdb_tree *tree = search->tree;
+    const size_t half = search->count / 2;
+    struct record record;
+    if (search->count == 0) {
+        search->count =
+            search->page == NULL || search->levels == 0
+                ? 0
+                : count_records(tree, search->page, search->levels > 1 ? PAGE_IS_BRANCH : PAGE_IS_LEAF);
+    } else if (read_record(tree, search->page, search->first + half, &record)) {
+        search->first += half * !is_above(tree, &record, &search->key);
+        search->count -= half;
+    } else {
+        return false;
+    }
+    if (search->count > 1) {
+        prefetch_record(search->page, search->first + search->count / 2);
+        return true;
+    }
+    return search->count == 1 && leave_page(search);
 }
 
 size_t lmdb_tree_get_group(const struct lmdb_tree *tree, const MDB_val *key,

@@ -34,6 +34,25 @@ const uint8_t *lmdb_tree_step(const struct lmdb_tree *tree, const uint8_t *page,
  * the leaf at once. MDB_INCOMPATIBLE: the value has pages of its own, or a page is not as expected. */
 int lmdb_tree_get(const struct lmdb_tree *tree, const MDB_val *key, MDB_val *value);
 
+/* The same lookup in steps. Each step prefetches what the next one reads. So several searches that take
+ * turns wait for memory together. */
+struct lmdb_search {
+    const struct lmdb_tree *tree;
+    MDB_val key;   /* once it is found: the copy on the leaf */
+    MDB_val value; /* no bytes: it was not found */
+    const uint8_t *page;
+    unsigned levels;     /* that are left */
+    size_t first, count; /* the records of the page that are left; none: the next step opens the page */
+};
+
+static inline struct lmdb_search lmdb_search_begin(const struct lmdb_tree *tree, MDB_val key)
+{
+    return (struct lmdb_search){.tree = tree, .key = key, .page = tree->root, .levels = tree->levels};
+}
+
+/* False: the search is over. */
+bool lmdb_search_step(struct lmdb_search *search);
+
 /* The leaves on which this key and its neighbours lie: each leaf is in one such group, with those that the
  * same page names beside it. Looks at no leaf. 0: the tree has one page, or is not as expected. */
 enum { LMDB_TREE_GROUP = 16 };

@@ -180,26 +180,6 @@ static uint64_t hash_stored(const struct map_name *name, const struct map_value 
 
 /* ---- looking up ---- */
 
-void map_prefetch_read_place(const struct map *map, unsigned database, uint64_t hash)
-{
-    const struct map_part *part = map_part_of(map, database);
-    write_buffer_prefetch_place(part->active, hash);
-    if (part->frozen != NULL) {
-        write_buffer_prefetch_place(part->frozen, hash);
-    }
-}
-
-void map_prefetch_place(const struct map *map, unsigned database, uint64_t hash)
-{
-    hash_cache_prefetch(&map->hash_cache, hash);
-    map_prefetch_read_place(map, database, hash);
-}
-
-void map_prefetch_entry(const struct map *map, unsigned database, uint64_t hash)
-{
-    write_buffer_prefetch_entry(map_part_of(map, database)->active, hash);
-}
-
 bool map_buffers_know(const struct map_part *part, const struct map_name *name)
 {
     return write_buffer_find(part->active, name->hash, name->bytes, name->size) != NULL ||
@@ -242,7 +222,8 @@ bool map_find(struct map *map, const struct map_part *part, const struct map_nam
     const struct write_buffer_entry *entry = map_find_entry(map, part, name);
     if (entry == NULL) {
         return !map_hides_store(map, part) &&
-               map_store_find(map->store, map_part_number(map, part), name->bytes, name->size, check, record);
+               map_store_find(map->store, map_part_number(map, part), name->bytes, name->size, name->hash,
+                              check, record);
     }
     if (entry->deleted) {
         return false;
@@ -446,7 +427,7 @@ static bool read_replaced(struct map *map, struct map_part *part, const struct m
     if (entry != NULL && !entry->deleted) {
         record = (struct map_record){write_buffer_value(entry), entry->content_hash};
     } else if (entry != NULL || map_hides_store(map, part) ||
-               !map_store_find(map->store, map_part_number(map, part), name->bytes, name->size,
+               !map_store_find(map->store, map_part_number(map, part), name->bytes, name->size, name->hash,
                                MAP_STORE_CHECK_SMALL, &record)) {
         return false;
     } else if (!record.value.has_nodes) {

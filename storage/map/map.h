@@ -299,9 +299,15 @@ void map_add_work(struct map *map, uint64_t bytes);
  * first the place in the hash table, and when that has come the entry. */
 uint64_t map_hash_key(const struct map *map, const uint8_t *key, size_t key_size);
 void map_prefetch_place(const struct map *map, unsigned database, uint64_t hash);
-void map_prefetch_read_place(const struct map *map, unsigned database,
-                             uint64_t hash); /* of a key that is only read */
+
 void map_prefetch_entry(const struct map *map, unsigned database, uint64_t hash);
+/* Both steps for keys that will be read, and their lookups in LMDB. */
+struct map_next_key {
+    const uint8_t *bytes;
+    size_t size;
+    unsigned database;
+};
+void map_prefetch_keys(struct map *map, const struct map_next_key *keys, size_t count);
 /* False also if the key was not written since the last checkpoint began. */
 bool map_peek(const struct map *map, unsigned database, const uint8_t *key, size_t key_size,
               struct map_value *value);

@@ -223,6 +223,9 @@ static inline uint64_t map_node_place(struct map_tree tree, uint64_t number)
     return (hash ^ hash >> 32) * odd;
 }
 
+/* Of struct map_node_calls. */
+void map_prefetch_nodes(struct map *map, const struct map_next_node *nodes, size_t count);
+
 /* No key has this tree any more; a key has got it. Not in drafts. */
 void map_kill_tree(struct map *map, struct map_part *part, const struct map_root *root);
 void map_keep_tree(struct map *map, struct map_part *part, const struct map_root *root);

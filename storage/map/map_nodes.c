@@ -65,11 +65,17 @@ static void set_mark(struct write_buffer *nodes, const struct node_name *mark)
     nodes->dead_trees++;
 }
 
-static void kill_tree(struct map *map, struct map_part *part, struct map_tree tree)
+static bool is_dead(const struct map *map, const struct map_part *part, struct map_tree tree)
 {
     const struct node_name mark = name_node(map, part, tree, 0);
     const struct write_buffer_entry *entry = find_in(part->active, &mark);
-    if (entry == NULL || entry->deleted) {
+    return entry != NULL && !entry->deleted;
+}
+
+static void kill_tree(struct map *map, struct map_part *part, struct map_tree tree)
+{
+    if (!is_dead(map, part, tree)) {
+        const struct node_name mark = name_node(map, part, tree, 0);
         set_mark(nodes_of(map, part), &mark);
     }
 }
@@ -84,13 +90,6 @@ static void keep_tree(struct map *map, struct map_part *part, struct map_tree tr
         nodes->dead_trees -= entry == NULL ? 0 : 1;
         write_buffer_delete(nodes, mark.hash, mark.key.bytes, MAP_NODE_KEY_BYTES);
     }
-}
-
-static bool is_dead(const struct map *map, const struct map_part *part, struct map_tree tree)
-{
-    const struct node_name mark = name_node(map, part, tree, 0);
-    const struct write_buffer_entry *entry = find_in(part->active, &mark);
-    return entry != NULL && !entry->deleted;
 }
 
 /* Marks a tree of this entry that has had no mark yet. */
@@ -233,20 +232,6 @@ static bool ask_for_node(struct map *map, unsigned database, struct map_tree tre
            map_store_ask_for_node(map->store, &name.key);
 }
 
-static void prefetch_node(struct map *map, unsigned database, struct map_tree tree, uint64_t number,
-                          bool is_second)
-{
-    const struct write_buffer *tables[MAP_TABLES_MAX];
-    prefetch_bytes(map_store_known_node(map->store, map_node_place(tree, number)),
-                   sizeof(struct map_store_checked_node));
-    for (size_t count = map_get_tables(map, map_part_of(map, database), tables); count-- > 0;) {
-        if (tables[count]->nodes != NULL) {
-            (is_second ? write_buffer_prefetch_entry
-                       : write_buffer_prefetch_place)(tables[count]->nodes, map_node_place(tree, number));
-        }
-    }
-}
-
 static void count_change(struct map *map, size_t size)
 {
     count_work(map, size);
@@ -349,7 +334,7 @@ const struct map_node_calls MAP_NODE_CALLS = {
     .reads_ahead = reads_ahead,
     .ask = ask_for_node,
     .report_loss = report_loss,
-    .prefetch = prefetch_node,
+    .prefetch = map_prefetch_nodes,
 };
 
 /* ---- keys that may have trees ---- */

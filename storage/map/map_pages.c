@@ -75,19 +75,3 @@ const struct pace *map_pace(const struct map *map)
 {
     return &map->pace;
 }
-
-bool map_peek(const struct map *map, unsigned database, const uint8_t *key, size_t key_size,
-              struct map_value *value)
-{
-    uint8_t bytes[MAP_NAME_BYTES_MAX];
-    if (key_size > MAP_SHORT_KEY_BYTES_MAX) {
-        return false;
-    }
-    const struct map_name name = map_name_key(map, bytes, key, key_size);
-    const struct write_buffer_entry *entry = map_find_entry(map, map_part_of(map, database), &name);
-    if (entry == NULL || entry->deleted) {
-        return false;
-    }
-    *value = write_buffer_value(entry);
-    return true;
-}

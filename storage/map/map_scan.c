@@ -80,7 +80,7 @@ static void map_scan_store(struct map_scan_walk *walk, uint64_t hash)
         const struct map_name name = {walk->stored.place.name, walk->stored.place.name_size, hash};
         if (!map_tables_know(walk->map, walk->tables, walk->tables_count, &name)) {
             struct map_record record;
-            if (map_store_find(walk->map->store, part, name.bytes, name.size, MAP_STORE_CHECK_SMALL,
+            if (map_store_find(walk->map->store, part, name.bytes, name.size, hash, MAP_STORE_CHECK_SMALL,
                                &record)) {
                 map_scan_show(walk, &name, record.value);
             } else {

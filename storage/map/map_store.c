@@ -478,6 +478,7 @@ void map_store_release_reading(struct map_store *store, struct map_store_shared 
 void map_store_show(struct map_store *store, const struct map_store_reading *reading)
 {
     store->shown = reading;
+    store->shown_count++;
     store->checked.stale_round = store->checked.round;
     store->checked.round += store->checked.round != 0 ? 1 : 0; /* nodes may have other places now */
 }

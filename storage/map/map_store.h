@@ -104,6 +104,15 @@ struct map_store_checked {
     } nodes[MAP_STORE_CHECKED_NODES];
 };
 
+/* Records that were looked up ahead of time (map_prefetch.c), by the hashes of their keys. */
+enum { MAP_STORE_PREFETCHED_RECORDS = 256 };
+struct map_store_prefetched {
+    uint64_t shown_count;
+    uint64_t hash;
+    const struct lmdb_tree *tree;
+    MDB_val key, value;
+};
+
 struct map_store {
     MDB_env *environment;
     char *directory;
@@ -117,6 +126,8 @@ struct map_store {
     uint64_t lookups_total;                /* of keys and nodes */
     struct page_checks checks;
     struct map_store_checked checked;
+    uint64_t shown_count; /* how often `shown` has changed */
+    struct map_store_prefetched prefetched[MAP_STORE_PREFETCHED_RECORDS];
     struct { /* the node that was read last */
         uintptr_t page;
         uint64_t number;
@@ -162,7 +173,7 @@ void map_store_break_lmdb(struct map_store *store, int result, const char *doing
 
 /* All that look something up also find nothing if the waiter has missed a page (map_pages.h). */
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
-                    enum map_store_check check, struct map_record *record);
+                    uint64_t hash, enum map_store_check check, struct map_record *record);
 /* Its hash is checked, unless it is among store->checked: then *was_checked is set. `place`: any hash of
  * the key. */
 bool map_store_find_node(struct map_store *store, const struct map_node_key *key, uint64_t place,
@@ -171,6 +182,22 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
 static inline struct map_store_checked_node *map_store_known_node(struct map_store *store, uint64_t place)
 {
     return &store->checked.nodes[(place >> 32) % MAP_STORE_CHECKED_NODES];
+}
+
+static inline struct map_store_prefetched *map_store_prefetched(struct map_store *store, uint64_t hash)
+{
+    return &store->prefetched[(hash >> 32) % MAP_STORE_PREFETCHED_RECORDS];
+}
+
+/* NULL: it was not found in the transaction that is shown. */
+static inline const struct map_store_checked_node *
+map_store_find_known_node(struct map_store *store, const struct map_node_key *key, uint64_t place)
+{
+    const struct map_store_checked_node *known = map_store_known_node(store, place);
+    return known->round > store->checked.stale_round &&
+                   memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0
+               ? known
+               : NULL;
 }
 
 /* These two only add what is missing to the waiter, if page_checks_may_ask(). False: something is. */

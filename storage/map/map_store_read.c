@@ -97,10 +97,23 @@ bool map_store_decode(struct map_store *store, const uint8_t *name, size_t name_
            decode(store, name, name_size, stored, check, record);
 }
 
+/* As lmdb_tree_get(). */
+static int get_record(struct map_store *store, const struct lmdb_tree *tree, uint64_t hash,
+                      const MDB_val *key, MDB_val *value)
+{
+    const struct map_store_prefetched *found = map_store_prefetched(store, hash);
+    if (found->hash != hash || found->tree != tree || found->shown_count != store->shown_count ||
+        found->key.mv_size != key->mv_size || memcmp(found->key.mv_data, key->mv_data, key->mv_size) != 0) {
+        return lmdb_tree_get(tree, key, value);
+    }
+    *value = found->value;
+    return MDB_SUCCESS;
+}
+
 /* After a page was missed, no key is found, even if it is in memory. Else a key could be absent for one
  * lookup of a command, and there for the next. */
 bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
-                    enum map_store_check check, struct map_record *record)
+                    uint64_t hash, enum map_store_check check, struct map_record *record)
 {
     if (atomic_load_explicit(&store->broken, memory_order_relaxed)) {
         return false;
@@ -113,7 +126,7 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
         !page_checks_need_way(&store->checks, &store->shown->data[part], &(struct lmdb_target){.key = key})) {
         return false;
     }
-    int result = lmdb_tree_get(&store->shown->data[part], &key, &value);
+    int result = get_record(store, &store->shown->data[part], hash, &key, &value);
     if (result == MDB_INCOMPATIBLE) {
         result = mdb_get(store->shown->transaction, store->parts[part].data, &key, &value);
     }
@@ -142,7 +155,7 @@ static void prefetch_next_page(struct map_store *store, const uint8_t *node)
 }
 
 /* As mdb_get(). A walk often comes to the next node, which needs no search. */
-static int get_node(struct map_store *store, const struct map_node_key *key, MDB_val *value)
+static int get_node(struct map_store *store, const struct map_node_key *key, uint64_t place, MDB_val *value)
 {
     const uint64_t step = map_node_get_number(key->bytes) - store->last_node.number;
     const bool has_place = store->checked.round != 0 && store->last_node.cursor_round == store->checked.round;
@@ -156,8 +169,9 @@ static int get_node(struct map_store *store, const struct map_node_key *key, MDB
         return MDB_SUCCESS;
     }
     found = node_store_borrow(key->bytes);
-    int result = step == 1 || step == UINT64_MAX ? MDB_INCOMPATIBLE
-                                                 : lmdb_tree_get(&store->shown->nodes, &found, value);
+    int result = step == 1 || step == UINT64_MAX
+                     ? MDB_INCOMPATIBLE
+                     : get_record(store, &store->shown->nodes, place, &found, value);
     if (result != MDB_INCOMPATIBLE) {
         store->last_node.cursor_round = 0;
         return result;
@@ -176,8 +190,7 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
         return false;
     }
     struct map_store_checked_node *known = map_store_known_node(store, place);
-    const bool is_known = known->round > store->checked.stale_round &&
-                          memcmp(known->key.bytes, key->bytes, MAP_NODE_KEY_BYTES) == 0;
+    const bool is_known = map_store_find_known_node(store, key, place) != NULL;
     *was_checked = is_known && known->round == store->checked.round;
     if (*was_checked) {
         *node = known->node; /* its page may have left memory since */
@@ -197,7 +210,7 @@ bool map_store_find_node(struct map_store *store, const struct map_node_key *key
         value =
             map_store_borrow(known->node.bytes - MAP_NODE_HEAD_BYTES, MAP_NODE_HEAD_BYTES + known->node.size);
     } else {
-        result = get_node(store, key, &value);
+        result = get_node(store, key, place, &value);
     }
     if (result == 0 && !need_bytes(store, is_checked, value.mv_data, value.mv_size)) {
         return false;

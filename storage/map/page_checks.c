@@ -33,6 +33,13 @@ bool page_checks_are_cold(const struct page_checks *checks)
     return checks->cold_until_ms != 0 && now_ms(checks) < checks->cold_until_ms;
 }
 
+bool page_checks_are_off(const struct page_checks *checks)
+{
+    return checks->mode == PAGE_CHECKS_NEVER ||
+           (checks->mode != PAGE_CHECKS_SIMULATED && checks->sampled_ms >= checks->checked_until_ms &&
+            now_ms(checks) == checks->sampled_ms);
+}
+
 static void turn_cold(struct page_checks *checks)
 {
     const uint64_t now = now_ms(checks), longer = checks->checked_until_ms + CHECKED_MS_PER_PAGE;

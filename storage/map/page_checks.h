@@ -36,6 +36,8 @@ struct page_checks {
 /* A lookup is about to begin. True: its pages are to be checked. */
 bool page_checks_begin(struct page_checks *checks);
 bool page_checks_are_cold(const struct page_checks *checks);
+/* Pages may be touched without a check. This ends when the clock moves, as it does at a wait for the disk. */
+bool page_checks_are_off(const struct page_checks *checks);
 
 static inline bool page_checks_have_missed(const struct page_checks *checks)
 {

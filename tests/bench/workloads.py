@@ -45,6 +45,7 @@ class Data:
     fill: str = ""  # is sent for each key first
     take: str = ""
     finish: str = ""  # its last argument is empty, and becomes the job's name
+    is_saved: bool = False  # kvd reads it from LMDB, which is slower than the write buffer
 
 
 @dataclasses.dataclass(frozen=True)
@@ -82,7 +83,7 @@ ROWS = [
                                    finish=script(FINISH, 2, "active", "times", "")), 1.5, PRODUCERS),
     Row("stream", "XADD with a group", Data(command("XADD", "s", "*", "f", VALUE), finish=command("XACK", "s", "g", ""),
                                             take=command(*"XREADGROUP GROUP g c COUNT 1 BLOCK 0 STREAMS s >".split())), 1.5, PRODUCERS),
-    Row("get-x16", "GET, a million keys", Data(command("GET", KEY), MILLION, SET), 1.0, pipeline=16, rival="redis"),
+    Row("get-x16", "GET, a million keys", Data(command("GET", KEY), MILLION, SET, is_saved=True), 1.0, pipeline=16, rival="redis"),
 ]
 
 
@@ -91,6 +92,8 @@ def prepare(system: System, data: Data, build: str) -> None:
         ask(system.port(), *words)
     if data.fill:
         own_load(build, system.port(), Load("fill", 16, 64, keys=data.keys, distribution="sequential", commands=(data.fill,)), requests=data.keys)
+    if data.is_saved and isinstance(system, Kvd):
+        ask(system.port(), "SAVE", timeout=60)
     system.settle()
 
 

@@ -4,6 +4,7 @@
  * wrote, as one transaction.
  */
 #include "allocate.h"
+#include "number_parse.h"
 #include "script_call.h"
 #include "script_error.h"
 #include "script_libraries.h"
@@ -39,8 +40,8 @@ static size_t write_number(char text[NUMBER_BYTES], double number)
 {
     const bool is_integer =
         fabs(number) < 0x1p53 && (double)(long long)number == number && (number != 0 || !signbit(number));
-    return (size_t)(is_integer ? snprintf(text, NUMBER_BYTES, "%lld", (long long)number)
-                               : snprintf(text, NUMBER_BYTES, "%.17g", number));
+    return is_integer ? number_write_int64(text, (int64_t)number)
+                      : (size_t)snprintf(text, NUMBER_BYTES, "%.17g", number);
 }
 
 /* All values of the stack as a command's arguments, which stay there. NULL: an error was pushed. */

@@ -288,8 +288,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     if (slot->is_unconfirmed) {
         reads_add_unconfirmed(replica, client, request->number);
     } else {
-        reads_add(replica, client, request->number,
-                  &request->call.arguments[request->call.count > 1 ? 1 : 0]);
+        reads_add(replica, client, request->number);
     }
     return BEGUN;
 }

@@ -12,10 +12,9 @@ struct replica_client;
 struct reader {
     struct replica_client *client;
     uint64_t slot;
-    uint64_t key_hash;      /* 0: not known */
+
     struct cold_read *cold; /* NULL: it has not waited for the disk. See cold_reads.c */
-    uint8_t database;
-    bool is_stale; /* the local map is good enough */
+    bool is_stale;          /* the local map is good enough */
 };
 
 /* It must stay where it is until the read has ended. */

@@ -56,17 +56,9 @@ static void list_append(struct reader_list *list, struct reader reader)
     list->readers[list->count++] = reader;
 }
 
-void reads_add(struct replica *replica, struct replica_client *client, uint64_t slot,
-               const struct argument *key)
+void reads_add(struct replica *replica, struct replica_client *client, uint64_t slot)
 {
-    /* To hash a long key would take longer than what it saves. */
-    const uint64_t key_hash =
-        key->size > MAP_SHORT_KEY_BYTES_MAX ? 0 : map_hash_key(replica->map, key->bytes, key->size);
-    list_append(&replica->sessions->reads->gathering,
-                (struct reader){.client = client,
-                                .slot = slot,
-                                .key_hash = key_hash,
-                                .database = client->info.selection.database});
+    list_append(&replica->sessions->reads->gathering, (struct reader){.client = client, .slot = slot});
 }
 
 /* Ends the slot of a client that is gone. True: there is nothing more to do for it. */
@@ -313,8 +305,7 @@ static void run_or_wait(struct replica *replica, struct reader reader)
 
 void reads_add_stale(struct replica *replica, struct replica_client *client, uint64_t slot)
 {
-    const struct reader reader = {
-        .client = client, .slot = slot, .database = client->info.selection.database, .is_stale = true};
+    const struct reader reader = {.client = client, .slot = slot, .is_stale = true};
     assert(slot == client->first_slot);
     run_or_wait(replica, reader);
 }
@@ -360,19 +351,23 @@ static int find_served_round(const struct replica *replica)
     return oldest;
 }
 
-/* Keys are spread all over the memory, and waiting for it would be much of the work. So what later reads need
- * is requested while earlier ones run. */
-static void prefetch_keys(const struct replica *replica, const struct reader_list *list)
+/* Keys are spread all over the memory, and waiting for it would be much of the work. */
+static void maybe_prefetch_keys(const struct replica *replica, const struct reader_list *list)
 {
-    enum { ENTRIES_AHEAD = 8, PLACES_AHEAD = 2 * ENTRIES_AHEAD };
-    const struct reader *next = &list->readers[list->first];
-    const uint32_t left = list->count - list->first;
-    if (left > PLACES_AHEAD) {
-        map_prefetch_read_place(replica->map, next[PLACES_AHEAD].database, next[PLACES_AHEAD].key_hash);
+    enum { STEP = 16 };
+    struct map_next_key keys[STEP];
+    size_t count = 0;
+    if (list->first % STEP != 0 || list->count - list->first < 2) {
+        return;
     }
-    if (left > ENTRIES_AHEAD) {
-        map_prefetch_entry(replica->map, next[ENTRIES_AHEAD].database, next[ENTRIES_AHEAD].key_hash);
+    for (uint32_t i = list->first; i < list->count && i < list->first + STEP; i++) {
+        const struct slot *slot = client_slot(list->readers[i].client, list->readers[i].slot);
+        if (slot->encoded != NULL && slot->command->first_key == 1) {
+            const struct argument key = command_codec_first_argument(slot->encoded);
+            keys[count++] = (struct map_next_key){key.bytes, key.size, command_codec_database(slot->encoded)};
+        }
     }
+    map_prefetch_keys(replica->map, keys, count);
 }
 
 /* All that had been acknowledged when the round began is applied. */
@@ -392,7 +387,7 @@ static void note_known(struct replica *replica, const struct read_round *round)
 static bool serve_list(struct replica *replica, struct reader_list *list)
 {
     while (list->first < list->count && !share_is_used_up(replica)) {
-        prefetch_keys(replica, list);
+        maybe_prefetch_keys(replica, list);
         run_or_wait(replica, list->readers[list->first++]);
     }
     if (list->first < list->count) {

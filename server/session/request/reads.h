@@ -18,9 +18,7 @@ enum {
     READS_SLOW_WORK_PER_TURN = 1 << 20, /* ... for reads that are not O(1) or O(log n) */
 };
 
-/* `key`: what most likely is its first key. Only time depends on it. */
-void reads_add(struct replica *replica, struct replica_client *client, uint64_t slot,
-               const struct argument *key);
+void reads_add(struct replica *replica, struct replica_client *client, uint64_t slot);
 /* A read that accepts the local map as it is. It is its client's first request. */
 void reads_add_stale(struct replica *replica, struct replica_client *client, uint64_t slot);
 /* A script that will most likely write. If it does not, it has to come again. */
