@@ -107,7 +107,7 @@ static bool round_goes_on(const struct replica *replica)
 {
     enum { ROUND_MS_MAX = 25 };
     return scripting_is_busy(replica) ||
-           (batch_has_scripts(replica) && reads_are_left(replica) &&
+           (batch_has_scripts(replica) && reads_scripts_are_left(replica) &&
             clocks_stamp_ms(replica) - replica->batches->unsealed.first->script_clock_ms < ROUND_MS_MAX);
 }
 

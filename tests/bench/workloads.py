@@ -120,6 +120,8 @@ def start_other_build(stack: contextlib.ExitStack, directory: str, options: argp
 
 def take(bench: Any, system: System, row: Row, number: int) -> None:
     """Also notes the rate at which the servers and the load would use all processors all the time."""
+    if row.data.is_saved:  # some kernels drop cached pages that were idle while the other systems ran
+        own_load(bench.options.build, system.port(), dataclasses.replace(row.load, distribution="sequential"), requests=2 * row.data.keys)
     before = sum(os.times()[2:4])
     taken = bench.book.take("workloads", row.cell, number, system, row.load,
                             functools.partial(measure, system, row, bench.options.build, bench.level.seconds))

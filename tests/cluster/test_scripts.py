@@ -4,13 +4,14 @@ backups. What is said of them is what redis-server says."""
 import hashlib
 import os
 import re
+import time
 
 import pytest
 
 from growing import Growing
 from kvd_cluster import STEADY, Cluster, free_ports, release_ports, wait_until
 from redis_reference import RedisReference
-from resp import Connection, ErrorReply
+from resp import Connection, ErrorReply, encode_command
 from seeds import seeded_random
 from test_backup import Restored, backup
 from test_snapshot import SHORT_LOG, fill
@@ -164,3 +165,37 @@ def test_a_pause_of_writes_judges_a_script_that_this_node_has_not_compiled():
             assert not connection.read_for(0.3)
             assert follower.command("CLIENT", "UNPAUSE") == "OK"
             assert connection.read_reply() == 2
+
+
+def test_a_script_never_sees_a_time_from_before_it_was_sent():
+    """Beside many others, it must not join a round that began earlier: its lock would expire too soon."""
+    slow = encode_command("EVAL", "for i = 1, 30000 do end return redis.call('INCR', 'n')", 0)
+    lock = ("EVAL", "redis.call('SET', 'lock', 1, 'PX', 60000) return redis.call('PEXPIRETIME', 'lock')", 0)
+    with Cluster(1) as cluster, cluster.node(1).connect() as busy, cluster.node(1).connect() as connection:
+        early_ms = []
+        for _ in range(15):
+            busy.send_raw(slow * 100)
+            time.sleep(0.008)
+            early_ms.append(time.time() * 1000 + 60000 - connection.command(*lock))
+            for _ in range(100):
+                busy.read_reply()
+        assert sorted(early_ms)[-3] < 5
+
+
+def test_slow_reads_keep_no_round_of_scripts_open():
+    """Such a round would stay open for 25 ms, and the script would be answered behind far more reads than a SET is."""
+    with Cluster(1) as cluster, cluster.node(1).connect() as reader, cluster.node(1).connect() as connection:
+        reader.command("SADD", "s", *("m%d" % number for number in range(1000)))
+
+        def reads_before(*write):
+            connection.command("CONFIG", "RESETSTAT")
+            reader.send_raw(encode_command("SINTERCARD", 2, "s", "s") * 1000)
+            reader.read_reply()
+            counts = [int(re.search(rb"sintercard:calls=(\d+)", info)[1])
+                      for info in connection.pipeline([("INFO", "commandstats"), write, ("INFO", "commandstats")])[::2]]
+            for _ in range(999):
+                reader.read_reply()
+            return counts[1] - counts[0]
+
+        of_set, of_script = zip(*((reads_before("SET", "k", 1), reads_before("EVAL", "return redis.call('INCR', 'n')", 0)) for _ in range(9)))
+        assert min(of_script) <= 3 * sorted(of_set)[4]

@@ -442,6 +442,19 @@ bool reads_are_left(const struct replica *replica)
            (replica->sessions->reads->waiting_turn.count > 0 || find_served_round(replica) >= 0);
 }
 
+bool reads_scripts_are_left(const struct replica *replica)
+{
+    const struct reader_list *list = &replica->sessions->reads->waiting_turn;
+    for (uint32_t i = 0; i < list->count && share_is_used_up(replica); i++) {
+        const struct reader *reader = &list->readers[i];
+        if (command_runs_script(client_slot(reader->client, reader->slot)->command) &&
+            scripting_fits_round(replica, reader->client, reader->slot)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 static void destroy(struct replica *replica)
 {
     struct reader_list *lists[READ_ROUNDS_MAX * 2 + 2];

@@ -31,4 +31,7 @@ void reads_expire(struct replica *replica); /* once in a turn: ends what has wai
 /* More reads could be served, but the budget of this turn is used up. */
 bool reads_are_left(const struct replica *replica);
 
+/* Some could join the present round, but this turn had no time for them. */
+bool reads_scripts_are_left(const struct replica *replica);
+
 #endif

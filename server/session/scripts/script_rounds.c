@@ -37,6 +37,16 @@ void scripting_maybe_end_round(struct replica *replica)
     }
 }
 
+/* A script sees the time of its round. If it came later, a lock that it takes would expire too early. */
+bool scripting_fits_round(const struct replica *replica, const struct replica_client *client, uint64_t number)
+{
+    const struct scripting *scripting = replica->sessions->scripting;
+    const struct slot *slot = client_slot(client, number);
+    return (!scripting->round.is_on || slot->read_begun_ms <= scripting->round.begun_ms + 1) &&
+           !scripting->round.is_over && users_ahead_allows(&scripting->users_ahead, client, slot->command) &&
+           !is_entry_full(replica);
+}
+
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
@@ -49,9 +59,7 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
         return false;
     }
     replica->scripts_wait = true;
-    return !scripting->round.is_over &&
-           users_ahead_allows(&scripting->users_ahead, client, client_slot(client, number)->command) &&
-           !is_entry_full(replica) && !replica->is_within_entry &&
+    return scripting_fits_round(replica, client, number) && !replica->is_within_entry &&
            replica->batches->in_flight.first == NULL &&
            map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft);
 }
@@ -102,6 +110,7 @@ bool script_rounds_enter(struct replica *replica)
     if (!scripting->round.is_on) {
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
         scripting->round.number++;
+        scripting->round.begun_ms = replica->now_ms;
         scripting->round.clock_ms = clocks_stamp_ms(replica);
         scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));
         scripting->round.waiters = (struct hand_over_draft){.number = scripting->round.number};

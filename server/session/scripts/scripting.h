@@ -26,6 +26,9 @@ bool scripting_only_reads(struct replica *replica, const struct argument *argume
 /* The log is quiet, and the map has all of it. Otherwise the next entry waits for that. The script with this
  * number may be in the present round. */
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number);
+/* The second half of that. */
+bool scripting_fits_round(const struct replica *replica, const struct replica_client *client,
+                          uint64_t number);
 /* After a long script the next one waits until then. */
 uint64_t scripting_deadline_ms(const struct replica *replica);
 /* All earlier requests of the client are in the entry of the present round: this one may run before they are

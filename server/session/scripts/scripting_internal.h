@@ -81,8 +81,9 @@ struct scripting {
     uint64_t seeds_count;      /* that scripts have had for their random numbers */
     struct script_state state; /* what SCRIPT LOAD and FUNCTION LOAD keep */
     struct {
-        uint64_t number;                /* 1, 2, 3, ... */
-        uint64_t clock_ms;              /* log time for its scripts and its entry */
+        uint64_t number;   /* 1, 2, 3, ... */
+        uint64_t clock_ms; /* log time for its scripts and its entry */
+        uint64_t begun_ms;
         struct command_draws draws;     /* of the job that runs */
         struct hand_over_draft waiters; /* whom its scripts have served */
         struct key_events events;       /* fill waiters.ready */
