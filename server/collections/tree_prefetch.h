@@ -18,7 +18,8 @@ struct tree_probe {
 
     struct map_node node;
     struct argument member;
-    /* A member's score, or a field's time, leads on to its second item, in this order. No levels: it has none. */
+    /* A member's score, or a field's time, leads on to its second item, in this order. No levels: it has
+     * none. */
     unsigned second_levels;
     uint64_t second_top;
     bool is_timed;

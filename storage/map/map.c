@@ -197,6 +197,16 @@ void map_break_index(struct map *map, const char *index)
                     map->store->directory, index);
 }
 
+void map_prefetch_place(const struct map *map, unsigned database, uint64_t hash)
+{
+    const struct map_part *part = map_part_of(map, database);
+    hash_cache_prefetch(&map->hash_cache, hash);
+    write_buffer_prefetch_place(part->active, hash);
+    if (part->frozen != NULL) {
+        write_buffer_prefetch_place(part->frozen, hash);
+    }
+}
+
 const struct write_buffer_entry *map_find_entry(const struct map *map, const struct map_part *part,
                                                 const struct map_name *name)
 {

@@ -19,16 +19,6 @@ struct lookup {
     struct lmdb_search search;
 };
 
-void map_prefetch_place(const struct map *map, unsigned database, uint64_t hash)
-{
-    const struct map_part *part = map_part_of(map, database);
-    hash_cache_prefetch(&map->hash_cache, hash);
-    write_buffer_prefetch_place(part->active, hash);
-    if (part->frozen != NULL) {
-        write_buffer_prefetch_place(part->frozen, hash);
-    }
-}
-
 void map_prefetch_entry(const struct map *map, unsigned database, uint64_t hash)
 {
     (void)write_buffer_prefetch_entry(map_part_of(map, database)->active, hash);
