@@ -19,7 +19,7 @@
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
 #                   what the manifest of deploy/kubernetes says, in containers: needs a Docker engine
-#   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: about 45 minutes; PYTEST="-k RQ"
+#   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
@@ -138,7 +138,9 @@ $(call folder,server/scripts/lua,server/scripts/store)
 $(call folder,server/scripts,server/scripts/lua)
 $(call folder,server/rights,server/commands/table)
 $(call folder,server/messages,server/protocol storage/format raft)
-$(call folder,server/waiters,server/commands/table)
+$(call folder,server/gateway/table,server/protocol storage)
+$(call folder,server/waiters,server/commands/table server/gateway/table)
+$(call folder,server/gateway/core,server/waiters)
 $(call folder,server/replica,server/messages server/waiters)
 $(call folder,server/members,server/replica)
 $(call folder,server/channels,server/members)
@@ -151,6 +153,7 @@ $(call folder,server/session/sentinel,server/session/pubsub)
 $(call folder,server/session/auth,server/session/sentinel)
 $(call folder,server/session/tracking,server/session/auth server/session/blocking)
 $(call folder,server/session/scripts,server/session/tracking server/scripts)
+$(call folder,server/session/lanes,server/session/tracking)
 $(call folder,server/session/request,server/session/%)
 $(call folder,server/turn,server/session/request)
 $(call folder,server/http,server/members)
@@ -158,7 +161,8 @@ $(call folder,server/system,server/replica)
 $(call folder,server/bus,server/system server/tls)
 $(call folder,server/clients,server/system server/tls)
 $(call folder,server/settings,server/bus)
-$(call folder,server/runtime,server/settings server/clients server/http)
+$(call folder,server/gateway/process,server/gateway/core server/settings server/clients server/http)
+$(call folder,server/runtime,server/gateway/process)
 $(call folder,client/cluster,server/tls server/view server/rdb)
 $(call folder,client/words,client/cluster)
 $(call folder,client/commands,client/words)
@@ -169,7 +173,7 @@ $(call folder,client/move/live,client/move/files)
 $(call folder,client/move,client/move/%)
 $(call folder,client,client/%)
 $(call folder,tests/world,server/replica)
-$(call folder,tests/sim,tests/world server/turn client)
+$(call folder,tests/sim,tests/world server/turn server/gateway/core client)
 $(call folder,tests/bench,server/protocol)
 
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
@@ -314,7 +318,7 @@ clean:
 FUZZ_SECONDS ?= 60
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
-FUZZED := $(sort $(SEES_server/scripts) $(SEES_server/rights) $(SEES_server/messages))
+FUZZED := $(sort $(SEES_server/gateway/core) $(SEES_server/scripts) $(SEES_server/rights) $(SEES_server/messages))
 $(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -iquote ,$(FUZZED))
 $(FUZZERS:%=$(B)/fuzz/%): $(B)/fuzz/%: $(B)/objects/tests/fuzz/%.o $(call libraries,$(FUZZED))
 	@mkdir -p $(@D)

@@ -5,15 +5,15 @@
 # 127.0.0.1:7001, :7002, :7003. A redirect names the leader's address of the listener that the client came in by, so both
 # are sent where they can go. Clients that know no clusters use node1:6379 and so on, and 127.0.0.1:7011, :7012, :7013. The same
 # addresses serve as Sentinels, and in the network also node1:26379 and so on; the master's name is mymaster. A browser on
-# the host sees the cluster at http://127.0.0.1:7021/, :7022 and :7023.
+# the host sees the cluster at http://127.0.0.1:7021/, :7022 and :7023. The gateway, which hides failovers, is gateway:6379 and 127.0.0.1:7040.
 #
 # Nobody needs a password, so the ports are published on 127.0.0.1 only. protected-mode stays off: clients from the host come to a
 # container from the address of its network, and not from 127.0.0.1.
 #
 # Settings of this file, from the environment: COMPOSE_HOST_ADDRESS (127.0.0.1), COMPOSE_NODE1_PORT (7001), COMPOSE_NODE1_PLAIN_PORT (7011),
-# COMPOSE_NODE1_HTTP_PORT (7021) and so on.
+# COMPOSE_NODE1_HTTP_PORT (7021) and so on, COMPOSE_GATEWAY_PORT (7040).
 #
-# Every service builds the image, from one cache: builders that work in parallel refuse to write one name three times.
+# Every service builds the image, from one cache: builders that work in parallel refuse to write one name several times.
 
 x-node: &node
   build:
@@ -76,6 +76,17 @@ services:
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_PLAIN_PORT:-7013}:6479"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_HTTP_PORT:-7023}:8000"
     volumes: ["node3:/var/lib/kvd", "/tmp"]
+
+  gateway:
+    <<: *node
+    command: [gateway]
+    environment:
+      KVD_GATEWAY_NAME: gateway
+      KVD_GATEWAY_NODES: "node1,node2,node3"
+      KVD_GATEWAY_LISTEN: "0.0.0.0:6379"
+    ports: ["${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_GATEWAY_PORT:-7040}:6379"]
+    healthcheck:
+      test: ["CMD-SHELL", "kvcli --timeout 2s -p 6379 ping 2>&1 | grep -q -e PONG -e NOAUTH"]
 
 volumes:
   node1:

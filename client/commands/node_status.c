@@ -158,6 +158,20 @@ static void status_parse_member(struct node_status *status, struct span id, stru
     }
 }
 
+static void status_parse_gateway(struct node_status *status, struct span items)
+{
+    struct node_status_gateway gateway = {0};
+    const struct field fields[] = {{"name", .word = gateway.name, .word_bytes = sizeof gateway.name},
+                                   {"node", .number = &gateway.node_id}};
+    struct span item, key, value;
+    while (span_take_item(&items, &item) && span_split(item, '=', &key, &value)) {
+        (void)take_field(fields, sizeof fields / sizeof fields[0], key, value);
+    }
+    if (status->named_gateways_count < NODE_STATUS_GATEWAYS_MAX) {
+        status->gateways[status->named_gateways_count++] = gateway;
+    }
+}
+
 /* Behind the member's own line. `id`: what stands behind "problem_". */
 static void status_parse_problem(struct node_status *status, struct span id, struct span words)
 {
@@ -206,6 +220,7 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         {"last_index", .number = &status->last_index},
         {"durable_index", .number = &status->durable_index},
         {"first_index", .number = &status->first_index},
+        {"gateways", .number = &status->gateways_count},
         {"key_count", .number = &status->key_count},
         {"uptime_ms", .number = &status->uptime_ms},
         {"leader_ready", .yes = &status->leader_ready},
@@ -230,6 +245,8 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         parse_ids(value, status->forgetful, &status->forgetful_count);
     } else if (span_follows(key, "member_", &id)) {
         status_parse_member(status, id, value);
+    } else if (span_follows(key, "gateway_", &id)) {
+        status_parse_gateway(status, value);
     } else if (span_follows(key, "problem_", &id)) {
         status_parse_problem(status, id, value);
     } else {

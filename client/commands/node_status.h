@@ -13,6 +13,8 @@
 
 enum {
     NODE_STATUS_MEMBERS_MAX = 16,
+    NODE_STATUS_GATEWAYS_MAX = 64,
+    NODE_STATUS_NAME_BYTES_MAX = 64,
     NODE_STATUS_WORD_BYTES_MAX = 48,
     NODE_STATUS_TEXT_BYTES_MAX = 512,
     NODE_STATUS_PROBLEM_BYTES_MAX = 512 /* nodes send reasons of up to 400 bytes to each other */
@@ -61,6 +63,12 @@ struct node_status {
     size_t forgetful_count;
     struct node_status_member members[NODE_STATUS_MEMBERS_MAX];
     size_t members_count;
+    uint64_t gateways_count; /* of the whole cluster; a node names only the first ones */
+    struct node_status_gateway {
+        char name[NODE_STATUS_NAME_BYTES_MAX];
+        uint64_t node_id;
+    } gateways[NODE_STATUS_GATEWAYS_MAX];
+    size_t named_gateways_count;
 };
 
 /* NULL: it is no member. */

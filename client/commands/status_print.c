@@ -200,6 +200,22 @@ static void table_append_advice(void *context, const char *line)
     text_append(table->text, "\n");
 }
 
+static void table_append_gateways(struct table *table, const struct node_status *leader)
+{
+    enum { SHOWN_MAX = 4 };
+    struct byte_buffer line = {0};
+    text_append(&line, "gateways:");
+    for (size_t i = 0; i < leader->named_gateways_count && i < SHOWN_MAX; i++) {
+        text_append_format(&line, "%s %s at node %" PRIu64, i == 0 ? "" : ",", leader->gateways[i].name,
+                           leader->gateways[i].node_id);
+    }
+    if (leader->gateways_count > SHOWN_MAX) {
+        text_append_format(&line, ", and %" PRIu64 " more", leader->gateways_count - SHOWN_MAX);
+    }
+    table_append_advice(table, text_c_string(&line));
+    byte_buffer_deinit(&line);
+}
+
 static const char *health_colour(enum cluster_health health)
 {
     return health == CLUSTER_HEALTHY ? "\033[32m" : health == CLUSTER_DEGRADED ? "\033[33m" : "\033[31m";
@@ -239,6 +255,9 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     text_append(text, colours ? "\033[0m\n" : "\n");
     byte_buffer_deinit(&line);
     struct table table = {.text = text, .columns_max = columns_max};
+    if (status->leader != NULL && status->leader->status.gateways_count > 0) {
+        table_append_gateways(&table, &status->leader->status);
+    }
     status_advice_each(status, table_append_advice, &table);
 }
 
@@ -284,6 +303,20 @@ static void json_add_advice(void *context, const char *line)
     cJSON_AddItemToArray(lines, cJSON_CreateString(line));
 }
 
+static void json_add_gateways(cJSON *root, const struct cluster_status_node *leader)
+{
+    cJSON *gateways = cJSON_CreateArray();
+    for (size_t i = 0; leader != NULL && i < leader->status.named_gateways_count; i++) {
+        cJSON *item = cJSON_CreateObject();
+        json_add_word(item, "name", leader->status.gateways[i].name, true);
+        json_add_number(item, "node", leader->status.gateways[i].node_id, true);
+        cJSON_AddItemToArray(gateways, item);
+    }
+    json_add_number(root, "gateways_count", leader != NULL ? leader->status.gateways_count : 0,
+                    leader != NULL);
+    json_add(root, "gateways", gateways);
+}
+
 void status_print_json(struct byte_buffer *text, const struct cluster_status *status)
 {
     const struct cluster_status_node *leader = status->leader;
@@ -308,6 +341,7 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
         cJSON_AddItemToArray(nodes, json_node(&status->nodes[i], leader != NULL));
     }
     json_add(root, "nodes", nodes);
+    json_add_gateways(root, leader);
     char *line = json_take_line(root);
     text_append(text, line);
     text_append(text, "\n");

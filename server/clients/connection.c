@@ -36,14 +36,6 @@ enum {
     REQUESTS_BEFORE_LOOK = 16, /* at the clock, which takes longer than a small request */
 };
 
-static const struct resp_limits limits = {
-    .inline_bytes_max = 64 * 1024,
-    .arguments_max = COMMAND_ARGUMENTS_MAX,
-    .bulk_bytes_max = PIECES_BYTES_MAX,
-    .bulk_bytes_spare = DUMP_PAYLOAD_FRAME_BYTES,
-    .request_bytes_max = PIECES_BYTES_MAX + REQUEST_OTHER_BYTES,
-};
-
 /* ---- memory ---------------------------------------------------------------------------------- */
 
 /* The rest of its input has to wait, but is wanted. */
@@ -508,7 +500,7 @@ struct connection *connection_create(struct connections *owner)
     struct connection *connection = allocate_zeroed(1, sizeof *connection);
 
     connection->owner = owner;
-    resp_parser_init(&connection->parser, &limits);
+    resp_parser_init(&connection->parser, &REQUEST_LIMITS);
     return connection;
 }
 

@@ -47,7 +47,8 @@ enum {
     COMMAND_RULES_VERSION_OF_STREAMS = 9,         /* and feeds */
     COMMAND_RULES_VERSION_OF_IMPORT = 9,          /* and more forms of RESTORE */
     COMMAND_RULES_VERSION_OF_LARGE_THINGS = 9,    /* values in pieces, uploads, no limits on elements */
-    COMMAND_RULES_VERSION_MIN = 1,                /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_GATEWAYS = 9,
+    COMMAND_RULES_VERSION_MIN = 1, /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024, /* that needs no upload: see request_sizes.h */
@@ -150,7 +151,14 @@ enum command_cost_kind {
 };
 
 /* Which arguments may be passwords: see command_secrets.c. */
-enum command_secrets { SECRETS_NONE, SECRETS_OF_AUTH, SECRETS_OF_HELLO, SECRETS_OF_CONFIG, SECRETS_OF_ACL };
+enum command_secrets {
+    SECRETS_NONE,
+    SECRETS_OF_AUTH,
+    SECRETS_OF_HELLO,
+    SECRETS_OF_CONFIG,
+    SECRETS_OF_GATEWAY,
+    SECRETS_OF_ACL
+};
 
 /* What RAFT ADD and its like ask of the leader. They only say so: the replica does it, on the leader, and
  * answers. */
@@ -244,6 +252,7 @@ struct command_context {
         bool brings_large_rules; /* on a draft: its entry will need the rules of large things */
         bool met_limit;          /* out: it has failed at one of item_limits.h, or at a size of older rules */
         bool changes_token;      /* of ONCE, which no feed tells of */
+        bool is_marked;          /* its reply is kept for a gateway */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
         bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
     } write;
@@ -311,6 +320,7 @@ struct command_context {
         void (*begin_checkpoint)(void *handle);                /* BGSAVE */
         void (*release_memory)(void *handle);                  /* MEMORY PURGE */
         void (*run_tracking)(struct command_context *context); /* CLIENT TRACKING and its like, RESET */
+        void (*run_gateway)(struct command_context *context);
         struct command_change change; /* out: to be done instead of a reply, which was not written */
         bool wants_backup;            /* out: RAFT BACKUP: to be streamed instead of a reply */
         bool close_client;            /* out: QUIT: close after the reply */
@@ -407,6 +417,16 @@ struct command_subcommand {
 static inline bool command_runs_script(const struct command *command)
 {
     return (command->flags & COMMAND_RUNS_SCRIPT) != 0;
+}
+
+/* It is no write, but needs no connection, and is quick or reads the keys that it names. So every node can
+ * run it from the log. */
+static inline bool command_may_be_logged(const struct command *command)
+{
+    const uint64_t kind =
+        command->flags & (COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_BLOCKS | COMMAND_TRANSACTION);
+    return (kind == COMMAND_READ && (command->first_key > 0 || (command->flags & COMMAND_FAST) != 0)) ||
+           (command->flags & COMMAND_PUBLISHES) != 0;
 }
 
 static inline void command_maybe_pause(const struct command_context *context)
@@ -526,8 +546,17 @@ enum { COMMAND_OPCODE_SETTLE = 915 };
 
 /* Internal: a piece of a large request; the request itself; it is given up (upload.h). */
 enum { COMMAND_OPCODE_PIECE = 916, COMMAND_OPCODE_UPLOADED = 917, COMMAND_OPCODE_DROP_UPLOAD = 918 };
+/* Internal: changes the table of gateways (server/gateway/table/gateway_table.h). */
+enum { COMMAND_OPCODE_GATEWAY = 919 };
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };
+
+/* A node sends it for its own purposes. It is neither counted nor shown. */
+static inline bool command_is_errand(const struct command *command)
+{
+    return command->opcode == COMMAND_OPCODE_PIECE || command->opcode == COMMAND_OPCODE_DROP_UPLOAD ||
+           command->opcode == COMMAND_OPCODE_GATEWAY;
+}
 
 #endif

@@ -48,6 +48,8 @@ bool command_argument_is_secret(const struct command *command, const struct argu
         return is_in_hello(arguments, place);
     case SECRETS_OF_CONFIG:
         return place >= 3 && !command_word_is(&arguments[1], "get") && names_secret(&arguments[place - 1]);
+    case SECRETS_OF_GATEWAY:
+        return place >= 2;
     case SECRETS_OF_ACL:
         break;
     }

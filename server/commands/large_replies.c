@@ -62,12 +62,14 @@ struct deferred_value {
     struct pieces value;
 };
 
-/* A blocking pop keeps its reply if it can, so that its elements can be put back. */
+/* A blocking pop keeps its reply if it can, so that its elements can be put back. So does a write that
+ * came through a gateway. */
 bool large_reply_maybe_defer(struct command_context *context, const struct pieces *value)
 {
     if (context->write.deferred == NULL || value->home == NULL ||
-        value->size <= (context->write.may_block ? ITEMS_BYTES_MAX - context->items.bytes
-                                                 : value->home->whole_bytes_max)) {
+        value->size <= (context->write.may_block || context->write.is_marked
+                            ? ITEMS_BYTES_MAX - context->items.bytes
+                            : value->home->whole_bytes_max)) {
         return false;
     }
     if (context->reply->out != NULL) {

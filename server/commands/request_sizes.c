@@ -13,6 +13,14 @@ enum { VALUE_COPIES = 2, WHOLE_COPIES = 16 }; /* that a node may hold at a time 
 
 #define BY_MEMORY " with this node's memory (request-memory)"
 
+const struct resp_limits REQUEST_LIMITS = {
+    .inline_bytes_max = 64 * 1024,
+    .arguments_max = COMMAND_ARGUMENTS_MAX,
+    .bulk_bytes_max = PIECES_BYTES_MAX,
+    .bulk_bytes_spare = DUMP_PAYLOAD_FRAME_BYTES,
+    .request_bytes_max = PIECES_BYTES_MAX + REQUEST_OTHER_BYTES,
+};
+
 uint64_t request_value_bytes_max(uint64_t memory)
 {
     return min_u64(max_u64(memory / VALUE_COPIES, COMMAND_REQUEST_BYTES_MAX) - REQUEST_OTHER_BYTES,

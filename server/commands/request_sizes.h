@@ -15,6 +15,8 @@ enum {
     REQUEST_OLD_BYTES_MAX = 23 * 1024 * 1024,   /* of any command in the log, under older rules */
 };
 
+extern const struct resp_limits REQUEST_LIMITS; /* for the parser, with any request-memory */
+
 uint64_t request_value_bytes_max(uint64_t memory);
 uint64_t request_whole_bytes_max(uint64_t memory);
 

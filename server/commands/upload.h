@@ -29,12 +29,6 @@ struct upload_label {
     uint64_t argument; /* for which the pieces stand; 0: they are the whole request */
 };
 
-/* No client has sent it, so it is neither counted nor shown. */
-static inline bool upload_is_errand(const struct command *command)
-{
-    return command->opcode == COMMAND_OPCODE_PIECE || command->opcode == COMMAND_OPCODE_DROP_UPLOAD;
-}
-
 void upload_add_piece(struct command_context *context);
 void upload_carry_out(struct command_context *context);
 void upload_drop(struct command_context *context);

@@ -20,6 +20,7 @@
 
 #include "backup.h"
 #include "disk_space.h"
+#include "gateway_row.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "snapshot.h"
@@ -187,6 +188,7 @@ void checkpoint_tick(struct replica *replica)
     }
     if (replica->checkpointing->frozen == NULL && !map_has_frozen(replica->map) && is_due(replica)) {
         waiters_row_store(replica->waiters, replica->map);
+        gateway_row_store(replica->gateways, replica->map);
         replica->checkpointing->frozen = map_freeze(replica->map);
         note_begin(replica->checkpointing, replica->now_ms);
         replica->checkpointing->part = replica->checkpointing->parts = 1;

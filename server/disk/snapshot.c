@@ -15,6 +15,7 @@
  */
 #include "snapshot.h"
 
+#include "gateway_row.h"
 #include "map_readers.h"
 #include "membership.h"
 #include "notifications.h"
@@ -276,6 +277,9 @@ bool snapshot_take_over(struct replica *replica)
         replica->options.open_map(replica->io.context, replica->identity.cluster_id[0], &opened, &error);
     if (status == STORAGE_OK) {
         status = waiters_row_load(replica->waiters, opened, &error);
+    }
+    if (status == STORAGE_OK) {
+        status = gateway_row_load(replica->gateways, opened, &error);
     }
     if (status != STORAGE_OK) { /* the old map stays until the end of the turn */
         map_close(opened);

@@ -33,6 +33,7 @@ struct application {
     uint32_t next_waiter, next_command;
     uint64_t log_time_ms;
     struct command_draws draws;
+    struct lane_mark mark; /* of the command that runs */
     struct { /* of the last kvd.origin, if it is this process: commands that its clients wait for */
         uint64_t next;
         uint32_t left;

@@ -15,6 +15,7 @@
 #include "feeding.h"
 #include "fiber.h"
 #include "forwarding.h"
+#include "gateway_table.h"
 #include "membership.h"
 #include "notifications.h"
 #include "replica_state.h"
@@ -221,11 +222,18 @@ static void apply_next_command(struct replica *replica)
         requester = own.requester;
     }
     application->next_command++;
-    if (!own.is_read) {
-        apply_command(replica, &call, requester, number, false);
+    application->mark = command_codec_mark(application->commands.list[number].encoded);
+    if (!gateway_table_admits(replica->gateways, &application->mark)) {
+        if (requester.client != NULL) {
+            replica->requesters->refuse(replica, requester);
+        }
+    } else if (!own.is_read) {
+        apply_command(replica, &call, requester, number,
+                      (call.command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);
     }
+    application->mark.gateway = 0;
     free(own.encoded);
 }
 

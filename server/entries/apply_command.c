@@ -1,6 +1,7 @@
 /* apply_command.c: see apply_command.h. */
 #include "apply_command.h"
 
+#include "apply_marked.h"
 #include "apply_waiters.h"
 #include "batch.h"
 #include "command_cost.h"
@@ -8,7 +9,6 @@
 #include "request_memory.h"
 #include "statistics.h"
 #include "transaction_walk.h"
-#include "upload.h"
 #include "waiters.h"
 
 enum { REPLY_KEEP_BYTES = 64 * 1024 };
@@ -86,6 +86,9 @@ static void run_on_map(struct replica *replica, struct command_context *context,
     }
     context->pause.maybe = maybe_pause_late;
     apply_waiters_end_command(replica, context, pop, application->entry.id.term);
+    if (application->mark.gateway != 0) {
+        apply_marked_keep(replica, context, pop);
+    }
     (void)map_set_waiter(replica->map, NULL);
     replica->is_within_command = false;
     if (application->wait.waiter.waits_count != waits_count) {
@@ -100,7 +103,9 @@ static void end_command(struct replica *replica, struct command_context *context
     struct page_waiter *waiter = &replica->application->wait.waiter;
     if (waiter->was_long) {
         waiter->was_long = waiter->has_missed = false;
-        replica->requesters->read_later(requester.client, requester.number, context);
+        if (requester.client != NULL) {
+            replica->requesters->read_later(requester.client, requester.number, context);
+        }
     } else if (context->write.blocks) {
         replica->requesters->block_read(replica, requester, context->reply, 0);
     } else if (requester.client != NULL) {
@@ -117,18 +122,31 @@ static void clear_reply(struct application *application)
     }
 }
 
+/* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE, where
+ * it is answered. */
+static bool is_counted_here(const struct application *application, const struct command_call *call,
+                            const struct answer *answer)
+{
+    const uint16_t opcode = call->command->opcode;
+    const bool has_client = answer->info != NULL;
+    return !answer->replies_alone && !command_is_errand(call->command) &&
+           (application->batch == NULL || opcode != COMMAND_OPCODE_EFFECTS) &&
+           (has_client || application->mark.gateway == 0) &&
+           (opcode != COMMAND_OPCODE_POP || (has_client && call->count > TRANSACTION_FIRST_COMMAND + 1));
+}
+
 void apply_command(struct replica *replica, const struct command_call *call, struct requester requester,
                    uint32_t number, bool is_read)
 {
     struct application *application = replica->application;
-    struct answer answer = {.reply = {.protocol = 2}};
-    if (requester.client != NULL) {
-        answer = replica->requesters->begin_answer(replica, requester);
-    }
+    const bool is_marked = application->mark.gateway != 0;
+    struct answer answer = requester.client != NULL ? replica->requesters->begin_answer(replica, requester)
+                           : is_marked              ? apply_marked_answer(replica)
+                                                    : (struct answer){.reply.protocol = 2};
     struct byte_buffer *out = answer.reply.out;
     const uint64_t parts_count = application->parts_count;
     const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
-    answer.reply.out = is_pop || out != NULL ? &application->reply : NULL;
+    answer.reply.out = is_pop || is_marked || out != NULL ? &application->reply : NULL;
     struct request_memory memory;
     request_memory_init(&memory, replica_request_bytes_max(replica), 0);
     memory.is_in_log = true;
@@ -143,6 +161,7 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         .clock_ms = application->log_time_ms,
         .write.version = {.index = application->entry.id.index, .command = number},
         .write.deferred = is_read ? NULL : &application->deferred,
+        .write.is_marked = is_marked,
         .write.draws = &application->draws,
         .write.may_block = is_read && answer.may_block,
         .write.has_waited = is_read && answer.has_waited,
@@ -164,15 +183,11 @@ void apply_command(struct replica *replica, const struct command_call *call, str
                                                                                 : NULL,
         .pause.context = replica,
     };
-    /* A script was counted when it ran. Of a pop or a large write, the command inside counts; and ONCE,
-     * where it is answered. */
-    const bool was_counted =
-        answer.replies_alone || upload_is_errand(call->command) ||
-        (application->batch != NULL && call->command->opcode == COMMAND_OPCODE_EFFECTS) ||
-        (is_pop && (requester.client == NULL || call->count <= TRANSACTION_FIRST_COMMAND + 1));
+
     application->wait.waiter.is_quick = is_read && !answer.may_block && !transaction_has_local_command(call);
     struct applied_pop pop;
-    run_on_map(replica, &context, answer.info, !was_counted, is_pop ? &pop : NULL);
+    run_on_map(replica, &context, answer.info, is_counted_here(application, call, &answer),
+               is_pop ? &pop : NULL);
     if (is_pop) {
         pop.reply = application->wait.gives_up ? NULL : pop.reply;
         replica->requesters->end_pop(replica, requester, &pop);

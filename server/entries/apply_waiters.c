@@ -1,6 +1,7 @@
 /* apply_waiters.c: see apply_waiters.h. */
 #include "apply_waiters.h"
 
+#include "application.h"
 #include "hand_over.h"
 #include "replica_state.h"
 #include "requester.h"
@@ -36,6 +37,7 @@ bool apply_waiters_begin_pop(struct replica *replica, struct command_context *co
 {
     const struct command_call call = command_call_of(context);
     pop->has_command = pop_ticket_read(&pop->content, &call) == NULL;
+    pop->content.mark = replica->application->mark;
     pop->is_void = pop->content.news.is_v8 && rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS;
     pop->runs = pop->has_command && !pop->is_void &&
                 (pop->content.news.is_v8 || hand_over_admit(replica->waiters, context, &pop->content));
@@ -54,6 +56,11 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
     } else if (context->command->opcode == COMMAND_OPCODE_SETTLE) {
         const uint64_t put_back_count = settlement_apply(waiters, context, term);
         replica->statistics->counts.items_put_back_total += replica_leads(replica) ? put_back_count : 0;
+    } else if (context->command->opcode == COMMAND_OPCODE_GATEWAY && context->arguments_count == 2) {
+        const uint32_t moved = gateway_table_change(replica->gateways, context->arguments[1]);
+        if (moved != 0) {
+            settlement_drop_gateway(waiters, context, moved);
+        }
     }
     if (ready_keys_are_left(&waiters->ready)) {
         hand_over_serve(waiters, context, term);

@@ -149,9 +149,9 @@ static void add_waiter(const struct replica *replica, struct batch *batch, struc
 }
 
 static void add_command(struct replica *replica, struct batch *batch, struct requester requester,
-                        const struct command_call *call, uint64_t weight)
+                        const struct command_call *call, const struct lane_mark *mark, uint64_t weight)
 {
-    size_t needed = batch->payload->size + command_call_size(call);
+    size_t needed = batch->payload->size + command_call_size(call) + command_codec_mark_size(mark);
     assert(needed <= UINT32_MAX / 2);
     if (needed > batch->payload->capacity) {
         uint32_t doubled = batch->payload->capacity * 2;
@@ -159,6 +159,7 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     }
     uint32_t offset = batch->payload->size;
     command_call_write(batch->payload->bytes + offset, call);
+    command_codec_add_mark(batch->payload->bytes + offset, mark);
     batch->payload->size = (uint32_t)needed;
     batch->commands_count++;
     batch->weight += weight;
@@ -190,7 +191,8 @@ void batch_add_write(struct replica *replica, struct requester requester, const 
     const size_t bytes = command_call_size(call);
     const uint64_t weight = copy_weight_of_command(replica->map, replica->large_values, call);
     struct batch *batch = open_batch(replica, bytes, weight);
-    add_command(replica, batch, requester, call, weight);
+    const struct lane_mark mark = replica->requesters->mark(requester);
+    add_command(replica, batch, requester, call, &mark, weight);
     batch->clients_bytes += bytes;
 }
 
@@ -202,7 +204,8 @@ static void begin_origin(struct replica *replica, struct batch *batch, uint64_t 
     const struct command *command = command_by_opcode(COMMAND_OPCODE_ORIGIN);
     const struct argument arguments[] = {command_name_argument(command),
                                          {.bytes = bytes, .size = sizeof bytes}};
-    add_command(replica, batch, (struct requester){0}, &(struct command_call){command, arguments, 2, 0}, 0);
+    add_command(replica, batch, (struct requester){0}, &(struct command_call){command, arguments, 2, 0}, NULL,
+                0);
     batch->origin.process_id = process_id;
     batch->origin.next = number;
     batch->origin.end = batch->payload->size;
@@ -242,7 +245,7 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
         begin_origin(replica, list->first, origin.process_id, origin.number);
     }
     list->first->rules.has_old_draws |= has_old_draws;
-    add_command(replica, list->first, requester, call,
+    add_command(replica, list->first, requester, call, &origin.mark,
                 copy_weight_of_command(replica->map, replica->large_values, call));
     if (origin.process_id != 0) {
         add_to_origin(list->first);
@@ -257,17 +260,17 @@ void batch_note_users_change(struct replica *replica)
     batch->changes_users = true;
 }
 
-void batch_add_forwarded(struct replica *replica, uint64_t process_id, uint64_t number,
+void batch_add_forwarded(struct replica *replica, struct script_origin origin,
                          const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
     const uint64_t weight = copy_weight_of_command(replica->map, replica->large_values, call);
     struct batch *batch = open_batch(replica, bytes, weight);
     if (batch->origin.end == 0 || batch->origin.end != batch->payload->size ||
-        batch->origin.process_id != process_id || batch->origin.next != number) {
-        begin_origin(replica, batch, process_id, number);
+        batch->origin.process_id != origin.process_id || batch->origin.next != origin.number) {
+        begin_origin(replica, batch, origin.process_id, origin.number);
     }
-    add_command(replica, batch, (struct requester){0}, call, weight);
+    add_command(replica, batch, (struct requester){0}, call, &origin.mark, weight);
     add_to_origin(batch);
 }
 

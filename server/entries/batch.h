@@ -68,9 +68,10 @@ bool batch_has_room(const struct replica *replica);
 /* Nobody requests kvd's own commands. */
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call);
 /* A command of another node's client, with the number that it has there. */
-void batch_add_forwarded(struct replica *replica, uint64_t process_id, uint64_t number,
+void batch_add_forwarded(struct replica *replica, struct script_origin origin,
                          const struct command_call *call);
-/* What a script wrote, at this log time: part of the next entry. `origin`: for another node, or {0, 0}. */
+/* What a script wrote, at this log time: part of the next entry. `origin`: has a process only if it is for
+ * another node. */
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,
                       const struct command_call *call, uint64_t clock_ms, bool has_old_draws);
 /* ... which has not left yet. */

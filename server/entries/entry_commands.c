@@ -31,7 +31,8 @@ static const char *read_one(struct entry_commands *commands, const uint8_t *byte
         return "a command that is cut short";
     }
     const struct command *command = command_by_opcode(opcode);
-    if (command == NULL || (command->flags & COMMAND_WRITE) == 0) {
+    if (command == NULL ||
+        !entry_commands_allow(command, command_codec_mark(bytes + *position).gateway != 0)) {
         return "unknown command";
     }
     struct argument *arguments = &commands->arguments.items[first];
@@ -43,6 +44,7 @@ static const char *read_one(struct entry_commands *commands, const uint8_t *byte
         .first_argument = first,
         .arguments_count = count,
         .database = command_codec_database(bytes + *position),
+        .encoded = bytes + *position,
         /* To hash a long key would take longer than what it saves. */
         .key_hash = key == 0 || arguments[key].size > MAP_SHORT_KEY_BYTES_MAX
                         ? 0

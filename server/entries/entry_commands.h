@@ -12,6 +12,7 @@ struct entry_command {
     const struct command *command;
     uint32_t first_argument, arguments_count; /* in `arguments` below; the first one is the name */
     uint8_t database;
+    const uint8_t *encoded;
     uint64_t key_hash; /* of its first key; 0: it has none */
 };
 
@@ -33,5 +34,11 @@ struct command_call entry_commands_call(const struct entry_commands *commands, u
 /* Called when the entry is applied. Keeps the memory, unless it is much. */
 void entry_commands_clear(struct entry_commands *commands);
 void entry_commands_deinit(struct entry_commands *commands);
+
+/* A gateway's read or PUBLISH is in the log if a write stands behind it. */
+static inline bool entry_commands_allow(const struct command *command, bool is_marked)
+{
+    return (command->flags & COMMAND_WRITE) != 0 || (is_marked && command_may_be_logged(command));
+}
 
 #endif

@@ -17,6 +17,7 @@
 #include "admission.h"
 #include "allocate.h"
 #include "batch.h"
+#include "entry_commands.h"
 #include "replica_state.h"
 #include "senders.h"
 #include "users_mark.h"
@@ -97,16 +98,19 @@ void forwarding_add(struct replica *replica, struct requester requester, const s
     if (forwarding->first == forwarding->end) {
         forwarding->moved_ms = replica->now_ms;
     }
-    const size_t size = command_call_size(call);
+    const struct lane_mark mark = replica->requesters->mark(requester);
+    const size_t size = command_call_size(call) + command_codec_mark_size(&mark);
     struct forwarded *forwarded = &forwarding->list[forwarding->end & (forwarding->capacity - 1)];
     *forwarded = (struct forwarded){
         .requester = requester,
         .term = term,
-        .is_read = (call->command->flags & COMMAND_WRITE) == 0 && !command_runs_script(call->command),
+        .is_read = (call->command->flags & COMMAND_WRITE) == 0 && !command_runs_script(call->command) &&
+                   mark.gateway == 0,
         .is_script = command_runs_script(call->command),
         .encoded = allocate(size),
     };
     command_call_write(forwarded->encoded, call);
+    command_codec_add_mark(forwarded->encoded, &mark);
     forwarding->bytes += size;
     forwarding->end++;
     const uint64_t due_ms = replica->requesters->due_ms(replica, requester);
@@ -309,11 +313,11 @@ static bool take(struct replica *replica, struct script_origin origin, const str
         return true;
     }
     /* An origin without an argument is no command: its node has led, and tells others to wait. */
-    if ((call->command->flags & COMMAND_WRITE) == 0 ||
+    if (!entry_commands_allow(call->command, origin.mark.gateway != 0) ||
         (call->command->opcode == COMMAND_OPCODE_ORIGIN && call->count < 2)) {
         return false;
     }
-    batch_add_forwarded(replica, origin.process_id, origin.number, call);
+    batch_add_forwarded(replica, origin, call);
     return true;
 }
 
@@ -334,11 +338,13 @@ void forwarding_on_commands(struct replica *replica, const struct bus_commands *
         if (size == 0 || number > sender->next) {
             break; /* they are sent again */
         }
+        const struct script_origin origin = {sender->process_id, number,
+                                             command_codec_mark(payload->bytes + position)};
         position += size;
         if (number < sender->next) {
             continue; /* it came before */
         }
-        if (!take(replica, (struct script_origin){sender->process_id, number}, &call)) {
+        if (!take(replica, origin, &call)) {
             break;
         }
         sender->next++;

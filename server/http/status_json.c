@@ -245,6 +245,19 @@ static void write_queues(struct json_text *json, const struct node_view *view)
     json_text_close(json, ']');
 }
 
+static void write_gateways(struct json_text *json, const struct node_view *view)
+{
+    json_text_add_number(json, "gateways_count", view->gateways_count);
+    json_text_open(json, "gateways", '[');
+    for (uint32_t i = 0; i < view->gateways_count && i < NODE_VIEW_GATEWAYS_MAX; i++) {
+        json_text_open(json, NULL, '{');
+        json_text_add_text(json, "name", view->gateways[i].name);
+        json_text_add_number(json, "node", view->gateways[i].node_id);
+        json_text_close(json, '}');
+    }
+    json_text_close(json, ']');
+}
+
 void status_json_write(struct byte_buffer *text, const struct node_view *view,
                        const struct judgement *judgement)
 {
@@ -266,6 +279,7 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     json_text_add_number(&json, "data_bytes", view->data_bytes + view->buffer_bytes);
     write_nodes(&json, view);
     write_queues(&json, view);
+    write_gateways(&json, view);
     write_history(&json, view);
     write_story(&json, view->story);
     json_text_close(&json, '}');

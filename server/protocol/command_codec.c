@@ -9,7 +9,7 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ARGUMENT_HEADER_BYTES = 4, LENGTH_BYTES = 4, DATABASE_AT = 6 };
+enum { ARGUMENT_HEADER_BYTES = 4, LENGTH_BYTES = 4, DATABASE_AT = 6, MARK_SIZE_AT = 7 };
 
 static uint32_t load_u32(const uint8_t *from)
 {
@@ -51,7 +51,7 @@ void command_codec_write(uint8_t *to, uint16_t opcode, const struct argument *ar
     to[4] = (uint8_t)opcode;
     to[5] = (uint8_t)(opcode >> 8);
     to[DATABASE_AT] = 0;
-    to[7] = 0;
+    to[MARK_SIZE_AT] = 0;
     store_u32(to + 8, count);
 }
 
@@ -121,19 +121,20 @@ static bool read_arguments(const uint8_t *body, size_t body_bytes, struct argume
 size_t command_codec_read(const uint8_t *bytes, size_t size, uint16_t *opcode,
                           struct argument_list *arguments)
 {
-    if (size < COMMAND_CODEC_HEADER_BYTES || bytes[7] != 0) {
+    if (size < COMMAND_CODEC_HEADER_BYTES ||
+        (bytes[MARK_SIZE_AT] != 0 && bytes[MARK_SIZE_AT] != sizeof(struct lane_mark))) {
         return 0;
     }
     const size_t whole_size = command_codec_whole_size(bytes);
     const uint32_t count = load_u32(bytes + 8);
-    if (whole_size < COMMAND_CODEC_HEADER_BYTES || whole_size > size ||
-        count > (whole_size - COMMAND_CODEC_HEADER_BYTES) / ARGUMENT_HEADER_BYTES) {
+    const size_t frame_size = (size_t)COMMAND_CODEC_HEADER_BYTES + bytes[MARK_SIZE_AT];
+    if (whole_size < frame_size || whole_size > size ||
+        count > (whole_size - frame_size) / ARGUMENT_HEADER_BYTES) {
         return 0;
     }
     struct argument *added = append(arguments, count + 1);
     added[0] = (struct argument){0};
-    if (!read_arguments(bytes + COMMAND_CODEC_HEADER_BYTES, whole_size - COMMAND_CODEC_HEADER_BYTES,
-                        added + 1, count)) {
+    if (!read_arguments(bytes + COMMAND_CODEC_HEADER_BYTES, whole_size - frame_size, added + 1, count)) {
         arguments->count -= count + 1;
         return 0;
     }
@@ -151,4 +152,23 @@ struct argument command_codec_first_argument(const uint8_t *encoded)
     const uint8_t *first = encoded + COMMAND_CODEC_HEADER_BYTES;
     return load_u32(encoded + 8) == 0 ? (struct argument){first, 0}
                                       : (struct argument){first + ARGUMENT_HEADER_BYTES, load_u32(first)};
+}
+
+void command_codec_add_mark(uint8_t *encoded, const struct lane_mark *mark)
+{
+    if (command_codec_mark_size(mark) > 0) {
+        assert(encoded[MARK_SIZE_AT] == 0);
+        memcpy(encoded + command_codec_whole_size(encoded), mark, sizeof *mark);
+        store_u32(encoded, load_u32(encoded) + (uint32_t)sizeof *mark);
+        encoded[MARK_SIZE_AT] = sizeof *mark;
+    }
+}
+
+struct lane_mark command_codec_mark(const uint8_t *encoded)
+{
+    struct lane_mark mark = {0};
+    if (encoded[MARK_SIZE_AT] != 0) {
+        memcpy(&mark, encoded + command_codec_whole_size(encoded) - sizeof mark, sizeof mark);
+    }
+    return mark;
 }

@@ -2,7 +2,8 @@
  *
  * Form (little-endian):
  *
- *   u32 bytes that follow | u16 opcode | u8 database | u8 zero | u32 arguments | { u32 size | bytes }*
+ *   u32 bytes that follow | u16 opcode | u8 database | u8 mark size | u32 arguments | { u32 size | bytes }*
+ *     | mark
  *
  * The command's name is not among the arguments: the opcode stands for it. Opcodes are on disk: see
  * command.h.
@@ -10,6 +11,7 @@
 #ifndef COMMAND_CODEC_H
 #define COMMAND_CODEC_H
 
+#include "lane_mark.h"
 #include "resp_parser.h"
 
 #include <stdbool.h>
@@ -46,5 +48,15 @@ size_t command_codec_read(const uint8_t *bytes, size_t size, uint16_t *opcode,
 size_t command_codec_whole_size(const uint8_t *encoded);
 /* Of such a one, too. Empty if it has none. */
 struct argument command_codec_first_argument(const uint8_t *encoded);
+
+/* Adds a mark behind the last argument. There must be room for it. */
+void command_codec_add_mark(uint8_t *encoded, const struct lane_mark *mark);
+/* Of a command that was read or written. Zeros if it has none. */
+struct lane_mark command_codec_mark(const uint8_t *encoded);
+
+static inline size_t command_codec_mark_size(const struct lane_mark *mark)
+{
+    return mark == NULL || mark->gateway == 0 ? 0 : sizeof *mark;
+}
 
 #endif

@@ -385,3 +385,11 @@ void reply_translate(struct reply *reply, const uint8_t *bytes, size_t size)
         reply_error(reply, "ERR the answer that was kept is damaged");
     }
 }
+
+void reply_bulks(struct reply *reply, const struct argument *words, size_t count)
+{
+    reply_array(reply, count);
+    for (size_t i = 0; i < count; i++) {
+        reply_bulk(reply, words[i].bytes, words[i].size);
+    }
+}

@@ -11,6 +11,7 @@
 #define REPLY_H
 
 #include "byte_buffer.h"
+#include "resp_parser.h"
 
 #include <stdbool.h>
 #include <stddef.h>
@@ -37,6 +38,8 @@ void reply_unsigned_text(struct reply *reply, uint64_t number); /* its digits, a
 void reply_null(struct reply *reply);                           /* $-1 or _ */
 void reply_null_array(struct reply *reply);                     /* *-1 or _ */
 void reply_array(struct reply *reply, size_t count);
+/* An array of bulk strings, which is also the form of a request. */
+void reply_bulks(struct reply *reply, const struct argument *words, size_t count);
 void reply_map(struct reply *reply, size_t pairs); /* an array of 2 * pairs in RESP2 */
 void reply_set(struct reply *reply, size_t count);
 void reply_push(struct reply *reply, size_t count); /* what comes unasked; an array in RESP2 */

@@ -38,6 +38,11 @@ static inline struct argument argument_of_text(const char *text)
     return (struct argument){.bytes = (const uint8_t *)text, .size = strlen(text)};
 }
 
+static inline struct argument argument_of_buffer(const struct byte_buffer *buffer)
+{
+    return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
+}
+
 enum { RESP_STRANGER_ARGUMENTS_MAX = 10, RESP_STRANGER_BULK_BYTES_MAX = 16 * 1024 };
 
 struct resp_limits {

@@ -89,6 +89,7 @@ struct replica {
     struct checkpointing *checkpointing;
     struct clocks *clocks;
     struct formation *formation;
+    struct gateway_table *gateways;
     struct history *history;
     struct forwarding *forwarding;
     struct join *join;

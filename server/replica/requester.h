@@ -6,6 +6,7 @@
 
 #include "client_info.h"
 #include "command_call.h"
+#include "lane_mark.h"
 #include "raft.h"
 #include "reply.h"
 
@@ -28,6 +29,7 @@ struct requester {
 /* A script of a client of another node: the process that answers it, and the number that it has there. */
 struct script_origin {
     uint64_t process_id, number;
+    struct lane_mark mark;
 };
 
 /* Where a reply is written, and for whom. */
@@ -51,6 +53,8 @@ struct answer {
 struct requester_functions {
     /* When the request must be answered, whatever is known by then. */
     uint64_t (*due_ms)(const struct replica *replica, struct requester requester);
+    /* Zeros unless it came through a gateway. */
+    struct lane_mark (*mark)(struct requester requester);
     /* The command is about to run. */
     struct answer (*begin_answer)(struct replica *replica, struct requester requester);
     /* The command has run. Called only with monitors or key listeners. `is_own`: this node has proposed

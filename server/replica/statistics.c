@@ -13,7 +13,6 @@
 #include "allocate.h"
 #include "map_pages.h"
 #include "transaction_walk.h"
-#include "upload.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -87,7 +86,7 @@ void statistics_note_reply(struct replica *replica, const struct command *comman
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error)
 {
     count_error(replica->statistics, error);
-    if (command != NULL && !upload_is_errand(command)) {
+    if (command != NULL && !command_is_errand(command)) {
         statistics_count(replica, command, NULL)->rejected++;
     }
 }

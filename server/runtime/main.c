@@ -93,7 +93,7 @@ static enum replica_exit answer(enum config_request request, struct config *conf
         config_find_warnings(config, &(struct config_facts){0}, print_warning, NULL);
         break;
     case CONFIG_PRINT_TABLE:
-        config_print_table(stdout);
+        config_print_table(config, stdout);
         break;
     case CONFIG_PRINT_LINES:
         config_print_lines(offline_print_lines, stdout);

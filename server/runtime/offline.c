@@ -2,6 +2,7 @@
 #include "offline.h"
 
 #include "config.h"
+#include "gateway_main.h"
 #include "replica.h"
 
 #include <string.h>
@@ -11,6 +12,8 @@ static const struct offline_command commands[] = {
      "makes a backup the data of a new cluster of one node, and ends", offline_restore},
     {"force-new-cluster", "[--accept-data-loss] [settings]",
      "the majority is lost for good: makes this node a cluster of its own", offline_force_new_cluster},
+    {"gateway", "--nodes HOST:PORT,... [settings]",
+     "runs beside an application, and hides the failure of any node from it", gateway_main},
 };
 
 enum { COMMANDS_COUNT = sizeof commands / sizeof commands[0] };

@@ -89,7 +89,7 @@ static void append_to_list(struct config *config, const struct setting *setting,
 static void apply_value(struct source *source, const struct setting *setting, const char *origin,
                         const char *value)
 {
-    size_t place = (size_t)(setting - config_settings);
+    size_t place = (size_t)(setting - source->config->table->rows);
     bool is_second = source->seen[place];
     char problem[PROBLEM_BYTES_MAX] = "";
 
@@ -129,6 +129,9 @@ static void apply(struct source *source, const struct setting *setting, const ch
 /* False: Redis has no such setting either. */
 static bool apply_of_redis(struct source *source, const char *origin, const char *name, const char *value)
 {
+    if (source->config->table != &CONFIG_NODE_TABLE) {
+        return false;
+    }
     char *copy = config_copy_text(value);
     const char *clean = typed_text_clean(copy, source->may_have_comments);
     const struct setting *setting = config_translate(name, &clean);
@@ -146,14 +149,14 @@ static bool apply_of_redis(struct source *source, const char *origin, const char
 
 static void report_unknown(struct source *source, const char *origin, const char *name)
 {
-    const struct setting *nearest = config_nearest_setting(name);
+    const struct setting *nearest = config_nearest_setting(source->config->table, name);
 
     if (nearest != NULL) {
         config_error_add(source->errors, "%s: there is no setting \"%.60s\". Did you mean \"%s\"?", origin,
                          name, nearest->name);
     } else {
-        config_error_add(source->errors, "%s: there is no setting \"%.60s\" (kvd --help lists them all).",
-                         origin, name);
+        config_error_add(source->errors, "%s: there is no setting \"%.60s\" (%s --help lists them all).",
+                         origin, name, source->config->table->program);
     }
 }
 
@@ -202,7 +205,7 @@ static void read_line(struct source *source, char *line, const char *origin)
         value = trim_value(*equals == '=' ? equals + 1 : value + typed_text_blank_size(value));
         *name_end = '\0';
     }
-    const struct setting *setting = config_find_setting(name);
+    const struct setting *setting = config_find_in(source->config->table, name);
     const bool is_list = setting != NULL && setting->type == SETTING_LIST; /* "a", "b" */
     size_t size = strlen(value);
 
@@ -270,32 +273,36 @@ static bool is_of_kubernetes(const char *name)
 
 static void read_variable(struct source *source, const char *name, size_t name_size, const char *value)
 {
+    const struct setting_table *table = source->config->table;
+    const size_t prefix = strlen(table->prefix);
     char lower[64] = "", origin[ORIGIN_BYTES_MAX], variable[80];
 
     (void)snprintf(variable, sizeof variable, "%.*s", (int)(name_size < 79 ? name_size : 79), name);
     (void)snprintf(origin, sizeof origin, "environment variable %s", variable);
-    for (size_t i = 0; i < sizeof lower - 1 && variable[4 + i] != '\0'; i++) {
-        char c = variable[4 + i];
+    for (size_t i = 0; i < sizeof lower - 1 && variable[prefix + i] != '\0'; i++) {
+        char c = variable[prefix + i];
 
         lower[i] = c == '_' ? '-' : (char)tolower((unsigned char)c);
     }
-    const struct setting *setting = config_find_setting(lower);
+    const struct setting *setting = config_find_in(source->config->table, lower);
     char expected[80] = "";
 
     if (setting != NULL) {
-        config_environment_name(setting, expected, sizeof expected);
+        config_environment_name(table, setting, expected, sizeof expected);
     }
     if (setting != NULL && strcmp(expected, variable) == 0) {
         apply(source, setting, origin, value);
     } else if (!is_of_kubernetes(variable) && !apply_of_redis(source, origin, lower, value)) {
-        const struct setting *nearest = setting != NULL ? setting : config_nearest_setting(lower);
+        const struct setting *nearest =
+            setting != NULL ? setting : config_nearest_setting(source->config->table, lower);
 
         if (nearest != NULL) {
-            config_environment_name(nearest, expected, sizeof expected);
+            config_environment_name(table, nearest, expected, sizeof expected);
         }
         config_error_add(source->errors, "%s: there is no such setting%s%s%s", origin,
-                         nearest == NULL ? " (kvd --help lists them all)" : "; did you mean ", expected,
-                         nearest == NULL ? "." : "?");
+                         nearest == NULL ? " (" : "; did you mean ",
+                         nearest == NULL ? table->program : expected,
+                         nearest == NULL ? " --help lists them all)." : "?");
     }
 }
 
@@ -311,18 +318,19 @@ static const char *environment_value(char *const *environment, const char *name)
     return NULL;
 }
 
+/* A node passes over the variables of a gateway, so that both can share an environment. */
 static void read_environment(struct source *source, char *const *environment)
 {
+    const char *prefix = source->config->table->prefix;
     for (; environment != NULL && *environment != NULL; environment++) {
         const char *equals = strchr(*environment, '=');
-
-        if (strncmp(*environment, "KVD_", 4) != 0 || equals == NULL || equals < *environment + 4) {
+        if (strncmp(*environment, prefix, strlen(prefix)) != 0 || equals == NULL) {
             continue;
         }
-        size_t size = (size_t)(equals - *environment);
-
-        if (size != strlen("KVD_CONFIG") || strncmp(*environment, "KVD_CONFIG", size) != 0) {
-            read_variable(source, *environment, size, equals + 1);
+        const char *name = *environment + strlen(prefix);
+        if (strncmp(name, "CONFIG=", strlen("CONFIG=")) != 0 &&
+            strncmp(name, "GATEWAY_", strlen("GATEWAY_")) != 0) {
+            read_variable(source, *environment, (size_t)(equals - *environment), equals + 1);
         }
     }
 }
@@ -449,7 +457,7 @@ static void read_flags(struct source *source, int count, char *const *arguments)
             continue;
         }
         (void)snprintf(origin, sizeof origin, "flag --%s", flag.name);
-        const struct setting *setting = config_find_setting(flag.name);
+        const struct setting *setting = config_find_in(source->config->table, flag.name);
 
         if (takes_no_value(flag.name)) {
             if (flag.value != NULL) {
@@ -469,29 +477,33 @@ static void read_flags(struct source *source, int count, char *const *arguments)
 
 static void set_defaults(struct config *config)
 {
-    for (size_t i = 0; i < config_settings_count; i++) {
+    for (size_t i = 0; i < config_table_of(config)->count; i++) {
         char problem[PROBLEM_BYTES_MAX];
-        bool fine =
-            config_set(config, &config_settings[i], config_settings[i].default_text, problem, sizeof problem);
+        bool fine = config_set(config, &config_table_of(config)->rows[i],
+                               config_table_of(config)->rows[i].default_text, problem, sizeof problem);
 
         assert(fine);
     }
 }
 
-bool config_read_values(struct config *config, int arguments_count, char *const *arguments,
-                        char *const *environment, enum config_request *request, struct config_errors *errors)
+bool config_read_values(struct config *config, const struct setting_table *table, int arguments_count,
+                        char *const *arguments, char *const *environment, enum config_request *request,
+                        struct config_errors *errors)
 {
     const char *file = NULL;
 
-    *config = (struct config){
-        .arguments_count = arguments_count, .arguments = arguments, .environment = environment};
+    *config = (struct config){.table = table,
+                              .arguments_count = arguments_count,
+                              .arguments = arguments,
+                              .environment = environment};
     *errors = (struct config_errors){0};
     *request = CONFIG_RUN;
     set_defaults(config);
     config->passed_over = config_copy_text("");
     find_requests(arguments_count, arguments, request, &file);
     if (file == NULL) {
-        file = environment_value(environment, "KVD_CONFIG");
+        file = environment_value(environment,
+                                 table == &CONFIG_NODE_TABLE ? "KVD_CONFIG" : CONFIG_GATEWAY_PREFIX "CONFIG");
     }
     config->config_file = config_copy_text(file == NULL ? "" : file);
     if (access(config->config_file, F_OK) != 0) {
@@ -518,8 +530,8 @@ bool config_read_values(struct config *config, int arguments_count, char *const 
 
 void config_note_started(struct config *config)
 {
-    for (size_t i = 0; i < config_settings_count; i++) {
-        const struct setting *setting = &config_settings[i];
+    for (size_t i = 0; i < config_table_of(config)->count; i++) {
+        const struct setting *setting = &config_table_of(config)->rows[i];
         const char *text = config_is_text(setting) ? *config_text(config, setting) : NULL;
         config->started[i] = setting->is_changeable ? 0
                              : text != NULL         ? storage_hash_chain(0, text, strlen(text))
@@ -530,7 +542,8 @@ void config_note_started(struct config *config)
 bool config_read(struct config *config, int arguments_count, char *const *arguments, char *const *environment,
                  enum config_request *request, struct config_errors *errors)
 {
-    if (config_read_values(config, arguments_count, arguments, environment, request, errors)) {
+    if (config_read_values(config, &CONFIG_NODE_TABLE, arguments_count, arguments, environment, request,
+                           errors)) {
         config_finish(config, errors);
     } else {
         config_fit_machine(config);
@@ -546,9 +559,9 @@ bool config_read(struct config *config, int arguments_count, char *const *argume
 
 void config_deinit(struct config *config)
 {
-    for (size_t i = 0; i < config_settings_count; i++) {
-        if (config_is_text(&config_settings[i])) {
-            char *text = *config_text(config, &config_settings[i]);
+    for (size_t i = 0; i < config_table_of(config)->count; i++) {
+        if (config_is_text(&config_table_of(config)->rows[i])) {
+            char *text = *config_text(config, &config_table_of(config)->rows[i]);
 
             explicit_bzero(text, strlen(text)); /* it may be a password */
             free(text);

@@ -49,6 +49,7 @@ enum config_tls { CONFIG_TLS_NO, CONFIG_TLS_OPTIONAL, CONFIG_TLS_YES };
 
 struct config {
     /* What config_read() was given, to read it again; borrowed. */
+    const struct setting_table *table;
     int arguments_count;
     char *const *arguments, *const *environment;
 
@@ -96,6 +97,11 @@ struct config {
     uint64_t list_listpack_size, list_compress_depth; /* only told again */
     uint64_t log_level;                               /* enum replica_log_level */
     uint64_t log_format;                              /* enum log_format */
+
+    struct { /* of `kvd gateway`, which also uses some of the fields above */
+        char *nodes, *name, *user, *password, *password_file, *unix_socket, *unix_socket_mode, *node_name;
+        uint64_t node_timeout_ms, outage_timeout_ms, keeps_subscribers, has_tls_to_nodes;
+    } gateway;
 
     /* What follows from them. */
     bool password_is_odd; /* of requirepass: see config_password_is_odd() */
@@ -216,7 +222,7 @@ void config_print_errors(const struct config_errors *errors, FILE *to);
 typedef void config_print_offline(FILE *to);
 /* `defaults` are those of this machine. */
 void config_print_help(const struct config *defaults, config_print_offline *offline, FILE *to);
-void config_print_table(FILE *to); /* Markdown */
+void config_print_table(const struct config *config, FILE *to); /* Markdown */
 /* What kvd knows, for the manual pages and the shells' completion: a line for each, with tabs between the
  * fields:
  *   setting  GROUP  NAME  VALUE  RANGE  DEFAULT  CHANGEABLE (yes, no)  CHOICES (a|b)  HELP

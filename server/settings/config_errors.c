@@ -36,7 +36,8 @@ void config_complain(const struct config *config, struct config_errors *errors, 
                      const char *format, ...)
 {
     char problem[CONFIG_TEXT_BYTES_MAX];
-    const char *origin = config->origins[config_find_setting(name) - config_settings];
+    const struct setting_table *table = config_table_of(config);
+    const char *origin = config->origins[config_find_in(table, name) - table->rows];
     va_list arguments;
 
     va_start(arguments, format);

@@ -33,6 +33,29 @@ struct setting {
     const char *help;
 };
 
+/* The settings of a node, or of a gateway. */
+struct setting_table {
+    const struct setting *rows;
+    size_t count;
+    const char *program; /* "kvd" */
+    const char *prefix;  /* of its environment variables */
+};
+extern const struct setting_table CONFIG_NODE_TABLE;
+#define CONFIG_GATEWAY_PREFIX "KVD_GATEWAY_"
+
+static inline const struct setting_table *config_table_of(const struct config *config)
+{
+    return config->table != NULL ? config->table : &CONFIG_NODE_TABLE;
+}
+
+/* A number is read and written as a uint64_t, so a narrower field does not compile. */
+#define AT(field)                                                                                            \
+    (offsetof(struct config, field) + 0 * sizeof(char[sizeof(((struct config *)NULL)->field) >= 8 ? 1 : -1]))
+
+/* For rows of both tables. */
+extern const char *const yes_choices[], *const tls_auth_clients_choices[], *const log_level_choices[],
+                                                                               *const log_format_choices[];
+
 /* Settings of a group stand together. */
 extern const struct setting config_settings[];
 extern const size_t config_settings_count;
@@ -49,8 +72,9 @@ extern const size_t config_flags_count;
 
 /* Also by an old name (encoding_settings.h). */
 const struct setting *config_find_setting(const char *name);
+const struct setting *config_find_in(const struct setting_table *table, const char *name);
 /* The setting whose name is nearest to `name`, or NULL if none is near. */
-const struct setting *config_nearest_setting(const char *name);
+const struct setting *config_nearest_setting(const struct setting_table *table, const char *name);
 /* The setting that Redis calls so, or NULL. *value becomes kvd's word for it. */
 const struct setting *config_translate(const char *name, const char **value);
 /* It is a setting of Redis, and none of kvd (config_redis.c). */
@@ -61,7 +85,8 @@ void config_take_of_redis(struct config *config, struct config_errors *errors, c
 /* One sentence, with as many of config->passed_over as fit. */
 void config_say_passed_over(const struct config *config, char *to, size_t to_bytes);
 /* "KVD_ELECTION_TIMEOUT" in `to`. */
-void config_environment_name(const struct setting *setting, char *to, size_t to_bytes);
+void config_environment_name(const struct setting_table *table, const struct setting *setting, char *to,
+                             size_t to_bytes);
 
 static inline uint64_t *config_number(struct config *config, const struct setting *setting)
 {
@@ -78,6 +103,9 @@ static inline bool config_is_text(const struct setting *setting)
     return setting->type == SETTING_TEXT || setting->type == SETTING_LIST || setting->type == SETTING_PATH ||
            setting->type == SETTING_SECRET;
 }
+
+/* Each setting with its help. */
+void config_print_settings(const struct config *defaults, FILE *to);
 
 /* ---- values ---- */
 
@@ -124,8 +152,9 @@ const char *config_bus_danger(const struct config *config);
 bool config_refuses_strangers(const struct config *config);
 /* The first half of config_read(): values as they are written, and what is wrong with each alone. True: there
  * is a second half for this request. */
-bool config_read_values(struct config *config, int arguments_count, char *const *arguments,
-                        char *const *environment, enum config_request *request, struct config_errors *errors);
+bool config_read_values(struct config *config, const struct setting_table *table, int arguments_count,
+                        char *const *arguments, char *const *environment, enum config_request *request,
+                        struct config_errors *errors);
 /* After all values are set: lists are taken apart, the secret is read, values are checked against each other.
  */
 void config_finish(struct config *config, struct config_errors *errors);

@@ -82,9 +82,26 @@ static void print_flags(FILE *to)
     }
 }
 
-void config_print_help(const struct config *defaults, config_print_offline *offline, FILE *to)
+void config_print_settings(const struct config *defaults, FILE *to)
 {
     const char *group = "";
+    for (size_t i = 0; i < config_table_of(defaults)->count; i++) {
+        const struct setting *setting = &config_table_of(defaults)->rows[i];
+
+        if (strcmp(group, setting->group) != 0) {
+            group = setting->group;
+            (void)fprintf(to, "\n%s\n", group);
+        }
+        (void)fprintf(to, "\n    --%s %s\n", setting->name, setting->placeholder);
+        print_wrapped(to, setting->help);
+        if (setting->default_text[0] != '\0') {
+            print_default(setting, defaults, to);
+        }
+    }
+}
+
+void config_print_help(const struct config *defaults, config_print_offline *offline, FILE *to)
+{
 
     (void)fputs(
         "kvd: a replicated key-value store server that speaks the Redis protocol.\n"
@@ -104,19 +121,7 @@ void config_print_help(const struct config *defaults, config_print_offline *offl
         "file). Flags win over the environment, and that over the file.\n"
         "Times: 500ms, 1.5s, 2m. Sizes: 64KiB, 16MiB, 1GiB.\n",
         to);
-    for (size_t i = 0; i < config_settings_count; i++) {
-        const struct setting *setting = &config_settings[i];
-
-        if (strcmp(group, setting->group) != 0) {
-            group = setting->group;
-            (void)fprintf(to, "\n%s\n", group);
-        }
-        (void)fprintf(to, "\n    --%s %s\n", setting->name, setting->placeholder);
-        print_wrapped(to, setting->help);
-        if (setting->default_text[0] != '\0') {
-            print_default(setting, defaults, to);
-        }
-    }
+    config_print_settings(defaults, to);
     (void)fputs(
         "\nExit codes: 0 stopped as asked, 2 bad settings, 3 cannot start, 4 the cluster refuses this node,\n"
         "5 the disk failed, 6 what is on the disk is damaged.\n",
@@ -133,13 +138,13 @@ static void print_cell(FILE *to, const char *text)
     }
 }
 
-void config_print_table(FILE *to)
+void config_print_table(const struct config *config, FILE *to)
 {
-    for (size_t i = 0; i < config_settings_count; i++) {
-        const struct setting *setting = &config_settings[i];
+    for (size_t i = 0; i < config_table_of(config)->count; i++) {
+        const struct setting *setting = &config_table_of(config)->rows[i];
         char range[RANGE_BYTES_MAX];
 
-        if (i == 0 || strcmp(setting->group, config_settings[i - 1].group) != 0) {
+        if (i == 0 || strcmp(setting->group, config_table_of(config)->rows[i - 1].group) != 0) {
             (void)fprintf(
                 to, "%s## %s\n\n| Setting | Value | Default | What it does |\n| --- | --- | --- | --- |\n",
                 i == 0 ? "" : "\n", setting->group);
@@ -208,8 +213,8 @@ void config_print_effective(const struct config *config, FILE *to)
 {
     const char *group = "";
 
-    for (size_t i = 0; i < config_settings_count; i++) {
-        const struct setting *setting = &config_settings[i];
+    for (size_t i = 0; i < config_table_of(config)->count; i++) {
+        const struct setting *setting = &config_table_of(config)->rows[i];
         const void *field = (const char *)config + setting->offset;
         char value[CONFIG_VALUE_BYTES_MAX];
 

@@ -104,8 +104,8 @@ bool config_read_again(struct config *config, struct config_news *news, char *pr
     enum config_request request;
     reload->config = config;
     reload->fresh = allocate_zeroed(1, sizeof *reload->fresh);
-    (void)config_read_values(reload->fresh, config->arguments_count, config->arguments, config->environment,
-                             &request, &errors);
+    (void)config_read_values(reload->fresh, &CONFIG_NODE_TABLE, config->arguments_count, config->arguments,
+                             config->environment, &request, &errors);
     const bool is_read =
         config_say_errors(&errors, problem, problem_bytes) && take_over(reload, news, problem, problem_bytes);
     config_deinit(reload->fresh);

@@ -17,20 +17,16 @@
 
 enum { FIXED = false, LIVE = true }; /* is_changeable */
 
-/* A number is read and written as a uint64_t, so a narrower field does not compile. */
-#define AT(field)                                                                                            \
-    (offsetof(struct config, field) + 0 * sizeof(char[sizeof(((struct config *)NULL)->field) >= 8 ? 1 : -1]))
-
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};
 static const char *const eviction_choices[] = {"noeviction", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const outage_choices[] = {"error", "close", NULL};
-static const char *const yes_choices[] = {"no", "yes", NULL};
+const char *const yes_choices[] = {"no", "yes", NULL};
 static const char *const tls_replication_choices[] = {"no", "optional", "yes", NULL};
-static const char *const tls_auth_clients_choices[] = {"no", "optional", "yes", NULL};
-static const char *const log_level_choices[] = {"debug", "info", "warning", "error", NULL};
-static const char *const log_format_choices[] = {"text", "json", NULL};
+const char *const tls_auth_clients_choices[] = {"no", "optional", "yes", NULL};
+const char *const log_level_choices[] = {"debug", "info", "warning", "error", NULL};
+const char *const log_format_choices[] = {"text", "json", NULL};
 
 _Static_assert(REPLICA_LOG_DEBUG == 0 && REPLICA_LOG_ERROR == 3, "log_level_choices is in this order");
 _Static_assert(TLS_CLIENTS_NEED_NONE == 0 && TLS_CLIENTS_MAY_SHOW == 1 && TLS_CLIENTS_MUST_SHOW == 2,
@@ -340,14 +336,22 @@ const struct setting config_settings[] = {
 
 const size_t config_settings_count = sizeof config_settings / sizeof *config_settings;
 
+const struct setting_table CONFIG_NODE_TABLE = {
+    config_settings, sizeof config_settings / sizeof config_settings[0], "kvd", "KVD_"};
+
 const struct setting *config_find_setting(const char *name)
+{
+    return config_find_in(&CONFIG_NODE_TABLE, name);
+}
+
+const struct setting *config_find_in(const struct setting_table *table, const char *name)
 {
     for (size_t i = 0; i < RENAMED_SETTINGS_COUNT; i++) {
         name = strcmp(RENAMED_SETTINGS[i].old_name, name) == 0 ? RENAMED_SETTINGS[i].name : name;
     }
-    for (size_t i = 0; i < config_settings_count; i++) {
-        if (strcmp(config_settings[i].name, name) == 0) {
-            return &config_settings[i];
+    for (size_t i = 0; i < table->count; i++) {
+        if (strcmp(table->rows[i].name, name) == 0) {
+            return &table->rows[i];
         }
     }
     return NULL;
@@ -385,26 +389,27 @@ static size_t distance(const char *a, const char *b)
     return slips[a_size][b_size];
 }
 
-const struct setting *config_nearest_setting(const char *name)
+const struct setting *config_nearest_setting(const struct setting_table *table, const char *name)
 {
     const struct setting *nearest = NULL;
     size_t nearest_distance =
         min_u64(strlen(name) / 5, 3) + (strlen(name) == 4 ? 2 : 1); /* one more than may be */
 
-    for (size_t i = 0; i < config_settings_count; i++) {
-        size_t d = distance(name, config_settings[i].name);
+    for (size_t i = 0; i < table->count; i++) {
+        size_t d = distance(name, table->rows[i].name);
 
         if (d < nearest_distance) {
-            nearest = &config_settings[i];
+            nearest = &table->rows[i];
             nearest_distance = d;
         }
     }
     return nearest;
 }
 
-void config_environment_name(const struct setting *setting, char *to, size_t to_bytes)
+void config_environment_name(const struct setting_table *table, const struct setting *setting, char *to,
+                             size_t to_bytes)
 {
-    size_t length = (size_t)snprintf(to, to_bytes, "KVD_%s", setting->name);
+    size_t length = (size_t)snprintf(to, to_bytes, "%s%s", table->prefix, setting->name);
 
     for (size_t i = 0; i < length && i < to_bytes; i++) {
         to[i] = to[i] == '-' ? '_' : (char)toupper((unsigned char)to[i]);

@@ -63,7 +63,7 @@ uint64_t config_stamp_tls(const struct config *config)
     uint64_t stamp = 0;
     for (size_t i = 0; i < sizeof paths / sizeof *paths; i++) {
         struct stat status = {0};
-        if (paths[i][0] != '\0') {
+        if (paths[i] != NULL && paths[i][0] != '\0') {
             (void)stat(paths[i], &status);
         }
         const uint64_t parts[] = {(uint64_t)status.st_ino, (uint64_t)status.st_size,

@@ -82,7 +82,8 @@ static bool load_identity(SSL_CTX *ssl, const struct tls_options *options, bool 
                                               {"tls-client-key-file", options->client_key_file},
                                               "tls-client-key-file-pass",
                                               options->client_key_file_pass};
-    return tls_files_load_identity(ssl, is_client ? &client : &server, problem);
+    return (!is_client && options->only_dials && options->cert_file[0] == '\0') ||
+           tls_files_load_identity(ssl, is_client ? &client : &server, problem);
 }
 
 /* ---- contexts ---------------------------------------------------------------------------------- */
@@ -125,7 +126,7 @@ static void prepare_acceptor(SSL_CTX *ssl, const struct tls_options *options)
 
 static bool is_complete(const struct tls_options *options, char problem[TLS_PROBLEM_BYTES_MAX])
 {
-    if (options->cert_file[0] == '\0' || options->key_file[0] == '\0') {
+    if (!options->only_dials && (options->cert_file[0] == '\0' || options->key_file[0] == '\0')) {
         return tls_problem_say(problem,
                                "TLS needs a certificate and its key: set tls-cert-file and tls-key-file");
     }

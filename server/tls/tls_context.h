@@ -25,6 +25,7 @@ struct tls_options {
     enum tls_clients clients;
     bool prefers_server_ciphers;
     bool resumes_sessions;
+    bool only_dials;                  /* it needs no certificate of its own */
     uint64_t sessions_max, session_s; /* how many are remembered, and how long */
 };
 

@@ -14,6 +14,7 @@
 #include <errno.h>
 #include <openssl/err.h>
 #include <openssl/ssl.h>
+#include <openssl/x509v3.h>
 #include <pthread.h>
 #include <stdlib.h>
 #include <string.h>
@@ -386,6 +387,13 @@ bool transport_peer_has_name(const struct transport *transport, const char *name
 {
     X509 *certificate = SSL_get0_peer_certificate(transport->tls->ssl);
     return certificate != NULL && tls_certificate_has_name(certificate, name);
+}
+
+bool transport_peer_is_host(const struct transport *transport, const char *host)
+{
+    X509 *certificate = SSL_get0_peer_certificate(transport->tls->ssl);
+    return certificate != NULL && (X509_check_ip_asc(certificate, host, 0) == 1 ||
+                                   X509_check_host(certificate, host, 0, 0, NULL) == 1);
 }
 
 bool transport_peer_is_known(const struct transport *transport, struct tls_context *context)

@@ -68,6 +68,8 @@ bool transport_met_plain_text(const struct transport *transport);
 /* Between members, after the handshake. Whether the certificate of the other side has this name: as the
  * common name of its subject, or as a DNS name. No wildcards. */
 bool transport_peer_has_name(const struct transport *transport, const char *name);
+/* The same as a client checks it: a host name, which may match a wildcard, or an address. */
+bool transport_peer_is_host(const struct transport *transport, const char *host);
 /* Whether this context would take that certificate today, but for its dates. */
 bool transport_peer_is_known(const struct transport *transport, struct tls_context *context);
 /* A secret that the two ends of this connection have in common, and nobody else. */

@@ -14,6 +14,7 @@
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"
+#include "gateway_row.h"
 #include "handshake.h"
 #include "history.h"
 #include "join.h"
@@ -128,6 +129,17 @@ static void note_raft_started(struct replica *replica, const struct raft_restore
                 (unsigned long long)replica->shown_digest);
 }
 
+static void follow_memberships(struct replica *replica, const struct membership_list *memberships,
+                               uint64_t commit)
+{
+    replica->membership->was_here = memberships->names_this_disk;
+    for (uint32_t i = 0; i < memberships->count; i++) { /* uncommitted ones may be undone yet */
+        if (memberships->entries[i].id.index <= commit) {
+            replica->membership->committed_index = memberships->entries[i].id.index;
+        }
+    }
+}
+
 /* Opens the map, and creates the Raft core from what the log holds. */
 static enum storage_status start_raft(struct replica *replica, struct storage_error *error)
 {
@@ -149,6 +161,9 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     }
     if (status == STORAGE_OK) {
         status = waiters_row_load(replica->waiters, replica->map, error);
+    }
+    if (status == STORAGE_OK) {
+        status = gateway_row_load(replica->gateways, replica->map, error);
     }
     if (status == STORAGE_OK) {
         status = promises_start(replica, error);
@@ -178,12 +193,7 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     struct raft_config config = make_raft_config(replica);
     replica->raft = raft_create(&config, &restore, replica->now_ms);
     notifications_start(replica, (struct raft_entry_id){.term = state.last.term, .index = state.last.index});
-    replica->membership->was_here = memberships.names_this_disk;
-    for (uint32_t i = 0; i < memberships.count; i++) { /* uncommitted ones may be undone yet */
-        if (memberships.entries[i].id.index <= restore.commit) {
-            replica->membership->committed_index = memberships.entries[i].id.index;
-        }
-    }
+    follow_memberships(replica, &memberships, restore.commit);
     membership_list_deinit(&memberships);
     free(list.runs);
     membership_follow(replica);
@@ -257,6 +267,7 @@ struct replica_parts {
     struct node_view_story story;
     struct vitals vitals;
     struct waiters waiters;
+    struct gateway_table gateways;
 };
 
 static struct replica *allocate_parts(void)
@@ -296,6 +307,7 @@ static struct replica *allocate_parts(void)
     replica->story = &parts->story;
     replica->vitals = &parts->vitals;
     replica->waiters = &parts->waiters;
+    replica->gateways = parts->waiters.gateways = &parts->gateways;
     return replica;
 }
 
@@ -314,6 +326,7 @@ static struct replica *create_replica(const struct replica_options *options, con
     /* Not the seed itself, from which can be told when it will stand for election. */
     replica->process_id = (options->seed * UINT64_C(0x9e3779b97f4a7c15)) >> 8 | 1;
     waiters_init(replica->waiters, options->seed);
+    gateway_table_init(replica->gateways);
     page_reads_start(replica);
     channels_start(replica);
     sessions_start(replica);
@@ -360,6 +373,7 @@ void replica_destroy(struct replica *replica)
     forwarding_destroy(replica);
     sessions_destroy(replica);
     waiters_clear(replica->waiters);
+    gateway_table_clear(replica->gateways);
     channels_destroy(replica);
     notifications_deinit(replica->notifications);
     page_reads_destroy(replica);

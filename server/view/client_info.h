@@ -38,6 +38,12 @@ static inline uint64_t client_first_id(uint64_t node_id)
     return node_id % 9000 * 1000000000000 + 1;
 }
 
+/* The clients of a gateway keep their ids on every node. */
+static inline uint64_t client_first_id_of_gateway(uint32_t gateway)
+{
+    return 9000 * UINT64_C(1000000000000) + gateway % 7000 * UINT64_C(1000000000);
+}
+
 struct client_info {
     uint64_t id;                                  /* from client_first_id() on; 0: it has no connection */
     char address[CLIENT_ADDRESS_BYTES_MAX];       /* "127.0.0.1:50412" or "[::1]:50412" */

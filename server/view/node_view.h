@@ -14,6 +14,7 @@
 enum {
     NODE_VIEW_MEMBERS_MAX = 17,
     NODE_VIEW_FORCED_MAX = 16,
+    NODE_VIEW_GATEWAYS_MAX = 64,
     NODE_VIEW_DATABASES = 256,
     NODE_HOST_BYTES_MAX = 256,
 };
@@ -292,6 +293,11 @@ struct node_view {
     const struct node_view_story *story;
 
     struct node_view_settings settings;
+    uint32_t gateways_count; /* that are attached to any member */
+    struct node_view_gateway {
+        const char *name;
+        uint64_t node_id;
+    } gateways[NODE_VIEW_GATEWAYS_MAX]; /* the first ones by name */
     /* Calls visit for every connected client, by id. */
     void (*for_each_client)(void *clients, void (*visit)(void *context, const struct client_info *client),
                             void *context);

@@ -49,6 +49,7 @@ struct pop_content {
     struct ticket ticket;
     struct ticket_news news;
     uint8_t database;
+    struct lane_mark mark;   /* pop_ticket_read() leaves it empty */
     struct blocking_pop pop; /* of a stream: only keys, type and timeout */
     struct stream_read read; /* of a stream; else zeros */
     bool is_once;

@@ -11,7 +11,8 @@
 
 /* A waiter that is to be removed. */
 struct leaver {
-    uint64_t taken, number;
+    uint64_t taken;
+    struct ticket ticket;
     enum ticket_fate fate; /* TICKET_OPEN: its node has not told */
 };
 
@@ -47,7 +48,7 @@ static void add_leaver(struct settling *settling, const struct pop_waiter *waite
     settling->leavers = allocate_reserve(settling->leavers, &settling->leavers_capacity,
                                          settling->leavers_count + 1, sizeof *settling->leavers);
     settling->leavers[settling->leavers_count++] =
-        (struct leaver){waiter->taken, waiter->member.ticket.number, fate};
+        (struct leaver){waiter->taken, waiter->member.ticket, fate};
 }
 
 static int last_taken_first(const void *left, const void *right)
@@ -75,7 +76,11 @@ static void maybe_put_back(struct settling *settling, const struct pop_waiter *w
     struct pop_content content;
     waiters_read(waiter, &content);
     if (!waiter->is_flushed && goes_back(waiter, &content, fate)) {
-        settling->put_back_count += put_back(settling->context, &content, &waiter->reply);
+        const uint64_t count = put_back(settling->context, &content, &waiter->reply);
+        settling->put_back_count += count;
+        if (count > 0) {
+            gateway_table_take_back(settling->waiters->gateways, &content.mark);
+        }
     }
     pop_ticket_end(&content);
 }
@@ -87,7 +92,7 @@ static void remove_leavers(struct settling *settling)
         qsort(settling->leavers, settling->leavers_count, sizeof *settling->leavers, last_taken_first);
     }
     for (uint32_t i = 0; i < settling->leavers_count; i++) {
-        const struct ticket ticket = {settling->process_id, settling->leavers[i].number};
+        const struct ticket ticket = settling->leavers[i].ticket;
         struct pop_waiter *waiter = waiters_find(waiters, ticket);
         if (waiter != NULL) {
             maybe_put_back(settling, waiter, settling->leavers[i].fate);
@@ -243,4 +248,16 @@ uint64_t settlement_apply(struct waiters *waiters, const struct command_context 
     }
     free(settling.leavers);
     return settling.put_back_count;
+}
+
+void settlement_drop_gateway(struct waiters *waiters, const struct command_context *context, uint32_t gateway)
+{
+    struct settling settling = {.waiters = waiters, .context = context};
+    FOR_EACH_WAITER (waiter, waiters) {
+        if (command_codec_mark(waiter->encoded).gateway == gateway) {
+            add_leaver(&settling, waiter, TICKET_OPEN);
+        }
+    }
+    remove_leavers(&settling);
+    free(settling.leavers);
 }

@@ -37,4 +37,9 @@ void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t n
 /* `term` is that of its entry. hand_over_serve() follows. Returns how many items were put back. */
 uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context, uint64_t term);
 
+/* The gateway has changed its node. Its waiters are removed, and their offers go back. What they have
+ * claimed is among its kept replies. */
+void settlement_drop_gateway(struct waiters *waiters, const struct command_context *context,
+                             uint32_t gateway);
+
 #endif

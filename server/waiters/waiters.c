@@ -36,6 +36,7 @@ void waiters_read(const struct pop_waiter *waiter, struct pop_content *content)
     assert(size > 0);
     const char *error = pop_ticket_read(content, &call);
     assert(error == NULL);
+    content->mark = command_codec_mark(waiter->encoded);
     argument_list_deinit(&arguments);
 }
 
@@ -91,7 +92,8 @@ static void leave_state(struct waiters *waiters, struct pop_waiter *waiter)
 struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_call *call,
                                const struct pop_content *content)
 {
-    struct pop_waiter *waiter = allocate(sizeof *waiter + command_call_size(call));
+    struct pop_waiter *waiter =
+        allocate(sizeof *waiter + command_call_size(call) + command_codec_mark_size(&content->mark));
     *waiter = (struct pop_waiter){.member = {.ticket = content->ticket, .order = ++waiters->sequence},
                                   .process = waiters_find_process(waiters, content->ticket.process_id)};
     waiter->taken = waiter->member.order;
@@ -99,6 +101,7 @@ struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_cal
         waiter->process = waiters_add_process(waiters, content->ticket.process_id, content->news.node_id);
     }
     command_call_write(waiter->encoded, call);
+    command_codec_add_mark(waiter->encoded, &content->mark);
     waiting_lines_add(&waiters->lines, &waiter->member);
     enter_state(waiters, waiter);
     return waiter;
@@ -118,6 +121,9 @@ void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const
     }
     assert((state == POP_WAITING) == (byte_buffer_size(&waiter->reply) == 0));
     waiter->state = state;
+    if (state == POP_CLAIMED && content->mark.gateway != 0) {
+        gateway_table_keep(waiters->gateways, &content->mark, argument_of_buffer(&waiter->reply));
+    }
     waiter->is_in_doubt = state == POP_CLAIMED && content->news.puts_back &&
                           pop_ticket_reply_has_items(content, byte_buffer_front(&waiter->reply));
     enter_state(waiters, waiter);

@@ -6,6 +6,7 @@
 #ifndef WAITERS_H
 #define WAITERS_H
 
+#include "gateway_table.h"
 #include "ready_keys.h"
 
 /* Of commands and replies. Beyond that, nobody else is taken or served. */
@@ -51,13 +52,14 @@ struct pop_process {
 struct waiters {
     struct waiting_lines lines;
     TAILQ_HEAD(, pop_process) processes;
-    uint64_t sequence; /* counts what happens to waiters */
-    uint64_t bytes;    /* of the waiters, as the row has them */
-    /* Not replicated: */
-    struct ready_keys ready; /* empty between two commands */
-    uint64_t recoveries;     /* how often a process has stopped being late */
-    bool has_changed;        /* since the row was written */
-    uint64_t look_ms;        /* when the leader has looked at the processes last */
+    uint64_t sequence;              /* counts what happens to waiters */
+    uint64_t bytes;                 /* of the waiters, as the row has them */
+    struct gateway_table *gateways; /* keeps the claimed replies of marked pops */
+                                    /* Not replicated: */
+    struct ready_keys ready;        /* empty between two commands */
+    uint64_t recoveries;            /* how often a process has stopped being late */
+    bool has_changed;               /* since the row was written */
+    uint64_t look_ms;               /* when the leader has looked at the processes last */
     /* A waiter was claimed, or may be gone. It must not use the map, nor change the table. */
     void (*note_ticket)(struct replica *listener, struct ticket ticket);
     bool asks_again; /* within that call: it is gone because its reply would be too large */

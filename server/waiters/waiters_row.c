@@ -63,7 +63,7 @@ static bool read_process(struct waiters *waiters, struct storage_reader *reader)
     return true;
 }
 
-/* `head` is followed by the reply. */
+/* `head` is followed by the reply and the command. */
 static bool add_waiter(struct waiters *waiters, const uint8_t *head, const struct command_call *call)
 {
     const uint32_t reply_size = storage_get_u32(head + 17);
@@ -74,6 +74,7 @@ static bool add_waiter(struct waiters *waiters, const uint8_t *head, const struc
                           waiters_find(waiters, content.ticket) == NULL &&
                           waiters_find_process(waiters, content.ticket.process_id) != NULL;
     if (is_sound) {
+        content.mark = command_codec_mark(head + WAITER_HEAD_BYTES + reply_size);
         struct pop_waiter *waiter = waiters_add(waiters, call, &content);
         struct byte_buffer reply = {0};
         waiter->member.order = storage_get_u64(head);

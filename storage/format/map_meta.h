@@ -73,6 +73,7 @@ enum map_row_kind {
     MAP_ROW_WAITERS,   /* blocked clients, and the items that are held for them; rules version 9 */
     MAP_ROW_FEEDS,     /* rules version 9 */
     MAP_ROW_IMPORT,    /* rules version 9 */
+    MAP_ROW_GATEWAYS,  /* rules version 9 */
     MAP_ROWS_COUNT,
 };
 struct map_row {

@@ -96,9 +96,10 @@ def environment_of(library, port):
 
 
 class Run:
-    """nodes: each has a host and a plain_port, and gets a worker. Use it in a `with` statement."""
+    """nodes: each has a host and a plain_port, and gets a worker. The pusher goes to the port of `address`, or else through a balancer.
+    Use it in a `with` statement."""
 
-    def __init__(self, library, nodes, directory, per_second):
+    def __init__(self, library, nodes, directory, per_second, address=None):
         self.library, self.gap_s = library, 1 / per_second
         self.acknowledged, self.done, self.held = set(), [], set()
         self.leaders_killed = self.workers_killed = 0
@@ -107,7 +108,7 @@ class Run:
         with contextlib.ExitStack() as stack:
             self.workers = [stack.enter_context(contextlib.closing(Worker(library, node.plain_port, directory, i, self.done)))
                             for i, node in enumerate(nodes)]
-            address = stack.enter_context(Balancer(nodes)).address()
+            address = address or stack.enter_context(Balancer(nodes)).address()
             if library.results:
                 reader = Program("the reader of results", library.results, address, (), environment_of(library, address.port))
                 self.reader = stack.enter_context(contextlib.closing(reader))
@@ -191,10 +192,15 @@ class Run:
     def lost(self):
         return self.acknowledged - set(self.done)
 
+    def twice(self):
+        return {number for number, count in collections.Counter(self.done).items() if count > 1}
+
+    def ends(self):
+        return sum(worker.ends for worker in self.workers)
+
     def __str__(self):
-        twice = sum(count > 1 for count in collections.Counter(self.done).values())
         return ("%d jobs acknowledged, %d pushes failed; %d leaders killed; %d workers killed with %d jobs begun, %d of those lost; "
                 "%d others lost; %d ran twice; workers did %s, and ended %d times by themselves") % (
             len(self.acknowledged), len(self.pusher.errors), self.leaders_killed, self.workers_killed, len(self.held),
-            len(self.lost() & self.held), len(self.lost() - self.held), twice,
-            "/".join(str(worker.desk.count) for worker in self.workers), sum(worker.ends for worker in self.workers))
+            len(self.lost() & self.held), len(self.lost() - self.held), len(self.twice()),
+            "/".join(str(worker.desk.count) for worker in self.workers), self.ends())

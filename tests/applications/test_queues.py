@@ -1,4 +1,4 @@
-"""Job queues, unchanged, with a worker at each node, while the leader is killed every ten seconds, and workers too.
+"""Job queues, unchanged, with a worker at each node, while the leader is killed every ten seconds, and workers too. And behind a gateway.
 
 KVD_TEST_JOBS: so many jobs at least; 10,000 take about two minutes.
 """
@@ -10,7 +10,8 @@ import types
 
 import pytest
 
-from failovers import BUILT, PROGRAMS, node_program
+from failovers import BUILT, PROGRAMS, hand_over, kill_and_start_again, node_program
+from gateways import Gateway
 from kvd_cluster import Cluster
 from queue_runs import Library, Run
 from redis_reference import RedisReference
@@ -47,7 +48,15 @@ LIBRARIES = {
     "Laravel": Library(["php", program("queue_laravel.php")], ["php", program("queue_laravel.php"), "work"], 1, "all", 20),
     "asynq": Library([os.path.join(BUILT, "queue_asynq")], [os.path.join(BUILT, "queue_asynq"), "work"], 4, "all", 140),
 }
-NEEDS = {"RQ-2": "RQ_TREE", "BullMQ": "NODE_MODULES"}
+RESQUE = ["ruby", program("queue_resque.rb")]
+WITH_DEFAULTS = {
+    "RQ": RQ._replace(results=[]),  # they expire after 500 s
+    "Resque": Library(RESQUE, [*RESQUE, "work"], 1, "none", 10),  # it looks for jobs every 5 s
+    "Sidekiq": LIBRARIES["Sidekiq"]._replace(worker=["sidekiq", "-r", program("queue_sidekiq.rb")]),
+    "Celery": CELERY._replace(worker=[sys.executable, "-m", "celery", "--app", "queue_celery", "worker", "--hostname", "w{number}"]),
+    "BullMQ": LIBRARIES["BullMQ"],
+}
+NEEDS = {"Resque": "RESQUE_TREE", "RQ-2": "RQ_TREE", "BullMQ": "NODE_MODULES"}
 
 
 # put-back is for those that take their jobs by a blocking pop.
@@ -86,6 +95,34 @@ def test_jobs_run_through_failovers(name, doubts, scratch):
                 run.work_until(begun + ROUND_S)
             run.finish()
         check(run, "%s, pops-in-doubt %s" % (name, doubts), doubts == "put-back")
+        cluster.wait_until_equal()
+
+
+@pytest.mark.parametrize("name", WITH_DEFAULTS)
+def test_a_gateway_loses_and_repeats_no_job(name, scratch):
+    """All settings are the defaults. The gateway's node is killed, and at least every second time it leads."""
+    library = WITH_DEFAULTS[name]._replace(environment={"TEST_DEFAULTS": "1"})
+    with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
+        address = types.SimpleNamespace(port=gateway.client_port, plain_port=gateway.client_port)
+        with Run(library, [address] * 3, scratch, PER_SECOND, address) as run:
+            kills = 0
+            while len(run.acknowledged) < JOBS or kills < 2:
+                begun, done = time.monotonic(), len(run.done)
+                if kills % 2 == 0:
+                    hand_over(cluster, gateway.node())
+                node = gateway.node()
+                run.leaders_killed += node is cluster.wait_for_leader()
+                kill_and_start_again(cluster, node)
+                kills += 1
+                run.wait(lambda: len(run.done) > done, 90, "a job")
+                run.work_until(begun + ROUND_S)
+            run.wait_until_all_work()
+            run.finish()
+            run.work_until(time.monotonic() + 2)  # the last jobs could still come again
+        print("\n%s through a gateway, whose node was killed %d times: %s" % (name, kills, run))
+        assert (run.lost(), run.twice(), run.pusher.errors, run.ends()) == (set(), set(), [], 0)
+        assert not library.results or sorted(run.results) == sorted(run.done)
+        assert gateway.metric("unknown_total") == 0
         cluster.wait_until_equal()
 
 

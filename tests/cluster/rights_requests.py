@@ -28,6 +28,7 @@ REQUESTS = """
     evalsha_ro 0000000000000000000000000000000000000000 0 | exec | exists KEY | expire KEY 100 | expireat KEY 9000000000
     expiretime KEY
     feed create KEY prefix a maxlen 0 | feed drop KEY | feed help | feed list
+    gateway attach 0 a 0 a | gateway help | gateway nodes
     import begin ended 99 | import end | import help | import status | import step a b c | restore-asking KEY 0 a
     fcall a 0 | fcall_ro a 0 | flushall | flushdb | function delete a | function dump | function flush | function help
     function kill | function list | function load a | function restore a | function stats

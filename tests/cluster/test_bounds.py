@@ -20,7 +20,7 @@ MIB = 1 << 20
 @contextlib.contextmanager
 def local_cluster(output=subprocess.DEVNULL):
     """deploy/run-local-cluster with its three nodes: (the script, the nodes' process ids). Nothing is left behind."""
-    ports = free_ports(33, second_at=10000)  # plain clients are 10 above, HTTP 20, Sentinel 30, the bus 10,000
+    ports = free_ports(41, second_at=10000)  # plain clients are 10 above, HTTP 20, Sentinel 30, the gateway 40, the bus 10,000
     first = ports[0]
     pids = []
 
@@ -44,8 +44,13 @@ def local_cluster(output=subprocess.DEVNULL):
         try:
             pids = wait_until(all_answer, 40, "three nodes")
             assert len(pids) == 3
+            with Connection("127.0.0.1:%d" % (first + 40), 20) as gateway:
+                wait_until(lambda: gateway.command("PING") == "PONG", 20, "the gateway")
             yield script, pids
         finally:
+            script.terminate()
+            with contextlib.suppress(subprocess.TimeoutExpired):
+                script.wait(20)
             script.kill()
             script.wait()
             for pid in pids:

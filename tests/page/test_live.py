@@ -7,6 +7,7 @@ from typing import Any
 
 import pytest
 from browser import Browser
+from gateways import Gateway
 from http_port import ask, login, open_http_ports
 from kvd_cluster import Cluster, wait_until
 from selenium.webdriver.common.keys import Keys
@@ -118,6 +119,14 @@ def test_who_has_logged_in_once_stays_when_the_node_dies(browser: Browser) -> No
         wait_until(lambda: browser.text("h1") == "All 3 nodes are well.", 30, "the state")
         leader.kill9()
         wait_until(lambda: f"took over from node {leader.id}" in browser.text("#story"), 30, "the story")
+
+
+def test_it_shows_the_gateways(browser: Browser) -> None:
+    with Cluster(size=1, configure=open_http_ports) as cluster:
+        with Gateway(cluster, name="shop-1"):
+            browser.get(f"http://127.0.0.1:{cluster.nodes[0].http_port}/")
+            wait_until(lambda: "shop-1 at node 1" in browser.text("main"), 20, "the gateway")
+        wait_until(lambda: "Gateways" not in browser.text("main"), 20, "the gateway to be gone")
 
 
 def test_it_shows_the_queues_that_the_setting_names(browser: Browser) -> None:

@@ -1,6 +1,7 @@
 /* sim.c: see sim.h. */
 #include "sim.h"
 
+#include "sim_applications.h"
 #include "sim_bystanders.h"
 #include "sim_caches.h"
 #include "sim_channels.h"
@@ -231,6 +232,7 @@ void sim_destroy(struct sim *sim)
     sim_feeds_destroy(sim);
     sim_imports_destroy(sim);
     sim_large_destroy(sim);
+    sim_applications_destroy(sim);
     sim_channels_destroy(sim);
     sim_bystanders_destroy(sim);
     sim_caches_destroy(sim);
@@ -288,7 +290,8 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
         wait_for_formation(sim);
     }
     sim_client_start_all(sim);
-    if (options->scenario != NULL || !(sim_imports_start(sim) || sim_large_start(sim))) {
+    if (options->scenario != NULL ||
+        !(sim_imports_start(sim) || sim_large_start(sim) || sim_applications_start(sim))) {
         sim_users_start(sim);
         sim_queues_start(sim);
         sim_consumers_start(sim);

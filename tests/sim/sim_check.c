@@ -418,6 +418,19 @@ static uint64_t hash_of_waiters(const struct waiters *waiters)
     return hash;
 }
 
+static uint64_t hash_of_gateways(const struct gateway_table *table)
+{
+    uint64_t hash = table->last_id;
+    FOR_EACH_GATEWAY (gateway, table) {
+        hash = storage_hash_chain(hash, &gateway->is, sizeof gateway->is);
+        FOR_EACH_FLIGHT (flight, gateway) {
+            hash +=
+                storage_hash_chain(flight->number << 16 | flight->count, &flight->end, sizeof flight->end);
+        }
+    }
+    return hash;
+}
+
 /* Nodes that have applied the same entries hold the same (State Machine Safety). */
 static void check_same_content(struct sim_node *node, const struct map *map)
 {
@@ -425,9 +438,11 @@ static void check_same_content(struct sim_node *node, const struct map *map)
     const struct map_meta *meta = map_get_meta(map);
     check->contents =
         sim_grow_to(check->contents, meta->applied_index, &check->contents_count, sizeof *check->contents);
-    uint64_t content = meta->digest ^ hash_of_waiters(node->replica->waiters);
+    uint64_t content =
+        meta->digest ^ hash_of_waiters(node->replica->waiters) ^ hash_of_gateways(node->replica->gateways);
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
-        if (kind == MAP_ROW_DATABASES || kind == MAP_ROW_WAITERS) { /* as of the last checkpoint */
+        if (kind == MAP_ROW_DATABASES || kind == MAP_ROW_WAITERS ||
+            kind == MAP_ROW_GATEWAYS) { /* as of the last checkpoint */
             continue;
         }
         const struct map_row row = map_get_row(map, (enum map_row_kind)kind);

@@ -29,7 +29,8 @@ static bool is_about(const struct command *command, const struct argument *argum
 {
     const bool is_queue = key_size > 0 && key[0] == 'q';
     bool names_it =
-        is_queue && (command->opcode == COMMAND_OPCODE_SETTLE || strcmp(command->name, "swapdb") == 0);
+        is_queue && (command->opcode == COMMAND_OPCODE_SETTLE || command->opcode == COMMAND_OPCODE_GATEWAY ||
+                     strcmp(command->name, "swapdb") == 0);
     for (uint32_t i = 1; i < count; i++) {
         names_it = names_it ||
                    (arguments[i].size == key_size && memcmp(arguments[i].bytes, key, key_size) == 0) ||
@@ -113,9 +114,9 @@ void sim_check_content(struct sim_node *node)
     walk.checks_trees = (sim->knobs.collections_percent > 0 || sim->consumers != NULL || sim->feeds != NULL ||
                          sim->large != NULL) &&
                         !map_is_in_entry(map);
-    const uint64_t databases = sim->large != NULL   ? SIM_LARGE_DATABASE + 1
-                               : sim->feeds != NULL ? SIM_FEEDS_DATABASES_END
-                                                    : sim->knobs.databases;
+    const uint64_t databases = sim->large != NULL || sim->applications != NULL ? SIM_LARGE_DATABASE + 1
+                               : sim->feeds != NULL                            ? SIM_FEEDS_DATABASES_END
+                                                                               : sim->knobs.databases;
     for (; walk.database < databases; walk.database++) {
         uint64_t cursor = 0;
         do {

@@ -7,6 +7,7 @@
 #include "sim_workload.h"
 
 #include "command.h"
+#include "sim_applications.h"
 #include "sim_imports.h"
 #include "sim_large.h"
 
@@ -400,8 +401,9 @@ static void on_step(void *target, uint64_t number)
                               : !sim->clients_may_begin) {
         return;
     }
-    if (!is_last && (sim_client_somebody_lags(sim) || sim_keys_were_asked_enough(sim) ||
-                     !sim_imports_are_done(sim) || !sim_large_is_done(sim))) {
+    if (!is_last &&
+        (sim_client_somebody_lags(sim) || sim_keys_were_asked_enough(sim) || !sim_imports_are_done(sim) ||
+         !sim_large_is_done(sim) || !sim_applications_are_done(sim))) {
         step_in(client, sim_around(sim, LOG_WAIT_US));
         return;
     }

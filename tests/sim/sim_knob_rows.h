@@ -81,6 +81,7 @@ SIM_KNOB(consumers, 0, 2, 8, 100, "without workers: consumers in groups, beside 
 SIM_KNOB(feed_readers, 0, 2, 4, 60, "clients that keep a copy of some strings by a change feed")
 SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
 
+SIM_KNOB(gateway_clients, 0, 3, 12, 70, "clients behind two gateways, while others wait")
 SIM_KNOB(importers, 0, 2, 3, 30, "clients that send the same steps of an import, while others wait")
 SIM_KNOB(large_clients, 0, 2, 4, 50, "clients whose writes are uploaded in pieces; others wait for them")
 

@@ -1,6 +1,7 @@
 /* sim_verdict.c: see sim_verdict.h. */
 #include "sim_verdict.h"
 
+#include "sim_applications.h"
 #include "sim_caches.h"
 #include "sim_channels.h"
 #include "sim_check.h"
@@ -359,6 +360,9 @@ void sim_verdict(struct sim *sim, bool canary)
         settle_members(sim);
     }
     check_leader_stays(sim);
+    sim_applications_finish(sim);
+    wait_until(sim, sim_applications_are_done,
+               "behind a gateway, a job is lost or a request is not answered");
     sim_large_finish(sim);
     wait_until(sim, sim_large_is_done, "no large write and read succeed");
     sim_imports_finish(sim);

@@ -11,7 +11,7 @@ static void note_place(struct replica *replica, struct requester requester)
 {
     struct sim_connection *connection = requester.client->connection;
     const struct application *application = replica->application;
-    if (connection != NULL) {
+    if (connection != NULL && !client_is_lane(requester.client)) {
         sim_connection_note_place(connection, requester.number,
                                   (struct sim_place){.index = application->entry.id.index,
                                                      .command = application->next_command - 1});

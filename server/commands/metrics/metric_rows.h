@@ -53,6 +53,8 @@ METRIC_SERIES(GAUGE, metric_series_certificate_whole, "certificate_lifetime_seco
 
 /* ---- clients ---- */
 METRIC_ROW(CLIENTS, GAUGE, PLAIN, node->clients_connected, "clients", "Connections of clients")
+METRIC_ROW(GATEWAYS, GAUGE, PLAIN, node->gateways_count, "gateways",
+           "Gateways that are attached to any member")
 METRIC_ROW(CLIENTS_BLOCKED, GAUGE, PLAIN, node->clients_blocked, "clients_blocked",
            "Clients that wait in a blocking command")
 METRIC_ROW(CLIENTS_MAX, GAUGE, PLAIN, node->clients_max, "clients_max", "How many connections there may be")

@@ -201,6 +201,16 @@ static void write_member(const struct status_writer *writer, const struct node_v
     }
 }
 
+static void write_gateways(const struct status_writer *writer, const struct node_view *node)
+{
+    write_metric(writer, "gateways", node, METRIC_GATEWAYS);
+    for (uint32_t i = 0; i < node->gateways_count && i < NODE_VIEW_GATEWAYS_MAX; i++) {
+        command_text_append(writer->text, "%sgateway_%u:name=%s,node=%llu%s", writer->prefix, i,
+                            node->gateways[i].name, (unsigned long long)node->gateways[i].node_id,
+                            writer->line_end);
+    }
+}
+
 void command_write_raft_status(struct byte_buffer *text, const struct node_view *node, const char *prefix,
                                const char *line_end)
 {
@@ -252,6 +262,7 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
     write_metric(&writer, "snapshots_sent_total", node, METRIC_SNAPSHOTS_SENT);
     write_metric(&writer, "snapshots_failed_total", node, METRIC_SNAPSHOTS_FAILED);
     write_metric(&writer, "snapshots_installed_total", node, METRIC_SNAPSHOTS_INSTALLED);
+    write_gateways(&writer, node);
     write_forced(&writer, node);
     write_number(&writer, "membership_index", node->membership_index);
     write_text(&writer, "membership", node->membership);

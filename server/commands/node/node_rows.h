@@ -61,6 +61,9 @@ COMMAND_ROW(echo, 402, command_echo,
             COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST | COMMAND_CONNECTION, .arity = 2,
             .group = GROUP_CONNECTION, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Returns the message.", .syntax = "message")
+CONTAINER_ROW(gateway, 331, COMMAND_GATEWAY_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_ADMIN | COMMAND_NOSCRIPT,
+              .secrets = SECRETS_OF_GATEWAY, .group = GROUP_SERVER, .since = "kvd 0.4",
+              .summary = "Used by kvd gateway.")
 COMMAND_ROW(hello, 403, command_hello,
             COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
                 COMMAND_NO_AUTH | COMMAND_CONNECTION,

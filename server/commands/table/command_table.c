@@ -135,6 +135,16 @@ static const struct command SETTLE = {
     .group = GROUP_GENERIC,
 };
 
+static const struct command GATEWAY = {
+    .name = "kvd.gateway",
+    .opcode = COMMAND_OPCODE_GATEWAY,
+    .arity = 2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = command_note,
+    .group = GROUP_GENERIC,
+    .rules = COMMAND_RULES_VERSION_OF_GATEWAYS,
+};
+
 static const struct command PIECE = {
     .name = "kvd.piece",
     .opcode = COMMAND_OPCODE_PIECE,
@@ -258,7 +268,7 @@ static const struct command *const INTERNAL[] = {
     &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
     &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
     &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE,
-    &PIECE,           &UPLOADED,  &DROP_UPLOAD};
+    &PIECE,           &UPLOADED,  &DROP_UPLOAD,   &GATEWAY};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

@@ -133,6 +133,7 @@ function showStatus(status) {
     setText(byId("clients"), sayCount(clients.length ? clients.reduce((sum, count) => Number(sum) + Number(count), 0) : null));
     setText(byId("membership"), tellMembership(status.membership));
     cards.show(status);
+    showGateways(status);
     showQueues(status);
     story.show(status);
     charts.show(status);

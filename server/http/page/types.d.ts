@@ -80,6 +80,8 @@ interface Status {
     data_bytes: number;
     nodes: ClusterNode[];
     queues?: Queue[];
+    gateways_count?: number;
+    gateways?: { name: string; node: number }[];
     history?: LoadHistory;
     story?: Happening[];
     outages?: Outage[]; /* memory.js adds them */

@@ -78,6 +78,7 @@ bool hidden_request_make(struct hidden_request *hidden, const struct argument *a
         return true;
     }
     const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
+    hidden->has_secret = command != NULL && command->secrets == SECRETS_OF_GATEWAY;
     if (command == NULL || WAYS[command->secrets] == NULL || count < 2) {
         return false;
     }

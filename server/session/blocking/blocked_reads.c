@@ -74,6 +74,10 @@ void blocked_reads_sleep(struct replica *replica, struct requester requester, st
     memcpy(client_replace_encoded(client_slot(client, requester.number), size),
            byte_buffer_front(reply->out) + mark, size);
     reply_cut(reply, mark);
+    if (client_is_lane(client) && !client_is_blocked(client)) {
+        const struct command_call resolved = first_call(client); /* "$" is an id now */
+        client_note_rewritten(client, &resolved);
+    }
     blocked_fall_asleep(blocked_of(client));
 }
 

@@ -67,10 +67,11 @@ bool blocking_unblock(struct replica *replica, struct replica_client *client, bo
 static struct blocked *begin_wait(struct replica *replica, struct replica_client *client, uint64_t timeout_ms)
 {
     struct blocked *blocked = &client->blocking->blocked;
+    const uint64_t left_ms = timeout_ms - min_u64(timeout_ms, client->lane.waited_ms);
     *blocked = (struct blocked){
         .wait = {.begun_ms = replica->now_ms, .end = end_wait},
         .client = client,
-        .ends_ms = timeout_ms == 0 ? UINT64_MAX : replica->now_ms + timeout_ms + 1, /* now is rounded down */
+        .ends_ms = timeout_ms == 0 ? UINT64_MAX : replica->now_ms + left_ms + 1, /* now is rounded down */
     };
     client->wait = &blocked->wait;
     replica->sessions->blocking->count++;

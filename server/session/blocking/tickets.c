@@ -20,7 +20,7 @@ uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
     }
     blocked->wait.was_sent = false; /* an earlier try is in no log */
     *news = (struct ticket_news){
-        .puts_back = replica->options.puts_doubts_back != 0,
+        .puts_back = replica->options.puts_doubts_back != 0 && !client_is_lane(blocked->client),
         .protocol = (uint8_t)blocked->client->info.protocol,
         .node_id = replica->options.node_id,
         .led_term = replica_leads(replica) ? raft_get_term(replica->raft) : 0,
@@ -102,8 +102,8 @@ static void follow_in_line(struct blocked *blocked, const struct pop_waiter *wai
 {
     struct replica_client *client = blocked->client;
     if (waiter == NULL) {
-        blocked->was_dropped =
-            blocked->ticket->fate != TICKET_CANCELLED && !client->replica->waiters->asks_again;
+        blocked->was_dropped = blocked->ticket->fate != TICKET_CANCELLED &&
+                               !client->replica->waiters->asks_again && !client_is_lane(client);
         ticket_reports_remove(client->replica, take_ticket(blocked));
         leave_line(blocked);
     } else if (blocked_is_gone(client)) {
@@ -157,10 +157,13 @@ void tickets_on_due(struct blocked *blocked)
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
     const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
+    /* A gateway could change its node before the log has the withdrawal, and an item would be lost. */
+    const bool may_skip_log = !client_is_lane(client);
     if (blocked->awaits_idle && !is_cancelled && !blocked_time_is_over(blocked) &&
         !blocked_is_misplaced(blocked) && !finds_idle_entry(blocked)) {
         blocked_sleep_on(blocked);
-    } else if (!tickets_has_offer(blocked) && (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
+    } else if (may_skip_log && !tickets_has_offer(blocked) &&
+               (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
         tickets_abandon(blocked);
         leave_line(blocked);
     } else if (!is_cancelled) {

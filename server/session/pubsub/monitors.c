@@ -21,7 +21,6 @@
 #include "command_text.h"
 #include "commands_databases.h"
 #include "transaction_walk.h"
-#include "upload.h"
 
 #include <string.h>
 
@@ -204,7 +203,7 @@ void monitors_on_run(struct replica *replica, struct requester requester, const 
                      bool is_own)
 {
     const struct slot *slot = client_slot(requester.client, requester.number);
-    if (upload_is_errand(call->command)) {
+    if (command_is_errand(call->command)) {
         return;
     }
     if (!command_runs_script(slot->command) && !slot->is_uploaded) {

@@ -12,7 +12,6 @@
 
 #include "replica_state.h"
 #include "statistics.h"
-#include "upload.h"
 
 enum {
     /* At the same moment, one of 9 to 24 is measured: with a fixed step, some command of a regular pipeline
@@ -37,7 +36,7 @@ uint64_t answer_times_begin(struct replica *replica)
 void answer_times_end(struct replica *replica, const struct command *command, bool was_proposed,
                       uint64_t arrived_ns)
 {
-    if ((command->flags & COMMAND_LOCAL) != 0 || upload_is_errand(command)) {
+    if ((command->flags & COMMAND_LOCAL) != 0 || command_is_errand(command)) {
         return;
     }
     struct statistics *statistics = replica->statistics;

@@ -207,6 +207,9 @@ static void drop_front_slot(struct replica_client *client)
     if (client_slot(client, client->first_slot)->ends_watch) {
         byte_buffer_deinit(&client->transaction.watched);
     }
+    if (client_is_lane(client)) {
+        client_note_answered(client);
+    }
     client->first_slot++;
     if (client->next_slot < client->first_slot) {
         client->next_slot = client->first_slot;
@@ -409,7 +412,8 @@ bool replica_client_wants_input(struct replica *replica, struct replica_client *
     if (replica->now_ms >= replica->input_ends_ms) {
         return false; /* what was read is answered; nothing more is read */
     }
-    if (!has_room(replica, client)) {
+    if (!has_room(replica, client) && client->link == NULL) { /* each lane is held back by itself */
+
         client->throttled = true;
         replica->sessions->anybody_throttled = true;
         return false;

@@ -97,6 +97,15 @@ struct client_wait {
     void (*end)(struct replica *replica, struct replica_client *client);
 };
 
+/* Of a client that came through a gateway (server/session/lanes). It stays when the client is closed. */
+struct client_lane {
+    struct replica_client *link;     /* the gateway's connection; NULL: the client is closed */
+    struct lane_mark mark;           /* of its flight */
+    uint64_t first_slot, logged_end; /* the flight's requests before the second one must go through the log */
+    uint64_t state_end;              /* the request before this one gets no NOTE_ANSWERED */
+    uint32_t waited_ms;              /* by its blocking command, at other nodes */
+};
+
 enum client_kind {
     CLIENT_LOCAL,    /* has come to this node */
     CLIENT_REMOTE,   /* stands for a client of another node, whose script runs here */
@@ -109,6 +118,8 @@ struct replica_client {
     struct client_info info;
     enum client_kind kind;
     struct script_origin origin; /* of CLIENT_REMOTE; else zeros */
+    struct client_lane lane;     /* zeros: it is none */
+    struct gateway_link *link;   /* not NULL: it is a gateway, and sends only frames */
     void *connection;            /* NULL: it has none. Only an open CLIENT_LOCAL may have one */
 
     /* It is open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
@@ -203,9 +214,14 @@ struct sessions {
     struct argument_list arguments; /* of the request that is looked at */
     struct node_view view;          /* for the local command that is run */
 
-    /* From request/sessions.c: the table, which ends with NULL, and local_command_fill(). */
+    /* From request/sessions.c: the table, which ends with NULL, and what lower folders call. */
     const struct feature *const *features;
     void (*fill_local_command)(struct replica_client *client, struct command_context *context);
+    void (*lane_ready)(void *lane);
+    bool (*take_request)(struct replica *replica, struct replica_client *client,
+                         const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
+    void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
+    void (*end_with_error)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;
     SESSION_FEATURES(NODE_STATE)
 };
@@ -230,6 +246,23 @@ static inline bool client_takes_replies(const struct replica_client *client)
     return client->open && !client->cut_off;
 }
 
+static inline bool client_is_lane(const struct replica_client *client)
+{
+    return client->lane.mark.gateway != 0;
+}
+
+/* A write stands behind it, so it could not be repeated after a failover. */
+static inline bool client_must_log(const struct replica_client *client, uint64_t number)
+{
+    return number < client->lane.logged_end;
+}
+
+/* A gateway has its own timeout. */
+static inline uint64_t client_patient_until_ms(const struct replica_client *client)
+{
+    return client->lane.link != NULL ? UINT64_MAX : client->patient_until_ms;
+}
+
 /* Its first request has found nothing to pop, or waits for disks. */
 static inline bool client_is_blocked(const struct replica_client *client)
 {
@@ -249,6 +282,8 @@ void client_count_output(struct replica *replica, struct replica_client *client)
 /* Drops the unsent replies, writes nothing more, and closes the connection. After a gap, the client would
  * take a reply for that to another command. */
 void client_cut_off(struct replica *replica, struct replica_client *client);
+/* This node cannot serve the client, but another one may. If it has a gateway, that loses its connection. */
+void client_send_gateway_away(struct replica *replica, const struct replica_client *client);
 /* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some
  * programs end at an error that one Redis server never gives, and go on after a connection that breaks. */
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error);
@@ -291,6 +326,15 @@ static inline uint64_t client_mail_bytes(const struct replica_client *client)
 {
     return client->mail == NULL ? 0 : client->mail->box.bytes;
 }
+
+/* ---- client_lane.c ---- */
+
+/* What its request carries into the log. Zeros if it has no gateway, or is a read that only takes a place
+ * there. */
+struct lane_mark client_mark(const struct replica_client *client, uint64_t number);
+/* For a lane: its first request is answered; it waits, and is now this command. */
+void client_note_answered(struct replica_client *client);
+void client_note_rewritten(struct replica_client *client, const struct command_call *call);
 
 /* ---- client_lists.c ---- */
 

@@ -2,6 +2,7 @@
  * to begin.
  */
 #include "client.h"
+#include "minimum.h"
 #include "replica.h"
 #include "replica_state.h"
 
@@ -31,7 +32,7 @@ void client_mark_parked(struct replica *replica, struct replica_client *client)
     if (client->next_slot < client->end_slot && client->next_slot == client->first_slot) {
         uint64_t due_ms =
             client_slot(client, client->next_slot)->waiting_since_ms + client_leader_wait_ms(replica, client);
-        due_ms = due_ms > client->patient_until_ms ? due_ms : client->patient_until_ms;
+        due_ms = max_u64(due_ms, client_patient_until_ms(client));
         if (due_ms < replica->sessions->parked_next_ms) {
             replica->sessions->parked_next_ms = due_ms;
         }
@@ -57,7 +58,9 @@ void clients_announce_ready(struct replica *replica)
         assert(client->open && client->ready);
         TAILQ_REMOVE(&replica->sessions->ready, client, of_ready);
         client->ready = false;
-        if (client->connection != NULL) {
+        if (client_is_lane(client)) {
+            replica->sessions->lane_ready(client->connection);
+        } else if (client->connection != NULL) {
             replica->io.client_ready(replica->io.context, client, client->connection);
         }
     }

@@ -54,14 +54,23 @@ void client_cut_off(struct replica *replica, struct replica_client *client)
     client_mark_ready(replica, client);
 }
 
+void client_send_gateway_away(struct replica *replica, const struct replica_client *client)
+{
+    if (client->lane.link != NULL) {
+        client_cut_off(replica, client->lane.link);
+    }
+}
+
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error)
 {
-    const bool is_spared = replica->options.outage_closes && client->info.is_plain &&
-                           !client->info.is_administrator && client->kind != CLIENT_REMOTE &&
-                           client->connection != NULL && client_takes_replies(client);
+    const bool is_spared = (replica->options.outage_closes || client_is_lane(client)) &&
+                           client->info.is_plain && !client->info.is_administrator &&
+                           client->kind != CLIENT_REMOTE && client->connection != NULL &&
+                           client_takes_replies(client);
     if (is_spared && (strncmp(error, "CLUSTERDOWN ", strlen("CLUSTERDOWN ")) == 0 ||
                       strncmp(error, "UNKNOWN ", strlen("UNKNOWN ")) == 0)) {
         client_cut_off(replica, client);
+        client_send_gateway_away(replica, client);
     }
 }
 

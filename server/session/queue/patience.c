@@ -78,7 +78,7 @@ uint64_t patience_due_ms(const struct replica *replica, const struct replica_cli
     uint64_t limit_ms = replica->options.command_timeout_ms;
     uint64_t due_ms = client_slot(client, number)->waiting_since_ms + limit_ms;
     bool could_be_answered = !client->open || number == client->first_slot;
-    if (replica->now_ms < client->patient_until_ms) {
+    if (replica->now_ms < client_patient_until_ms(client)) {
         return replica->now_ms + LATE_LOOK_MS;
     }
     if (due_ms <= replica->now_ms && may_be_late(replica, due_ms)) {
@@ -92,14 +92,14 @@ bool patience_with_leader_is_over(const struct replica *replica, const struct re
 {
     /* A removed node will not hear of a leader any more. */
     return replica->membership->left ||
-           (next_could_be_answered(client) && replica->now_ms >= client->patient_until_ms &&
+           (next_could_be_answered(client) && replica->now_ms >= client_patient_until_ms(client) &&
             waited_ms(replica, client) >= client_leader_wait_ms(replica, client));
 }
 
 bool patience_is_over(const struct replica *replica, const struct replica_client *client)
 {
     return client_slot(client, client->next_slot)->was_begun && next_could_be_answered(client) &&
-           replica->now_ms >= client->patient_until_ms &&
+           replica->now_ms >= client_patient_until_ms(client) &&
            waited_ms(replica, client) >= replica->options.command_timeout_ms;
 }
 

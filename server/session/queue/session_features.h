@@ -16,6 +16,7 @@
 #include <stdint.h>
 
 #define SESSION_FEATURES(ROW)                                                                                \
+    ROW(links)                                                                                               \
     ROW(access)                                                                                              \
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \

@@ -25,6 +25,11 @@ static uint64_t due_ms(const struct replica *replica, struct requester requester
     return patience_due_ms(replica, requester.client, requester.number);
 }
 
+static struct lane_mark mark(struct requester requester)
+{
+    return requester.client == NULL ? (struct lane_mark){0} : client_mark(requester.client, requester.number);
+}
+
 /* Of SCRIPT and its like: they came by the log from the leader, which ran them. */
 static const struct command_subcommand *find_subcommand(struct replica *replica, const struct slot *slot)
 {
@@ -150,6 +155,7 @@ static void run_script(struct replica *replica, struct script_origin origin, str
 
 const struct requester_functions CLIENT_ANSWERS = {
     .due_ms = due_ms,
+    .mark = mark,
     .begin_answer = begin_answer,
     .was_run = was_run,
     .end_answer = end_answer,

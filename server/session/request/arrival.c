@@ -10,6 +10,7 @@
 #include "command_text.h"
 #include "disk_space.h"
 #include "hidden_request.h"
+#include "links.h"
 #include "old_rights.h"
 #include "once.h"
 #include "patience.h"
@@ -33,6 +34,10 @@
 /* `answer`: the text of an error, or "+OK" and the like. */
 static void answer_at_arrival(struct replica *replica, struct replica_client *client, const char *answer)
 {
+    if (client->link != NULL) { /* it gets only frames */
+        client_cut_off(replica, client);
+        return;
+    }
     if (answer[0] != '+') {
         client_maybe_spare_error(replica, client, answer);
     }
@@ -328,6 +333,9 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     if (client->closing || replica->stopping) {
         return false;
     }
+    if (client->link != NULL) {
+        return links_take_frames(client->link, arguments, count);
+    }
     const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
     statistics_note_request(replica);
     client->info.last_command_ms = replica->now_ms;
@@ -343,7 +351,8 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
         arrive(replica, client, command, arguments, count, USERS_OF_NOW);
         return false;
     }
-    if ((command->flags & COMMAND_NO_AUTH) != 0) { /* AUTH and its like */
+    if ((command->flags & COMMAND_NO_AUTH) != 0 ||
+        command->opcode == OPCODE_gateway) { /* AUTH and its like */
         client->holds_input = true;
     }
     struct hidden_request hidden;

@@ -80,6 +80,11 @@ static enum begin_result begin_backup(struct replica *replica, const struct requ
 {
     struct replica_client *client = request->client;
     const char *obstacle = NULL;
+    if (client_is_lane(client)) {
+        client_answer_error(replica, client, request->number,
+                            "ERR a backup cannot go through a gateway: connect to a node");
+        return BEGUN;
+    }
     if (replica->raft == NULL || !old_rights_count(client)) {
         return WAIT_LEADER;
     }
@@ -472,6 +477,9 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
     }
     if (command_runs_script(request->call.command)) {
         return begin_script(replica, request);
+    }
+    if (client_must_log(client, request->number) && command_may_be_logged(request->call.command)) {
+        return begin_write(replica, request);
     }
     if (command_is_local(request->call.command, request->call.arguments, request->call.count)) {
         if (tracking_commands_answer_ahead(client, request->number, &request->call)) {

@@ -8,6 +8,7 @@
 #include "command_rows.h"
 #include "copies.h"
 #include "disk_waits.h"
+#include "gateway_command.h"
 #include "login.h"
 #include "peers.h"
 #include "pubsub.h"
@@ -50,6 +51,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->users.run_acl = acl_run;
     context->local.pubsub = &PUBSUB_FUNCTIONS;
     context->local.run_tracking = tracking_commands_run;
+    context->local.run_gateway = gateway_command_run;
     context->session.handle = client;
     context->map = replica->map; /* for the settings of the cluster */
     context->session.watched = &client->transaction.watched;

@@ -12,6 +12,7 @@
 #include "blocking.h"
 #include "databases.h"
 #include "doubts.h"
+#include "links.h"
 #include "local_command.h"
 #include "minimum.h"
 #include "patience.h"
@@ -39,6 +40,10 @@ void sessions_start(struct replica *replica)
     sessions->parked_next_ms = UINT64_MAX;
     sessions->features = FEATURES;
     sessions->fill_local_command = local_command_fill;
+    sessions->lane_ready = lanes_mark_ready;
+    sessions->take_request = replica_client_large_request;
+    sessions->refuse_request = replica_client_refuse_request;
+    sessions->end_with_error = replica_client_protocol_error;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);
     SESSION_FEATURES(ALLOCATE_STATE)
     CALL_FEATURES(start, replica);
@@ -143,6 +148,9 @@ void sessions_end_turn(struct replica *replica)
     CALL_FEATURES(end_turn, replica);
     clients_release_throttled(replica);
     clients_announce_ready(replica);
+    if (links_flush(replica)) {
+        clients_announce_ready(replica);
+    }
 }
 
 uint64_t sessions_deadline_ms(const struct replica *replica)

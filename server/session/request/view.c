@@ -9,6 +9,7 @@
 #include "disk_space.h"
 #include "history.h"
 #include "import_row.h"
+#include "links.h"
 #include "membership.h"
 #include "pause.h"
 #include "peers.h"
@@ -36,7 +37,7 @@ static void visit_clients(void *clients, void (*visit)(void *context, const stru
 {
     struct replica *replica = clients;
     FOR_EACH_CLIENT (client, replica) {
-        if (client->connection == NULL) {
+        if (client->connection == NULL || client->link != NULL) {
             continue;
         }
         visit(context, client_describe(client));
@@ -402,5 +403,6 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->read_queue = view_queues_read;
     view->clients = replica;
     replica->io.fill_view(replica->io.context, view);
+    links_fill_view(replica, view);
     raise_memory_peak(replica, view);
 }

@@ -5,6 +5,7 @@
 #include "access.h"
 #include "acl.h"
 #include "batch.h"
+#include "gateway_table.h"
 #include "monitors.h"
 #include "patience.h"
 #include "replica_state.h"
@@ -42,7 +43,10 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
     if (has_drawn && scripting->round.draws.are_counted) {
         propose_seed(replica, scripting);
     }
-    batch_add_script(replica, requester, client->origin, &call, scripting->round.clock_ms,
+    struct script_origin origin = client->origin;
+    origin.mark = client_mark(client, number);
+    origin.mark.flags |= output->count > 0 ? LANE_MARK_WAS_CHECKED : 0;
+    batch_add_script(replica, requester, origin, &call, scripting->round.clock_ms,
                      has_drawn && !scripting->round.draws.are_counted);
     if (is_for_other) {
         client_finish_slot(replica, client, number);
@@ -156,6 +160,11 @@ void scripting_run_job(void *context)
     /* All is applied, so these are the newest users. */
     const char *refusal = access_refuses(scripting->client, job->command, job->arguments.items,
                                          job->arguments.count, RIGHTS_AT_COMMAND);
+    const struct lane_mark mark = client_mark(scripting->client, job->number);
+    if (!gateway_table_admits(scripting->replica->gateways, &mark)) { /* before others see its draft */
+        client_send_gateway_away(scripting->replica, scripting->client);
+        refusal = REPLICA_CLUSTERDOWN_ERROR;
+    }
     if (refusal != NULL) {
         statistics_note_refusal(scripting->replica, job->command, refusal);
         reply_error(&job->reply, refusal);
@@ -190,6 +199,7 @@ void scripting_end_job(struct scripting *scripting)
     }
     /* Another node hears of it by the log. What depends on a draft is told when that is committed. */
     const bool is_proposed = !job->is_lost && (job->is_exec || job->saw_draft || is_for_other ||
+                                               client_must_log(client, job->number) ||
                                                (scripting->has_written && !scripting->was_stopped));
     script_rounds_leave(replica, is_proposed);
     client->scripting->scripts_write = is_proposed && scripting->has_written;

@@ -123,7 +123,7 @@ static void run_beside_job(struct replica *replica, struct replica_client *clien
     } else {
         running_script_answer(scripting, &arguments.items[1], &reply);
     }
-    if (client->kind == CLIENT_REMOTE) { /* its node hears of it by the log */
+    if (client->kind == CLIENT_REMOTE || client_must_log(client, number)) { /* answered from the log */
         const struct argument told = {.bytes = byte_buffer_front(&answer), .size = byte_buffer_size(&answer)};
         const struct script_output nothing = {.count = 0};
         scripting->round.is_on = true;

@@ -53,9 +53,10 @@ struct script_job {
     struct user_account *account; /* of its client; NULL: it has none */
     bool saw_draft;               /* of others; or a time that the log has not reached */
     bool has_no_timeout;          /* an EXEC of commands that have limits of their own */
-    bool is_exec;                 /* one that is to be carried out */
-    uint64_t term;                /* in which this node leads */
-    bool records_reads;           /* see script_reads.h */
+
+    bool is_exec;       /* one that is to be carried out */
+    uint64_t term;      /* in which this node leads */
+    bool records_reads; /* see script_reads.h */
     size_t read_records_bytes;
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;

@@ -45,6 +45,7 @@ static void end_turn(struct replica *replica)
     const bool names_another = sentinel_clients_are_taken(replica);
     FOR_EACH_CLIENT (client, replica) {
         if (has_to_go(client, names_another) && !client->closing) {
+            client_send_gateway_away(replica, client);
             client->closing = true;
             client_mark_ready(replica, client);
         }

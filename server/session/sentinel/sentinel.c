@@ -259,3 +259,10 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     fill_replicas(replica, client, view);
     replica->sessions->sentinel->has_named_itself |= sentinel_master(replica)->is_self;
 }
+
+const struct bus_plain_address *sentinel_standalone_address(const struct replica *replica,
+                                                            const struct client_info *client,
+                                                            const struct peer *peer)
+{
+    return find_address(replica, client, peer, SENTINEL_FOR_DATA);
+}

@@ -42,4 +42,9 @@ void sentinel_describe_master(const struct replica *replica, const struct client
 void sentinel_fill_view(struct replica *replica, const struct client_info *client,
                         struct sentinel_view *view);
 
+/* The member's standalone port that this client can reach. NULL: it has none. */
+const struct bus_plain_address *sentinel_standalone_address(const struct replica *replica,
+                                                            const struct client_info *client,
+                                                            const struct peer *peer);
+
 #endif

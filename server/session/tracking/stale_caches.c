@@ -36,6 +36,7 @@ void stale_caches_maybe_ask(struct replica *replica)
 static void close_client(struct replica *replica, struct replica_client *client)
 {
     replica->sessions->tracking->dropped_total += !client->closing;
+    client_send_gateway_away(replica, client);
     if (byte_buffer_size(&client->tracking->held) > 0 || client_has_closed_gate(client)) {
         client_cut_off(replica, client);
     } else {

@@ -5,6 +5,7 @@ const readline = require("readline");
 const { Queue, QueueEvents, Worker } = require("bullmq");
 
 const connection = { host: "127.0.0.1", port: Number(process.env.TEST_PORT) };
+const tuned = (options) => (process.env.TEST_DEFAULTS ? {} : options);
 const report = (error) => console.error(error.message); // it connects again by itself
 
 async function run(job) {
@@ -27,7 +28,8 @@ async function serve(answer) {
 }
 
 if (process.argv[2] === "work") {
-  new Worker("jobs", run, { connection, concurrency: 4, lockDuration: 5000, stalledInterval: 2000, maxStalledCount: 10 }).on("error", report);
+  const options = tuned({ concurrency: 4, lockDuration: 5000, stalledInterval: 2000, maxStalledCount: 10 });
+  new Worker("jobs", run, { connection, ...options }).on("error", report);
 } else if (process.argv[2] === "results") {
   const results = [];
   new QueueEvents("jobs", { connection, lastEventId: "0" }).on("error", report).on("completed", (event) => results.push(event.returnvalue));
@@ -35,5 +37,5 @@ if (process.argv[2] === "work") {
 } else {
   // ioredis sends a command again when its connection breaks. With an id of its own, the job is still added once.
   const queue = new Queue("jobs", { connection }).on("error", report);
-  serve(async (number) => (await queue.add("job", { number }, { jobId: `job-${number}` })).id);
+  serve(async (number) => (await queue.add("job", { number }, tuned({ jobId: `job-${number}` }))).id);
 }

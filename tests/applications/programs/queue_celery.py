@@ -8,7 +8,8 @@ import queue_job
 
 app = celery.Celery("queue_celery", broker=queue_job.URL)
 app.conf.task_acks_late = "TEST_ACKS_LATE" in os.environ
-app.conf.broker_transport_options = {"visibility_timeout": 5}
+if "TEST_DEFAULTS" not in os.environ:
+    app.conf.broker_transport_options = {"visibility_timeout": 5}
 run = app.task(name="run")(queue_job.run)
 
 if __name__ == "__main__":

@@ -1,5 +1,6 @@
 """Pushes jobs for `rq worker`. With the argument "results" it answers what the finished jobs have returned."""
 
+import os
 import sys
 
 import redis
@@ -15,4 +16,4 @@ if sys.argv[1] == "results":
             assert queue.enqueue(abs, -7).latest_result(timeout=30).return_value == 7
         print("ok", *(job.latest_result().return_value for job in jobs if job.func is queue_job.run), flush=True)
 else:
-    queue_job.serve(lambda number: queue.enqueue(queue_job.run, number, result_ttl=3600))
+    queue_job.serve(lambda number: queue.enqueue(queue_job.run, number, result_ttl=None if "TEST_DEFAULTS" in os.environ else 3600))

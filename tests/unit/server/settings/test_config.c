@@ -589,6 +589,13 @@ static void print_help(FILE *to)
     end(&reading);
 }
 
+static void print_table(FILE *to)
+{
+    struct reading reading = read_with(FLAGS("--help"), NULL);
+    config_print_table(&reading.config, to);
+    end(&reading);
+}
+
 static void print_lines(FILE *to)
 {
     config_print_lines(offline_print_lines, to);
@@ -620,7 +627,7 @@ static void lines_for_programs_have_all_tables(void **state)
 
 static void help_and_table_name_every_setting(void **state)
 {
-    char *help = printed(print_help), *table = printed(config_print_table);
+    char *help = printed(print_help), *table = printed(print_table);
 
     (void)state;
     for (size_t i = 0; i < config_settings_count; i++) {

@@ -250,6 +250,7 @@ static const struct {
     {"raft_snapshot_bytes", NULL, 0},
     {"raft_snapshots_sent_total", "kvd_snapshots_sent_total", 1},
     {"raft_snapshots_failed_total", "kvd_snapshots_failed_total", 1},
+    {"raft_gateways", "kvd_gateways", 1},
     {"raft_snapshots_installed_total", "kvd_snapshots_installed_total", 1},
     {"raft_forced", NULL, 0},
     {"raft_membership_index", NULL, 0},
@@ -365,6 +366,7 @@ static void info_shows_the_numbers_of_the_metrics(void **state)
 {
     struct commands_testing *testing = *state;
     fill_with_numbers(&testing->node);
+    testing->node.gateways[testing->node.gateways_count++] = (struct node_view_gateway){"shop", 1};
     char *info = strdup(commands_run(testing, "INFO"));
     const char *page = write_page(testing);
     size_t found = 0;

@@ -18,7 +18,7 @@ static const char STATUS[] =
     "damage:\nscrubs_total:0\nwarnings:\nsnapshot_from:0\nsnapshot_index:0\nsnapshot_keys:0\nsnapshot_bytes:"
     "0\n"
     "snapshots_sent_total:0\nsnapshots_failed_total:0\nsnapshots_installed_total:0\n"
-    "forced:0\nmembership_index:0\nmembership:stable\nmembers:3\n"
+    "gateways:0\nforced:0\nmembership_index:0\nmembership:stable\nmembers:3\n"
     "member_1:host=10.0.0.1,port=7000,bus_host=10.1.0.1,bus_port=17000,self=no,leader=yes,connected=yes,"
     "progress=unknown,match=0,next=0,active=no,kind=voter,goal=,rules=0"
     ",snapshot_keys=0,snapshot_keys_total=0,snapshot_bytes=0,bus_tls=,bus_secret=\n"

@@ -1,0 +1,44 @@
+# An application with a gateway as its sidecar (Kubernetes 1.29 or later), in the namespace of kvd.yaml.
+# The application here only counts. Put yours in its place, and let it connect to 127.0.0.1:6379.
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: counter
+spec:
+  selector: {matchLabels: {app.kubernetes.io/name: counter}}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: counter}
+    spec:
+      enableServiceLinks: false
+      securityContext: {runAsNonRoot: true, runAsUser: 7000, runAsGroup: 7000, seccompProfile: {type: RuntimeDefault}}
+      initContainers:
+        - name: gateway
+          restartPolicy: Always # a sidecar: it starts before the application, and stops after it
+          image: kvd
+          args: [gateway]
+          env:
+            - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
+            - name: KVD_GATEWAY_NODES
+              value: "kvd-0.kvd.$(POD_NAMESPACE).svc,kvd-1.kvd.$(POD_NAMESPACE).svc,kvd-2.kvd.$(POD_NAMESPACE).svc"
+            - {name: KVD_GATEWAY_PASSWORD, valueFrom: {secretKeyRef: {name: kvd, key: password}}}
+            - {name: KVD_GATEWAY_HTTP_LISTEN, value: "0.0.0.0:8001"}
+            - {name: KVD_GATEWAY_CLIENT_MEMORY, value: 192MiB}
+          startupProbe:
+            httpGet: {path: /ready, port: 8001}
+            periodSeconds: 1
+            failureThreshold: 300
+          livenessProbe:
+            httpGet: {path: /live, port: 8001}
+            timeoutSeconds: 5
+          resources:
+            requests: {cpu: 100m, memory: 32Mi}
+            limits: {memory: 512Mi}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+      containers:
+        - name: counter
+          image: kvd
+          command: [sh, -c, "while sleep 1; do kvcli -p 6379 incr counter; done"]
+          env:
+            - {name: KVCLI_AUTH, valueFrom: {secretKeyRef: {name: kvd, key: password}}}
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}

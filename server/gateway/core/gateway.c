@@ -1,0 +1,269 @@
+/* gateway.c: the turn of a gateway, and the frames that it gets. See gateway.h. */
+#include "gateway.h"
+
+#include "allocate.h"
+#include "gateway_internal.h"
+#include "request_sizes.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    SEARCH_TURN_MS = 10,
+    OUTAGE_LOOK_MS = 50,
+    RELEASE_MS = 1000,
+    RELEASED_LANES_MAX = 512, /* in one frame */
+    PAUSE_MS_MIN = 250,       /* between two turns: the process itself stood still */
+    LINE_BYTES_MAX = 16 * 1024,
+    FRAME_BYTES_MAX = GATEWAY_KEPT_BYTES_MAX + (1 << 20),
+};
+
+struct gateway *gateway_create(const struct gateway_options *options, const struct gateway_io *io,
+                               uint64_t now_ms)
+{
+    struct gateway *gateway = allocate(sizeof *gateway);
+    *gateway = (struct gateway){.options = *options,
+                                .io = *io,
+                                .now_ms = now_ms,
+                                .ready_ms = now_ms,
+                                .candidates_count = options->nodes_count};
+    for (uint32_t i = 0; i < options->nodes_count; i++) {
+        gateway->candidates[i].address = options->nodes[i];
+    }
+    TAILQ_INIT(&gateway->all);
+    TAILQ_INIT(&gateway->due);
+    TAILQ_INIT(&gateway->sending);
+    resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
+    return gateway;
+}
+
+void gateway_destroy(struct gateway *gateway)
+{
+    nodes_close_all(gateway);
+    while (!TAILQ_EMPTY(&gateway->all)) {
+        lane_free(TAILQ_FIRST(&gateway->all));
+    }
+    resp_parser_deinit(&gateway->parser);
+    free(gateway->slots);
+    free(gateway);
+}
+
+const struct gateway_numbers *gateway_numbers(const struct gateway *gateway)
+{
+    return &gateway->numbers;
+}
+
+void gateway_set_time(struct gateway *gateway, uint64_t now_ms)
+{
+    const uint64_t passed_ms = now_ms - gateway->now_ms;
+    gateway->now_ms = now_ms;
+    if (passed_ms >= PAUSE_MS_MIN) { /* that is no fault of the cluster */
+        gateway->ready_ms += passed_ms;
+        if (gateway->node != NULL) {
+            gateway->node->heard_ms += passed_ms;
+        }
+    }
+}
+
+/* ---- from a node ---- */
+
+static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
+{
+    lane_mark_due(lane);
+    if (frame.kind == FRAME_DATA) {
+        if (!answers_take(lane, frame.body)) { /* to send its requests again would give the same */
+            lane->gateway->io.log(lane->gateway->io.context, true, "client-dropped", NULL,
+                                  "its replies cannot be read");
+            lane_drop(lane);
+        }
+    } else if (frame.kind == FRAME_GO) {
+        lane->flight.stage = lane->flight.stage == FLIGHT_AWAITS_GO ? FLIGHT_HAS_LEFT : lane->flight.stage;
+    } else if (frame.kind == FRAME_CLOSE) {
+        lane->at_node = LANE_CLOSED;
+        answers_pass_rest(lane);
+        lane_end(lane);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+static bool take_frame(struct gateway *gateway, struct frame frame)
+{
+    struct gateway_lane *lane = frame.lane < gateway->slots_count ? gateway->slots[frame.lane].lane : NULL;
+    uint32_t id;
+    if (!gateway_is_attached(gateway)) {
+        if (frame.kind == FRAME_ATTACHED && frame_take_fixed(&frame.body, &id, sizeof id)) {
+            nodes_note_attached(gateway, id);
+            return true;
+        }
+        return frame.kind == FRAME_KEPT && (lane == NULL || failover_take_kept(lane, frame.body));
+    }
+    if (frame.kind == FRAME_PONG) {
+        gateway->node->is_in_contact = frame.body.size > 0 && frame.body.bytes[0] != 0;
+    } else if (frame.kind == FRAME_NODES) {
+        char *line = allocate_copy(frame.body.bytes, frame.body.size);
+        nodes_learn(gateway, line);
+        free(line);
+    } else {
+        return lane != NULL && lane->at_node != LANE_CLOSED && take_for_lane(lane, frame);
+    }
+    return true;
+}
+
+/* NULL, or why the node cannot be used. */
+static const char *take_input(struct gateway_node *node)
+{
+    static const char BROKEN[] =
+        "what it sends cannot be read: is it a client port of kvd, and is TLS on at both ends?";
+    while (node->stage < NODE_SENDS_KEPT) {
+        char *line = (char *)node->input.bytes + node->input.start;
+        char *end = memmem(line, byte_buffer_size(&node->input), "\r\n", 2);
+        if (end == NULL) {
+            return byte_buffer_size(&node->input) > LINE_BYTES_MAX ? BROKEN : NULL;
+        }
+        *end = '\0';
+        const char *problem = nodes_take_line(node, line);
+        if (problem != NULL) {
+            return problem;
+        }
+        byte_buffer_consume(&node->input, (size_t)(end - line) + 2);
+    }
+    struct argument rest = argument_of_buffer(&node->input);
+    struct frame frame;
+    while (frame_take(&rest, &frame)) {
+        if (!take_frame(node->gateway, frame)) {
+            return BROKEN;
+        }
+    }
+    byte_buffer_consume(&node->input, byte_buffer_size(&node->input) - rest.size);
+    byte_buffer_shrink(&node->input, GATEWAY_WINDOW_BYTES);
+    return rest.size > FRAME_BYTES_MAX ? BROKEN : NULL;
+}
+
+void gateway_node_input(struct gateway_node *node, const uint8_t *bytes, size_t size)
+{
+    byte_buffer_append(&node->input, bytes, size);
+    node->heard_ms = node->gateway->now_ms;
+    const char *problem = size == 0 ? NULL : take_input(node);
+    if (problem != NULL) {
+        gateway_node_broken(node, problem);
+    }
+}
+
+struct byte_buffer *gateway_node_output(struct gateway_node *node)
+{
+    return &node->output;
+}
+
+/* ---- the turn ---- */
+
+/* The cluster may forget the replies of lanes that have not written for a second. */
+static void release_replies(struct gateway *gateway)
+{
+    struct frame_release list[RELEASED_LANES_MAX];
+    size_t count = 0;
+    for (uint32_t i = 0; i < gateway->slots_count; i++) {
+        struct lane_slot *slot = &gateway->slots[i];
+        const bool is_awaited = slot->lane != NULL && flight_is_on(&slot->lane->flight) &&
+                                slot->lane->flight.head.number == slot->kept_flight;
+        if (slot->kept_flight != 0 && slot->kept_flight <= gateway->released_count && !is_awaited) {
+            list[count++] = (struct frame_release){slot->kept_flight, i};
+            slot->kept_flight = 0;
+        }
+        if (count == RELEASED_LANES_MAX || (count > 0 && i + 1 == gateway->slots_count)) {
+            flights_pack(gateway);
+            frame_write(&gateway->frames, FRAME_RELEASE, 0, list, count * sizeof *list);
+            count = 0;
+        }
+    }
+    gateway->released_count = gateway->flights_count;
+    gateway->release_ms = gateway->now_ms + RELEASE_MS;
+}
+
+static void drop_largest(struct gateway *gateway)
+{
+    struct gateway_lane *largest = TAILQ_FIRST(&gateway->all);
+    FOR_EACH_LANE (lane, gateway) {
+        largest = lane->counted_bytes > largest->counted_bytes ? lane : largest;
+    }
+    assert(largest != NULL);
+    gateway->io.log(gateway->io.context, true, "client-dropped", NULL,
+                    "client-memory is full, and it took the most");
+    byte_buffer_deinit(&largest->output);
+    lane_drop(largest);
+    lane_count_memory(largest);
+}
+
+static void advance(struct gateway *gateway, struct gateway_lane *lane)
+{
+    if (lane->connection == NULL) {
+        byte_buffer_deinit(&lane->output);
+    }
+    flights_maybe_begin(lane);
+    lane_move_to(lane, NULL);
+    if (gateway_is_attached(gateway)) {
+        flights_advance(lane);
+    }
+    lane_count_memory(lane);
+    if (lane->connection != NULL) {
+        gateway->io.client_ready(gateway->io.context, lane->connection);
+    } else if (lane->is_over && lane->at_node == LANE_CLOSED) {
+        lane_free(lane);
+    }
+    if (gateway->numbers.memory_bytes > gateway->options.memory_bytes_max) {
+        drop_largest(gateway);
+    }
+}
+
+/* NULL: there is nothing to do. */
+static struct gateway_lane *find_next(const struct gateway *gateway)
+{
+    return TAILQ_EMPTY(&gateway->due) && flights_have_room(gateway) ? TAILQ_FIRST(&gateway->sending)
+                                                                    : TAILQ_FIRST(&gateway->due);
+}
+
+void gateway_end_turn(struct gateway *gateway)
+{
+    nodes_tick(gateway);
+    if (!gateway_is_attached(gateway) && gateway->now_ms >= gateway->outage_ms &&
+        gateway->now_ms - gateway->ready_ms >= gateway->options.outage_timeout_ms) {
+        gateway->outage_ms = gateway->now_ms + OUTAGE_LOOK_MS;
+        failover_time_out(gateway);
+    }
+    for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
+        advance(gateway, lane);
+    }
+    if (gateway->life == GATEWAY_STOPS && TAILQ_EMPTY(&gateway->all) &&
+        (gateway->node == NULL || gateway_is_attached(gateway))) {
+        gateway->life = GATEWAY_HAS_LEFT;
+        if (gateway->node != NULL) {
+            frame_write(&gateway->frames, FRAME_LEAVE, 0, NULL, 0);
+        }
+    }
+    if (gateway_is_attached(gateway) && gateway->now_ms >= gateway->release_ms) {
+        release_replies(gateway);
+    }
+    flights_pack(gateway);
+}
+
+uint64_t gateway_deadline_ms(const struct gateway *gateway)
+{
+    return find_next(gateway) != NULL  ? gateway->now_ms
+           : gateway->numbers.is_ready ? gateway->ping_ms
+                                       : gateway->now_ms + SEARCH_TURN_MS;
+}
+
+void gateway_begin_stop(struct gateway *gateway)
+{
+    gateway->life = gateway->life == GATEWAY_RUNS ? GATEWAY_STOPS : gateway->life;
+    FOR_EACH_LANE (lane, gateway) {
+        gateway_client_end_of_input(lane);
+    }
+}
+
+bool gateway_has_stopped(const struct gateway *gateway)
+{
+    return gateway->life == GATEWAY_HAS_LEFT && gateway->node == NULL;
+}

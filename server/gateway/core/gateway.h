@@ -1,0 +1,82 @@
+/* gateway.h: the core of `kvd gateway`. It has no socket, thread or clock.
+ *
+ * A turn is: gateway_set_time(), any inputs, gateway_end_turn(). The functions of struct gateway_io must
+ * not call the core.
+ */
+#ifndef GATEWAY_H
+#define GATEWAY_H
+
+#include "gateway_frames.h"
+
+enum { GATEWAY_NODES_MAX = 32, GATEWAY_HOST_BYTES_MAX = 256 };
+
+struct gateway;
+struct gateway_lane; /* a connection of an application */
+struct gateway_node; /* a connection to a node */
+
+struct gateway_address {
+    char host[GATEWAY_HOST_BYTES_MAX];
+    uint16_t port;
+};
+
+/* Texts are borrowed. */
+struct gateway_options {
+    const char *name;
+    const char *user, *password;          /* "": the default user; no login */
+    uint8_t secret[GATEWAY_SECRET_BYTES]; /* random, and new with each start */
+    uint32_t nodes_count;
+    struct gateway_address nodes[GATEWAY_NODES_MAX];
+    uint64_t node_timeout_ms, outage_timeout_ms, memory_bytes_max, clients_max;
+    bool keeps_subscribers;
+};
+
+struct gateway_io {
+    void *context;
+    /* Begins to connect, and returns the connection. Output may wait for it. */
+    void *(*connect)(void *context, struct gateway_node *node, const struct gateway_address *address);
+    void (*disconnect)(void *context, void *connection);
+    void (*node_ready)(void *context, void *connection);   /* it has output */
+    void (*client_ready)(void *context, void *connection); /* it has output, takes input again, or is over */
+    /* `node` and `reason` may be NULL. */
+    void (*log)(void *context, bool is_warning, const char *event, const struct gateway_address *node,
+                const char *reason);
+};
+
+struct gateway_numbers {
+    uint64_t is_ready, clients, memory_bytes;
+    uint64_t clients_total, requests_total, failovers_total;
+    uint64_t recovered_total, resent_total; /* requests that were in flight at a failover */
+    uint64_t unknown_total, refused_total, dropped_clients_total;
+};
+
+struct gateway *gateway_create(const struct gateway_options *options, const struct gateway_io *io,
+                               uint64_t now_ms);
+/* All clients must be closed. */
+void gateway_destroy(struct gateway *gateway);
+void gateway_set_time(struct gateway *gateway, uint64_t now_ms);
+void gateway_end_turn(struct gateway *gateway);
+uint64_t gateway_deadline_ms(const struct gateway *gateway);
+const struct gateway_numbers *gateway_numbers(const struct gateway *gateway);
+/* It answers what has arrived, ends its clients, and has the cluster forget it. */
+void gateway_begin_stop(struct gateway *gateway);
+bool gateway_has_stopped(const struct gateway *gateway);
+
+/* NULL: there are too many. `port` is only shown. */
+struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port, void *connection);
+bool gateway_client_wants_input(const struct gateway_lane *lane);
+void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_t size);
+void gateway_client_end_of_input(struct gateway_lane *lane);
+struct argument gateway_client_output(const struct gateway_lane *lane);
+void gateway_client_sent(struct gateway_lane *lane, size_t size);
+/* All output is sent, and the connection is to be closed. */
+bool gateway_client_is_over(const struct gateway_lane *lane);
+/* Whole requests that have arrived are still carried out. */
+void gateway_client_close(struct gateway_lane *lane);
+
+/* These two may call disconnect(); the second always does. */
+void gateway_node_input(struct gateway_node *node, const uint8_t *bytes, size_t size);
+void gateway_node_broken(struct gateway_node *node, const char *reason);
+/* The caller consumes what it has sent. */
+struct byte_buffer *gateway_node_output(struct gateway_node *node);
+
+#endif

@@ -1,0 +1,235 @@
+/* gateway_answers.c: passes replies on to the application.
+ *
+ * A reply leaves only when it is whole, and the note that ends its request has come. Otherwise it could
+ * come a second time after a failover.
+ */
+#include "blocking_pop.h"
+#include "gateway_internal.h"
+#include "put_back.h"
+#include "request_sizes.h"
+
+/* A large reply is not copied. */
+static void pass_whole(struct gateway_lane *lane)
+{
+    const size_t size = lane->whole_bytes;
+    if (size > GATEWAY_WINDOW_BYTES && byte_buffer_size(&lane->output) == 0) {
+        byte_buffer_move(&lane->output, &lane->replies);
+        byte_buffer_append(&lane->replies, byte_buffer_front(&lane->output) + size,
+                           byte_buffer_size(&lane->output) - size);
+        lane->output.end = lane->output.start + size;
+    } else {
+        byte_buffer_append(&lane->output, byte_buffer_front(&lane->replies), size);
+        byte_buffer_consume(&lane->replies, size);
+    }
+    lane->whole_bytes = 0;
+}
+
+static void drop_whole(struct gateway_lane *lane)
+{
+    byte_buffer_consume(&lane->replies, lane->whole_bytes);
+    lane->whole_bytes = 0;
+}
+
+void answers_pass_rest(struct gateway_lane *lane)
+{
+    if (!flight_restores(&lane->flight)) {
+        pass_whole(lane);
+    }
+}
+
+/* ---- a pop for an application that has left ---- */
+
+static void add_push(void *pushes, const struct command_call *call)
+{
+    reply_bulks(&(struct reply){pushes, 2}, call->arguments, call->count);
+}
+
+/* True: the lane now returns the items. */
+static bool maybe_put_back(struct gateway_lane *lane, struct argument request)
+{
+    const struct command_call call = request_traits_parse(&lane->gateway->parser, &request);
+    struct byte_buffer reply = lane->replies, pushes = {0};
+    struct blocking_pop pop;
+    reply.end = reply.start + lane->whole_bytes;
+    if ((call.command->flags & COMMAND_BLOCKS) == 0 || call.command->group == GROUP_STREAM ||
+        blocking_pop_read(&pop, call.command, call.arguments, call.count) != NULL ||
+        pop.destination != NULL || put_back_by_commands(0, &pop, &reply, add_push, &pushes) == 0) {
+        return false;
+    }
+    drop_whole(lane);
+    lane_drop_flight(lane);
+    byte_buffer_deinit(&lane->input);
+    lane->input = pushes;
+    lane->puts_back = true;
+    lane->waiting_since_ms = 0;
+    return true;
+}
+
+/* ---- the end of a request ---- */
+
+/* MULTI was refused, so the requests behind it stand alone. */
+static void undo_multi(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    for (uint32_t i = flight->answered_count; i < flight->head.count && flight->requests[i].mode.of_exec != 0;
+         i++) {
+        lane->has_lost_state |= (flight->requests[i].mode.of_exec & REQUEST_CHANGES_STATE) != 0;
+        flight->requests[i].traits = REQUEST_WRITES;
+        flight->requests[i].mode.of_exec = 0;
+    }
+}
+
+static void end_request(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    const struct flight_request *request = &flight->requests[flight->answered_count];
+    const struct argument bytes = {byte_buffer_front(&lane->input), request->size};
+    if (lane->has_error && lane->mode.of_exec == 0) {
+        undo_multi(lane);
+    }
+    if (lane->has_error && lane->puts_back) {
+        lane->gateway->io.log(lane->gateway->io.context, true, "item-lost", NULL,
+                              "its worker has left, and the push that returns it was refused");
+    }
+    lane->gateway->numbers.requests_total++;
+    lane->mode = request->mode;
+    lane_state_follow(lane, bytes, request->traits, lane->has_error);
+    lane->has_error = false;
+    if (lane->has_left && (request->traits & REQUEST_BLOCKS) != 0 && maybe_put_back(lane, bytes)) {
+        return;
+    }
+    (lane->puts_back ? drop_whole : pass_whole)(lane);
+    byte_buffer_consume(&lane->input, request->size);
+    flight->unanswered_bytes -= request->size;
+    flight->answered_count++;
+    lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
+}
+
+static void end_restoring_request(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    if (lane->has_error && flight->answered_count < flight->setup_count) {
+        lane_drop(lane);
+        return;
+    }
+    lane->has_error = false;
+    drop_whole(lane);
+    if (++flight->answered_count == flight->head.count) {
+        lane_drop_flight(lane);
+        if (lane->hears_of_caches) {
+            lane_state_flush_cache(lane);
+        }
+    }
+}
+
+void answers_give(struct gateway_lane *lane, struct argument reply)
+{
+    const unsigned traits = flight_next_traits(&lane->flight);
+    if ((traits & REQUEST_IS_EXEC) != 0) {
+        lane_state_end_exec(lane, reply.size > 1 && reply.bytes[0] == '*' && reply.bytes[1] != '-');
+    }
+    lane->has_error = reply.bytes[0] == '-';
+    lane->whole_bytes = (traits & REQUEST_IS_SILENT) != 0 ? 0 : reply.size;
+    byte_buffer_append(&lane->replies, reply.bytes, lane->whole_bytes);
+    end_request(lane);
+    lane_mark_due(lane);
+}
+
+/* ---- what comes from the node ---- */
+
+/* The next request was sent whole. */
+static bool awaits_answer(const struct flight *flight)
+{
+    return flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT &&
+           (flight_restores(flight) ||
+            flight->unsent_bytes <= flight->unanswered_bytes - flight->requests[flight->answered_count].size);
+}
+
+static bool is_blocking_request(struct argument bytes)
+{
+    struct resp_parser parser;
+    size_t size = 0;
+    resp_parser_init(&parser, &REQUEST_LIMITS);
+    bool is_one = bytes.size > 0 &&
+                  resp_parser_feed(&parser, bytes.bytes, bytes.size, &size) == RESP_PARSER_REQUEST &&
+                  size == bytes.size && parser.arguments_count > 0;
+    if (is_one) {
+        const struct command_call call = request_traits_parse(&parser, &bytes);
+        is_one = request_traits_find(&(struct request_mode){0}, &call) == REQUEST_BLOCKS;
+    }
+    resp_parser_deinit(&parser);
+    return is_one;
+}
+
+static bool rewrite(struct gateway_lane *lane, struct argument request)
+{
+    struct flight *flight = &lane->flight;
+    struct byte_buffer input = {0};
+    if (!is_blocking_request(request)) {
+        return false;
+    }
+    if ((flight_next_traits(flight) & REQUEST_BLOCKS) != 0) {
+        byte_buffer_consume(&lane->input, flight->unanswered_bytes);
+        byte_buffer_append(&input, request.bytes, request.size);
+        byte_buffer_move(&input, &lane->input);
+        byte_buffer_deinit(&lane->input);
+        lane->input = input;
+        flight->unanswered_bytes = flight->requests[flight->answered_count].size = (uint32_t)request.size;
+    }
+    return true;
+}
+
+static bool take_note(struct gateway_lane *lane, struct argument note)
+{
+    const uint8_t kind = note.bytes[0];
+    if (!awaits_answer(&lane->flight) ||
+        (kind != NOTE_ANSWERED &&
+         !(kind == NOTE_STATE ? lane_state_take_note : rewrite)(lane, reply_scanner_content(note)))) {
+        return false;
+    }
+    if (kind == NOTE_REWRITTEN) {
+        pass_whole(lane);
+    } else if (flight_restores(&lane->flight)) {
+        end_restoring_request(lane);
+    } else {
+        end_request(lane);
+    }
+    byte_buffer_consume(&lane->replies, lane->is_over ? 0 : note.size);
+    return true;
+}
+
+static void take_reply(struct gateway_lane *lane, struct argument reply)
+{
+    const struct flight *flight = &lane->flight;
+    const bool is_message = reply.bytes[0] == '>' && lane->whole_bytes == 0 && !flight_restores(flight) &&
+                            (flight_next_traits(flight) & REQUEST_CHANGES_STATE) == 0;
+    lane->whole_bytes += reply.size;
+    if (is_message || !flight_is_on(flight)) {
+        pass_whole(lane);
+    } else {
+        lane->has_error |= reply.bytes[0] == '-';
+    }
+}
+
+bool answers_take(struct gateway_lane *lane, struct argument data)
+{
+    byte_buffer_append(&lane->replies, data.bytes, lane->is_over ? 0 : data.size);
+    lane->credit_bytes += (uint32_t)data.size;
+    while (byte_buffer_size(&lane->replies) > lane->whole_bytes) {
+        struct argument next = {byte_buffer_front(&lane->replies) + lane->whole_bytes,
+                                byte_buffer_size(&lane->replies) - lane->whole_bytes};
+        const enum reply_scan scan = reply_scanner_feed(&lane->scanner, next, &next.size);
+        if (scan == REPLY_SCAN_NEEDS_MORE) {
+            break;
+        }
+        const bool is_note =
+            next.bytes[0] == NOTE_ANSWERED || next.bytes[0] == NOTE_STATE || next.bytes[0] == NOTE_REWRITTEN;
+        if (scan == REPLY_SCAN_BROKEN || (is_note && !take_note(lane, next))) {
+            return false;
+        }
+        if (!is_note) {
+            take_reply(lane, next);
+        }
+    }
+    return true;
+}

@@ -1,0 +1,153 @@
+/* gateway_failover.c: what becomes of the lanes and their requests when the node is lost. */
+#include "gateway_internal.h"
+
+#define REPLY_REFUSED "-ERR the command was refused by a node that has failed since\r\n"
+#define REPLY_ABORTED "-EXECABORT Transaction discarded because of previous errors.\r\n"
+#define REPLY_DROPPED                                                                                        \
+    "-DONE the command was carried out, but its reply was too large to keep through a failover\r\n"
+#define REPLY_DOWN    "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
+#define REPLY_UNKNOWN "-UNKNOWN the write may or may not have happened; do not retry it blindly\r\n"
+
+/* NULL: it is gone. A connection for invalidations is mostly opened just before those that use it. */
+static struct gateway_lane *find_redirect(struct gateway_lane *tracker)
+{
+    const uint64_t serial = tracker->state.redirect_id % GATEWAY_SERIALS;
+    struct gateway_lane *lane = tracker;
+    while (lane != NULL && lane->open.serial != serial) {
+        lane = serial < tracker->open.serial ? TAILQ_PREV(lane, lanes, of_all) : TAILQ_NEXT(lane, of_all);
+    }
+    return lane;
+}
+
+void failover_flush_caches(struct gateway *gateway)
+{
+    FOR_EACH_LANE (lane, gateway) {
+        lane->hears_of_caches = false;
+    }
+    FOR_EACH_LANE (lane, gateway) {
+        struct gateway_lane *target = !lane->state.is_tracking       ? NULL
+                                      : lane->state.redirect_id == 0 ? lane
+                                                                     : find_redirect(lane);
+        if (target != NULL && !target->hears_of_caches) {
+            target->hears_of_caches = true;
+            lane_state_flush_cache(target);
+        }
+    }
+}
+
+void failover_begin(struct gateway *gateway)
+{
+    byte_buffer_deinit(&gateway->frames);
+    failover_flush_caches(gateway);
+    FOR_EACH_LANE (lane, gateway) {
+        lane->at_node = LANE_CLOSED;
+        lane->has_hung_up = lane->has_error = lane->needs_restore = false;
+        lane->whole_bytes = lane->credit_bytes = 0;
+        lane->scanner = (struct reply_scanner){0};
+        byte_buffer_deinit(&lane->replies);
+        if (flight_restores(&lane->flight)) {
+            lane_drop_flight(lane);
+        }
+        if (!lane_state_can_move(lane) && !(flight_is_on(&lane->flight) && lane->flight.has_write)) {
+            lane_drop(lane);
+        }
+        lane_mark_due(lane);
+    }
+}
+
+/* A request that only prepares another one is repeated with it. So it need not fail. */
+static void answer_or_fail(struct gateway_lane *lane, const char *error)
+{
+    const unsigned traits = flight_next_traits(&lane->flight);
+    answers_give(lane, argument_of_text((traits & REQUEST_PREPARES) == 0 ? error
+                                        : (traits & REQUEST_IS_IGNORED) != 0
+                                            ? "-ERR MULTI and WATCH are not allowed inside MULTI\r\n"
+                                        : (traits & REQUEST_IS_QUEUED) != 0 ? "+QUEUED\r\n"
+                                                                            : "+OK\r\n"));
+}
+
+bool failover_take_kept(struct gateway_lane *lane, struct argument body)
+{
+    const struct flight *flight = &lane->flight;
+    struct argument reply;
+    uint64_t number;
+    uint32_t place;
+    if (!frame_take_fixed(&body, &number, sizeof number)) {
+        return false;
+    }
+    while (frame_take_kept(&body, &place, &reply)) {
+        while (number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT &&
+               place < flight->head.count && flight->answered_count <= place) {
+            lane->gateway->numbers.recovered_total++;
+            if (flight->answered_count < place) {
+                answer_or_fail(lane, (flight_next_traits(flight) & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED
+                                                                                         : REPLY_REFUSED);
+            } else {
+                answers_give(lane, reply.size > 0 ? reply : argument_of_text(REPLY_DROPPED));
+            }
+        }
+    }
+    return body.size == 0;
+}
+
+/* Later requests must not run in a state that they do not expect, as in another database. */
+static void fail_request(struct gateway_lane *lane)
+{
+    const unsigned traits = flight_next_traits(&lane->flight);
+    const bool is_in_doubt =
+        lane->flight.stage == FLIGHT_HAS_LEFT && (traits & (REQUEST_WRITES | REQUEST_PUBLISHES)) != 0;
+    lane->gateway->numbers.unknown_total += is_in_doubt;
+    lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
+    answer_or_fail(lane, is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
+    if ((traits & REQUEST_CHANGES_STATE) != 0) {
+        lane_drop(lane);
+    }
+}
+
+/* What an application has given up on is not sent again: its library may be repeating it on a new
+ * connection. */
+static bool can_go_on(const struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    const bool was_sent = flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT;
+    return lane_state_can_move(lane) && (!lane->has_given_up || lane->puts_back) &&
+           !(was_sent && (flight->requests[flight->head.count - 1].traits & REQUEST_IS_NOT_REPEATED) != 0);
+}
+
+void failover_end(struct gateway *gateway, bool is_known)
+{
+    FOR_EACH_LANE (lane, gateway) {
+        const struct flight *flight = &lane->flight;
+        while (!is_known && flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT && flight->has_write &&
+               flight->answered_count <= flight->head.logged_count) {
+            fail_request(lane);
+        }
+        if (!can_go_on(lane)) {
+            lane_drop(lane);
+        }
+        gateway->numbers.resent_total +=
+            flight->stage == FLIGHT_HAS_LEFT ? flight->head.count - flight->answered_count : 0;
+        lane_drop_flight(lane);
+        lane->needs_restore = true;
+        flights_open_lane(lane); /* all before any flight: CLIENT TRACKING may name another one */
+        lane_mark_due(lane);
+    }
+}
+
+void failover_time_out(struct gateway *gateway)
+{
+    FOR_EACH_LANE (lane, gateway) {
+        const struct flight *flight = &lane->flight;
+        if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {
+            lane_end(lane);
+        }
+        if (lane->puts_back ||
+            gateway->now_ms - lane->waiting_since_ms < gateway->options.outage_timeout_ms) {
+            continue;
+        }
+        while (flight_is_on(flight) && (flight_next_traits(flight) & REQUEST_BLOCKS) == 0) {
+            fail_request(lane);
+            flights_maybe_begin(lane);
+        }
+    }
+}

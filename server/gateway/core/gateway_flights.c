@@ -1,0 +1,235 @@
+/* gateway_flights.c: which requests go to the node together, and how they leave.
+ *
+ * After a failover, a request is either found in the log or sent again. It can be sent again only if no
+ * write behind it has run. So whatever stands before a write in its flight must go through the log. A
+ * request that cannot is followed by no write. Nothing follows one that blocks or changes the state of its
+ * connection.
+ */
+#include "allocate.h"
+#include "gateway_internal.h"
+#include "minimum.h"
+#include "request_sizes.h"
+
+enum {
+    FLIGHT_BYTES_MAX = 1 << 20, /* unless it has one request */
+    NODE_OUTPUT_BYTES_MAX = 256 * 1024,
+    PACKED_BYTES = 12 * 1024, /* a node always has memory for such a request */
+};
+
+/* ---- making one ---- */
+
+/* Returns the size of the next request; 0: there is none yet, or the lane has ended. */
+static size_t parse_next(struct gateway_lane *lane)
+{
+    size_t at, size = 0;
+    while ((at = lane->flight.head.bytes) < byte_buffer_size(&lane->input)) {
+        const enum resp_parser_result result = resp_parser_feed(
+            &lane->parser, byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at, &size);
+        if (result == RESP_PARSER_NEED_MORE ||
+            (result == RESP_PARSER_REQUEST && lane->parser.arguments_count > 0)) {
+            return result == RESP_PARSER_REQUEST ? size : 0;
+        }
+        if (at > 0) { /* the next flight comes to it again */
+            resp_parser_deinit(&lane->parser);
+            resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+            return 0;
+        }
+        if (result == RESP_PARSER_REQUEST) {
+            byte_buffer_consume(&lane->input, size);
+            continue;
+        }
+        if (result == RESP_PARSER_ERROR) {
+            reply_error_format(&(struct reply){&lane->output, 2}, "ERR %s", lane->parser.error);
+        }
+        lane_end(lane);
+    }
+    return 0;
+}
+
+static struct flight_request describe(const struct gateway_lane *lane, size_t size)
+{
+    const struct flight *flight = &lane->flight;
+    const struct argument *arguments = lane->parser.arguments;
+    const struct command_call call = {command_find(arguments[0].bytes, arguments[0].size), arguments,
+                                      lane->parser.arguments_count, 0};
+    struct flight_request request = {
+        .size = (uint32_t)size,
+        .mode = flight->head.count == 0 ? lane->mode : flight->requests[flight->head.count - 1].mode};
+    request.traits = request_traits_find(&request.mode, &call);
+    if (lane->state.is_silent) {
+        request.traits |= REQUEST_IS_SILENT;
+    }
+    if ((request.traits & REQUEST_IS_EXEC) != 0 && lane->state.watched_bytes > 0) {
+        request.traits |= REQUEST_CHANGES_STATE;
+    }
+    return request;
+}
+
+static void add(struct flight *flight, struct flight_request request)
+{
+    if ((request.traits & REQUEST_WRITES) != 0) {
+        flight->has_write = true;
+        flight->head.logged_count = (uint16_t)flight->head.count;
+    }
+    flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
+                                        sizeof *flight->requests);
+    flight->requests[flight->head.count++] = request;
+    flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0 ? FLIGHT_ASKS_STATE : 0;
+    flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
+}
+
+static void gather(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    bool takes_writes = true;
+    size_t size;
+    while (flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX && (size = parse_next(lane)) > 0) {
+        const struct flight_request request = describe(lane, size);
+        if ((flight->head.count > 0 && flight->head.bytes + size > FLIGHT_BYTES_MAX) ||
+            ((request.traits & REQUEST_WRITES) != 0 &&
+             (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
+            return;
+        }
+        add(flight, request);
+        if ((request.traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE)) != 0) {
+            return;
+        }
+        /* Reads before the first write are a flight of their own, which needs no commit. */
+        takes_writes = takes_writes && ((request.traits & REQUEST_PREPARES) != 0 ||
+                                        ((request.traits & REQUEST_MAY_BE_LOGGED) != 0 && flight->has_write));
+    }
+}
+
+static void gather_state(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    lane->needs_restore = false;
+    flight->head.count = lane_state_write(lane);
+    flight->head.flags = flight->head.count > 0 ? FLIGHT_RESTORES : 0;
+    flight->unsent_bytes = flight->head.bytes = (uint32_t)byte_buffer_size(&lane->restore);
+    flight->setup_count = flight->head.count - lane->prepared_count;
+}
+
+void flights_maybe_begin(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    if (flight_is_on(flight) || lane->is_over) {
+        return;
+    }
+    *flight = (struct flight){.requests = flight->requests, .capacity = flight->capacity};
+    if (lane->needs_restore) {
+        gather_state(lane);
+    }
+    if (flight_is_on(flight)) {
+        return;
+    }
+    gather(lane);
+    if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
+        lane->waiting_since_ms = lane->gateway->now_ms;
+    }
+    if (!flight_is_on(flight) && lane->has_left) {
+        lane_end(lane);
+    }
+}
+
+/* ---- sending ---- */
+
+void flights_pack(struct gateway *gateway)
+{
+    const struct argument frames = argument_of_buffer(&gateway->frames);
+    if (frames.size > 0) {
+        reply_bulks(&(struct reply){&gateway->node->output, 2}, &frames, 1);
+        byte_buffer_consume(&gateway->frames, frames.size);
+        gateway->io.node_ready(gateway->io.context, gateway->node->connection);
+    }
+}
+
+static void send_frame(const struct gateway_lane *lane, enum frame_kind kind, struct argument first,
+                       struct argument rest)
+{
+    struct gateway *gateway = lane->gateway;
+    if (byte_buffer_size(&gateway->frames) + first.size + rest.size > PACKED_BYTES) {
+        flights_pack(gateway);
+    }
+    frame_write_two(&gateway->frames, kind, lane->number, first, rest);
+}
+
+static void send_bytes(const struct gateway_lane *lane, enum frame_kind kind, const void *bytes, size_t size)
+{
+    send_frame(lane, kind, (struct argument){bytes, size}, (struct argument){0});
+}
+
+bool flights_have_room(const struct gateway *gateway)
+{
+    return gateway_is_attached(gateway) && byte_buffer_size(&gateway->node->output) < NODE_OUTPUT_BYTES_MAX;
+}
+
+void flights_open_lane(struct gateway_lane *lane)
+{
+    if (lane->at_node == LANE_CLOSED && !lane->is_over) {
+        lane->at_node = LANE_OPEN;
+        send_frame(lane, FRAME_OPEN, (struct argument){(const uint8_t *)&lane->open, sizeof lane->open},
+                   (struct argument){byte_buffer_front(&lane->state_bytes), lane->state.watched_bytes});
+    }
+}
+
+static void announce(struct gateway_lane *lane)
+{
+    struct gateway *gateway = lane->gateway;
+    struct flight *flight = &lane->flight;
+    flight->head.number = ++gateway->flights_count;
+    if ((flight_next_traits(flight) & REQUEST_BLOCKS) != 0) {
+        flight->head.waited_ms = (uint32_t)min_u64(gateway->now_ms - lane->waiting_since_ms, UINT32_MAX);
+    }
+    if (flight->has_write) {
+        gateway->slots[lane->number].kept_flight = flight->head.number;
+        lane->open.has_written = true;
+    }
+    flight->stage = flight->head.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? FLIGHT_AWAITS_GO : FLIGHT_HAS_LEFT;
+    send_bytes(lane, FRAME_FLIGHT, &flight->head, sizeof flight->head);
+}
+
+static void send_some(struct gateway_lane *lane)
+{
+    struct flight *flight = &lane->flight;
+    if (flight->stage == FLIGHT_IS_NEW && flights_have_room(lane->gateway)) {
+        announce(lane);
+    }
+    if (flight->stage == FLIGHT_HAS_LEFT && flights_have_room(lane->gateway)) {
+        const uint8_t *end = flight_restores(flight)
+                                 ? byte_buffer_front(&lane->restore) + flight->head.bytes
+                                 : byte_buffer_front(&lane->input) + flight->unanswered_bytes;
+        const uint32_t size = (uint32_t)min_u64(flight->unsent_bytes, PACKED_BYTES);
+        send_bytes(lane, FRAME_DATA, end - flight->unsent_bytes, size);
+        flight->unsent_bytes -= size;
+    }
+    if (flight->unsent_bytes > 0 && flight->stage != FLIGHT_AWAITS_GO) {
+        lane_move_to(lane, &lane->gateway->sending);
+    }
+}
+
+void flights_advance(struct gateway_lane *lane)
+{
+    const struct flight *flight = &lane->flight;
+    flights_open_lane(lane);
+    if (lane->at_node != LANE_OPEN) {
+        return;
+    }
+    if (lane->is_over) {
+        lane->at_node = LANE_CLOSING;
+        send_bytes(lane, FRAME_CLOSE, NULL, 0);
+        return;
+    }
+    if (flight->unsent_bytes > 0) {
+        send_some(lane);
+    }
+    if (lane->has_left && !lane->has_hung_up && flight_blocks(flight)) {
+        lane->has_hung_up = true;
+        send_bytes(lane, FRAME_HANG_UP, NULL, 0);
+    }
+    if (lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2 &&
+        byte_buffer_size(&lane->output) < GATEWAY_WINDOW_BYTES) {
+        send_bytes(lane, FRAME_CREDIT, &lane->credit_bytes, sizeof lane->credit_bytes);
+        lane->credit_bytes = 0;
+    }
+}

@@ -1,0 +1,229 @@
+/* gateway_internal.h: what the files of this folder share. */
+#ifndef GATEWAY_INTERNAL_H
+#define GATEWAY_INTERNAL_H
+
+#include "gateway.h"
+#include "reply_scanner.h"
+#include "request_traits.h"
+#include "subscription_set.h"
+
+#include <sys/queue.h>
+
+struct flight_request {
+    uint32_t size;
+    uint16_t traits;
+    struct request_mode mode; /* after it */
+};
+
+/* Requests that go to the node together. The next flight begins when all are answered. */
+struct flight {
+    struct frame_flight head;
+    struct flight_request *requests; /* none if it restores */
+    uint32_t capacity;
+    uint32_t answered_count;
+    uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight */
+    uint32_t setup_count;                    /* if it restores: so many requests must succeed */
+    enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
+    bool has_write;
+};
+
+struct gateway_lane {
+    struct gateway *gateway;
+    void *connection; /* NULL: the application is gone */
+    uint16_t number;
+    struct frame_open open;
+    enum { LANE_CLOSED, LANE_OPEN, LANE_CLOSING } at_node;
+    bool has_left;        /* nothing more comes from the application */
+    bool has_given_up;    /* ... because it has waited for a reply in vain */
+    bool has_hung_up;     /* ... and the node knows that */
+    bool puts_back;       /* ... and `input` returns what was popped for it */
+    bool is_over;         /* no request is carried out any more */
+    bool needs_restore;   /* its state is not at the node yet */
+    bool has_lost_state;  /* it has changed in a way that the gateway does not know */
+    bool hears_of_caches; /* it gets invalidations */
+
+    struct byte_buffer input;  /* unanswered requests, as they came */
+    struct resp_parser parser; /* stands behind the flight */
+
+    struct flight flight;
+    struct byte_buffer restore; /* the requests of a flight that restores */
+    uint64_t waiting_since_ms;  /* of its first unanswered request; 0: it has none */
+
+    struct byte_buffer replies; /* from the node, and not passed on yet */
+    struct reply_scanner scanner;
+    size_t whole_bytes;    /* of those: whole ones, which wait for their note */
+    bool has_error;        /* among these */
+    uint32_t credit_bytes; /* that the node is owed */
+    struct byte_buffer output;
+
+    /* What the answered requests have left: */
+    struct request_mode mode;
+    struct lane_state state;
+    struct byte_buffer state_bytes; /* what follows a struct lane_state */
+    struct byte_buffer login;       /* an AUTH */
+    struct subscription_set subscriptions;
+    struct byte_buffer prepared; /* the last requests, if they have REQUEST_PREPARES */
+    uint32_t prepared_count;
+
+    size_t counted_bytes;
+    struct lanes *list; /* `due` or `sending`; NULL: neither */
+    TAILQ_ENTRY(gateway_lane) of_list, of_all;
+};
+
+TAILQ_HEAD(lanes, gateway_lane);
+
+/* What belongs to a lane's number, and outlives the lane. */
+struct lane_slot {
+    struct gateway_lane *lane; /* NULL: the number is free */
+    uint32_t next_free;        /* from 1 */
+    uint64_t kept_flight;      /* whose replies the cluster may still keep; 0: none */
+};
+
+struct gateway_node {
+    struct gateway *gateway;
+    void *connection;
+    struct gateway_address address;
+    uint32_t place; /* among the candidates */
+    enum {
+        NODE_LOGS_IN,
+        NODE_IS_ASKED,
+        NODE_CAN_SERVE,
+        NODE_ATTACHES,
+        NODE_SENDS_KEPT,
+        NODE_IS_ATTACHED
+    } stage;
+    bool leads, is_in_contact;
+    char cluster_id[33];
+    uint64_t heard_ms; /* or when its stage began */
+    struct byte_buffer input, output;
+};
+
+struct gateway {
+    struct gateway_options options;
+    struct gateway_io io;
+    struct gateway_numbers numbers;
+    uint64_t now_ms;
+
+    struct gateway_node *node; /* that it attaches to, or is attached to; NULL: none */
+    struct candidate {
+        struct gateway_address address;
+        struct gateway_node *node; /* NULL: there is no connection */
+        uint64_t next_ms, logged_ms;
+    } candidates[2 * GATEWAY_NODES_MAX]; /* those of the options, then those that it has learnt */
+    uint32_t candidates_count;
+    char cluster_id[33];
+    uint32_t id, generation;
+    uint32_t tries_count;                    /* to attach, since the last success */
+    uint64_t ready_ms;                       /* when it last heard that its node can serve */
+    uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
+    uint64_t flights_count, released_count;  /* the second is what the first was at the last release */
+    struct byte_buffer frames;               /* for the node, and not packed into a request yet */
+    enum { GATEWAY_RUNS, GATEWAY_STOPS, GATEWAY_HAS_LEFT } life;
+
+    struct lanes all, due, sending; /* the last ones wait for room at the node */
+    struct lane_slot *slots;
+    uint32_t slots_count, slots_capacity, first_free;
+    struct resp_parser parser; /* to look at a request again */
+};
+
+#define FOR_EACH_LANE(lane, gateway)                                                                         \
+    for (struct gateway_lane *lane = TAILQ_FIRST(&(gateway)->all); lane != NULL;                             \
+         lane = TAILQ_NEXT(lane, of_all))
+
+static inline bool gateway_is_attached(const struct gateway *gateway)
+{
+    return gateway->node != NULL && gateway->node->stage == NODE_IS_ATTACHED;
+}
+
+static inline bool flight_is_on(const struct flight *flight)
+{
+    return flight->answered_count < flight->head.count;
+}
+
+static inline bool flight_restores(const struct flight *flight)
+{
+    return (flight->head.flags & FLIGHT_RESTORES) != 0;
+}
+
+/* Of its first unanswered request; 0 if there is none. */
+static inline unsigned flight_next_traits(const struct flight *flight)
+{
+    return flight_is_on(flight) && !flight_restores(flight) ? flight->requests[flight->answered_count].traits
+                                                            : 0;
+}
+
+static inline bool flight_blocks(const struct flight *flight)
+{
+    return flight_is_on(flight) && !flight_restores(flight) &&
+           (flight->requests[flight->head.count - 1].traits & REQUEST_BLOCKS) != 0;
+}
+
+/* ---- gateway_lane.c ---- */
+
+void lane_move_to(struct gateway_lane *lane, struct lanes *list);
+/* It is looked at when the turn ends. */
+void lane_mark_due(struct gateway_lane *lane);
+/* Its unanswered requests will be parsed again. */
+void lane_drop_flight(struct gateway_lane *lane);
+/* Drops all but its output. */
+void lane_end(struct gateway_lane *lane);
+/* The same, for a reason of the gateway's own. */
+void lane_drop(struct gateway_lane *lane);
+void lane_count_memory(struct gateway_lane *lane);
+void lane_free(struct gateway_lane *lane);
+
+/* ---- gateway_state.c: what a connection needs at the next node ---- */
+
+/* Its first request is answered. */
+void lane_state_follow(struct gateway_lane *lane, struct argument request, unsigned traits, bool has_failed);
+/* False: the note is broken. */
+bool lane_state_take_note(struct gateway_lane *lane, struct argument note);
+/* In place of that note, before an EXEC is answered. */
+void lane_state_end_exec(struct gateway_lane *lane, bool has_run);
+/* False: its connection ends at a failover. */
+bool lane_state_can_move(const struct gateway_lane *lane);
+/* Fills `restore`, and returns the number of its requests. The prepared ones are last. */
+uint32_t lane_state_write(struct gateway_lane *lane);
+void lane_state_flush_cache(struct gateway_lane *lane);
+
+/* ---- gateway_flights.c ---- */
+
+/* Makes a flight of the lane's input, if it has none. */
+void flights_maybe_begin(struct gateway_lane *lane);
+void flights_open_lane(struct gateway_lane *lane);
+/* Sends what the lane has for the node. */
+void flights_advance(struct gateway_lane *lane);
+bool flights_have_room(const struct gateway *gateway);
+/* Moves the frames to the node's output. */
+void flights_pack(struct gateway *gateway);
+
+/* ---- gateway_answers.c ---- */
+
+/* False: the replies make no sense, and the lane has to end. */
+bool answers_take(struct gateway_lane *lane, struct argument data);
+/* Answers the first request without the node. */
+void answers_give(struct gateway_lane *lane, struct argument reply);
+/* Passes on the whole messages that have come, before the lane ends. */
+void answers_pass_rest(struct gateway_lane *lane);
+
+/* ---- gateway_failover.c ---- */
+
+void failover_flush_caches(struct gateway *gateway);
+/* The connection to the node is gone. */
+void failover_begin(struct gateway *gateway);
+bool failover_take_kept(struct gateway_lane *lane, struct argument body);
+/* The gateway is attached. `is_known`: the cluster had not forgotten it. */
+void failover_end(struct gateway *gateway, bool is_known);
+/* Without a node: gives errors to those who have waited too long. */
+void failover_time_out(struct gateway *gateway);
+
+/* ---- gateway_nodes.c ---- */
+
+void nodes_tick(struct gateway *gateway);
+void nodes_close_all(struct gateway *gateway);
+/* A line that a node has answered before its frames. NULL, or why the node cannot be used. */
+const char *nodes_take_line(struct gateway_node *node, char *line);
+void nodes_learn(struct gateway *gateway, char *line);
+void nodes_note_attached(struct gateway *gateway, uint32_t id);
+
+#endif

@@ -1,0 +1,182 @@
+/* gateway_lane.c: the life of a lane, and its side towards the application. */
+#include "allocate.h"
+#include "gateway_internal.h"
+#include "request_sizes.h"
+
+#include <assert.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    INPUT_AHEAD_BYTES = 2 << 20,
+    IDLE_BUFFER_BYTES = 4096,
+    IDLE_REQUESTS = 64,
+    TIMEOUT_MS_MIN = 50, /* an application that leaves sooner never meant to wait */
+};
+
+void lane_move_to(struct gateway_lane *lane, struct lanes *list)
+{
+    if (lane->list != NULL) {
+        TAILQ_REMOVE(lane->list, lane, of_list);
+    }
+    lane->list = list;
+    if (list != NULL) {
+        TAILQ_INSERT_TAIL(list, lane, of_list);
+    }
+}
+
+void lane_mark_due(struct gateway_lane *lane)
+{
+    if (lane->list != &lane->gateway->due) {
+        lane_move_to(lane, &lane->gateway->due);
+    }
+}
+
+struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port, void *connection)
+{
+    if (gateway->numbers.clients >= gateway->options.clients_max || gateway->life != GATEWAY_RUNS ||
+        (gateway->first_free == 0 && gateway->slots_count == GATEWAY_LANES_MAX)) {
+        return NULL;
+    }
+    if (gateway->first_free == 0) {
+        gateway->slots = allocate_reserve(gateway->slots, &gateway->slots_capacity, gateway->slots_count + 1,
+                                          sizeof *gateway->slots);
+        gateway->slots[gateway->slots_count] = (struct lane_slot){0};
+        gateway->first_free = ++gateway->slots_count;
+    }
+    struct gateway_lane *lane = allocate(sizeof *lane);
+    *lane = (struct gateway_lane){
+        .gateway = gateway,
+        .connection = connection,
+        .number = (uint16_t)(gateway->first_free - 1),
+        .open = {.serial = (uint32_t)(++gateway->numbers.clients_total % GATEWAY_SERIALS),
+                 .port = port != 0 ? port : (uint16_t)gateway->first_free}};
+    gateway->slots[lane->number].lane = lane;
+    gateway->first_free = gateway->slots[lane->number].next_free;
+    gateway->numbers.clients++;
+    resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+    TAILQ_INSERT_TAIL(&gateway->all, lane, of_all);
+    lane_mark_due(lane);
+    return lane;
+}
+
+/* An application may send a whole pipeline before it reads. So it is held back only while it takes its
+ * replies. A worker is always read, to notice when it leaves. */
+bool gateway_client_wants_input(const struct gateway_lane *lane)
+{
+    return !lane->has_left &&
+           (!flight_is_on(&lane->flight) || flight_blocks(&lane->flight) ||
+            byte_buffer_size(&lane->output) > 0 ||
+            byte_buffer_size(&lane->input) < (size_t)lane->flight.unanswered_bytes + INPUT_AHEAD_BYTES);
+}
+
+void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_t size)
+{
+    if (!lane->is_over && !lane->has_left) {
+        byte_buffer_append(&lane->input, bytes, size);
+        lane_mark_due(lane);
+    }
+}
+
+void gateway_client_end_of_input(struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    lane->has_given_up |= !lane->has_left && gateway->life == GATEWAY_RUNS && lane->waiting_since_ms != 0 &&
+                          gateway->now_ms - lane->waiting_since_ms >= TIMEOUT_MS_MIN;
+    lane->has_left = true;
+    lane_mark_due(lane);
+}
+
+struct argument gateway_client_output(const struct gateway_lane *lane)
+{
+    return argument_of_buffer(&lane->output);
+}
+
+void gateway_client_sent(struct gateway_lane *lane, size_t size)
+{
+    byte_buffer_consume(&lane->output, size);
+    lane_count_memory(lane);
+    if (lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2) {
+        lane_mark_due(lane);
+    }
+}
+
+bool gateway_client_is_over(const struct gateway_lane *lane)
+{
+    return lane->is_over && byte_buffer_size(&lane->output) == 0;
+}
+
+void gateway_client_close(struct gateway_lane *lane)
+{
+    lane->connection = NULL;
+    lane->gateway->numbers.clients--;
+    gateway_client_end_of_input(lane);
+}
+
+void lane_drop_flight(struct gateway_lane *lane)
+{
+    free(lane->flight.requests);
+    lane->flight = (struct flight){0};
+
+    resp_parser_deinit(&lane->parser);
+    resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+    byte_buffer_deinit(&lane->restore);
+}
+
+void lane_end(struct gateway_lane *lane)
+{
+    lane->is_over = true;
+    lane->whole_bytes = 0;
+    lane->state = (struct lane_state){0};
+    lane_drop_flight(lane);
+    byte_buffer_deinit(&lane->input);
+    byte_buffer_deinit(&lane->replies);
+    byte_buffer_deinit(&lane->state_bytes);
+    byte_buffer_deinit(&lane->login);
+    byte_buffer_deinit(&lane->prepared);
+    subscription_set_clear(&lane->subscriptions);
+    lane_mark_due(lane);
+}
+
+void lane_drop(struct gateway_lane *lane)
+{
+    lane->gateway->numbers.dropped_clients_total += !lane->is_over && !lane->has_left;
+    lane_end(lane);
+}
+
+void lane_count_memory(struct gateway_lane *lane)
+{
+    struct byte_buffer *const buffers[] = {&lane->input,       &lane->restore, &lane->replies, &lane->output,
+                                           &lane->state_bytes, &lane->login,   &lane->prepared};
+    const bool is_idle = !flight_is_on(&lane->flight);
+    if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
+        free(lane->flight.requests);
+        lane->flight = (struct flight){0};
+    }
+    size_t bytes = lane->subscriptions.bytes + resp_parser_memory_bytes(&lane->parser) +
+                   lane->flight.capacity * sizeof *lane->flight.requests;
+    for (size_t i = 0; i < sizeof buffers / sizeof buffers[0]; i++) {
+        if (buffers[i]->capacity > IDLE_BUFFER_BYTES) {
+            byte_buffer_shrink(buffers[i], IDLE_BUFFER_BYTES);
+        }
+        bytes += byte_buffer_size(buffers[i]);
+    }
+    lane->gateway->numbers.memory_bytes += bytes - lane->counted_bytes;
+    lane->counted_bytes = bytes;
+}
+
+void lane_free(struct gateway_lane *lane)
+{
+    struct gateway *gateway = lane->gateway;
+    assert(lane->connection == NULL);
+    lane_end(lane);
+    lane_move_to(lane, NULL);
+    TAILQ_REMOVE(&gateway->all, lane, of_all);
+    gateway->slots[lane->number].lane = NULL;
+    gateway->slots[lane->number].next_free = gateway->first_free;
+    gateway->first_free = lane->number + 1u;
+    gateway->numbers.memory_bytes -= lane->counted_bytes;
+    resp_parser_deinit(&lane->parser);
+    byte_buffer_deinit(&lane->output);
+    free(lane);
+}

@@ -1,0 +1,277 @@
+/* gateway_nodes.c: chooses the node, and attaches to it.
+ *
+ * While its node is lost, silent or without a leader, the gateway asks all nodes at once. Only one that
+ * can serve answers. The old connection is kept meanwhile, so a slow moment of the cluster moves nobody.
+ */
+#include "allocate.h"
+#include "gateway_internal.h"
+#include "minimum.h"
+#include "number_parse.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    PING_MS = 100,
+    LEADER_WAIT_MS = 30,             /* after a follower has answered */
+    RECOVERY_WAIT_MS = PING_MS + 20, /* ... if the old node still talks, and may have found the leader too */
+    CANDIDATE_MS_MAX = 5000,
+    RETRY_MS = 50,
+    REFUSED_RETRY_MS = 1000,
+    LOG_AGAIN_MS = 10 * 1000,
+    ATTACH_DOUBLINGS_MAX = 4,
+};
+
+static void send_words(struct gateway_node *node, const struct argument *words, size_t count)
+{
+    reply_bulks(&(struct reply){&node->output, 2}, words, count);
+    node->gateway->io.node_ready(node->gateway->io.context, node->connection);
+    node->heard_ms = node->gateway->now_ms;
+}
+
+static void ask(struct gateway_node *node)
+{
+    node->stage = NODE_IS_ASKED;
+    send_words(node, (const struct argument[]){argument_of_text("gateway"), argument_of_text("nodes")}, 2);
+}
+
+static void open_candidate(struct gateway *gateway, uint32_t place)
+{
+    const struct gateway_options *options = &gateway->options;
+    struct candidate *candidate = &gateway->candidates[place];
+    struct gateway_node *node = candidate->node = allocate(sizeof *node);
+    *node = (struct gateway_node){.gateway = gateway, .address = candidate->address, .place = place};
+    candidate->next_ms = gateway->now_ms + RETRY_MS;
+    node->connection = gateway->io.connect(gateway->io.context, node, &node->address);
+    if (options->password[0] == '\0' && options->user[0] == '\0') {
+        ask(node);
+        return;
+    }
+    const struct argument words[] = {argument_of_text("auth"),
+                                     argument_of_text(options->user[0] == '\0' ? "default" : options->user),
+                                     argument_of_text(options->password)};
+    send_words(node, words, sizeof words / sizeof *words);
+}
+
+static void close_node(struct gateway_node *node)
+{
+    struct gateway *gateway = node->gateway;
+    *(node == gateway->node ? &gateway->node : &gateway->candidates[node->place].node) = NULL;
+    if (node->stage == NODE_IS_ATTACHED) {
+        gateway->numbers.is_ready = false;
+        failover_begin(gateway);
+    }
+    gateway->io.disconnect(gateway->io.context, node->connection);
+    byte_buffer_deinit(&node->input);
+    byte_buffer_deinit(&node->output);
+    free(node);
+}
+
+void gateway_node_broken(struct gateway_node *node, const char *reason)
+{
+    struct gateway *gateway = node->gateway;
+    struct candidate *candidate = &gateway->candidates[node->place];
+    if (node->stage == NODE_IS_ATTACHED) {
+        if (gateway->life != GATEWAY_HAS_LEFT) {
+            gateway->io.log(gateway->io.context, true, "node-lost", &node->address, reason);
+        }
+    } else if (candidate->logged_ms == 0 || gateway->now_ms - candidate->logged_ms >= LOG_AGAIN_MS) {
+        candidate->logged_ms = gateway->now_ms;
+        gateway->io.log(gateway->io.context, true, "node-unavailable", &node->address, reason);
+    }
+    close_node(node);
+}
+
+static void close_candidates(struct gateway *gateway)
+{
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        if (gateway->candidates[i].node != NULL) {
+            close_node(gateway->candidates[i].node);
+        }
+    }
+}
+
+void nodes_close_all(struct gateway *gateway)
+{
+    close_candidates(gateway);
+    if (gateway->node != NULL) {
+        close_node(gateway->node);
+    }
+}
+
+/* ---- what nodes answer ---- */
+
+static const char *take_error(struct gateway_node *node, const char *error)
+{
+    if (strncmp(error, "CLUSTERDOWN", strlen("CLUSTERDOWN")) != 0) {
+        node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
+    }
+    return strstr(error, "unknown command") != NULL
+               ? "this server does not know GATEWAY: it is no kvd, or it has to be upgraded"
+           : strncmp(error, "NOAUTH", strlen("NOAUTH")) == 0
+               ? "the node asks for a login: set user and password-file"
+               : error;
+}
+
+const char *nodes_take_line(struct gateway_node *node, char *line)
+{
+    const struct gateway *gateway = node->gateway;
+    char role[sizeof "follower"];
+    if (line[0] == '-') {
+        return take_error(node, line + 1);
+    }
+    if (node->stage == NODE_LOGS_IN && line[0] == '+') {
+        ask(node);
+    } else if (node->stage == NODE_ATTACHES && line[0] == '+') {
+        node->stage = NODE_SENDS_KEPT;
+    } else if (node->stage != NODE_IS_ASKED || sscanf(line, "+%32s %8s", node->cluster_id, role) != 2) {
+        return "this is no client port of kvd";
+    } else if (node->place >= gateway->options.nodes_count &&
+               strcmp(node->cluster_id, gateway->cluster_id) != 0) {
+        return take_error(node, "it belongs to another cluster");
+    } else {
+        node->stage = NODE_CAN_SERVE;
+        node->leads = strcmp(role, "leader") == 0;
+    }
+    return NULL;
+}
+
+static void maybe_add_candidate(struct gateway *gateway, const char *host, uint16_t port)
+{
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        if (gateway->candidates[i].address.port == port &&
+            strcmp(gateway->candidates[i].address.host, host) == 0) {
+            return;
+        }
+    }
+    if (gateway->candidates_count < sizeof gateway->candidates / sizeof gateway->candidates[0]) {
+        struct candidate *candidate = &gateway->candidates[gateway->candidates_count++];
+        *candidate = (struct candidate){.address.port = port};
+        (void)snprintf(candidate->address.host, sizeof candidate->address.host, "%s", host);
+    }
+}
+
+void nodes_learn(struct gateway *gateway, char *line)
+{
+    char *rest = NULL;
+    const char *host, *digits;
+    uint64_t port;
+    if (!gateway->numbers.is_ready || strtok_r(line, " ", &rest) == NULL ||
+        strtok_r(NULL, " ", &rest) == NULL) {
+        return;
+    }
+    gateway->candidates_count = gateway->options.nodes_count; /* none is connected */
+    while ((host = strtok_r(NULL, " ", &rest)) != NULL && (digits = strtok_r(NULL, " ", &rest)) != NULL) {
+        if (number_parse_uint64((const uint8_t *)digits, strlen(digits), &port) && port <= UINT16_MAX) {
+            maybe_add_candidate(gateway, host, (uint16_t)port);
+        }
+    }
+}
+
+void nodes_note_attached(struct gateway *gateway, uint32_t id)
+{
+    struct gateway_node *node = gateway->node;
+    const bool is_known =
+        gateway->id == 0 || (id == gateway->id && strcmp(node->cluster_id, gateway->cluster_id) == 0);
+    node->stage = NODE_IS_ATTACHED;
+    node->is_in_contact = true;
+    gateway->io.log(gateway->io.context, !is_known, "attached", &node->address,
+                    is_known ? NULL : "the cluster did not know this gateway any more");
+    failover_end(gateway, is_known);
+    gateway->numbers.failovers_total += gateway->id != 0;
+    gateway->id = id;
+    gateway->tries_count = 0;
+    gateway->ping_ms = gateway->now_ms;
+    memcpy(gateway->cluster_id, node->cluster_id, sizeof gateway->cluster_id);
+}
+
+/* ---- once in a turn ---- */
+
+static bool is_silent(const struct gateway_node *node)
+{
+    return node->gateway->now_ms - node->heard_ms >= node->gateway->options.node_timeout_ms;
+}
+
+static void give_up_node(struct gateway *gateway)
+{
+    gateway_node_broken(gateway->node,
+                        is_silent(gateway->node) ? "it does not answer" : "it has no working leader");
+}
+
+static void attach(struct gateway *gateway, struct gateway_node *node)
+{
+    char generation[NUMBER_TEXT_BYTES_MAX];
+    const struct argument words[] = {
+        argument_of_text("gateway"),
+        argument_of_text("attach"),
+        argument_of_text(GATEWAY_PROTOCOL),
+        {gateway->options.secret, GATEWAY_SECRET_BYTES},
+        {(const uint8_t *)generation, number_write_uint64(generation, ++gateway->generation)},
+        argument_of_text(gateway->options.name)};
+    if (gateway->node != NULL) {
+        give_up_node(gateway);
+    }
+    gateway->candidates[node->place].node = NULL;
+    close_candidates(gateway);
+    gateway->node = node;
+    gateway->tries_count++;
+    node->stage = NODE_ATTACHES;
+    send_words(node, words, sizeof words / sizeof *words);
+}
+
+static void search(struct gateway *gateway)
+{
+    const uint64_t wait_ms = gateway->node != NULL && !is_silent(gateway->node) ? RECOVERY_WAIT_MS : 0;
+    struct gateway_node *best = NULL;
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        struct gateway_node *node = gateway->candidates[i].node;
+        if (node == NULL) {
+            if (gateway->now_ms >= gateway->candidates[i].next_ms) {
+                open_candidate(gateway, i);
+            }
+        } else if (gateway->now_ms - node->heard_ms >= CANDIDATE_MS_MAX) {
+            gateway_node_broken(node, "it does not answer");
+        } else if (node->stage == NODE_CAN_SERVE && (best == NULL || node->leads)) {
+            best = node;
+        }
+    }
+    if (best != NULL && gateway->now_ms - best->heard_ms >= wait_ms + (best->leads ? 0 : LEADER_WAIT_MS)) {
+        attach(gateway, best);
+    }
+}
+
+static void watch_attached(struct gateway *gateway)
+{
+    const bool was_ready = gateway->numbers.is_ready;
+    gateway->numbers.is_ready = gateway->node->is_in_contact && !is_silent(gateway->node);
+    if (gateway->now_ms >= gateway->ping_ms) {
+        gateway->ping_ms = gateway->now_ms + PING_MS;
+        frame_write(&gateway->frames, FRAME_PING, 0, NULL, 0);
+    }
+    if (gateway->numbers.is_ready) {
+        gateway->ready_ms = gateway->node->heard_ms;
+        close_candidates(gateway);
+    } else if (gateway->now_ms - gateway->ready_ms >= gateway->options.outage_timeout_ms) {
+        give_up_node(gateway);
+    } else if (was_ready) {
+        failover_flush_caches(gateway);
+    }
+}
+
+void nodes_tick(struct gateway *gateway)
+{
+    if (gateway_is_attached(gateway)) {
+        watch_attached(gateway);
+    } else if (gateway->node != NULL) { /* on a slow cluster each try has more time */
+        if (gateway->now_ms - gateway->node->heard_ms <
+            gateway->options.node_timeout_ms << min_u64(gateway->tries_count, ATTACH_DOUBLINGS_MAX)) {
+            return;
+        }
+        give_up_node(gateway);
+    }
+    if (!gateway->numbers.is_ready && gateway->life != GATEWAY_HAS_LEFT) {
+        search(gateway);
+    }
+}

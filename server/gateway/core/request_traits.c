@@ -1,0 +1,144 @@
+/* request_traits.c: see request_traits.h. */
+#include "request_traits.h"
+
+#include "command_text.h"
+#include "key_rows.h"
+#include "node_rows.h"
+#include "once.h"
+#include "pop_ticket.h"
+#include "transaction_rows.h"
+
+#include <assert.h>
+
+static bool blocks(struct command_call call)
+{
+    enum { ONCE_WORDS = 3 };
+    if (once_is(call.command) && call.count > ONCE_WORDS) {
+        call.arguments += ONCE_WORDS;
+        call.count -= ONCE_WORDS;
+        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
+    }
+    return call.command != NULL && command_arity_fits(call.command->arity, call.count) &&
+           (pop_ticket_may_wait(&call) || call.command->opcode == OPCODE_wait ||
+            call.command->opcode == OPCODE_waitaof);
+}
+
+static bool is_client(const struct command_call *call, const char *subcommand)
+{
+    return call->command != NULL && call->command->opcode == OPCODE_client && call->count == 3 &&
+           command_word_is(&call->arguments[1], subcommand);
+}
+
+static bool only_asks(const struct command_call *call)
+{
+    static const char *const SUBCOMMANDS[] = {"get", "getname", "getredir", "getuser",      "id",   "info",
+                                              "len", "list",    "status",   "trackinginfo", "users"};
+    for (size_t i = 0; call->count > 1 && i < sizeof SUBCOMMANDS / sizeof *SUBCOMMANDS; i++) {
+        if (command_word_is(&call->arguments[1], SUBCOMMANDS[i])) {
+            return true;
+        }
+    }
+    return false;
+}
+
+static bool changes_state(const struct command_call *call)
+{
+    const struct command *command = call->command;
+    switch (command->opcode) {
+    case OPCODE_client:
+        return !only_asks(call);
+    case OPCODE_discard:
+    case OPCODE_monitor:
+    case OPCODE_select:
+    case OPCODE_unwatch:
+    case OPCODE_watch:
+        return true;
+    default:
+        return (command->flags & (COMMAND_NO_AUTH | COMMAND_SUBSCRIBES)) != 0;
+    }
+}
+
+static bool is_not_repeated(const struct command_call *call)
+{
+    const struct command_subcommand *subcommand =
+        call->count > 1 ? command_find_subcommand(call->command, &call->arguments[1]) : NULL;
+
+    return ((call->command->flags | (subcommand == NULL ? 0 : subcommand->flags)) & COMMAND_ADMIN) != 0 &&
+           !only_asks(call) && !is_client(call, "no-evict");
+}
+
+static unsigned traits_alone(const struct command_call *call)
+{
+    const struct command *command = call->command;
+    if (command == NULL) {
+        return REQUEST_WRITES; /* the node may be newer */
+    }
+    if (!command_arity_fits(command->arity, call->count)) {
+        return 0;
+    }
+    const unsigned waits = blocks(*call) ? REQUEST_BLOCKS : 0;
+    if (command_is_local(command, call->arguments, call->count) &&
+        is_not_repeated(call)) { /* CONFIG SET and ACL may write */
+        return REQUEST_IS_NOT_REPEATED | REQUEST_WRITES | REQUEST_CHANGES_STATE;
+    }
+    if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 &&
+        !command_is_local(command, call->arguments, call->count)) {
+        return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | waits;
+    }
+    if ((command->flags & COMMAND_PUBLISHES) != 0) {
+        return REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
+    }
+    return command_may_be_logged(command) ? REQUEST_MAY_BE_LOGGED
+           : changes_state(call)          ? REQUEST_CHANGES_STATE
+                                          : waits;
+}
+
+static unsigned traits_inside(struct request_mode *mode, const struct command_call *call)
+{
+    const unsigned own = traits_alone(call), of_exec = mode->of_exec;
+    const int opcode = call->command == NULL ? -1 : call->command->opcode;
+    const bool is_valid = call->command != NULL && command_arity_fits(call->command->arity, call->count);
+    if (opcode == OPCODE_exec ||
+        (is_valid && (opcode == OPCODE_discard || opcode == OPCODE_reset || opcode == OPCODE_quit))) {
+        mode->of_exec = 0;
+        return opcode == OPCODE_exec ? of_exec : own;
+    }
+    if (is_valid && (opcode == OPCODE_multi || opcode == OPCODE_watch)) {
+        return REQUEST_PREPARES | REQUEST_IS_QUEUED | REQUEST_IS_IGNORED;
+    }
+    mode->of_exec |=
+        (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)REQUEST_BLOCKS
+                                               : own & (REQUEST_CHANGES_STATE | REQUEST_PUBLISHES));
+    return REQUEST_PREPARES | REQUEST_IS_QUEUED;
+}
+
+uint16_t request_traits_find(struct request_mode *mode, const struct command_call *call)
+{
+    const unsigned silence = mode->skips_reply ? REQUEST_IS_SILENT : 0;
+    mode->skips_reply =
+        mode->of_exec == 0 && is_client(call, "reply") && command_word_is(&call->arguments[2], "skip");
+    if (mode->of_exec != 0) {
+        return (uint16_t)traits_inside(mode, call);
+    }
+    if (mode->skips_reply) {
+        return REQUEST_PREPARES | REQUEST_IS_SILENT;
+    }
+    if (call->command != NULL && call->command->opcode == OPCODE_multi && call->count == 1) {
+        mode->of_exec = REQUEST_IS_EXEC;
+    }
+    return (uint16_t)(silence | (mode->of_exec != 0 || is_client(call, "caching") ? REQUEST_PREPARES
+                                                                                  : traits_alone(call)));
+}
+
+struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes)
+{
+
+    size_t size = 0;
+    const enum resp_parser_result result = resp_parser_feed(parser, bytes->bytes, bytes->size, &size);
+    assert(result == RESP_PARSER_REQUEST && parser->arguments_count > 0);
+    bytes->bytes += size;
+    bytes->size -= size;
+
+    return (struct command_call){command_find(parser->arguments[0].bytes, parser->arguments[0].size),
+                                 parser->arguments, parser->arguments_count, 0};
+}

@@ -1,0 +1,33 @@
+/* request_traits.h: what a gateway has to know of a request. It goes by the command table. */
+#ifndef REQUEST_TRAITS_H
+#define REQUEST_TRAITS_H
+
+#include "command_call.h"
+
+enum request_trait {
+    REQUEST_WRITES = 1 << 0,        /* or it may */
+    REQUEST_MAY_BE_LOGGED = 1 << 1, /* it can go through the log, so a write may follow it */
+    REQUEST_PREPARES = 1 << 2, /* it only matters to a later one: MULTI, what is queued, CLIENT CACHING */
+    REQUEST_IS_QUEUED = 1 << 3,
+    REQUEST_IS_EXEC = 1 << 4,
+    REQUEST_CHANGES_STATE = 1 << 5, /* of its connection */
+    REQUEST_BLOCKS = 1 << 6,
+    REQUEST_IS_SILENT = 1 << 7,
+    REQUEST_IS_NOT_REPEATED = 1 << 8, /* it administers one node */
+    REQUEST_IS_IGNORED = 1 << 9,      /* its error does not abort the transaction */
+    REQUEST_PUBLISHES = 1 << 10,
+};
+
+/* What earlier requests mean for the next one. */
+struct request_mode {
+    uint16_t of_exec; /* the traits that EXEC will have; 0: no transaction is open */
+    bool skips_reply;
+};
+
+/* Bits of enum request_trait. `call->command` is NULL if it is unknown. */
+uint16_t request_traits_find(struct request_mode *mode, const struct command_call *call);
+/* Parses the whole request at the front of `bytes`, and moves behind it. It is valid until the parser's
+ * next use. */
+struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes);
+
+#endif

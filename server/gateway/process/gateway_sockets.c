@@ -1,0 +1,346 @@
+/* gateway_sockets.c: see gateway_sockets.h. */
+#include "gateway_sockets.h"
+
+#include "allocate.h"
+#include "log_line.h"
+#include "socket.h"
+#include "transport.h"
+
+#include <errno.h>
+#include <event2/event_struct.h>
+#include <netdb.h>
+#include <stdlib.h>
+#include <string.h>
+#include <unistd.h>
+
+enum { HANDSHAKE_S_MAX = 10, LINGER_S_MAX = 2 };
+
+struct gateway_socket {
+    struct gateway_sockets *owner;
+    struct gateway_lane *lane; /* of an application, ... */
+    struct gateway_node *node; /* ... or of a node */
+    const char *host;          /* of that node */
+    struct resolver_lookup *lookup;
+    const char *problem; /* the core hears of it when the turn ends */
+    enum { SOCKET_RESOLVES, SOCKET_CONNECTS, SOCKET_SHAKES_HANDS, SOCKET_IS_OPEN, SOCKET_LINGERS } stage;
+    struct transport transport;
+    struct event event, timer;
+    short watched; /* EV_READ, EV_WRITE */
+    bool is_ready, is_full, is_deaf, has_ended;
+    TAILQ_ENTRY(gateway_socket) of_all, of_ready;
+};
+
+static void on_event(evutil_socket_t file, short what, void *context);
+
+static void watch(struct gateway_socket *socket, short what)
+{
+    if (what == socket->watched) {
+        return;
+    }
+    if (socket->watched != 0) {
+        (void)event_del(&socket->event);
+    }
+    socket->watched = what;
+    if (what != 0 && (event_assign(&socket->event, socket->owner->loop.base, socket->transport.file,
+                                   (short)(what | EV_PERSIST), on_event, socket) != 0 ||
+                      event_add(&socket->event, NULL) != 0)) {
+        abort();
+    }
+}
+
+static void begin_turn(struct gateway_sockets *sockets)
+{
+    loop_begin_turn(&sockets->loop);
+    gateway_set_time(sockets->gateway, sockets->loop.now_ms);
+}
+
+/* The node comes first, so that it works while the applications get their replies. */
+static void mark_ready(void *context, void *connection)
+{
+    struct gateway_sockets *sockets = context;
+    struct gateway_socket *socket = connection;
+    if (!socket->is_ready && socket->node != NULL) {
+        TAILQ_INSERT_HEAD(&sockets->ready, socket, of_ready);
+    } else if (!socket->is_ready) {
+        TAILQ_INSERT_TAIL(&sockets->ready, socket, of_ready);
+    }
+    socket->is_ready = true;
+}
+
+static struct gateway_socket *create_socket(struct gateway_sockets *sockets)
+{
+    struct gateway_socket *socket = allocate(sizeof *socket);
+    *socket = (struct gateway_socket){.owner = sockets, .transport.file = -1};
+    (void)evtimer_assign(&socket->timer, sockets->loop.base, on_event, socket);
+    TAILQ_INSERT_TAIL(&sockets->all, socket, of_all);
+    return socket;
+}
+
+static void free_socket(void *context, void *connection)
+{
+    struct gateway_sockets *sockets = context;
+    struct gateway_socket *socket = connection;
+    if (socket->lane != NULL) {
+        gateway_client_close(socket->lane);
+    }
+    if (socket->is_ready) {
+        TAILQ_REMOVE(&sockets->ready, socket, of_ready);
+    }
+    TAILQ_REMOVE(&sockets->all, socket, of_all);
+    resolver_cancel(socket->lookup);
+    watch(socket, 0);
+    (void)event_del(&socket->timer);
+    transport_close(&socket->transport);
+    free(socket);
+}
+
+static void fail(struct gateway_socket *socket, const char *problem)
+{
+    if (socket->node != NULL) {
+        gateway_node_broken(socket->node, problem);
+    } else {
+        free_socket(socket->owner, socket);
+    }
+}
+
+/* ---- beginnings ---- */
+
+static void dial(void *context, const struct resolved *resolved)
+{
+    struct gateway_socket *socket = context;
+    struct gateway_sockets *sockets = socket->owner;
+    const int file = resolved->count == 0
+                         ? -1
+                         : socket_connect(&resolved->addresses[loop_random(&sockets->loop, resolved->count)],
+                                          &(bool){false});
+    socket->lookup = NULL;
+    if (file < 0) {
+        socket->problem = resolved->count == 0 ? gai_strerror(resolved->problem) : strerror(errno);
+        mark_ready(sockets, socket);
+        return;
+    }
+    socket_prepare_client(file);
+    socket->transport = sockets->settings->config.gateway.has_tls_to_nodes != 0
+                            ? transport_encrypted(file, sockets->tls, TLS_DIAL)
+                            : transport_plain(file);
+    socket->stage = SOCKET_CONNECTS;
+    watch(socket, EV_WRITE);
+}
+
+static void *connect_to_node(void *context, struct gateway_node *node, const struct gateway_address *address)
+{
+    struct gateway_sockets *sockets = context;
+    struct gateway_socket *socket = create_socket(sockets);
+    socket->node = node;
+    socket->host = address->host;
+    socket->lookup = resolver_start(sockets->resolver, address->host, address->port, dial, socket);
+    socket->problem = socket->lookup == NULL ? "its name cannot be looked up now" : NULL;
+    return socket;
+}
+
+static bool has_right_name(const struct gateway_socket *socket)
+{
+    const char *name = socket->owner->settings->config.gateway.node_name;
+    return socket->node == NULL || socket->transport.tls == NULL ||
+           transport_peer_is_host(&socket->transport, name[0] != '\0' ? name : socket->host);
+}
+
+static void shake_hands(struct gateway_socket *socket)
+{
+    int problem = 0;
+    if (socket->stage == SOCKET_CONNECTS &&
+        getsockopt(socket->transport.file, SOL_SOCKET, SO_ERROR, &problem, &(socklen_t){sizeof problem}) ==
+            0 &&
+        problem != 0) {
+        fail(socket, strerror(problem));
+        return;
+    }
+    socket->stage = SOCKET_SHAKES_HANDS;
+    const enum transport_state state = transport_handshake(&socket->transport);
+    if (state == TRANSPORT_BROKEN) {
+        fail(socket, transport_problem(&socket->transport));
+    } else if (state != TRANSPORT_READY) {
+        watch(socket, state == TRANSPORT_AWAITS_INPUT ? EV_READ : EV_WRITE);
+    } else if (!has_right_name(socket)) {
+        fail(socket, "its certificate is for another name: see tls-node-name");
+    } else {
+        socket->stage = SOCKET_IS_OPEN;
+        (void)event_del(&socket->timer);
+        mark_ready(socket->owner, socket);
+    }
+}
+
+void gateway_sockets_accept(struct gateway_sockets *sockets, int file, bool is_encrypted)
+{
+    static const char FULL[] = "-ERR max number of clients reached\r\n";
+    struct gateway_socket *socket = create_socket(sockets);
+    struct sockaddr_in6 peer = {0}; /* IPv4 has its port at the same place */
+    const bool has_port = getpeername(file, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) == 0 &&
+                          peer.sin6_family != AF_UNIX;
+    begin_turn(sockets);
+    socket_prepare_client(file);
+    socket->transport =
+        is_encrypted ? transport_encrypted(file, sockets->tls, TLS_ACCEPT_CLIENT) : transport_plain(file);
+    socket->stage = is_encrypted ? SOCKET_SHAKES_HANDS : SOCKET_IS_OPEN;
+    socket->lane = gateway_client_open(sockets->gateway, has_port ? ntohs(peer.sin6_port) : 0, socket);
+    if (socket->lane == NULL) {
+        (void)send(file, FULL, is_encrypted ? 0 : strlen(FULL), MSG_NOSIGNAL);
+        free_socket(sockets, socket);
+        return;
+    }
+    if (is_encrypted) {
+        (void)event_add(&socket->timer, &(struct timeval){.tv_sec = HANDSHAKE_S_MAX});
+    }
+    watch(socket, EV_READ);
+}
+
+/* ---- bytes ---- */
+
+static void read_some(struct gateway_socket *socket)
+{
+    uint8_t *bytes = socket->owner->scratch;
+    const ssize_t size = transport_read(&socket->transport, bytes, sizeof socket->owner->scratch);
+    if (size < 0 && (errno == EAGAIN || errno == EINTR)) {
+        return;
+    }
+    if (size < 0 || (size == 0 && socket->lane == NULL)) {
+        fail(socket, size < 0 ? transport_problem(&socket->transport) : "it closed the connection");
+    } else if (size == 0) {
+        socket->has_ended = true;
+        gateway_client_end_of_input(socket->lane);
+    } else if (socket->node != NULL) {
+        gateway_node_input(socket->node, bytes, (size_t)size);
+    } else if (socket->lane != NULL) {
+        gateway_client_input(socket->lane, bytes, (size_t)size);
+    }
+}
+
+static void on_event(evutil_socket_t file, short what, void *context)
+{
+    struct gateway_socket *socket = context;
+    (void)file;
+    begin_turn(socket->owner);
+    if ((what & EV_TIMEOUT) != 0) {
+        free_socket(socket->owner, socket);
+        return;
+    }
+    if (socket->stage < SOCKET_IS_OPEN) {
+        shake_hands(socket);
+        return;
+    }
+    if ((what & EV_WRITE) != 0) {
+        socket->is_full = false;
+        mark_ready(socket->owner, socket);
+    }
+    if ((what & EV_READ) != 0) {
+        read_some(socket);
+    }
+}
+
+/* Returns how many bytes are done with. A broken socket is still read to its end. */
+static size_t write_some(struct gateway_socket *socket, struct argument output)
+{
+    if (output.size == 0 || socket->is_full || socket->is_deaf) {
+        return socket->is_deaf ? output.size : 0;
+    }
+    const ssize_t size = transport_write(&socket->transport, output.bytes, output.size);
+    socket->is_deaf = size < 0 && errno != EAGAIN && errno != EINTR;
+    socket->is_full = size < (ssize_t)output.size && !socket->is_deaf;
+    return socket->is_deaf ? output.size : size < 0 ? 0 : (size_t)size;
+}
+
+/* To close a socket with unread input would reset it, and the last replies could be lost. */
+static void linger(struct gateway_socket *socket)
+{
+    gateway_client_close(socket->lane);
+    socket->lane = NULL;
+    socket->stage = SOCKET_LINGERS;
+    if (socket->has_ended || socket->is_full || transport_end_output(&socket->transport) != TRANSPORT_READY) {
+        free_socket(socket->owner, socket);
+        return;
+    }
+    (void)event_add(&socket->timer, &(struct timeval){.tv_sec = LINGER_S_MAX});
+    watch(socket, EV_READ);
+}
+
+static void flush(struct gateway_socket *socket)
+{
+    if (socket->problem != NULL || (socket->stage == SOCKET_SHAKES_HANDS && socket->lane != NULL &&
+                                    gateway_client_is_over(socket->lane))) {
+        fail(socket, socket->problem);
+        return;
+    }
+    if (socket->stage != SOCKET_IS_OPEN) {
+        return;
+    }
+    if (socket->node != NULL) {
+        struct byte_buffer *output = gateway_node_output(socket->node);
+        byte_buffer_consume(output, write_some(socket, argument_of_buffer(output)));
+    } else {
+        const size_t size = write_some(socket, gateway_client_output(socket->lane));
+        if (size > 0) {
+            gateway_client_sent(socket->lane, size);
+        }
+        if (gateway_client_is_over(socket->lane)) {
+            linger(socket);
+            return;
+        }
+    }
+    watch(socket, (short)((socket->node != NULL || gateway_client_wants_input(socket->lane) ? EV_READ : 0) |
+                          (socket->is_full ? EV_WRITE : 0)));
+}
+
+void gateway_sockets_end_turn(struct gateway_sockets *sockets)
+{
+    begin_turn(sockets);
+    gateway_end_turn(sockets->gateway);
+    for (struct gateway_socket *socket = TAILQ_FIRST(&sockets->ready), *next; socket != NULL; socket = next) {
+        next = TAILQ_NEXT(socket, of_ready);
+        TAILQ_REMOVE(&sockets->ready, socket, of_ready);
+        socket->is_ready = false;
+        flush(socket);
+    }
+    sockets->loop.in_turn = false;
+}
+
+/* ---- all together ---- */
+
+static void write_log(void *context, bool is_warning, const char *event, const struct gateway_address *node,
+                      const char *reason)
+{
+    const struct gateway_sockets *sockets = context;
+    struct log_fields fields = {0};
+    if (node != NULL) {
+        log_fields_add_text(&fields, "host", node->host);
+        log_fields_add_number(&fields, "port", node->port);
+    }
+    if (reason != NULL) {
+        log_fields_add_text(&fields, "reason", reason);
+    }
+    log_event(sockets->loop.log, is_warning ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO, event, fields.text);
+}
+
+void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options)
+{
+    const struct gateway_io io = {.context = sockets,
+                                  .connect = connect_to_node,
+                                  .disconnect = free_socket,
+                                  .node_ready = mark_ready,
+                                  .client_ready = mark_ready,
+                                  .log = write_log};
+    TAILQ_INIT(&sockets->all);
+    TAILQ_INIT(&sockets->ready);
+    loop_read_clocks(&sockets->loop);
+    sockets->gateway = gateway_create(options, &io, sockets->loop.now_ms);
+}
+
+void gateway_sockets_stop(struct gateway_sockets *sockets)
+{
+    for (struct gateway_socket *socket = TAILQ_FIRST(&sockets->all), *next; socket != NULL; socket = next) {
+        next = TAILQ_NEXT(socket, of_all);
+        if (socket->node == NULL) {
+            free_socket(sockets, socket);
+        }
+    }
+    gateway_destroy(sockets->gateway);
+}

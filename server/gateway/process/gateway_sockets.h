@@ -1,0 +1,31 @@
+/* gateway_sockets.h: moves bytes between the core of a gateway and its sockets, with or without TLS. */
+#ifndef GATEWAY_SOCKETS_H
+#define GATEWAY_SOCKETS_H
+
+#include "gateway.h"
+#include "gateway_settings.h"
+#include "loop.h"
+#include "resolver.h"
+
+#include <sys/queue.h>
+
+struct gateway_sockets {
+    struct loop loop;
+    const struct gateway_settings *settings;
+    struct gateway *gateway;
+    struct resolver *resolver;
+    struct tls_context *tls; /* NULL: nothing uses it */
+    TAILQ_HEAD(, gateway_socket) all, ready;
+
+    uint8_t scratch[256 * 1024];
+};
+
+/* Makes the core, too. The other fields are set. */
+void gateway_sockets_start(struct gateway_sockets *sockets, const struct gateway_options *options);
+void gateway_sockets_stop(struct gateway_sockets *sockets);
+/* Takes over the connection of an application. */
+void gateway_sockets_accept(struct gateway_sockets *sockets, int file, bool is_encrypted);
+/* After the events of a turn. */
+void gateway_sockets_end_turn(struct gateway_sockets *sockets);
+
+#endif

@@ -1,0 +1,76 @@
+/* gateway_row.c: see gateway_row.h. */
+#include "gateway_row.h"
+
+#include <stdio.h>
+#include <string.h>
+
+void gateway_row_write_flights(const struct known_gateway *gateway, struct byte_buffer *to)
+{
+    FOR_EACH_FLIGHT (flight, gateway) {
+        frame_write_two(to, FRAME_KEPT, flight->lane,
+                        (struct argument){(const uint8_t *)&flight->number, sizeof flight->number},
+                        argument_of_buffer(&flight->replies));
+    }
+}
+
+void gateway_row_store(struct gateway_table *table, struct map *map)
+{
+    struct byte_buffer row = {0};
+    if (!table->has_changed) {
+        return;
+    }
+    table->has_changed = false;
+    byte_buffer_append(&row, &table->last_id, sizeof table->last_id);
+    FOR_EACH_GATEWAY (gateway, table) {
+        frame_write(&row, FRAME_ATTACHED, 0, &gateway->is, sizeof gateway->is);
+        gateway_row_write_flights(gateway, &row);
+    }
+    memcpy(map_renew_row(map, MAP_ROW_GATEWAYS, byte_buffer_size(&row)), byte_buffer_front(&row),
+           byte_buffer_size(&row));
+    byte_buffer_deinit(&row);
+}
+
+static bool read_gateway(struct gateway_table *table, struct argument body, struct gateway_record *record)
+{
+    return frame_take_fixed(&body, record, sizeof *record) && record->id != 0 &&
+           record->id <= table->last_id && record->name[sizeof record->name - 1] == '\0' &&
+           gateway_table_find(table, record->id) == NULL && gateway_table_add(table, record) != NULL;
+}
+
+static bool read_flight(struct gateway_table *table, struct frame frame, uint32_t gateway)
+{
+    struct lane_mark mark = {.gateway = gateway, .lane = frame.lane};
+    struct argument reply;
+    uint32_t place;
+    if (frame.kind != FRAME_KEPT || !frame_take_fixed(&frame.body, &mark.flight, sizeof mark.flight)) {
+        return false;
+    }
+    while (frame_take_kept(&frame.body, &place, &reply)) {
+        mark.place = (uint16_t)place;
+        gateway_table_keep(table, &mark, reply);
+    }
+    return frame.body.size == 0;
+}
+
+enum storage_status gateway_row_load(struct gateway_table *table, const struct map *map,
+                                     struct storage_error *error)
+{
+    const struct map_row row = map_get_row(map, MAP_ROW_GATEWAYS);
+    struct argument rest = {row.bytes, row.size};
+    struct gateway_record record = {.id = 0};
+    struct frame frame;
+    gateway_table_clear(table);
+    bool is_sound = row.size == 0 || frame_take_fixed(&rest, &table->last_id, sizeof table->last_id);
+    while (is_sound && rest.size > 0) {
+        is_sound = frame_take(&rest, &frame) &&
+                   (frame.kind == FRAME_ATTACHED ? read_gateway(table, frame.body, &record)
+                                                 : read_flight(table, frame, record.id));
+    }
+    table->has_changed = false;
+    if (is_sound) {
+        return STORAGE_OK;
+    }
+    (void)snprintf(error->text, sizeof error->text,
+                   "the map's record of gateways is corrupt; replace this node");
+    return STORAGE_CORRUPT;
+}

@@ -1,0 +1,21 @@
+/* gateway_row.h: the table of gateways in checkpoints, snapshots and backups: the map's row
+ * MAP_ROW_GATEWAYS.
+ *
+ * It is the last id (u32), and frames (gateway_frames.h). Each gateway has a FRAME_ATTACHED with its
+ * struct gateway_record, and then a FRAME_KEPT for each lane.
+ */
+#ifndef GATEWAY_ROW_H
+#define GATEWAY_ROW_H
+
+#include "gateway_table.h"
+#include "map.h"
+
+/* Appends its FRAME_KEPTs. */
+void gateway_row_write_flights(const struct known_gateway *gateway, struct byte_buffer *to);
+/* Before the map is frozen. */
+void gateway_row_store(struct gateway_table *table, struct map *map);
+/* Replaces all that the table has. */
+enum storage_status gateway_row_load(struct gateway_table *table, const struct map *map,
+                                     struct storage_error *error) STORAGE_MUST_CHECK;
+
+#endif

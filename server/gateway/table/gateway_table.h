@@ -1,0 +1,86 @@
+/* gateway_table.h: the gateways of a cluster, and the replies that they may not have received.
+ *
+ * The table is part of the replicated state: only applying an entry changes it. Gateways, generations,
+ * flights and places are the same on all nodes. The bytes of replies need not be, and no decision depends
+ * on them.
+ */
+#ifndef GATEWAY_TABLE_H
+#define GATEWAY_TABLE_H
+
+#include "gateway_frames.h"
+#include "hash_chains.h"
+
+#include <sys/queue.h>
+
+/* The last flight of a lane that has reached the log. */
+struct kept_flight {
+    struct hash_link by_lane;
+    uint64_t number;
+    uint16_t lane;
+    uint32_t count;
+    uint32_t end;               /* behind the place of its last reply */
+    struct byte_buffer replies; /* each struct kept_reply with its bytes */
+    LIST_ENTRY(kept_flight) of_gateway;
+    TAILQ_ENTRY(kept_flight) by_age; /* while it has any bytes of replies */
+};
+
+/* In the log and on disk as it is in memory. */
+struct gateway_record {
+    uint8_t secret_hash[32];
+    uint32_t id; /* never used again */
+    uint32_t generation;
+    uint64_t node_id, process_id; /* that it is attached to; zeros: none */
+    char name[GATEWAY_NAME_BYTES_MAX];
+};
+
+struct known_gateway {
+    struct hash_link by_id;
+    struct gateway_record is;
+    LIST_HEAD(, kept_flight) flights;
+    TAILQ_ENTRY(known_gateway) of_all;
+};
+
+struct gateway_table {
+    TAILQ_HEAD(, known_gateway) gateways; /* the one that has written last is last */
+    TAILQ_HEAD(, kept_flight) by_age;
+    struct hash_chains by_id, by_lane;
+    uint32_t last_id;
+    uint64_t replies_count, replies_bytes;
+    bool has_changed; /* since the row was written */
+};
+
+/* The argument of COMMAND_OPCODE_GATEWAY is one of these in a byte, and a struct gateway_record. */
+enum gateway_change {
+    GATEWAY_ATTACHES, /* void unless the generation is a new one. The others need the present one */
+    GATEWAY_DETACHES,
+    GATEWAY_LEAVES,
+    GATEWAY_RELEASES, /* struct frame_release for each lane follows */
+};
+
+#define FOR_EACH_GATEWAY(gateway, table)                                                                     \
+    for (struct known_gateway *gateway = TAILQ_FIRST(&(table)->gateways); gateway != NULL;                   \
+         gateway = TAILQ_NEXT(gateway, of_all))
+#define FOR_EACH_FLIGHT(flight, gateway)                                                                     \
+    for (struct kept_flight *flight = LIST_FIRST(&(gateway)->flights); flight != NULL;                       \
+         flight = LIST_NEXT(flight, of_gateway))
+
+void gateway_table_init(struct gateway_table *table);
+void gateway_table_clear(struct gateway_table *table);
+
+/* Both return NULL if there is none. */
+struct known_gateway *gateway_table_find(const struct gateway_table *table, uint32_t id);
+struct known_gateway *gateway_table_find_secret(const struct gateway_table *table,
+                                                const struct gateway_record *record);
+struct known_gateway *gateway_table_add(struct gateway_table *table, const struct gateway_record *record);
+
+/* Returns the id of a gateway whose earlier generations it has ended, or 0. */
+uint32_t gateway_table_change(struct gateway_table *table, struct argument change);
+
+/* The fence. False: the gateway has moved on, and the command must not run. */
+bool gateway_table_admits(const struct gateway_table *table, const struct lane_mark *mark);
+/* The command has run. An empty reply counts as dropped. Nothing happens without a mark, or a second time. */
+void gateway_table_keep(struct gateway_table *table, const struct lane_mark *mark, struct argument reply);
+/* The last command of a flight was undone: a pop whose items went back. */
+void gateway_table_take_back(struct gateway_table *table, const struct lane_mark *mark);
+
+#endif

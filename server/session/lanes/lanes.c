@@ -1,0 +1,412 @@
+/* lanes.c: see lanes.h. */
+#include "lanes.h"
+
+#include "allocate.h"
+#include "copies.h"
+#include "lane_state.h"
+#include "minimum.h"
+#include "replica_state.h"
+#include "request_sizes.h"
+#include "transaction_walk.h"
+#include "watching.h"
+
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    LANES_MAX = 200000,                 /* of a node */
+    LINK_OUTPUT_BYTES_MAX = 256 * 1024, /* then replies wait in their lanes */
+    RESERVED_PARTS = 4,                 /* of request-memory: then flights wait in their gateways */
+};
+
+struct node_lane {
+    struct gateway_link *link;
+    struct replica_client *client;
+    struct frame_flight flight;
+    uint32_t missing_bytes; /* of the flight */
+    uint32_t reserved_bytes;
+    uint64_t credit_bytes;
+    struct byte_buffer input;
+    struct resp_parser parser;
+    char *refusal; /* of the request that is being skipped; it is answered at its end */
+    bool is_held;  /* its client takes no input now */
+    bool is_ready;
+    struct lane_list *waits_in; /* `held` or `asking`; NULL: neither */
+    TAILQ_ENTRY(node_lane) of_ready, of_waiting;
+};
+
+static struct links *links_of(const struct gateway_link *link)
+{
+    return link->client->replica->sessions->links;
+}
+
+static void wait_in(struct node_lane *lane, struct lane_list *list)
+{
+    if (lane->waits_in != NULL) {
+        TAILQ_REMOVE(lane->waits_in, lane, of_waiting);
+    }
+    lane->waits_in = list;
+    if (list != NULL) {
+        TAILQ_INSERT_TAIL(list, lane, of_waiting);
+    }
+}
+
+void lanes_mark_ready(void *lane)
+{
+    struct node_lane *ready = lane;
+    if (!ready->is_ready) {
+        ready->is_ready = true;
+        TAILQ_INSERT_TAIL(&ready->link->ready, ready, of_ready);
+    }
+}
+
+void lanes_note_output(const struct gateway_link *link)
+{
+    client_count_output(link->client->replica, link->client);
+    client_mark_ready(link->client->replica, link->client);
+}
+
+static void send_signal(const struct gateway_link *link, enum frame_kind kind, uint16_t lane)
+{
+    if (link->client->open && !link->client->closing) {
+        frame_write(&link->client->output, kind, lane, NULL, 0);
+        lanes_note_output(link);
+    }
+}
+
+/* ---- memory for flights ---- */
+
+static bool is_large(const struct node_lane *lane)
+{
+    return lane->flight.bytes > COMMAND_REQUEST_BYTES_MAX;
+}
+
+static void reserve(struct node_lane *lane, uint32_t bytes)
+{
+    links_of(lane->link)->reserved_bytes[is_large(lane)] += (uint64_t)bytes - lane->reserved_bytes;
+    lane->reserved_bytes = bytes;
+}
+
+void lanes_admit(struct replica *replica)
+{
+    struct links *links = replica->sessions->links;
+    for (struct node_lane *lane = TAILQ_FIRST(&links->asking), *next; lane != NULL; lane = next) {
+        const uint64_t reserved = links->reserved_bytes[is_large(lane)];
+        next = TAILQ_NEXT(lane, of_waiting);
+        if ((reserved == 0 ||
+             reserved + lane->flight.bytes <= replica_request_bytes_max(replica) / RESERVED_PARTS) &&
+            replica_client_wants_input(replica, lane->client)) {
+            reserve(lane, lane->flight.bytes);
+            wait_in(lane, NULL);
+            send_signal(lane->link, FRAME_GO, lane->client->lane.mark.lane);
+        }
+    }
+}
+
+/* ---- requests ---- */
+
+/* If a repeated MULTI is refused, the commands behind it must not run. */
+static bool belongs_to_flight(const struct node_lane *lane)
+{
+    const struct replica_client *client = lane->client;
+    if (client->end_slot - client->lane.first_slot >= lane->flight.count) {
+        return false;
+    }
+    if ((lane->flight.flags & FLIGHT_RESTORES) == 0 || client->transaction.is_open) {
+        return true;
+    }
+    const struct command *command =
+        command_find(lane->parser.arguments[0].bytes, lane->parser.arguments[0].size);
+    return command != NULL && (command->flags & (COMMAND_LOCAL | COMMAND_PUBLISHES)) == COMMAND_LOCAL;
+}
+
+static void wipe(struct argument bytes)
+{
+    if (bytes.size > 0) {
+        explicit_bzero((void *)(uintptr_t)bytes.bytes, bytes.size);
+    }
+}
+
+/* It has these bytes at the front of the input. The client may take the memory of a large one. */
+static void hand_over(struct node_lane *lane, size_t size)
+{
+    struct replica_client *client = lane->client;
+    struct replica *replica = client->replica;
+    const struct resp_parser *parser = &lane->parser;
+    const struct argument request = {byte_buffer_front(&lane->input), size};
+    const bool lends =
+        size > COMMAND_REQUEST_BYTES_MAX && size == byte_buffer_size(&lane->input) && request.bytes[0] == '*';
+    client->info.query_bytes = byte_buffer_size(&lane->input);
+    if (lane->refusal != NULL) {
+        replica->sessions->refuse_request(replica, client, lane->refusal);
+        free(lane->refusal);
+        lane->refusal = NULL;
+    } else if (parser->arguments_count > 0 && !belongs_to_flight(lane)) {
+        client_cut_off(replica, client);
+    } else if (parser->arguments_count > 0 &&
+               replica->sessions->take_request(replica, client, parser->arguments, parser->arguments_count,
+                                               lends ? &lane->input : NULL)) {
+        for (uint32_t i = 0; i < parser->arguments_count; i++) {
+            wipe(parser->arguments[i]);
+        }
+        wipe(request);
+        lane->link->had_secret = true;
+    }
+    byte_buffer_consume(&lane->input, lends ? byte_buffer_size(&lane->input) : size);
+    client->info.query_bytes = byte_buffer_size(&lane->input);
+}
+
+/* True: the request that is arriving is too large, and is skipped. */
+static bool maybe_skip(struct node_lane *lane)
+{
+    struct resp_parser *parser = &lane->parser;
+    const uint64_t argument = parser->bulk_size_known ? parser->bulk_size : 0;
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    if (parser->skipping ||
+        request_sizes_refuse_early(replica_request_bytes_max(lane->client->replica), argument,
+                                   parser->request_bytes + argument, buffer) == NULL) {
+        return false;
+    }
+    lane->refusal = allocate_format("%s", buffer + strlen("ERR "));
+    resp_parser_skip(parser);
+    return true;
+}
+
+/* False: more bytes are needed. */
+static bool parse_next(struct node_lane *lane)
+{
+    struct replica *replica = lane->client->replica;
+    size_t size = 0;
+    lane->parser.is_stranger = lane->client->info.is_stranger;
+    switch (resp_parser_feed(&lane->parser, byte_buffer_front(&lane->input), byte_buffer_size(&lane->input),
+                             &size)) {
+    case RESP_PARSER_NEED_MORE:
+        byte_buffer_consume(&lane->input, size);
+        return maybe_skip(lane);
+    case RESP_PARSER_REQUEST:
+        hand_over(lane, size);
+        break;
+    case RESP_PARSER_ERROR:
+        replica->sessions->end_with_error(replica, lane->client, lane->parser.error);
+        break;
+    case RESP_PARSER_FORBIDDEN:
+        client_cut_off(replica, lane->client);
+        break;
+    }
+    return true;
+}
+
+static void parse(struct node_lane *lane)
+{
+    enum { IDLE_INPUT_BYTES = 4096 };
+    do {
+        lane->is_held = byte_buffer_size(&lane->input) > 0 &&
+                        !replica_client_wants_input(lane->client->replica, lane->client);
+    } while (!lane->is_held && byte_buffer_size(&lane->input) > 0 && parse_next(lane));
+    if (lane->missing_bytes == 0 && byte_buffer_size(&lane->input) == 0 && !is_large(lane)) {
+        reserve(lane, 0);
+    }
+    byte_buffer_trim(&lane->input, IDLE_INPUT_BYTES);
+}
+
+void lanes_parse_held(struct links *links)
+{
+    struct node_lane *lane;
+    while ((lane = TAILQ_FIRST(&links->held)) != NULL) {
+        wait_in(lane, NULL);
+        parse(lane);
+    }
+}
+
+/* ---- frames ---- */
+
+static bool open_lane(struct gateway_link *link, uint16_t number, struct argument body)
+{
+    struct replica *replica = link->client->replica;
+    const struct client_info *own = &link->client->info;
+    const uint32_t capacity = link->lanes_capacity;
+    struct frame_open open;
+    if (!frame_take_fixed(&body, &open, sizeof open) || body.size > TRANSACTION_WATCHED_BYTES_MAX) {
+        return false;
+    }
+    if (links_of(link)->lanes_count == LANES_MAX) {
+        send_signal(link, FRAME_CLOSE, number);
+        return true;
+    }
+    struct client_info info = {.id = client_first_id_of_gateway(link->is.id) + open.serial % GATEWAY_SERIALS,
+                               .file_descriptor = own->file_descriptor,
+                               .listener = own->listener,
+                               .is_plain = true,
+                               .upload_bytes = own->upload_bytes,
+                               .written_index = open.has_written != 0 ? copies_index_now(replica) : 0};
+    (void)snprintf(info.address, sizeof info.address, "%.*s:%u",
+                   (int)min_u64(client_host_size(own->address), sizeof info.address - sizeof ":65535"),
+                   own->address, open.port);
+    memcpy(info.local_address, own->local_address, sizeof info.local_address);
+    link->lanes =
+        allocate_reserve(link->lanes, &link->lanes_capacity, number + 1u, sizeof(struct node_lane *));
+    memset(link->lanes + capacity, 0, (link->lanes_capacity - capacity) * sizeof(struct node_lane *));
+    struct node_lane *lane = link->lanes[number] = allocate(sizeof *lane);
+    struct replica_client *client = replica_client_open(replica, &info, lane);
+    *lane = (struct node_lane){.link = link, .client = client, .credit_bytes = GATEWAY_WINDOW_BYTES};
+    resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+    client->lane = (struct client_lane){
+        .link = link->client,
+        .mark = {.gateway = link->is.id, .generation = link->is.generation, .lane = number}};
+    client->transaction.has_watched = body.size > 0;
+    byte_buffer_append(&client->transaction.watched, body.bytes, body.size);
+    watching_maybe_begin(replica, client);
+    links_of(link)->lanes_count++;
+    return true;
+}
+
+static bool begin_flight(struct node_lane *lane, struct argument body)
+{
+    struct replica_client *client = lane->client;
+    struct frame_flight flight;
+    if (client->first_slot != client->end_slot || lane->missing_bytes > 0 ||
+        byte_buffer_size(&lane->input) > 0 || !frame_take_fixed(&body, &flight, sizeof flight) ||
+        (flight.count > GATEWAY_FLIGHT_REQUESTS_MAX && (flight.flags & FLIGHT_RESTORES) == 0)) {
+        return false;
+    }
+    reserve(lane, 0);
+    lane->flight = flight;
+    lane->missing_bytes = flight.bytes;
+    client->info.last_command_ms = client->replica->now_ms;
+    client->lane.mark.flight = flight.number;
+    client->lane.first_slot = client->end_slot;
+    client->lane.logged_end = client->end_slot + flight.logged_count;
+    client->lane.state_end = (flight.flags & FLIGHT_ASKS_STATE) != 0 ? client->end_slot + flight.count : 0;
+    client->lane.waited_ms = flight.waited_ms;
+    wait_in(lane, flight.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? &links_of(lane->link)->asking : NULL);
+    return true;
+}
+
+static bool take_data(struct node_lane *lane, struct argument data)
+{
+    if (data.size > lane->missing_bytes || lane->waits_in == &links_of(lane->link)->asking) {
+        return false;
+    }
+    lane->missing_bytes -= (uint32_t)data.size;
+    lane->client->info.last_command_ms = lane->client->replica->now_ms;
+    byte_buffer_append(&lane->input, data.bytes, data.size);
+    parse(lane);
+    return true;
+}
+
+bool lanes_take_frame(struct gateway_link *link, struct frame frame)
+{
+    struct node_lane *lane = frame.lane < link->lanes_capacity ? link->lanes[frame.lane] : NULL;
+    uint32_t credit;
+    if (frame.kind == FRAME_OPEN) {
+        return lane == NULL && open_lane(link, frame.lane, frame.body);
+    }
+    if (lane == NULL) {
+        return frame.kind >= FRAME_DATA && frame.kind <= FRAME_HANG_UP; /* it has crossed our FRAME_CLOSE */
+    }
+    struct replica_client *client = lane->client;
+    if (frame.kind == FRAME_DATA || frame.kind == FRAME_FLIGHT) {
+        return client->closing || (frame.kind == FRAME_DATA ? take_data : begin_flight)(lane, frame.body);
+    }
+    if (frame.kind == FRAME_CLOSE) {
+        replica_client_close(client->replica, client);
+    } else if (frame.kind == FRAME_HANG_UP) {
+        client->has_hung_up = true;
+        client_mark_ready(client->replica, client);
+    } else if (frame.kind == FRAME_CREDIT && frame_take_fixed(&frame.body, &credit, sizeof credit)) {
+        lane->credit_bytes += credit;
+        lanes_mark_ready(lane);
+    } else {
+        return false;
+    }
+    return true;
+}
+
+/* ---- replies ---- */
+
+/* Returns how many bytes are left. */
+static size_t send_replies(struct node_lane *lane)
+{
+    struct replica_client *client = lane->client;
+    const struct byte_buffer *output = replica_client_output(client);
+    const size_t size = min_u64(min_u64(byte_buffer_size(output), lane->credit_bytes), GATEWAY_CHUNK_BYTES);
+    if (size > 0) {
+        frame_write(&lane->link->client->output, FRAME_DATA, client->lane.mark.lane,
+                    byte_buffer_front(output), size);
+        lane->credit_bytes -= size;
+        replica_client_sent(client->replica, client, size);
+    }
+    return byte_buffer_size(replica_client_output(client));
+}
+
+static void flush(struct node_lane *lane)
+{
+    struct replica_client *client = lane->client;
+    if (client->first_slot == client->lane.first_slot + lane->flight.count && !client->cut_off) {
+        reserve(lane, 0);
+        if (client->lane.state_end != 0) {
+            client->lane.state_end = 0;
+            lane_state_send(client);
+        }
+    }
+    const size_t left = client->cut_off ? 0 : send_replies(lane);
+    if (left == 0 && replica_client_is_closing(client)) {
+        replica_client_close(client->replica, client);
+        return;
+    }
+    if (left > 0 && lane->credit_bytes > 0) {
+        lanes_mark_ready(lane);
+    }
+    if (lane->is_held && replica_client_wants_input(client->replica, client)) {
+        wait_in(lane, &links_of(lane->link)->held);
+    }
+}
+
+bool lanes_can_flush(const struct gateway_link *link)
+{
+    return !TAILQ_EMPTY(&link->ready) && !link->client->closing &&
+           byte_buffer_size(&link->client->output) < LINK_OUTPUT_BYTES_MAX;
+}
+
+void lanes_flush(struct gateway_link *link)
+{
+    while (lanes_can_flush(link)) {
+        struct node_lane *lane = TAILQ_FIRST(&link->ready);
+        TAILQ_REMOVE(&link->ready, lane, of_ready);
+        lane->is_ready = false;
+        flush(lane);
+        lanes_note_output(link);
+    }
+}
+
+/* ---- the end ---- */
+
+void lanes_free(struct node_lane *lane)
+{
+    struct gateway_link *link = lane->link;
+    const uint16_t number = lane->client->lane.mark.lane;
+    send_signal(link, FRAME_CLOSE, number);
+    link->lanes[number] = NULL;
+    links_of(link)->lanes_count--;
+    lane->client->lane.link = NULL;
+    if (lane->is_ready) {
+        TAILQ_REMOVE(&link->ready, lane, of_ready);
+    }
+    wait_in(lane, NULL);
+    reserve(lane, 0);
+    resp_parser_deinit(&lane->parser);
+    byte_buffer_deinit(&lane->input);
+    free(lane->refusal);
+    free(lane);
+}
+
+void lanes_close_all(struct gateway_link *link)
+{
+    for (uint32_t i = 0; i < link->lanes_capacity; i++) {
+        if (link->lanes[i] != NULL) {
+            replica_client_close(link->client->replica, link->lanes[i]->client);
+        }
+    }
+    free(link->lanes);
+}

@@ -1,0 +1,51 @@
+/* lanes.h: the clients of a gateway, at its node. Each is a standalone client whose bytes come and go in
+ * frames.
+ */
+#ifndef LANES_H
+#define LANES_H
+
+#include "client.h"
+#include "gateway_table.h"
+
+TAILQ_HEAD(lane_list, node_lane);
+
+/* The connection of a gateway. */
+struct gateway_link {
+    struct replica_client *client;
+    struct gateway_record is; /* its id is 0 until the log has it */
+    uint64_t errands_end;     /* it is attached when so many errands are done */
+    bool leaves;
+    bool had_secret;            /* among the requests that were just taken */
+    uint64_t pong_ms, nodes_ms; /* when these frames were sent last */
+    struct node_lane **lanes;   /* by number; NULL: closed */
+    uint32_t lanes_capacity;
+    struct lane_list ready; /* they may have replies, or may end */
+    LIST_ENTRY(gateway_link) of_all;
+};
+
+struct links {
+    LIST_HEAD(, gateway_link) all;
+    uint32_t lanes_count;
+    uint64_t done, done_ms;     /* how far writes had come, and when */
+    struct lane_list held;      /* their input waited, and may be parsed now */
+    struct lane_list asking;    /* they wait for FRAME_GO */
+    uint64_t reserved_bytes[2]; /* for flights of ordinary requests, and for large ones */
+};
+
+/* False: the frame breaks the protocol. */
+bool lanes_take_frame(struct gateway_link *link, struct frame frame);
+void lanes_parse_held(struct links *links);
+/* `lane` is the `connection` of its client. */
+void lanes_mark_ready(void *lane);
+/* Moves replies to the link's output. */
+bool lanes_can_flush(const struct gateway_link *link);
+void lanes_flush(struct gateway_link *link);
+/* Sends FRAME_GO for the flights that have room now. */
+void lanes_admit(struct replica *replica);
+/* Its client was closed. */
+void lanes_free(struct node_lane *lane);
+void lanes_close_all(struct gateway_link *link);
+/* After frames were added to its output. */
+void lanes_note_output(const struct gateway_link *link);
+
+#endif

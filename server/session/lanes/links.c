@@ -1,0 +1,310 @@
+/* links.c: see links.h. */
+#include "links.h"
+
+#include "allocate.h"
+#include "batch.h"
+#include "errands.h"
+#include "forwarding.h"
+#include "gateway_row.h"
+#include "membership.h"
+#include "minimum.h"
+#include "peers.h"
+#include "replica_state.h"
+#include "sentinel.h"
+#include "snapshot.h"
+
+#include <inttypes.h>
+#include <stdio.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    PONG_MS = 50, /* a ping may stand behind much else, so other frames are answered, too */
+    NODES_MS = 1000,
+    SILENT_MS_MAX = 10 * 1000, /* of a gateway: then its workers get no more jobs */
+    ERRANDS_MAX = 1000,        /* then releases are dropped */
+};
+
+#define FOR_EACH_LINK(link, replica)                                                                         \
+    for (struct gateway_link *link = LIST_FIRST(&(replica)->sessions->links->all); link != NULL;             \
+         link = LIST_NEXT(link, of_all))
+
+/* Returns the number of its errand. */
+static uint64_t change_table(const struct gateway_link *link, enum gateway_change kind, struct argument more)
+{
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_GATEWAY);
+    struct byte_buffer change = {0};
+    byte_buffer_append(&change, &(uint8_t){(uint8_t)kind}, 1);
+    byte_buffer_append(&change, &link->is, sizeof link->is);
+    byte_buffer_append(&change, more.bytes, more.size);
+    const struct argument arguments[] = {command_name_argument(command), argument_of_buffer(&change)};
+    const uint64_t number =
+        errands_add(link->client->replica, &(struct command_call){command, arguments, 2, 0});
+    byte_buffer_deinit(&change);
+    return number;
+}
+
+bool links_are_taken(const struct replica *replica)
+{
+    return !replica->shutting_down && !replica->stopping && !replica->membership->left;
+}
+
+void links_open(struct replica_client *client, const struct gateway_record *record)
+{
+    struct gateway_link *link = client->link = allocate(sizeof *link);
+    *link = (struct gateway_link){.client = client, .is = *record};
+    TAILQ_INIT(&link->ready);
+    LIST_INSERT_HEAD(&client->replica->sessions->links->all, link, of_all);
+    link->errands_end = change_table(link, GATEWAY_ATTACHES, (struct argument){0});
+}
+
+/* ---- what the gateway hears of the cluster ---- */
+
+static void add_address(struct byte_buffer *text, const char *host, uint16_t port)
+{
+    char address[BUS_HOST_BYTES_MAX + sizeof "  65535"];
+    if (host[0] != '\0') {
+        byte_buffer_append(text, address,
+                           (size_t)snprintf(address, sizeof address, " %s %" PRIu16, host, port));
+    }
+}
+
+void links_describe_nodes(const struct replica_client *client, struct byte_buffer *text)
+{
+    const struct replica *replica = client->replica;
+    char head[64];
+    byte_buffer_append(text, head,
+                       (size_t)snprintf(head, sizeof head, "%016" PRIx64 "%016" PRIx64 " %s",
+                                        replica->identity.cluster_id[0], replica->identity.cluster_id[1],
+                                        replica_leads(replica) ? "leader" : "follower"));
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        const struct bus_listener_address *address =
+            peers_client_address(replica, peer->member.node_id, client->info.listener);
+        const struct bus_plain_address *plain =
+            client->info.is_plain ? sentinel_standalone_address(replica, &client->info, peer) : NULL;
+        if (plain != NULL) {
+            add_address(text, plain->host, plain->port);
+        } else if (address != NULL) {
+            add_address(text, address->host, address->port);
+        }
+    }
+}
+
+/* A leader that is cut off steps down only after the others have elected a new one. */
+static bool is_in_contact(const struct replica *replica)
+{
+    uint32_t voters = 0, heard = 0;
+    if (!replica_leads(replica)) {
+        return replica_has_fresh_leader(replica);
+    }
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        if (membership_is_voter(replica, peer->member.node_id)) {
+            voters++;
+            heard +=
+                peer->is_self || replica->now_ms - peer->heard_ms <= replica->options.election_timeout_ms / 2;
+        }
+    }
+    return heard > voters / 2;
+}
+
+/* Writes wait, and none has been decided for a while: a disk may hang. If all of the log is applied, they
+ * only wait for a script. */
+static bool is_stalled(const struct replica *replica)
+{
+    struct links *links = replica->sessions->links;
+    const bool leads = replica_leads(replica);
+    const uint64_t done = leads ? raft_get_commit(replica->raft) : replica->forwarding->first;
+    if (done != links->done || map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft) ||
+        done == (leads ? raft_last_index(replica->raft) : replica->forwarding->end) ||
+        replica->now_ms < replica->batches->large_entries_until_ms) {
+        links->done = done;
+        links->done_ms = replica->now_ms;
+    }
+    return replica->now_ms - links->done_ms > replica->options.election_timeout_ms;
+}
+
+static bool can_serve(const struct replica *replica)
+{
+    return !is_stalled(replica) && is_in_contact(replica) && replica->snapshots->state == SNAPSHOT_NONE;
+}
+
+static void maybe_send_pong(struct gateway_link *link)
+{
+    struct replica_client *client = link->client;
+    const uint64_t now_ms = client->replica->now_ms;
+    if (now_ms < link->pong_ms + PONG_MS || client->closing ||
+        byte_buffer_size(&client->output) > GATEWAY_WINDOW_BYTES) {
+        return;
+    }
+    link->pong_ms = now_ms;
+    frame_write(&client->output, FRAME_PONG, 0, &(uint8_t){can_serve(client->replica)}, 1);
+    if (now_ms >= link->nodes_ms + NODES_MS) {
+        struct byte_buffer text = {0};
+        link->nodes_ms = now_ms;
+        links_describe_nodes(client, &text);
+        frame_write(&client->output, FRAME_NODES, 0, byte_buffer_front(&text), byte_buffer_size(&text));
+        byte_buffer_deinit(&text);
+    }
+    lanes_note_output(link);
+}
+
+/* ---- frames ---- */
+
+static bool take_frame(struct gateway_link *link, struct frame frame)
+{
+    if (frame.kind == FRAME_RELEASE && frame.body.size <= GATEWAY_CHUNK_BYTES) {
+        if (errands_left_count(link->client->replica) < ERRANDS_MAX) {
+            (void)change_table(link, GATEWAY_RELEASES, frame.body);
+        }
+    } else if (frame.kind == FRAME_LEAVE && !link->leaves) {
+        link->leaves = true;
+        (void)change_table(link, GATEWAY_LEAVES, (struct argument){0});
+    } else if (frame.kind != FRAME_PING) {
+        return lanes_take_frame(link, frame);
+    }
+    return true;
+}
+
+bool links_take_frames(struct gateway_link *link, const struct argument *arguments, uint32_t count)
+{
+    struct replica_client *client = link->client;
+    struct argument rest = arguments[0];
+    struct frame frame;
+    bool is_sound = count == 1 && link->is.id != 0;
+    link->had_secret = false;
+    client->info.last_command_ms = client->replica->now_ms;
+    while (is_sound && rest.size > 0 && !client->closing) {
+        is_sound = frame_take(&rest, &frame) && take_frame(link, frame);
+    }
+    if (!is_sound) {
+        replica_log(client->replica, REPLICA_LOG_WARNING, "gateway-dropped",
+                    "name=%s reason=\"protocol error\"", link->is.name);
+        client_cut_off(client->replica, client);
+    }
+    maybe_send_pong(link);
+    return link->had_secret;
+}
+
+/* ---- the turn ---- */
+
+static void finish_attaching(struct replica *replica, struct gateway_link *link)
+{
+    const struct known_gateway *known = gateway_table_find_secret(replica->gateways, &link->is);
+    if (known == NULL || known->is.generation != link->is.generation ||
+        known->is.process_id != replica->process_id) {
+        client_cut_off(replica, link->client);
+        return;
+    }
+    link->is.id = known->is.id;
+    gateway_row_write_flights(known, &link->client->output);
+    frame_write(&link->client->output, FRAME_ATTACHED, 0, &link->is.id, sizeof link->is.id);
+    lanes_note_output(link);
+    replica_log(replica, REPLICA_LOG_INFO, "gateway-attached", "name=%s address=%s", link->is.name,
+                link->client->info.address);
+}
+
+static bool has_to_go(const struct replica *replica, const struct gateway_link *link)
+{
+    const struct lane_mark mark = {.gateway = link->is.id, .generation = link->is.generation};
+    return !links_are_taken(replica) || !gateway_table_admits(replica->gateways, &mark) ||
+           replica->now_ms - link->client->info.last_command_ms > SILENT_MS_MAX;
+}
+
+bool links_flush(struct replica *replica)
+{
+    FOR_EACH_LINK (link, replica) {
+        if (link->client->closing) {
+            continue;
+        }
+        if (has_to_go(replica, link)) {
+            client_cut_off(replica, link->client);
+        } else if (link->is.id == 0 && errands_done_count(replica) >= link->errands_end) {
+            finish_attaching(replica, link);
+        }
+        lanes_flush(link);
+    }
+    lanes_admit(replica);
+    return !LIST_EMPTY(&replica->sessions->links->all);
+}
+
+static void tick(struct replica *replica)
+{
+    lanes_parse_held(replica->sessions->links);
+}
+
+static bool is_busy(const struct replica *replica)
+{
+    FOR_EACH_LINK (link, replica) {
+        if (lanes_can_flush(link)) {
+            return true;
+        }
+    }
+    return !TAILQ_EMPTY(&replica->sessions->links->held);
+}
+
+static void start(struct replica *replica)
+{
+    TAILQ_INIT(&replica->sessions->links->held);
+    TAILQ_INIT(&replica->sessions->links->asking);
+}
+
+static void on_close(struct replica *replica, struct replica_client *client)
+{
+    struct gateway_link *link = client->link;
+    if (client->lane.link != NULL) {
+        lanes_free(client->lane.link->link->lanes[client->lane.mark.lane]);
+    }
+    if (link == NULL) {
+        return;
+    }
+    lanes_close_all(link);
+    if (links_are_taken(replica) &&
+        gateway_table_admits(replica->gateways, &(struct lane_mark){.gateway = link->is.id,
+                                                                    .generation = link->is.generation})) {
+        (void)change_table(link, GATEWAY_DETACHES, (struct argument){0});
+    }
+    LIST_REMOVE(link, of_all);
+    client->link = NULL;
+    free(link);
+}
+
+const struct feature links_feature = {
+    .node_bytes = sizeof(struct links), .start = start, .close = on_close, .tick = tick, .is_busy = is_busy};
+
+/* ---- for people ---- */
+
+static bool is_attached(const struct replica *replica, const struct gateway_record *gateway)
+{
+    const struct peer *peer = peers_find_const(replica, gateway->node_id);
+    return gateway->process_id == replica->process_id ||
+           (peer != NULL && peer->hello_known && peer->hello.process_id == gateway->process_id &&
+            !peers_has_failed(replica, peer));
+}
+
+static void show(struct node_view *view, const struct gateway_record *gateway)
+{
+    size_t at = min_u64(view->gateways_count++, NODE_VIEW_GATEWAYS_MAX);
+    for (; at > 0 && strcmp(view->gateways[at - 1].name, gateway->name) > 0; at--) {
+        if (at < NODE_VIEW_GATEWAYS_MAX) {
+            view->gateways[at] = view->gateways[at - 1];
+        }
+    }
+    if (at < NODE_VIEW_GATEWAYS_MAX) {
+        view->gateways[at] = (struct node_view_gateway){gateway->name, gateway->node_id};
+    }
+}
+
+void links_fill_view(const struct replica *replica, struct node_view *view)
+{
+    view->clients_connected += replica->sessions->links->lanes_count;
+    FOR_EACH_LINK (link, replica) {
+        view->clients_connected--;
+    }
+    FOR_EACH_GATEWAY (gateway, replica->gateways) {
+        if (is_attached(replica, &gateway->is)) {
+            show(view, &gateway->is);
+        }
+    }
+}
