@@ -2,7 +2,6 @@
 
 import contextlib
 import itertools
-import os
 import select
 import socket
 import threading

@@ -88,6 +88,7 @@ def test_a_node_may_end_one_client_and_a_worker_that_leaves_takes_no_job(steady)
                 worker.send("BLPOP", "jobs", 0)
                 worker.send("ECHO", "x" * (3 << 20 if number == 1 else 1))
                 one.command("GET", "k")
+            wait_until(lambda: number > 1 or gateway.metric("clients") == 1, 10, "the gateway to read up to the close")
             one.command("RPUSH", "jobs", number)
             wait_until(lambda: one.command("LPOP", "jobs"), 10, "the job")
         assert gateway.metric("failovers_total") == 0

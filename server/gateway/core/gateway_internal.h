@@ -127,8 +127,8 @@ struct gateway {
 };
 
 #define FOR_EACH_LANE(lane, gateway)                                                                         \
-    for (struct gateway_lane *lane = TAILQ_FIRST(&(gateway)->all); lane != NULL;                             \
-         lane = TAILQ_NEXT(lane, of_all))
+    for (struct gateway_lane * (lane) = TAILQ_FIRST(&(gateway)->all); (lane) != NULL;                        \
+         (lane) = TAILQ_NEXT(lane, of_all))
 
 static inline bool gateway_is_attached(const struct gateway *gateway)
 {

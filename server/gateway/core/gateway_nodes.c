@@ -8,6 +8,7 @@
 #include "minimum.h"
 #include "number_parse.h"
 
+#include <assert.h>
 #include <inttypes.h>
 #include <stdio.h>
 #include <stdlib.h>
@@ -198,6 +199,7 @@ static void give_up_node(struct gateway *gateway)
 {
     gateway_node_broken(gateway->node,
                         is_silent(gateway->node) ? "it does not answer" : "it has no working leader");
+    assert(gateway->node == NULL);
 }
 
 static void attach(struct gateway *gateway, struct gateway_node *node)

@@ -58,11 +58,11 @@ enum gateway_change {
 };
 
 #define FOR_EACH_GATEWAY(gateway, table)                                                                     \
-    for (struct known_gateway *gateway = TAILQ_FIRST(&(table)->gateways); gateway != NULL;                   \
-         gateway = TAILQ_NEXT(gateway, of_all))
+    for (struct known_gateway * (gateway) = TAILQ_FIRST(&(table)->gateways); (gateway) != NULL;              \
+         (gateway) = TAILQ_NEXT(gateway, of_all))
 #define FOR_EACH_FLIGHT(flight, gateway)                                                                     \
-    for (struct kept_flight *flight = LIST_FIRST(&(gateway)->flights); flight != NULL;                       \
-         flight = LIST_NEXT(flight, of_gateway))
+    for (struct kept_flight * (flight) = LIST_FIRST(&(gateway)->flights); (flight) != NULL;                  \
+         (flight) = LIST_NEXT(flight, of_gateway))
 
 void gateway_table_init(struct gateway_table *table);
 void gateway_table_clear(struct gateway_table *table);

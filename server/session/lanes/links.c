@@ -26,8 +26,8 @@ enum {
 };
 
 #define FOR_EACH_LINK(link, replica)                                                                         \
-    for (struct gateway_link *link = LIST_FIRST(&(replica)->sessions->links->all); link != NULL;             \
-         link = LIST_NEXT(link, of_all))
+    for (struct gateway_link * (link) = LIST_FIRST(&(replica)->sessions->links->all); (link) != NULL;        \
+         (link) = LIST_NEXT(link, of_all))
 
 /* Returns the number of its errand. */
 static uint64_t change_table(const struct gateway_link *link, enum gateway_change kind, struct argument more)
