@@ -40,8 +40,9 @@ enum frame_kind {
     FRAME_KEPT,     /* u64 flight, then each struct kept_reply with its bytes */
     FRAME_ATTACHED, /* u32: the gateway's id. No FRAME_KEPT follows */
     FRAME_GO,
-    FRAME_PONG,  /* u8: the node is in contact with a leader, or leads a majority */
-    FRAME_NODES, /* the answer of GATEWAY NODES */
+    FRAME_PONG,        /* u8: the node is in contact with a leader, or leads a majority */
+    FRAME_NODES,       /* the answer of GATEWAY NODES */
+    FRAME_NEEDS_LOGIN, /* the lane may send only small requests until then */
 };
 
 /* Among the replies of a lane. The last two have the form of a bulk string. */

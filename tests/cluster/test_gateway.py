@@ -173,6 +173,10 @@ def test_its_log_says_why_it_cannot_attach_and_it_lends_nobody_its_login(scratch
                 wait_until(lambda cause=cause: cause in gateway.log_text(), 10, cause)
         with Gateway(cluster, user="operator", password_file=path, **tls) as gateway:
             assert gateway.command("GET", "k").code == "NOAUTH"
+            with gateway.connect() as stranger, gateway.connect() as user:
+                stranger.send_raw(b"*1\r\n$100000000\r\n")
+                assert "unauthenticated bulk length" in stranger.read_reply()
+                assert user.pipeline([("AUTH", "operator", "open sesame"), ("SET", "k", "x" * 100000)]) == ["OK", "OK"]
 
 
 @pytest.mark.parametrize("flags, variables, code, text", [

@@ -8,11 +8,12 @@ import pytest
 
 import network
 from gateways import ADD, Gateway, Load, hit, killed, lossy_gateway, stopped
-from kvd_cluster import STEADY, Cluster, kvd_binary, rounds, wait_until
+from kvd_cluster import STEADY, Cluster, rounds, wait_until
 from resp import ErrorReply, encode_command, make_tls
 from secured import PASSWORD, SecuredCluster
 from silent_leader import cut_off_in, frozen
 from test_snapshot import SHORT_LOG
+from test_upgrade import pretender
 
 
 @pytest.fixture(scope="module")
@@ -71,8 +72,7 @@ def test_all_nodes_are_killed_and_then_upgraded_with_tls_and_users():
                 cluster.wait_until_all_follow()
             for node in cluster.nodes:
                 with stopped(node):
-                    node.binary = kvd_binary() + "-newer"
-                    assert os.path.exists(node.binary)
+                    node.binary = pretender("kvd-newer")
                 cluster.wait_until_all_follow()
                 load.go_on()
 
@@ -155,6 +155,7 @@ def test_a_connection_ends_if_its_state_is_refused(lossy):
         bob.pipeline([("AUTH", "bob", "a"), ("MULTI",), ("INCR", "n")])
         leader.command("ACL", "SETUSER", "ann", "resetpass", ">b")
         leader.command("ACL", "SETUSER", "bob", "-multi")
+        gateway.command("GET", "n")  # its node knows the new rules then
         assert changed.pipeline([("AUTH", "bob", "a"), ("MULTI",), ("AUTH", "ann", "b")])[2] == "OK"
         proxy.cut()
         assert changed.read_until_closed() == b""

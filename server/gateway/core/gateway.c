@@ -79,6 +79,11 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
         }
     } else if (frame.kind == FRAME_GO) {
         lane->flight.stage = lane->flight.stage == FLIGHT_AWAITS_GO ? FLIGHT_HAS_LEFT : lane->flight.stage;
+    } else if (frame.kind == FRAME_NEEDS_LOGIN) {
+        lane->needs_login = true;
+        if (!flight_is_on(&lane->flight)) {
+            lane_drop_flight(lane);
+        }
     } else if (frame.kind == FRAME_CLOSE) {
         lane->at_node = LANE_CLOSED;
         answers_pass_rest(lane);

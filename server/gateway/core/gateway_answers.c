@@ -93,6 +93,7 @@ static void end_request(struct gateway_lane *lane)
     }
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
+    lane->needs_login &= lane->has_error || (request->traits & REQUEST_CHANGES_STATE) != 0;
     lane_state_follow(lane, bytes, request->traits, lane->has_error);
     lane->has_error = false;
     if (lane->has_left && (request->traits & REQUEST_BLOCKS) != 0 && maybe_put_back(lane, bytes)) {

@@ -22,6 +22,7 @@ enum {
 static size_t parse_next(struct gateway_lane *lane)
 {
     size_t at, size = 0;
+    lane->parser.is_stranger = lane->needs_login && byte_buffer_size(&lane->login) == 0;
     while ((at = lane->flight.head.bytes) < byte_buffer_size(&lane->input)) {
         const enum resp_parser_result result = resp_parser_feed(
             &lane->parser, byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at, &size);

@@ -38,6 +38,7 @@ struct gateway_lane {
     bool has_hung_up;     /* ... and the node knows that */
     bool puts_back;       /* ... and `input` returns what was popped for it */
     bool is_over;         /* no request is carried out any more */
+    bool needs_login;     /* the node has said so, and has served no ordinary request since */
     bool needs_restore;   /* its state is not at the node yet */
     bool has_lost_state;  /* it has changed in a way that the gateway does not know */
     bool hears_of_caches; /* it gets invalidations */

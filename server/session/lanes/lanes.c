@@ -258,6 +258,9 @@ static bool open_lane(struct gateway_link *link, uint16_t number, struct argumen
     byte_buffer_append(&client->transaction.watched, body.bytes, body.size);
     watching_maybe_begin(replica, client);
     links_of(link)->lanes_count++;
+    if (client->info.is_stranger) {
+        send_signal(link, FRAME_NEEDS_LOGIN, number);
+    }
     return true;
 }
 
