@@ -119,6 +119,14 @@ def test_upgrade_and_downgrade_start_the_node_once_and_keep_everything(start: St
     assert "sed" not in settings and node.run("kvcli", "-h", "127.0.0.1", "-p", "6379", "get", "k").stdout == "v\n"
 
 
+def test_a_gateway_runs_once_it_is_enabled(start: Start) -> None:
+    node, = start(1)
+    install(node)
+    assert "disabled" in node.shell("systemctl is-enabled kvd-gateway || true")
+    node.shell("echo 'nodes = 127.0.0.1' > /etc/kvd/gateway.conf; systemctl enable --now kvd-gateway")
+    eventually(lambda: "OK" in node.shell("kvcli -p 6379 set k v || true"), "the gateway does not serve")
+
+
 def test_backups_are_made_tried_and_kept(start: Start) -> None:
     node, = start(1)
     install(node)
