@@ -103,9 +103,10 @@ static void disconnect(void *context, void *connection)
     struct sim_gateway_line *line = connection;
     if (line->connection != NULL && line->gateway->after_turn != NULL) {
         byte_buffer_move(&line->late, gateway_node_output(line->node));
-        sim_after(sim, sim_around(sim, LATE_US << sim_random_below(&sim->random, 5)), on_late, line, 0);
-        sim_after(sim, sim_around(sim, (uint64_t)LATE_US << sim_random_below(&sim->random, 9)), on_late, line,
-                  1);
+        sim_after(sim, sim_around(sim, (uint64_t)LATE_US << sim_random_below(&sim->random, 5)), on_late, line,
+                  0);
+        sim_after(sim, sim_around(sim, (uint64_t)(uint64_t)LATE_US << sim_random_below(&sim->random, 9)),
+                  on_late, line, 1);
     }
     line->node = NULL;
 }
