@@ -12,7 +12,7 @@
 struct script_cache_entry {
     struct script script; /* the first: the engine's callers see only this */
     bool is_library;
-    uint8_t *code; /* of script_compile_save() */
+    uint8_t *code; /* of script_interpreter_make_image() */
     size_t code_size;
     struct hash_link link;
     TAILQ_ENTRY(script_cache_entry) by_use;

@@ -94,7 +94,8 @@ static struct script_cache_entry *find_or_compile(struct script_engine *engine, 
     }
     struct byte_buffer *code = &engine->machine.answer;
     byte_buffer_consume(code, byte_buffer_size(code));
-    bool is_well = script_interpreter_run(&engine->machine, host, compile, job);
+    bool is_well = script_interpreter_run(&engine->machine, NULL, host, compile, job) &&
+                   (!job->is_done || script_interpreter_make_image(&engine->machine, host, code));
     if (is_well && job->is_done) {
         entry = script_cache_add(&engine->compiled, script, is_library, byte_buffer_front(code),
                                  byte_buffer_size(code));
@@ -182,16 +183,16 @@ static int push_script(lua_State *L, const struct run_job *job)
     push_arguments(L, job->run->values, job->run->values_count);
     lua_setfield(L, -2, "ARGV");
     lua_pop(L, 1);
-    script_compile_restore(L, job->code->code, job->code->code_size);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
     return 0;
 }
 
 /* Runs the code of a library, with the few functions that are there for that time. */
-static void load_library(lua_State *L, const struct script_cache_entry *code)
+static void load_library(lua_State *L)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_LOADING);
     script_protect_show(L, LUA_GLOBALSINDEX);
-    script_compile_restore(L, code->code, code->code_size);
+    lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
     lua_call(L, 0, 0);
     lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_GLOBALS);
     script_protect_show(L, LUA_GLOBALSINDEX);
@@ -200,7 +201,7 @@ static void load_library(lua_State *L, const struct script_cache_entry *code)
 /* Pushes the function of a library, and its two arguments. */
 static int push_function(lua_State *L, const struct run_job *job)
 {
-    load_library(L, job->code);
+    load_library(L);
     lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_FUNCTIONS);
     lua_getfield(L, -1, job->function);
     lua_remove(L, -2);
@@ -283,7 +284,7 @@ static void run_job(struct script_engine *engine, struct run_job *job, uint32_t 
     for (int i = 0; i < 3; i++) {
         machine->random[i] = (unsigned short)(job->run->seed >> (16 * i));
     }
-    if (!script_interpreter_run(machine, job->run->host, run_protected, job)) {
+    if (!script_interpreter_run(machine, job->code->code, job->run->host, run_protected, job)) {
         byte_buffer_consume(answer, byte_buffer_size(answer));
         reply_error_format(&own, "ERR Error running script %s, %s", job->name,
                            script_steps_end_reason(machine));
@@ -330,8 +331,7 @@ struct load_job {
 
 static int call_load(lua_State *L)
 {
-    struct load_job *job = lua_touserdata(L, 1);
-    load_library(L, job->code);
+    load_library(L);
     return 0;
 }
 
@@ -339,8 +339,7 @@ static int load_protected(lua_State *L)
 {
     struct load_job *job = lua_touserdata(L, 1);
     lua_pushcfunction(L, call_load);
-    lua_pushvalue(L, 1);
-    job->is_done = lua_pcall(L, 1, 0, 0) == 0;
+    job->is_done = lua_pcall(L, 0, 0, 0) == 0;
     if (!job->is_done) {
         reply_error_format(job->reply, "ERR Error registering functions: %s", script_error_push_text(L));
     }
@@ -360,7 +359,7 @@ struct function_library *script_engine_load(struct script_engine *engine, const 
     struct load_job job = {.code = compile_library(engine, library, host, reply), .reply = reply};
     if (job.code != NULL) {
         engine->machine.library = library;
-        if (!script_interpreter_run(&engine->machine, host, load_protected, &job)) {
+        if (!script_interpreter_run(&engine->machine, job.code->code, host, load_protected, &job)) {
             reply_error_format(reply, "ERR Error registering functions: %s",
                                script_steps_end_reason(&engine->machine));
         } else if (job.is_done && library->functions_count == 0) {

@@ -1,10 +1,7 @@
 /* script_heap.c: see script_heap.h. */
 #include "script_heap.h"
 
-#include "allocate.h"
-
 #include <assert.h>
-#include <stdbool.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/mman.h>
@@ -53,7 +50,6 @@ void script_heap_deinit(struct script_heap *heap)
     free_large_blocks(heap);
     open_bytes(heap->arena, heap->arena_bytes);
     munmap(heap->arena, heap->arena_bytes);
-    free(heap->saved_arena);
     *heap = (struct script_heap){0};
 }
 
@@ -100,7 +96,7 @@ static void give_to_arena(struct script_heap *heap, void *block, size_t bytes)
         open_bytes(block, sizeof(void *));
         memcpy(block, first, sizeof(void *));
         *first = block;
-    } /* A larger one is from before the save, and comes back with the restore. */
+    } /* A larger one belongs to an image. */
     close_bytes(block, round_up(bytes));
 }
 
@@ -138,7 +134,7 @@ static void *resize_large(struct script_heap *heap, void *block, size_t new_byte
 
 static void *take(struct script_heap *heap, size_t bytes)
 {
-    bool in_arena = bytes <= SCRIPT_HEAP_SMALL_BYTES || heap->saved_arena == NULL;
+    bool in_arena = bytes <= SCRIPT_HEAP_SMALL_BYTES || heap->is_for_image;
     void *block = in_arena ? take_from_arena(heap, bytes) : NULL;
     return block == NULL ? take_large(heap, bytes) : block;
 }
@@ -201,27 +197,30 @@ void *script_heap_resize(void *context, void *block, size_t old_bytes, size_t ne
 
 /* ---- saved and put back ---- */
 
-void script_heap_save(struct script_heap *heap)
+bool script_heap_save(const struct script_heap *heap, struct byte_buffer *image)
 {
-    assert(heap->saved_arena == NULL && LIST_EMPTY(&heap->large));
-    size_t bytes = heap->state.arena_used;
-    heap->saved_arena = allocate(bytes);
-    open_bytes(heap->arena, bytes);
-    memcpy(heap->saved_arena, heap->arena, bytes);
-    heap->saved_state = heap->state;
+    if (!LIST_EMPTY(&heap->large)) {
+        return false;
+    }
+    open_bytes(heap->arena, heap->state.arena_used);
+    byte_buffer_append(image, &heap->state, sizeof heap->state);
+    byte_buffer_append(image, heap->arena, heap->state.arena_used);
+    return true;
 }
 
-void script_heap_restore(struct script_heap *heap)
+void script_heap_release(struct script_heap *heap)
 {
-    assert(heap->saved_arena != NULL);
     free_large_blocks(heap);
-    size_t used = heap->state.arena_used;
-    size_t saved = heap->saved_state.arena_used;
-    if (used > KEPT_ARENA_BYTES) {
-        (void)madvise(heap->arena, used, MADV_DONTNEED); /* else it stays */
+    if (heap->state.arena_used > KEPT_ARENA_BYTES) {
+        (void)madvise(heap->arena, heap->state.arena_used, MADV_DONTNEED); /* else it stays */
     }
-    open_bytes(heap->arena, saved);
-    memcpy(heap->arena, heap->saved_arena, saved);
-    close_bytes(heap->arena + saved, used - saved);
-    heap->state = heap->saved_state;
+    close_bytes(heap->arena, heap->state.arena_used);
+}
+
+void script_heap_restore(struct script_heap *heap, const uint8_t *image)
+{
+    assert(LIST_EMPTY(&heap->large));
+    memcpy(&heap->state, image, sizeof heap->state);
+    open_bytes(heap->arena, heap->state.arena_used);
+    memcpy(heap->arena, image + sizeof heap->state, heap->state.arena_used);
 }

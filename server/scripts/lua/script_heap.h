@@ -1,8 +1,8 @@
 /* script_heap.h: the memory of one Lua interpreter: limited, and put back to a saved state in one copy.
  *
- * Building an interpreter with all its functions takes longer than most scripts run. So it is built once and
- * saved; each run ends with script_heap_restore(), which copies some 40 KiB back to the same addresses and
- * frees everything else. Nothing that a script leaves behind can be seen by the next one, and no script needs
+ * Building an interpreter and loading a script take longer than most scripts run. So both are done once, and
+ * saved as an *image*. Each run begins with script_heap_restore(), which copies an image of 40 KiB or more back
+ * to the same addresses. Nothing that a script leaves behind can be seen by the next one, and no script needs
  * to be cleaned up after.
  *
  * Small blocks lie in an arena: a range of addresses that is reserved once, and takes memory as it is used.
@@ -15,6 +15,9 @@
 #ifndef SCRIPT_HEAP_H
 #define SCRIPT_HEAP_H
 
+#include "byte_buffer.h"
+
+#include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
 #include <sys/queue.h>
@@ -38,8 +41,7 @@ struct script_heap {
     size_t bytes_max; /* of the interpreter; at most the size of the arena */
     struct script_heap_state state;
     LIST_HEAD(, script_heap_link) large; /* the blocks from malloc() */
-    uint8_t *saved_arena;                /* NULL: nothing is saved; then all blocks lie in the arena */
-    struct script_heap_state saved_state;
+    bool is_for_image;                   /* then large blocks lie in the arena, too */
 };
 
 void script_heap_init(struct script_heap *heap, size_t bytes_max);
@@ -49,8 +51,10 @@ void script_heap_deinit(struct script_heap *heap);
  * block that shrinks always succeeds. */
 void *script_heap_resize(void *heap, void *block, size_t old_bytes, size_t new_bytes);
 
-/* Remembers all that is there. Once, before the first restore. */
-void script_heap_save(struct script_heap *heap);
-void script_heap_restore(struct script_heap *heap);
+/* Appends an image of all that is there. False: some of it has found no room in the arena. */
+bool script_heap_save(const struct script_heap *heap, struct byte_buffer *image);
+/* Gives back what a run has taken beyond the usual. Only a restore may follow. */
+void script_heap_release(struct script_heap *heap);
+void script_heap_restore(struct script_heap *heap, const uint8_t *image);
 
 #endif

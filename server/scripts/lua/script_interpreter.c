@@ -1,10 +1,11 @@
 /* script_interpreter.c: see script_interpreter.h.
  *
- * The interpreter is built once, and put back to how it was then after each run (script_heap.h). So it is
+ * The interpreter is built once, and each run begins with a copy of it (script_heap.h). So it is
  * never closed, and nothing in it may need that: there are no finalizers.
  */
 #include "script_interpreter.h"
 
+#include "script_compile.h"
 #include "script_libraries.h"
 #include "script_protect.h"
 #include "script_steps.h"
@@ -99,36 +100,74 @@ void script_interpreter_init(struct script_machine *machine)
 {
     *machine = (struct script_machine){0};
     script_heap_init(&machine->heap, SCRIPT_MEMORY_BYTES_MAX);
+    machine->heap.is_for_image = true;
     machine->lua = lua_newstate(allocate_for_lua, machine);
     assert(machine->lua != NULL);
     lua_atpanic(machine->lua, panic);
     int status = lua_cpcall(machine->lua, build, NULL);
     assert(status == 0);
     lua_gc(machine->lua, LUA_GCCOLLECT, 0);
-    script_heap_save(&machine->heap);
+    const bool is_saved = script_heap_save(&machine->heap, &machine->fresh);
+    assert(is_saved);
+    script_heap_release(&machine->heap);
 }
 
 void script_interpreter_deinit(struct script_machine *machine)
 {
     script_heap_deinit(&machine->heap);
+    byte_buffer_deinit(&machine->fresh);
     byte_buffer_deinit(&machine->scratch);
     byte_buffer_deinit(&machine->answer);
     free(machine->arguments);
 }
 
-bool script_interpreter_run(struct script_machine *machine, const struct script_host *host,
-                            lua_CFunction function, void *context)
+static void begin_run(struct script_machine *machine, const uint8_t *image, const struct script_host *host)
 {
     assert(machine->running == NULL);
     machine->host = host;
     machine->protocol = 2;
     const bool has_less = host->memory_bytes_max != 0 && host->memory_bytes_max < SCRIPT_MEMORY_BYTES_MAX;
     machine->heap.bytes_max = has_less ? host->memory_bytes_max : SCRIPT_MEMORY_BYTES_MAX;
+    machine->heap.is_for_image = false;
+    script_heap_restore(&machine->heap, image != NULL ? image : byte_buffer_front(&machine->fresh));
     script_steps_begin(machine);
-    int status = lua_cpcall(machine->lua, function, context);
+}
+
+static void end_run(struct script_machine *machine)
+{
     machine->running = NULL;
-    script_heap_restore(&machine->heap);
+    script_heap_release(&machine->heap);
     byte_buffer_consume(&machine->scratch, byte_buffer_size(&machine->scratch));
     byte_buffer_trim(&machine->scratch, SCRIPT_KEPT_BYTES);
-    return status == 0;
+}
+
+bool script_interpreter_run(struct script_machine *machine, const uint8_t *image,
+                            const struct script_host *host, lua_CFunction function, void *context)
+{
+    begin_run(machine, image, host);
+    const bool is_well = lua_cpcall(machine->lua, function, context) == 0;
+    end_run(machine);
+    return is_well;
+}
+
+/* The collection also sets when the next one begins: short runs need none. */
+static int load_code(lua_State *L)
+{
+    const struct byte_buffer *code = lua_touserdata(L, 1);
+    script_compile_restore(L, byte_buffer_front(code), byte_buffer_size(code));
+    lua_rawseti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
+    lua_gc(L, LUA_GCCOLLECT, 0);
+    return 0;
+}
+
+bool script_interpreter_make_image(struct script_machine *machine, const struct script_host *host,
+                                   struct byte_buffer *code)
+{
+    begin_run(machine, NULL, host);
+    machine->heap.is_for_image = true;
+    const bool is_loaded = lua_cpcall(machine->lua, load_code, code) == 0;
+    byte_buffer_consume(code, byte_buffer_size(code));
+    const bool is_saved = is_loaded && script_heap_save(&machine->heap, code);
+    end_run(machine);
+    return is_saved;
 }

@@ -7,9 +7,15 @@
 void script_interpreter_init(struct script_machine *machine);
 void script_interpreter_deinit(struct script_machine *machine);
 
-/* Calls function(L) with `context` as its only argument (a light userdata), in an interpreter that is as new.
- * Nothing of it is there afterwards. False: it raised an error (script_steps_end_reason). */
-bool script_interpreter_run(struct script_machine *machine, const struct script_host *host,
-                            lua_CFunction function, void *context);
+/* Calls function(L) with `context` as its only argument (a light userdata), in a copy of this image; NULL: in
+ * an interpreter that is as new. Nothing of it is there afterwards. False: it raised an error
+ * (script_steps_end_reason). */
+bool script_interpreter_run(struct script_machine *machine, const uint8_t *image,
+                            const struct script_host *host, lua_CFunction function, void *context);
+
+/* Replaces code of script_compile_save() by the image of an interpreter that has loaded it, as
+ * SCRIPT_REGISTRY_CODE. False: as above. */
+bool script_interpreter_make_image(struct script_machine *machine, const struct script_host *host,
+                                   struct byte_buffer *code);
 
 #endif

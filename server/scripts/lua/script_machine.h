@@ -29,6 +29,7 @@ struct script_machine {
     unsigned short random[3];         /* of math.random() */
     struct function_library *library; /* that FUNCTION LOAD reads, or NULL */
     /* For all runs: */
+    struct byte_buffer fresh;   /* the image of an interpreter without a script */
     struct byte_buffer scratch; /* script_scratch.h */
     struct byte_buffer answer;  /* of redis.call(); then the script's own */
     struct argument *arguments; /* of redis.call() */
@@ -42,6 +43,7 @@ enum {
     SCRIPT_REGISTRY_GLOBALS = 1,   /* the table of all that scripts can call, with KEYS and ARGV */
     SCRIPT_REGISTRY_LOADING = 2,   /* the one that is there in its place while a library is loaded */
     SCRIPT_REGISTRY_FUNCTIONS = 3, /* what that library registered, by name; nil: it is loaded */
+    SCRIPT_REGISTRY_CODE = 4,      /* the script or library of the image */
 };
 
 static inline struct script_machine *script_machine_of(lua_State *L)

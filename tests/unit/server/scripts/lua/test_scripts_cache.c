@@ -94,6 +94,23 @@ static void a_script_is_compiled_once(void **state)
     assert_int_equal(script_engine_compiled_count(testing->engine), 2);
 }
 
+/* Both have constants that are larger than a small block, and change what they can. */
+static void each_script_runs_in_a_fresh_copy_of_its_own_image(void **state)
+{
+    struct scripts_testing *testing = *state;
+    char texts[2][4000];
+    for (int i = 0; i < 2; i++) {
+        snprintf(
+            texts[i], sizeof texts[i],
+            "local s = '%0*d' local was = KEYS[1] KEYS[1] = s:rep(100) collectgarbage() return was or #s",
+            2000 + i, 0);
+    }
+    for (int i = 0; i < 3; i++) {
+        expect_eval(testing, texts[0], ":2000\r\n");
+        expect_eval(testing, texts[1], ":2001\r\n");
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -101,6 +118,7 @@ int main(void)
         cmocka_unit_test(those_not_used_for_longest_go_first),
         cmocka_unit_test(large_ones_take_the_place_of_many),
         scripts_test(a_script_is_compiled_once),
+        scripts_test(each_script_runs_in_a_fresh_copy_of_its_own_image),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -68,7 +68,8 @@ static void blocks_keep_their_bytes(void **unused)
     static struct block blocks[BLOCKS_COUNT], saved[BLOCKS_COUNT];
     uint32_t state = 3;
     script_heap_init(&heap, HEAP_BYTES);
-    /* Before the save: small ones only, as an interpreter that was just built has them. */
+    struct byte_buffer image = {0};
+    heap.is_for_image = true;
     for (int i = 0; i < BLOCKS_COUNT; i++) {
         blocks[i].size = 1 + draw(&state, 1500);
         blocks[i].bytes = script_heap_resize(&heap, NULL, 0, blocks[i].size);
@@ -77,19 +78,22 @@ static void blocks_keep_their_bytes(void **unused)
         memset(blocks[i].bytes, blocks[i].mark, blocks[i].size);
     }
     memcpy(saved, blocks, sizeof saved);
-    script_heap_save(&heap);
+    assert_true(script_heap_save(&heap, &image));
+    heap.is_for_image = false;
     for (int run = 0; run < 20; run++) {
         for (int i = 0; i < 5000; i++) {
             change_block(&heap, &blocks[draw(&state, BLOCKS_COUNT)], &state);
         }
         expect_sum(&heap, blocks);
-        script_heap_restore(&heap);
+        script_heap_release(&heap);
+        script_heap_restore(&heap, byte_buffer_front(&image));
         memcpy(blocks, saved, sizeof saved);
         for (int i = 0; i < BLOCKS_COUNT; i++) {
             expect_mark(&blocks[i], blocks[i].size);
         }
         expect_sum(&heap, blocks);
     }
+    byte_buffer_deinit(&image);
     script_heap_deinit(&heap);
 }
 
@@ -98,7 +102,8 @@ static void the_limit_is_exact(void **unused)
     (void)unused;
     struct script_heap heap;
     script_heap_init(&heap, HEAP_BYTES);
-    script_heap_save(&heap);
+    struct byte_buffer image = {0};
+    assert_true(script_heap_save(&heap, &image));
     void *most = script_heap_resize(&heap, NULL, 0, HEAP_BYTES - 100);
     assert_non_null(most);
     assert_null(script_heap_resize(&heap, NULL, 0, 101));
@@ -107,8 +112,11 @@ static void the_limit_is_exact(void **unused)
     assert_null(script_heap_resize(&heap, rest, 100, 101));
     assert_null(script_heap_resize(&heap, most, HEAP_BYTES - 100, 0));
     assert_non_null(script_heap_resize(&heap, rest, 100, HEAP_BYTES));
-    script_heap_restore(&heap);
+    assert_false(script_heap_save(&heap, &image));
+    script_heap_release(&heap);
+    script_heap_restore(&heap, byte_buffer_front(&image));
     assert_int_equal(heap.state.bytes, 0);
+    byte_buffer_deinit(&image);
     script_heap_deinit(&heap);
 }
 

@@ -57,20 +57,34 @@ static int run(lua_State *L)
     return 0;
 }
 
+static int note_bytes(lua_State *L)
+{
+    *(size_t *)lua_touserdata(L, 1) = script_machine_of(L)->heap.state.bytes;
+    return 0;
+}
+
+static size_t bytes_of_next_run(struct script_machine *machine)
+{
+    size_t bytes = 0;
+    assert_true(LIST_EMPTY(&machine->heap.large));
+    assert_true(script_interpreter_run(machine, NULL, &HOST, note_bytes, &bytes));
+    return bytes;
+}
+
 static void any_allocation_may_fail(void **state)
 {
     (void)state;
     struct script_machine machine;
     script_interpreter_init(&machine);
-    size_t base = machine.heap.state.bytes;
+    const size_t base = bytes_of_next_run(&machine);
     size_t ended = 0;
     do {
         bool is_done = false;
         failing++;
         allocations = 0;
-        bool is_well = script_interpreter_run(&machine, &HOST, run, &is_done);
+        bool is_well = script_interpreter_run(&machine, NULL, &HOST, run, &is_done);
         assert_int_equal(is_well, is_done);
-        assert_int_equal(machine.heap.state.bytes, base);
+        assert_int_equal(bytes_of_next_run(&machine), base);
         ended += !is_well; /* the others were caught */
     } while (allocations >= failing);
     assert_true(failing > 500 && ended > 500);
@@ -84,15 +98,15 @@ static void any_limit_may_be_reached(void **state)
     enum { STEP_BYTES = 64, MORE_BYTES_MAX = 4 * 1024 * 1024 };
     struct script_machine machine;
     script_interpreter_init(&machine);
-    size_t base = machine.heap.state.bytes;
+    const size_t base = bytes_of_next_run(&machine);
     size_t more = 0;
     bool is_done = false;
     while (!is_done) {
         struct script_host host = HOST;
         host.memory_bytes_max = base + more;
-        bool is_well = script_interpreter_run(&machine, &host, run, &is_done);
+        bool is_well = script_interpreter_run(&machine, NULL, &host, run, &is_done);
         assert_int_equal(is_well, is_done);
-        assert_int_equal(machine.heap.state.bytes, base);
+        assert_int_equal(bytes_of_next_run(&machine), base);
         more += STEP_BYTES;
         assert_true(more < MORE_BYTES_MAX);
     }
