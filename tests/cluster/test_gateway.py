@@ -2,6 +2,7 @@
 
 import contextlib
 import os
+import signal
 import socket
 import struct
 import subprocess
@@ -27,7 +28,7 @@ def steady():
 @pytest.mark.parametrize("sent", [
     b"SET k 'a b'\n\r\n\r\n*0\r\nGET k\r\nNOSUCH\r\nGET\r\nQUIT\r\nPING\r\n", b"PING\r\n*1\r\n:1\r\n", b"PING\r\n*2\r\n$3\r\nGET",
     b"CLIENT REPLY OFF\nSET k 1\nCLIENT REPLY ON\nCLIENT REPLY SKIP\nINCR k\nINCR k\n", b"SUBSCRIBE a b\nPING\nMULTI\nGET k\nRESET\nPING\n",
-    b"EXEC\nMULTI\nMULTI\nSET k 1\nBLPOP l 0\nEXEC\nMULTI\nDISCARD\nMULTI\nEXEC 1\nPING\n", b"SELECT 0\nSET k 1\nWAIT 3 10\nINCR k\n",
+    b"EXEC\nMULTI\nMULTI\nSET k 1\nBLPOP l 0\nEXEC\nMULTI\nDISCARD\nMULTI\nEXEC 1\nPING\n", b"SELECT 0\nSET k 1\nINCR k\n",
     b"POST / HTTP/1.1\r\nPING\r\n"])
 def test_it_answers_as_a_standalone_port_does(steady, sent):
     replies = []
@@ -38,6 +39,14 @@ def test_it_answers_as_a_standalone_port_does(steady, sent):
                 connection.socket.shutdown(socket.SHUT_WR)
                 replies.append(connection.read_until_closed())
     assert replies[0] == replies[1]
+
+
+def test_a_client_that_hangs_up_gets_the_replies_behind_its_wait(steady):
+    """Hanging up ends the wait, so the second follower may not have the write yet."""
+    with Gateway(steady) as gateway, gateway.connect() as connection:
+        connection.send_raw(b"SET k 1\nWAIT 3 10\nINCR k\n")
+        connection.socket.shutdown(socket.SHUT_WR)
+        assert connection.read_until_closed() in (b"+OK\r\n:1\r\n:2\r\n", b"+OK\r\n:2\r\n:2\r\n")
 
 
 def test_a_client_that_reads_nothing_is_read_on_and_holds_up_nobody(steady, scratch):
@@ -159,6 +168,27 @@ def test_nodes_survive_rubbish_in_frames(steady):
             connection.read_for(0.01)
             connection.send_raw(choose.randbytes(30))
     steady.wait_until_equal()
+
+
+def test_timeout_closes_an_idle_client_but_no_slow_sender():
+    with Cluster(1, {"timeout": 1}) as cluster, Gateway(cluster) as gateway, gateway.connect() as idle, gateway.connect() as slow:
+        assert [idle.command("PING"), slow.command("PING")] == ["PONG", "PONG"]
+        for byte in encode_command("SET", "k", "v"):
+            slow.send_raw(bytes([byte]))
+            time.sleep(0.1)
+        assert slow.read_reply() == "OK"
+        assert idle.read_until_closed() == b""
+
+
+def test_a_password_file_that_is_gone_is_named_in_the_log(scratch):
+    path = os.path.join(scratch, "password")
+    with open(path, "w") as file:
+        file.write("any\n")
+    with Cluster(1) as cluster, Gateway(cluster, user="default", password_file=path) as gateway:
+        os.unlink(path)
+        gateway.process.send_signal(signal.SIGHUP)
+        wait_until(lambda: "password-not-loaded" in gateway.log_text(), 10, "the warning")
+        assert path in gateway.log_text() and gateway.command("PING") == "PONG"
 
 
 def test_its_log_says_why_it_cannot_attach_and_it_lends_nobody_its_login(scratch):

@@ -209,6 +209,17 @@ static void send_some(struct gateway_lane *lane)
     }
 }
 
+/* The node gets whole requests only. Without this, its `timeout` would take a slow sender for idle. */
+static void maybe_tell_of_input(struct gateway_lane *lane)
+{
+    enum { INTERVAL_MS = 250 };
+    if (!flight_is_on(&lane->flight) && byte_buffer_size(&lane->input) > 0 &&
+        lane->gateway->now_ms - lane->told_of_input_ms >= INTERVAL_MS) {
+        lane->told_of_input_ms = lane->gateway->now_ms;
+        send_bytes(lane, FRAME_DATA, NULL, 0);
+    }
+}
+
 void flights_advance(struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
@@ -224,6 +235,7 @@ void flights_advance(struct gateway_lane *lane)
     if (flight->unsent_bytes > 0) {
         send_some(lane);
     }
+    maybe_tell_of_input(lane);
     if (lane->has_left && !lane->has_hung_up && flight_blocks(flight)) {
         lane->has_hung_up = true;
         send_bytes(lane, FRAME_HANG_UP, NULL, 0);

@@ -45,6 +45,7 @@ struct gateway_lane {
 
     struct byte_buffer input;  /* unanswered requests, as they came */
     struct resp_parser parser; /* stands behind the flight */
+    uint64_t told_of_input_ms; /* when the node last heard that a request is arriving */
 
     struct flight flight;
     struct byte_buffer restore; /* the requests of a flight that restores */

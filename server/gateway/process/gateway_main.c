@@ -41,6 +41,7 @@ struct gateway_process {
     struct event timer, signals[sizeof SIGNALS / sizeof SIGNALS[0]];
     uint64_t timer_ms; /* for which it is set */
     uint64_t stop_ms, files_ms, tls_stamp;
+    bool password_has_failed; /* the last time that its file was read */
 };
 
 static void warn(const struct gateway_process *process, const char *event, const char *reason)
@@ -56,7 +57,11 @@ static void read_files(struct gateway_process *process)
     const uint64_t stamp = config_stamp_tls(&process->settings.config);
     char problem[TLS_PROBLEM_BYTES_MAX];
     process->files_ms = process->sockets.loop.now_ms + FILES_LOOK_MS;
-    (void)gateway_settings_read_password(&process->settings, problem); /* else the old one stays */
+    const bool had_failed = process->password_has_failed;
+    process->password_has_failed = !gateway_settings_read_password(&process->settings, problem);
+    if (process->password_has_failed && !had_failed) {
+        warn(process, "password-not-loaded", problem); /* the old one stays */
+    }
     if (gateway_settings_use_tls(&process->settings) && stamp != process->tls_stamp) {
         struct tls_context *tls = gateway_settings_make_tls(&process->settings, problem);
         process->tls_stamp = stamp;
@@ -111,7 +116,7 @@ static bool open_ports(struct gateway_process *process, char problem[PROBLEM_BYT
         log_event(&process->log, REPLICA_LOG_INFO, "listening", fields.text);
         if (!config_host_is_loopback(settings->ports[i].host)) {
             warn(process, "open-to-other-machines",
-                 "the nodes take every client here for one on this machine, with the gateway's certificate");
+                 "clients that connect here reach the nodes with the gateway's address and certificate");
         }
     }
     if (settings->http.port != 0) {
@@ -142,6 +147,7 @@ static void on_event(evutil_socket_t signal, short what, void *context)
     if ((what & EV_SIGNAL) == 0) {
         process->timer_ms = 0;
     } else if (signal == SIGHUP) {
+        process->password_has_failed = false;
         read_files(process);
     } else if (process->stop_ms == UINT64_MAX) {
         log_event(&process->log, REPLICA_LOG_INFO, "stopping", "");

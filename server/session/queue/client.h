@@ -99,11 +99,12 @@ struct client_wait {
 
 /* Of a client that came through a gateway (server/session/lanes). It stays when the client is closed. */
 struct client_lane {
-    struct replica_client *link;     /* the gateway's connection; NULL: the client is closed */
-    struct lane_mark mark;           /* of its flight */
-    uint64_t first_slot, logged_end; /* the flight's requests before the second one must go through the log */
-    uint64_t state_end;              /* the request before this one gets no NOTE_ANSWERED */
-    uint32_t waited_ms;              /* by its blocking command, at other nodes */
+    struct replica_client *link; /* the gateway's connection; NULL: the client is closed */
+    struct lane_mark mark;       /* of its flight */
+    uint64_t first_slot;         /* of its flight */
+    uint64_t logged_end;         /* requests before this slot must go through the log */
+    uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
+    uint32_t waited_ms;          /* by its blocking command, at other nodes */
 };
 
 enum client_kind {
