@@ -16,9 +16,9 @@ struct fiber;
 struct replica;
 
 enum {
-    APPLY_BYTES_PER_TURN = 2 << 20,    /* bytes of entries */
-    APPLY_WORK_PER_TURN = 4 << 20,     /* in map_work_bytes(): a turn may end within an entry */
-    APPLY_WORK_PER_ANSWERS = 32 << 10, /* ... while clients wait: some 90 short SETs */
+    APPLY_BYTES_PER_TURN = 2 << 20,     /* bytes of entries */
+    APPLY_WORK_PER_TURN = 4 << 20,      /* in map_work_bytes(): a turn may end within an entry */
+    APPLY_WORK_PER_ANSWERS = 256 << 10, /* ... while clients wait: half a millisecond */
     APPLY_ENTRIES_PER_TURN = 4096,
 };
 

@@ -203,7 +203,9 @@ static void apply_next_command(struct replica *replica)
     struct application *application = replica->application;
     const uint32_t number = application->next_command;
     const struct command_call call = entry_commands_call(&application->commands, number);
-    if (number % APPLY_PREFETCH_STEP == 0) {
+    const bool is_cached =
+        application->batch != NULL && application->batch->script_clock_ms != 0; /* by the draft */
+    if (number % APPLY_PREFETCH_STEP == 0 && !is_cached) {
         apply_prefetch(replica->map, &application->commands, number);
     }
     if (call.command->opcode == COMMAND_OPCODE_PURGE) {

@@ -337,7 +337,7 @@ void batch_judge_anew(struct replica *replica)
     while (replica->batches->unsealed.first != NULL) {
         return_batch(replica, list_take_first(&replica->batches->unsealed));
     }
-    replica->batches->purge_in_flight = false;
+    replica->batches->purge_in_flight = replica->batches->has_only_scripts = false;
 }
 
 void batch_return_unsealed(struct replica *replica)

@@ -60,6 +60,7 @@ struct batches {
     uint64_t busy_ms;                /* when a large entry was committed last: see patience.c */
     uint64_t work_seen;              /* of map_work_bytes(), when the last entry was committed */
     bool purge_in_flight;
+    bool has_only_scripts; /* since their round began: nothing else has left, and none was given back */
 };
 
 /* False: so many commands of this node's clients wait to be proposed that others have to wait with them. */

@@ -9,6 +9,7 @@
 #include "map.h"
 #include "proposal_pace.h"
 #include "replica_state.h"
+#include "rules.h"
 #include "versions.h"
 
 enum { SLOW_LINK_BYTES_PER_MS = 4000 }; /* 100 Mbit/s for three followers */
@@ -102,6 +103,8 @@ void sealing_propose(struct replica *replica)
                 raft_await_commit(replica->raft, batch->id.index);
             }
             note_large_entry(replica, batch->payload->size);
+            replica->batches->has_only_scripts &=
+                batch->script_clock_ms != 0 && !batch->changes_users && rules <= rules_in_force(replica);
             batch_note_sealed(replica);
             if (!had_room && batch_has_room(replica)) {
                 replica_wake(replica, WAKE_LOG_ROOM);

@@ -243,7 +243,7 @@ uint64_t replica_deadline_ms(const struct replica *replica)
 
 bool replica_awaits_clients(const struct replica *replica)
 {
-    return !replica->stopping && replica->returning_clients->are_awaited;
+    return !replica->stopping && replica->returning_clients->are_awaited && !replica->application->is_left;
 }
 
 bool replica_is_busy(const struct replica *replica)

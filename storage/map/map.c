@@ -338,7 +338,6 @@ void map_draft_drop(struct map *map)
             map_retire_buffer(map, map->used[i]->draft);
         }
         map->used[i]->draft = NULL;
-        map->used[i]->draft_keys = 0;
     }
     map->has_draft = false;
 }
@@ -350,7 +349,7 @@ static bool put_in_draft(struct map *map, struct map_part *part, const struct ma
     struct map_record record;
     const bool was_there = map_find(map, part, name, MAP_STORE_CHECK_SMALL, &record);
     struct write_buffer *draft = map_draft_of(map, part);
-    part->draft_keys += (value != NULL) - was_there;
+    part->draft_keys += (uint64_t)((value != NULL) - was_there);
     if (value != NULL) {
         write_buffer_put(draft, name->hash, name->bytes, name->size, value, 0);
     } else if (was_there) {

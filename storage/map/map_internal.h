@@ -38,7 +38,7 @@ struct map_part {
     struct write_buffer *active; /* map->nothing: no write since the last freeze */
     struct write_buffer *frozen; /* NULL unless the checkpoint that is on its way has one */
     struct write_buffer *draft;  /* above all others while drafts are on; NULL: it has changed nothing here */
-    int64_t draft_keys;          /* how many more there are in the draft */
+    uint64_t draft_keys;         /* how many it has with the draft, if there is one */
     uint64_t salt;               /* in the hash cache, so that what it knew of a cleared part is forgotten */
     bool is_used;                /* it is in map->used */
 };

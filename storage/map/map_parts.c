@@ -14,6 +14,7 @@ struct write_buffer *map_draft_of(struct map *map, struct map_part *part)
     if (part->draft == NULL) {
         map_use_part(map, part);
         part->draft = write_buffer_create(false, map->store->page_bytes);
+        part->draft_keys = part->is.keys;
     }
     return part->draft;
 }
@@ -21,7 +22,7 @@ struct write_buffer *map_draft_of(struct map *map, struct map_part *part)
 uint64_t map_keys(const struct map *map, unsigned database)
 {
     const struct map_part *part = map_part_of(map, database);
-    return part->is.keys + (uint64_t)(map->is_drafting ? part->draft_keys : 0);
+    return map_visible_draft(map, part) != NULL ? part->draft_keys : part->is.keys;
 }
 
 uint64_t map_expiring_keys(const struct map *map, unsigned database)
@@ -44,7 +45,7 @@ static void clear_in_draft(struct map *map, struct map_part *part)
     map_use_part(map, part);
     write_buffer_destroy(part->draft);
     part->draft = write_buffer_create(true, map->store->page_bytes);
-    part->draft_keys = -(int64_t)part->is.keys;
+    part->draft_keys = 0;
 }
 
 /* What is known of other parts is worth more than the room of what goes, unless that is most of it. */

@@ -4,6 +4,10 @@
  * leaves. When all that is in the log is committed and applied, those that wait run one after the other, on a
  * draft of the map that each of them may change. What they wrote is the next entry, with the time that they
  * saw. Then the draft is dropped.
+ *
+ * Under load the leader would idle while that entry is committed. So a round may have several entries, each
+ * with its own time: the next scripts run on the same draft while the first ones are committed and applied
+ * below it. The first entry with anything else in it ends the round.
  */
 #include "scripting.h"
 #include "scripting_internal.h"
@@ -14,37 +18,73 @@
 #include "feeding.h"
 #include "replica_state.h"
 #include "versions.h"
+#include "waiters.h"
 
 #include "map_copy_cost.h"
 #include "transaction_walk.h"
 
-/* The round's entry has as much as an entry takes. */
+enum {
+    SCRIPT_BYTES = 4096,  /* of entry-bytes, for each script of a round with several entries */
+    IN_FLIGHT_MAX = 3,    /* of its entries */
+    SMALL_ENTRY_PART = 4, /* of a full one: behind less, scripts gather, for each entry costs a commit */
+};
+
+/* The draft is what the log will make of the map, however much of it is applied. Waiters are left out:
+ * applying may change who is next among them. */
+static bool may_have_more_entries(const struct replica *replica)
+{
+    const struct scripting *scripting = replica->sessions->scripting;
+    return replica->batches->has_only_scripts && !scripting->round.is_over && replica_leads(replica) &&
+           !waiters_are_in_line(replica->waiters) && map_draft_bytes(replica->map) < WEIGHT_OF_ENTRY_MAX;
+}
+
 static bool is_entry_full(const struct replica *replica)
 {
     const struct batch *batch = replica->batches->unsealed.first;
+    const uint64_t bytes_max = replica->options.entry_bytes_max;
     return batch_has_scripts(replica) &&
-           (batch->payload->size >= replica->options.entry_bytes_max ||
-            batch->weight >= WEIGHT_OF_ENTRY_MAX || map_draft_bytes(replica->map) >= WEIGHT_OF_ENTRY_MAX);
+           (batch->payload->size >= bytes_max || batch->weight >= WEIGHT_OF_ENTRY_MAX ||
+            map_draft_bytes(replica->map) >= WEIGHT_OF_ENTRY_MAX ||
+            (batch->commands_count >= bytes_max / SCRIPT_BYTES && batch->next == NULL &&
+             may_have_more_entries(replica)));
+}
+
+static bool is_next_entry_worth_it(const struct replica *replica)
+{
+    const struct batch_list *in_flight = &replica->batches->in_flight;
+    return in_flight->count < IN_FLIGHT_MAX &&
+           in_flight->last->commands_count >=
+               replica->options.entry_bytes_max / SCRIPT_BYTES / SMALL_ENTRY_PART;
+}
+
+/* WATCH compares versions, and those in the draft hold only until an entry has left. Users, too, are changed
+ * only when all is applied. */
+static bool needs_new_round(const struct replica *replica, const struct command *command)
+{
+    const struct scripting *scripting = replica->sessions->scripting;
+    return scripting->round.is_on && raft_last_index(replica->raft) != scripting->round.index_before &&
+           (transaction_is(command) || command->opcode == COMMAND_OPCODE_LED_ACL);
 }
 
 void scripting_maybe_end_round(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    if (scripting->round.is_on && !scripting->job.is_paused && !batch_has_scripts(replica)) {
+    if (scripting->round.is_on && !scripting->job.is_paused && !batch_has_scripts(replica) &&
+        (replica->batches->in_flight.first == NULL || !may_have_more_entries(replica))) {
         map_draft_drop(replica->map);
         scripting->round.is_on = scripting->round.is_over = false;
         users_ahead_forget(&scripting->users_ahead);
     }
 }
 
-/* A script sees the time of its round. If it came later, a lock that it takes would expire too early. */
+/* A script sees the time of its entry. It must not have arrived after that, or its locks would expire early. */
 bool scripting_fits_round(const struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     const struct scripting *scripting = replica->sessions->scripting;
     const struct slot *slot = client_slot(client, number);
-    return (!scripting->round.is_on || slot->read_begun_ms <= scripting->round.begun_ms + 1) &&
+    return (!batch_has_scripts(replica) || slot->read_begun_ms <= scripting->round.begun_ms + 1) &&
            !scripting->round.is_over && users_ahead_allows(&scripting->users_ahead, client, slot->command) &&
-           !is_entry_full(replica);
+           !needs_new_round(replica, slot->command) && !is_entry_full(replica);
 }
 
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
@@ -59,9 +99,15 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
         return false;
     }
     replica->scripts_wait = true;
-    return scripting_fits_round(replica, client, number) && !replica->is_within_entry &&
-           replica->batches->in_flight.first == NULL &&
-           map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft);
+    scripting->round.is_over |= needs_new_round(replica, client_slot(client, number)->command);
+    if (replica->is_within_entry || !scripting_fits_round(replica, client, number)) {
+        return false;
+    }
+    if (replica->batches->in_flight.first == NULL) {
+        return map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft);
+    }
+    return scripting->round.is_on && may_have_more_entries(replica) &&
+           (batch_has_scripts(replica) || is_next_entry_worth_it(replica));
 }
 
 uint64_t scripting_deadline_ms(const struct replica *replica)
@@ -110,13 +156,17 @@ bool script_rounds_enter(struct replica *replica)
     if (!scripting->round.is_on) {
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
         scripting->round.number++;
-        scripting->round.begun_ms = replica->now_ms;
-        scripting->round.clock_ms = clocks_stamp_ms(replica);
+        scripting->round.index_before = raft_last_index(replica->raft);
+        replica->batches->has_only_scripts = true;
         scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));
         scripting->round.waiters = (struct hand_over_draft){.number = scripting->round.number};
         scripting->round.events = (struct key_events){.note_change = note_change, .listener = replica};
         feeding_follow(&scripting->round.events, replica->map);
         script_state_follow(&scripting->state, &row);
+    }
+    if (!batch_has_scripts(replica)) {
+        scripting->round.begun_ms = replica->now_ms;
+        scripting->round.clock_ms = clocks_stamp_ms(replica);
     }
     scripting->round.events.fed.has_first_ids = 0;
     return scripting->round.is_on;

@@ -82,14 +82,15 @@ struct scripting {
     uint64_t seeds_count;      /* that scripts have had for their random numbers */
     struct script_state state; /* what SCRIPT LOAD and FUNCTION LOAD keep */
     struct {
-        uint64_t number;   /* 1, 2, 3, ... */
-        uint64_t clock_ms; /* log time for its scripts and its entry */
-        uint64_t begun_ms;
+        uint64_t number;                /* 1, 2, 3, ... */
+        uint64_t index_before;          /* its first entry */
+        uint64_t clock_ms;              /* log time for the scripts of its next entry */
+        uint64_t begun_ms;              /* when the first of them ran */
         struct command_draws draws;     /* of the job that runs */
         struct hand_over_draft waiters; /* whom its scripts have served */
         struct key_events events;       /* fill waiters.ready */
         bool lacks_pops;                /* the last job serves waiters, which the draft does not show */
-        bool is_on;                     /* there is a draft, and its entry has not left */
+        bool is_on;                     /* there is a draft */
         bool is_over;                   /* nobody else may see the draft */
     } round;
     struct users_ahead users_ahead; /* changed in this round */

@@ -190,6 +190,76 @@ static struct cluster_client *begin_long_script(struct cluster *cluster, struct 
     return client;
 }
 
+#define COUNTING_SCRIPT "EVAL \"return redis.call('INCR', 'n')\" 0"
+
+/* From now on each script of the returned client gets an entry of its own, and none is committed. */
+static struct cluster_client *begin_small_entries(struct cluster *cluster, struct cluster_node *leader)
+{
+    struct cluster_client *client = cluster_connect(leader, 0);
+    replica_options(leader->replica)->entry_bytes_max = 4096;
+    cluster_send(client, COUNTING_SCRIPT);
+    cluster_expect(client, ":1\r\n");
+    cluster_hold_links_to(cluster, leader->id);
+    return client;
+}
+
+static void test_scripts_run_while_earlier_ones_are_committed(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = begin_small_entries(cluster, leader);
+    const uint64_t before = cluster_last_index(leader);
+    for (int i = 0; i < 6; i++) {
+        cluster_send(client,
+                     "EVAL \"redis.call('SET', redis.call('INCR', 'n'), 1) return redis.call('DBSIZE')\" 0");
+    }
+    cluster_expect_nothing(client, 20);
+    assert_int_equal(cluster_last_index(leader), before + 3);
+    cluster_heal(cluster);
+    cluster_expect(client, ":2\r\n:3\r\n:4\r\n:5\r\n:6\r\n:7\r\n");
+    cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+static void test_a_script_waits_for_a_write_behind_earlier_scripts(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *second = cluster_connect(leader, 0), *writer = cluster_connect(leader, 0);
+    cluster_send(second, "EVAL \"return redis.call('SET', 'k', 1)\" 0");
+    cluster_expect(second, "+OK\r\n");
+    struct cluster_client *first = begin_small_entries(cluster, leader);
+    replica_options(leader->replica)->gather_idle_turns = 0;
+    cluster_send(first, COUNTING_SCRIPT);
+    cluster_expect_nothing(first, 5);
+    cluster_send(writer, "INCRBY n 10");
+    cluster_expect_nothing(writer, 5);
+    cluster_send(second, COUNTING_SCRIPT);
+    cluster_expect_nothing(second, 5);
+    cluster_heal(cluster);
+    cluster_expect(first, ":2\r\n");
+    cluster_expect(writer, ":12\r\n");
+    cluster_expect(second, ":13\r\n");
+    cluster_destroy(cluster);
+}
+
+/* The first script is applied below the draft while the second one runs. */
+static void test_a_long_script_counts_the_keys_of_an_earlier_one_once(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(leader, 0);
+    leader->clock_step_ns = 100 * 1000;
+    cluster_send(client, COUNTING_SCRIPT);
+    cluster_send(client,
+                 "EVAL \"for i = 1, 1000 do redis.call('GET', 'n') end return redis.call('DBSIZE')\" 0");
+    cluster_expect(client, ":1\r\n:1\r\n");
+    cluster_destroy(cluster);
+}
+
 /* It takes longer than a command may, and than an election. */
 static void test_others_go_on_while_a_script_takes_long(void **state)
 {
@@ -395,6 +465,9 @@ int main(void)
         cmocka_unit_test(test_a_script_may_follow_what_was_refused_at_once),
         cmocka_unit_test(test_few_scripts_of_a_client_that_went_run_on_the_leader),
         cmocka_unit_test(test_a_script_removes_one_key_after_the_other),
+        cmocka_unit_test(test_scripts_run_while_earlier_ones_are_committed),
+        cmocka_unit_test(test_a_script_waits_for_a_write_behind_earlier_scripts),
+        cmocka_unit_test(test_a_long_script_counts_the_keys_of_an_earlier_one_once),
         cmocka_unit_test(test_others_go_on_while_a_script_takes_long),
         cmocka_unit_test(test_what_has_travelled_to_the_leader_waits_for_a_long_script),
         cmocka_unit_test(test_a_long_script_can_be_killed),
