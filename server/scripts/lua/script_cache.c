@@ -11,8 +11,17 @@ void script_cache_init(struct script_cache *cache)
     *cache = (struct script_cache){.by_use = TAILQ_HEAD_INITIALIZER(cache->by_use)};
 }
 
+static void forget_image(struct script_cache *cache, struct script_cache_entry *entry)
+{
+    cache->images_bytes -= entry->image_size;
+    free(entry->image);
+    entry->image = NULL;
+    entry->image_size = 0;
+}
+
 static void forget(struct script_cache *cache, struct script_cache_entry *entry)
 {
+    forget_image(cache, entry);
     hash_chains_remove(&cache->table, &entry->link);
     TAILQ_REMOVE(&cache->by_use, entry, by_use);
     cache->count--;
@@ -59,4 +68,16 @@ struct script_cache_entry *script_cache_add(struct script_cache *cache, const st
         forget(cache, TAILQ_FIRST(&cache->by_use));
     }
     return entry;
+}
+
+void script_cache_add_image(struct script_cache *cache, struct script_cache_entry *entry,
+                            const struct byte_buffer *image)
+{
+    entry->image_size = byte_buffer_size(image);
+    entry->image = allocate_copy(byte_buffer_front(image), entry->image_size);
+    cache->images_bytes += entry->image_size;
+    for (struct script_cache_entry *old = TAILQ_FIRST(&cache->by_use);
+         old != NULL && cache->images_bytes > SCRIPT_IMAGES_BYTES_MAX; old = TAILQ_NEXT(old, by_use)) {
+        forget_image(cache, old);
+    }
 }

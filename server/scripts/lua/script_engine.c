@@ -94,8 +94,7 @@ static struct script_cache_entry *find_or_compile(struct script_engine *engine, 
     }
     struct byte_buffer *code = &engine->machine.answer;
     byte_buffer_consume(code, byte_buffer_size(code));
-    bool is_well = script_interpreter_run(&engine->machine, NULL, host, compile, job) &&
-                   (!job->is_done || script_interpreter_make_image(&engine->machine, host, code));
+    bool is_well = script_interpreter_run(&engine->machine, NULL, host, compile, job);
     if (is_well && job->is_done) {
         entry = script_cache_add(&engine->compiled, script, is_library, byte_buffer_front(code),
                                  byte_buffer_size(code));
@@ -158,7 +157,7 @@ static struct script_cache_entry *compile_library(struct script_engine *engine,
 /* ---- running ---- */
 
 struct run_job {
-    const struct script_cache_entry *code;
+    struct script_cache_entry *code;
     const struct script_run *run;
     const char *name;     /* in errors */
     const char *function; /* of the library that the code is; NULL: the code itself */
@@ -174,6 +173,15 @@ static void push_arguments(lua_State *L, const struct argument *arguments, uint3
     }
 }
 
+static void push_code(lua_State *L, const struct script_cache_entry *code)
+{
+    if (code->image != NULL) {
+        lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
+    } else {
+        script_compile_restore(L, code->code, code->code_size);
+    }
+}
+
 /* Pushes the script as a function without arguments; KEYS and ARGV are global. */
 static int push_script(lua_State *L, const struct run_job *job)
 {
@@ -183,16 +191,16 @@ static int push_script(lua_State *L, const struct run_job *job)
     push_arguments(L, job->run->values, job->run->values_count);
     lua_setfield(L, -2, "ARGV");
     lua_pop(L, 1);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
+    push_code(L, job->code);
     return 0;
 }
 
 /* Runs the code of a library, with the few functions that are there for that time. */
-static void load_library(lua_State *L)
+static void load_library(lua_State *L, const struct script_cache_entry *code)
 {
     lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_LOADING);
     script_protect_show(L, LUA_GLOBALSINDEX);
-    lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
+    push_code(L, code);
     lua_call(L, 0, 0);
     lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_GLOBALS);
     script_protect_show(L, LUA_GLOBALSINDEX);
@@ -201,7 +209,7 @@ static void load_library(lua_State *L)
 /* Pushes the function of a library, and its two arguments. */
 static int push_function(lua_State *L, const struct run_job *job)
 {
-    load_library(L);
+    load_library(L, job->code);
     lua_rawgeti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_FUNCTIONS);
     lua_getfield(L, -1, job->function);
     lua_remove(L, -2);
@@ -274,6 +282,21 @@ static bool is_refused(uint32_t flags, const struct script_run *run, struct repl
     return refusal != NULL;
 }
 
+/* Making one costs several runs, and the next scripts may push it out again. Huge code is mostly strings,
+ * which load as fast as they are copied. */
+static void maybe_make_image(struct script_engine *engine, struct script_cache_entry *code,
+                             const struct script_host *host)
+{
+    enum { RUNS = 32, CODE_BYTES_MAX = 512 * 1024 };
+    struct byte_buffer image = {0};
+    if (code->image == NULL && code->code_size <= CODE_BYTES_MAX && ++code->runs_count % RUNS == 0 &&
+        script_interpreter_make_image(&engine->machine, host, (struct argument){code->code, code->code_size},
+                                      &image)) {
+        script_cache_add_image(&engine->compiled, code, &image);
+        byte_buffer_deinit(&image);
+    }
+}
+
 static void run_job(struct script_engine *engine, struct run_job *job, uint32_t flags, struct reply *reply)
 {
     struct script_machine *machine = &engine->machine;
@@ -284,7 +307,8 @@ static void run_job(struct script_engine *engine, struct run_job *job, uint32_t 
     for (int i = 0; i < 3; i++) {
         machine->random[i] = (unsigned short)(job->run->seed >> (16 * i));
     }
-    if (!script_interpreter_run(machine, job->code->code, job->run->host, run_protected, job)) {
+    maybe_make_image(engine, job->code, job->run->host);
+    if (!script_interpreter_run(machine, job->code->image, job->run->host, run_protected, job)) {
         byte_buffer_consume(answer, byte_buffer_size(answer));
         reply_error_format(&own, "ERR Error running script %s, %s", job->name,
                            script_steps_end_reason(machine));
@@ -300,7 +324,7 @@ void script_engine_run(struct script_engine *engine, const struct script *script
                        const struct script_run *run, struct reply *reply)
 {
     struct run_job job = {
-        .code = (const struct script_cache_entry *)script, .run = run, .name = script->sha1};
+        .code = script_cache_find(&engine->compiled, script->sha1, false), .run = run, .name = script->sha1};
     if (!is_refused(script->flags, run, reply)) {
         run_job(engine, &job, script->flags, reply);
     }
@@ -331,7 +355,8 @@ struct load_job {
 
 static int call_load(lua_State *L)
 {
-    load_library(L);
+    struct load_job *job = lua_touserdata(L, 1);
+    load_library(L, job->code);
     return 0;
 }
 
@@ -339,7 +364,8 @@ static int load_protected(lua_State *L)
 {
     struct load_job *job = lua_touserdata(L, 1);
     lua_pushcfunction(L, call_load);
-    job->is_done = lua_pcall(L, 0, 0, 0) == 0;
+    lua_pushvalue(L, 1);
+    job->is_done = lua_pcall(L, 1, 0, 0) == 0;
     if (!job->is_done) {
         reply_error_format(job->reply, "ERR Error registering functions: %s", script_error_push_text(L));
     }
@@ -359,7 +385,7 @@ struct function_library *script_engine_load(struct script_engine *engine, const 
     struct load_job job = {.code = compile_library(engine, library, host, reply), .reply = reply};
     if (job.code != NULL) {
         engine->machine.library = library;
-        if (!script_interpreter_run(&engine->machine, job.code->code, host, load_protected, &job)) {
+        if (!script_interpreter_run(&engine->machine, job.code->image, host, load_protected, &job)) {
             reply_error_format(reply, "ERR Error registering functions: %s",
                                script_steps_end_reason(&engine->machine));
         } else if (job.is_done && library->functions_count == 0) {

@@ -153,21 +153,20 @@ bool script_interpreter_run(struct script_machine *machine, const uint8_t *image
 /* The collection also sets when the next one begins: short runs need none. */
 static int load_code(lua_State *L)
 {
-    const struct byte_buffer *code = lua_touserdata(L, 1);
-    script_compile_restore(L, byte_buffer_front(code), byte_buffer_size(code));
+    const struct argument *code = lua_touserdata(L, 1);
+    script_compile_restore(L, code->bytes, code->size);
     lua_rawseti(L, LUA_REGISTRYINDEX, SCRIPT_REGISTRY_CODE);
     lua_gc(L, LUA_GCCOLLECT, 0);
     return 0;
 }
 
 bool script_interpreter_make_image(struct script_machine *machine, const struct script_host *host,
-                                   struct byte_buffer *code)
+                                   struct argument code, struct byte_buffer *image)
 {
     begin_run(machine, NULL, host);
     machine->heap.is_for_image = true;
-    const bool is_loaded = lua_cpcall(machine->lua, load_code, code) == 0;
-    byte_buffer_consume(code, byte_buffer_size(code));
-    const bool is_saved = is_loaded && script_heap_save(&machine->heap, code);
+    const bool is_saved =
+        lua_cpcall(machine->lua, load_code, &code) == 0 && script_heap_save(&machine->heap, image);
     end_run(machine);
     return is_saved;
 }

@@ -13,9 +13,9 @@ void script_interpreter_deinit(struct script_machine *machine);
 bool script_interpreter_run(struct script_machine *machine, const uint8_t *image,
                             const struct script_host *host, lua_CFunction function, void *context);
 
-/* Replaces code of script_compile_save() by the image of an interpreter that has loaded it, as
- * SCRIPT_REGISTRY_CODE. False: as above. */
+/* Appends the image of an interpreter that has loaded this code of script_compile_save(), as
+ * SCRIPT_REGISTRY_CODE. False: there was not enough memory. */
 bool script_interpreter_make_image(struct script_machine *machine, const struct script_host *host,
-                                   struct byte_buffer *code);
+                                   struct argument code, struct byte_buffer *image);
 
 #endif

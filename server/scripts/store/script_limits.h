@@ -10,6 +10,7 @@ enum {
     /* Compiled scripts that an engine keeps */
     SCRIPT_COMPILED_COUNT_MAX = 1000,
     SCRIPT_COMPILED_BYTES_MAX = 16 * 1024 * 1024,
+    SCRIPT_IMAGES_BYTES_MAX = 8 * 1024 * 1024, /* beside these */
     /* Of the store: all loaded scripts, libraries and functions, each with SCRIPT_STORE_ITEM_BYTES beside its
      * texts. So the whole state fits into a log entry. The leader refuses what would be more. */
     SCRIPT_STORE_BYTES_MAX = 16 * 1024 * 1024,

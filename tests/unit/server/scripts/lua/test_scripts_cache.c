@@ -105,10 +105,23 @@ static void each_script_runs_in_a_fresh_copy_of_its_own_image(void **state)
             "local s = '%0*d' local was = KEYS[1] KEYS[1] = s:rep(100) collectgarbage() return was or #s",
             2000 + i, 0);
     }
-    for (int i = 0; i < 3; i++) {
+    for (int i = 0; i < 100; i++) {
         expect_eval(testing, texts[0], ":2000\r\n");
         expect_eval(testing, texts[1], ":2001\r\n");
     }
+}
+
+/* A client may use EVALSHA after EVAL. */
+static void images_push_out_no_script(void **state)
+{
+    struct scripts_testing *testing = *state;
+    for (int i = 0; i < 500 * 40; i++) {
+        char text[32];
+        snprintf(text, sizeof text, "return 1 --%d", i / 40);
+        expect_eval(testing, text, ":1\r\n");
+    }
+    assert_int_equal(script_engine_compiled_count(testing->engine), 500);
+    expect_eval(testing, "return 1 --0", ":1\r\n"); /* its image is gone */
 }
 
 int main(void)
@@ -118,6 +131,7 @@ int main(void)
         cmocka_unit_test(those_not_used_for_longest_go_first),
         cmocka_unit_test(large_ones_take_the_place_of_many),
         scripts_test(a_script_is_compiled_once),
+        scripts_test(images_push_out_no_script),
         scripts_test(each_script_runs_in_a_fresh_copy_of_its_own_image),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
