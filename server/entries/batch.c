@@ -104,7 +104,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;
-    batch->changes_users = batch->may_fill = false;
+    batch->changes_users = batch->may_fill = batch->was_overtaken = false;
     memset(&batch->origin, 0, sizeof batch->origin);
     copy_weight_forget(replica->large_values, &batch->large_values);
     batch->id = (struct raft_entry_id){0, 0};
@@ -229,6 +229,12 @@ bool batch_has_scripts(const struct replica *replica)
     return first != NULL && first->script_clock_ms != 0;
 }
 
+bool batch_was_overtaken(const struct replica *replica)
+{
+    const struct batch *first = replica->batches->unsealed.first;
+    return first != NULL && first->was_overtaken;
+}
+
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,
                       const struct command_call *call, uint64_t clock_ms, bool has_old_draws)
 {
@@ -309,7 +315,11 @@ bool batch_has_forwarded(const struct batch_list *list)
 
 void batch_note_sealed(struct replica *replica)
 {
-    list_append(&replica->batches->in_flight, list_take_first(&replica->batches->unsealed));
+    struct batch_list *unsealed = &replica->batches->unsealed;
+    if (batch_has_scripts(replica) && unsealed->count > 1) {
+        unsealed->first->next->was_overtaken = true;
+    }
+    list_append(&replica->batches->in_flight, list_take_first(unsealed));
 }
 
 /* ---- giving back --------------------------------------------------------------------------------- */

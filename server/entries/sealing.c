@@ -71,12 +71,12 @@ static void note_large_entry(struct replica *replica, uint64_t bytes)
 void sealing_propose(struct replica *replica)
 {
     /* What does not leave with these scripts may have to wait for the next ones, again and again. */
-    const bool has_scripts = batch_has_scripts(replica);
-    if (replica->scripts_wait && !has_scripts) {
+    const bool is_last_chance = batch_has_scripts(replica) || batch_was_overtaken(replica);
+    if (replica->scripts_wait && !is_last_chance) {
         return;
     }
     while (replica->batches->unsealed.first != NULL && replica_can_propose(replica) &&
-           may_seal(replica, replica->batches->unsealed.first, has_scripts) &&
+           may_seal(replica, replica->batches->unsealed.first, is_last_chance) &&
            proposal_pace_allows(replica) && (replica->map == NULL || !map_is_full(replica->map))) {
         struct batch *batch = replica->batches->unsealed.first;
         const bool had_room = batch_has_room(replica);

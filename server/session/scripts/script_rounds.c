@@ -16,6 +16,7 @@
 #include "clocks.h"
 #include "command_cost.h"
 #include "feeding.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "versions.h"
 #include "waiters.h"
@@ -52,7 +53,7 @@ static bool is_entry_full(const struct replica *replica)
 static bool is_next_entry_worth_it(const struct replica *replica)
 {
     const struct batch_list *in_flight = &replica->batches->in_flight;
-    return in_flight->count < IN_FLIGHT_MAX &&
+    return in_flight->count < min_u64(IN_FLIGHT_MAX, replica->options.entries_in_flight_max) &&
            in_flight->last->commands_count >=
                replica->options.entry_bytes_max / SCRIPT_BYTES / SMALL_ENTRY_PART;
 }
@@ -100,7 +101,8 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
     }
     replica->scripts_wait = true;
     scripting->round.is_over |= needs_new_round(replica, client_slot(client, number)->command);
-    if (replica->is_within_entry || !scripting_fits_round(replica, client, number)) {
+    if (replica->is_within_entry || batch_was_overtaken(replica) ||
+        !scripting_fits_round(replica, client, number)) {
         return false;
     }
     if (replica->batches->in_flight.first == NULL) {

@@ -245,6 +245,28 @@ static void test_a_script_waits_for_a_write_behind_earlier_scripts(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_scripts_overtake_a_write_only_once(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *writer = cluster_connect(leader, 0);
+    replica_options(leader->replica)->entries_in_flight_max = 1;
+    replica_options(leader->replica)->entry_bytes_max = 4096;
+    cluster->delay_ms_min = cluster->delay_ms_max = 1;
+    for (int i = 0; i < 4; i++) {
+        struct cluster_client *client = cluster_connect(leader, 0);
+        client->repeats = COUNTING_SCRIPT;
+        cluster_send(client, COUNTING_SCRIPT);
+    }
+    cluster_run(cluster, 50);
+    const uint64_t sent_ms = cluster->now_ms;
+    cluster_send(writer, "SET k v");
+    cluster_expect(writer, "+OK\r\n");
+    assert_in_range(cluster->now_ms - sent_ms, 0, 50);
+    cluster_destroy(cluster);
+}
+
 /* The first script is applied below the draft while the second one runs. */
 static void test_a_long_script_counts_the_keys_of_an_earlier_one_once(void **state)
 {
@@ -468,6 +490,7 @@ int main(void)
         cmocka_unit_test(test_scripts_run_while_earlier_ones_are_committed),
         cmocka_unit_test(test_a_script_waits_for_a_write_behind_earlier_scripts),
         cmocka_unit_test(test_a_long_script_counts_the_keys_of_an_earlier_one_once),
+        cmocka_unit_test(test_scripts_overtake_a_write_only_once),
         cmocka_unit_test(test_others_go_on_while_a_script_takes_long),
         cmocka_unit_test(test_what_has_travelled_to_the_leader_waits_for_a_long_script),
         cmocka_unit_test(test_a_long_script_can_be_killed),
