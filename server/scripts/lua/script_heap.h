@@ -1,7 +1,7 @@
 /* script_heap.h: the memory of one Lua interpreter: limited, and put back to a saved state in one copy.
  *
  * Building an interpreter and loading a script take longer than most scripts run. So they are done once, and
- * saved as an *image*. Each run begins with script_heap_restore(), which copies an image of 40 KiB or more back
+ * saved as an *image*. Each run begins with script_heap_restore(), which copies one of 40 KiB or more back
  * to the same addresses. Nothing that a script leaves behind can be seen by the next one, and no script needs
  * to be cleaned up after.
  *

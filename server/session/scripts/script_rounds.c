@@ -78,7 +78,7 @@ void scripting_maybe_end_round(struct replica *replica)
     }
 }
 
-/* A script sees the time of its entry. It must not have arrived after that, or its locks would expire early. */
+/* A script sees the time of its entry. If it arrived after that, its locks would expire too early. */
 bool scripting_fits_round(const struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     const struct scripting *scripting = replica->sessions->scripting;
