@@ -37,7 +37,7 @@ struct batch {
     } origin;
     uint64_t script_clock_ms; /* it holds what scripts wrote, who saw this log time; 0: it does not */
     bool changes_users;       /* one of these did: see users_mark.h */
-    bool was_overtaken;       /* by an entry of scripts: it leaves before the next one */
+    bool was_overtaken;       /* scripts went first once; the next ones wait for it */
     bool may_fill;            /* a key for which clients of other nodes wait */
     struct entry_rules rules;
     struct byte_buffer large_values; /* that it brings: what copy_weight.c has counted of them */
@@ -78,7 +78,7 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
                       const struct command_call *call, uint64_t clock_ms, bool has_old_draws);
 /* ... which has not left yet. */
 bool batch_has_scripts(const struct replica *replica);
-bool batch_was_overtaken(const struct replica *replica); /* the next one to leave */
+bool batch_was_overtaken(const struct replica *replica); /* is it true of the first unsealed batch? */
 /* What was added last changes users. */
 void batch_note_users_change(struct replica *replica);
 /* A read that is run at this place of the log. */

@@ -282,8 +282,8 @@ static bool is_refused(uint32_t flags, const struct script_run *run, struct repl
     return refusal != NULL;
 }
 
-/* Making one costs several runs, and the next scripts may push it out again. Huge code is mostly strings,
- * which load as fast as they are copied. */
+/* Only for scripts that run often: an image costs several runs, and others may push it out again. A huge
+ * one would be slower than loading, because its pages are given back after each run. */
 static void maybe_make_image(struct script_engine *engine, struct script_cache_entry *code,
                              const struct script_host *host)
 {

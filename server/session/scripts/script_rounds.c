@@ -25,9 +25,9 @@
 #include "transaction_walk.h"
 
 enum {
-    SCRIPT_BYTES = 4096,  /* of entry-bytes, for each script of a round with several entries */
-    IN_FLIGHT_MAX = 3,    /* of its entries */
-    SMALL_ENTRY_PART = 4, /* of a full one: behind less, scripts gather, for each entry costs a commit */
+    SCRIPT_BYTES = 4096,  /* an entry that others may follow has entry-bytes / this many scripts */
+    IN_FLIGHT_MAX = 3,    /* entries of one round */
+    SMALL_ENTRY_PART = 4, /* behind a smaller part of a full entry, scripts wait to share a commit */
 };
 
 /* The draft is what the log will make of the map, however much of it is applied. Waiters are left out:

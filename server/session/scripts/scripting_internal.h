@@ -83,7 +83,7 @@ struct scripting {
     struct script_state state; /* what SCRIPT LOAD and FUNCTION LOAD keep */
     struct {
         uint64_t number;                /* 1, 2, 3, ... */
-        uint64_t index_before;          /* its first entry */
+        uint64_t index_before;          /* the end of the log when it began */
         uint64_t clock_ms;              /* log time for the scripts of its next entry */
         uint64_t begun_ms;              /* when the first of them ran */
         struct command_draws draws;     /* of the job that runs */
