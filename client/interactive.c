@@ -406,11 +406,11 @@ static bool line_is_own_command(const struct command_line *line)
 }
 
 /* IMPORT is a command of the server too. */
-static bool line_is_move(const struct interactive *interactive, const struct command_line *line)
+static bool line_is_for_shell(const struct interactive *interactive, const struct command_line *line)
 {
     const struct command_argument *name = &line->arguments[0];
     const struct own_word *word = own_words_find(name->bytes);
-    return word != NULL && word->kind == OWN_WORD_MOVE &&
+    return word != NULL && (word->kind == OWN_WORD_MOVE || word->kind == OWN_WORD_ARCHIVE) &&
            (!command_line_is(line, "import") ||
             has_wrong_subcommand(
                 command_list_find(&interactive->runner->client->commands, name->bytes, name->size), line));
@@ -432,7 +432,7 @@ static bool interactive_execute(struct interactive *interactive, const struct co
         struct endpoint_list nodes = runner->client->nodes;
         (void)status_command_once(&nodes, runner->client->options.access, interactive->status_timeout_ms,
                                   runner->form, runner->out);
-    } else if (line_is_move(interactive, line)) {
+    } else if (line_is_for_shell(interactive, line)) {
         fputs("Run this from the shell, as arguments of kvcli.\n", runner->out);
     } else if (line_is_own_command(line)) {
         interactive_run_own(interactive, line);

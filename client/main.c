@@ -1,5 +1,6 @@
 /* main.c: kvcli, from its command line to its exit code. */
 #include "access_options.h"
+#include "archive_command.h"
 #include "byte_buffer.h"
 #include "cluster_client.h"
 #include "command_line.h"
@@ -139,7 +140,9 @@ static int run_own(const struct options *options)
 {
     struct interrupt interrupt;
     interrupt_begin(&interrupt);
-    int exit_code = own_commands_run(options, interrupt.fd, stdout, stderr);
+    int exit_code = options->action == OPTIONS_ARCHIVE
+                        ? archive_command_run(options, interrupt.fd)
+                        : own_commands_run(options, interrupt.fd, stdout, stderr);
     interrupt_end(&interrupt);
     return exit_code;
 }
@@ -194,6 +197,7 @@ static int run_action(const struct options *options, int argc, char **argv)
     case OPTIONS_CHANGE:
     case OPTIONS_FINALIZE:
     case OPTIONS_FOLLOW:
+    case OPTIONS_ARCHIVE:
     case OPTIONS_PIPE:
     case OPTIONS_SCAN:
     case OPTIONS_BIG_KEYS:
@@ -220,7 +224,8 @@ int main(int argc, char **argv)
         return EXIT_CODE_USAGE;
     }
     options_take_authority(&options, getenv("KVCLI_CACERT"));
-    bool connects = !options_only_print(&options) && options.action != OPTIONS_VERIFY;
+    bool connects =
+        !options_only_print(&options) && options.action != OPTIONS_VERIFY && !options.archive.finds;
     int exit_code =
         connects ? access_options_open(&options, getenv("KVCLI_AUTH"), &access, stderr) : EXIT_CODE_OK;
     if (exit_code == EXIT_CODE_OK) {

@@ -173,6 +173,11 @@ enum storage_status backup_restore(const struct backup_restore *restore, struct 
     if (status == STORAGE_OK) {
         status = backup_restore_load(&restoring, summary, error);
     }
+    if (status == STORAGE_OK && restore->go_on != NULL) {
+        status = restore->go_on(restore->go_on_context,
+                                data_directory_map_path(restoring.directory, restoring.generation), summary,
+                                error);
+    }
     if (status == STORAGE_OK) {
         status = backup_restore_commit(&restoring, summary, error);
     }

@@ -24,6 +24,11 @@ struct backup_restore {
     size_t map_bytes;
     backup_progress *progress; /* of reading the file; then the indexes are built, and all is synced */
     void *progress_context;
+    /* May be NULL. Applies further entries to the loaded map, makes them durable, and updates position, key
+     * count and digest in *summary. */
+    enum storage_status (*go_on)(void *context, const char *map_directory, struct backup_summary *summary,
+                                 struct storage_error *error);
+    void *go_on_context;
 };
 
 /* STORAGE_INCOMPATIBLE: the directory is not empty, the file is no backup, or the cluster id is the old one;

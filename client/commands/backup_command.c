@@ -6,6 +6,7 @@
 #include "backup_summary.h"
 #include "backup_writer.h"
 #include "cluster_status.h"
+#include "minimum.h"
 #include "node_connection.h"
 #include "progress.h"
 #include "request.h"
@@ -13,7 +14,11 @@
 #include "status_command.h"
 #include "text.h"
 
+#include <errno.h>
 #include <inttypes.h>
+#include <limits.h>
+#include <poll.h>
+#include <signal.h>
 #include <stdarg.h>
 #include <stdlib.h>
 #include <string.h>
@@ -35,7 +40,7 @@ struct backup_run {
     char node_name[ENDPOINT_TEXT_BYTES_MAX];
     struct node_connection connection;
     struct progress progress;
-    struct backup_writer *writer;
+    struct backup_writer *writer; /* NULL: it goes to standard output */
     struct backup_check *check;
     uint64_t key_count; /* as announced */
     uint64_t begun_ms;
@@ -238,6 +243,23 @@ static void backup_show(struct backup_run *run, uint64_t keys_count)
                   progress_format_size(run->bytes * 1000 / took_ms, rate));
 }
 
+/* In writes that cannot block, so that a signal ends kvcli even while nobody reads. */
+static int backup_write_out(struct backup_run *run, const uint8_t *bytes, size_t size)
+{
+    const struct deadline never = {.at_ms = UINT64_MAX, .cancel_fd = run->cancel_fd};
+    for (size_t done = 0; done < size;) {
+        if (deadline_wait(&never, STDOUT_FILENO, POLLOUT) == DEADLINE_CANCELLED) {
+            return backup_fail(run, EXIT_CODE_INTERRUPTED, "interrupted");
+        }
+        const ssize_t count = write(STDOUT_FILENO, bytes + done, (size_t)min_u64(size - done, PIPE_BUF));
+        if (count < 0 && errno != EINTR && errno != EAGAIN) {
+            return backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", strerror(errno));
+        }
+        done += count > 0 ? (size_t)count : 0;
+    }
+    return EXIT_CODE_OK;
+}
+
 /* [keys so far, piece] */
 static int backup_take_piece(struct backup_run *run, const struct answer *answer)
 {
@@ -250,7 +272,7 @@ static int backup_take_piece(struct backup_run *run, const struct answer *answer
     const struct answer *piece = &answer->elements[1];
     const uint8_t *bytes = (const uint8_t *)piece->text;
     enum storage_status status = backup_check_add(run->check, bytes, piece->size, &error);
-    if (status == STORAGE_OK) {
+    if (status == STORAGE_OK && run->writer != NULL) {
         status = backup_writer_add(run->writer, bytes, piece->size, &error);
     }
     if (status != STORAGE_OK) {
@@ -258,7 +280,7 @@ static int backup_take_piece(struct backup_run *run, const struct answer *answer
     }
     run->bytes += piece->size;
     backup_show(run, (uint64_t)answer->elements[0].integer);
-    return EXIT_CODE_OK;
+    return run->writer != NULL ? EXIT_CODE_OK : backup_write_out(run, bytes, piece->size);
 }
 
 /* Until the end is said. */
@@ -293,19 +315,38 @@ static int backup_take_all(struct backup_run *run)
 static int backup_finish(struct backup_run *run)
 {
     struct storage_error error = {{0}};
+    if (run->writer == NULL) { /* a pipe cannot be synced, but a file behind ">" can */
+        return fsync(STDOUT_FILENO) == 0 || errno == EINVAL || errno == EROFS
+                   ? EXIT_CODE_OK
+                   : backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", strerror(errno));
+    }
     progress_show(&run->progress, deadline_clock_ms(), "syncing", "writing the last of it to the disk");
     return backup_writer_finish(run->writer, &error) == STORAGE_OK
                ? EXIT_CODE_OK
                : backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", error.text);
 }
 
-static int backup_run(struct backup_run *run)
+static int backup_open_output(struct backup_run *run)
 {
     struct storage_error error = {{0}};
-    if (backup_writer_create(run->path, &run->writer, &error) != STORAGE_OK) {
-        return backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", error.text);
+    if (!backup_path_is_standard(run->options->arguments[0])) {
+        return backup_writer_create(run->path, &run->writer, &error) == STORAGE_OK
+                   ? EXIT_CODE_OK
+                   : backup_fail(run, EXIT_CODE_SERVER_ERROR, "%s", error.text);
     }
-    int exit_code = backup_choose_node(run);
+    if (isatty(STDOUT_FILENO) == 1) {
+        return backup_fail(run, EXIT_CODE_USAGE, "it is a terminal. Pipe it into a program, or name a file");
+    }
+    (void)signal(SIGPIPE, SIG_IGN); /* a reader that has ended is reported */
+    return EXIT_CODE_OK;
+}
+
+static int backup_run(struct backup_run *run)
+{
+    int exit_code = backup_open_output(run);
+    if (exit_code == EXIT_CODE_OK) {
+        exit_code = backup_choose_node(run);
+    }
     if (exit_code == EXIT_CODE_OK) {
         exit_code = backup_connect(run);
     }
@@ -335,6 +376,10 @@ int backup_command_run(const struct options *options, int cancel_fd, FILE *out, 
 {
     struct backup_run run = {.options = options, .cancel_fd = cancel_fd, .path = options->arguments[0]};
     bool json = options->output == OUTPUT_JSON;
+    if (backup_path_is_standard(run.path)) {
+        run.path = "standard output";
+        out = errors;
+    }
     (void)!nice(BACKUP_NICE); /* perhaps a node is on this machine */
     node_connection_init(&run.connection);
     progress_begin(&run.progress, out, json);
@@ -367,7 +412,10 @@ static void verify_show(void *context, uint64_t bytes, uint64_t bytes_total)
     struct verify_run *run = context;
     char size[PROGRESS_SIZE_BYTES_MAX];
     run->bytes = bytes;
-    if (run->progress.draws) {
+    if (run->progress.draws && bytes_total == 0) {
+        progress_show(&run->progress, deadline_clock_ms(), "verifying", "%s: %s", run->path,
+                      progress_format_size(bytes, size));
+    } else if (run->progress.draws) {
         progress_show(&run->progress, deadline_clock_ms(), "verifying", "%s: %u%% of %s", run->path,
                       progress_percent(bytes, bytes_total), progress_format_size(bytes_total, size));
     }
@@ -375,12 +423,13 @@ static void verify_show(void *context, uint64_t bytes, uint64_t bytes_total)
 
 int verify_command_run(const struct options *options, FILE *out, FILE *errors)
 {
-    struct verify_run run = {.path = options->arguments[0]};
+    struct verify_run run = {.path = backup_input_name(options->arguments[0])};
     struct backup_summary summary;
     struct storage_error error = {{0}};
     bool json = options->output == OUTPUT_JSON;
     progress_begin(&run.progress, out, json);
-    enum storage_status status = backup_file_verify(run.path, verify_show, &run, &summary, &error);
+    enum storage_status status =
+        backup_file_verify(options->arguments[0], verify_show, &run, &summary, &error);
     progress_end(&run.progress);
     if (status == STORAGE_OK) {
         backup_summary_print(run.path, run.bytes, &summary, json, out);

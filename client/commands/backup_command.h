@@ -4,6 +4,8 @@
  * written beside the file under "<file>.part", and gets its name when all of it is on the disk: one that is
  * interrupted, or not sound, leaves no file. It holds everything that was acknowledged before it was asked
  * for, for the node is asked a linearizable question first (not with --stale).
+ *
+ * With the file "-" it goes to standard output, and all messages to standard error.
  */
 #ifndef BACKUP_COMMAND_H
 #define BACKUP_COMMAND_H

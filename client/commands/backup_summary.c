@@ -4,10 +4,10 @@
 #include "answer_print.h"
 #include "json.h"
 #include "progress.h"
+#include "time_text.h"
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
 
 static void summary_print_json(const char *path, uint64_t bytes, const struct backup_summary *summary,
                                FILE *out)
@@ -36,16 +36,12 @@ static void summary_print_json(const char *path, uint64_t bytes, const struct ba
 void backup_summary_print(const char *path, uint64_t bytes, const struct backup_summary *summary, bool json,
                           FILE *out)
 {
-    char size[PROGRESS_SIZE_BYTES_MAX], when[32] = "";
-    time_t created = (time_t)(summary->head.created_ms / 1000);
-    struct tm parts;
+    char size[PROGRESS_SIZE_BYTES_MAX], when[TIME_TEXT_BYTES];
     if (json) {
         summary_print_json(path, bytes, summary, out);
         return;
     }
-    if (gmtime_r(&created, &parts) != NULL) {
-        strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &parts);
-    }
+    (void)time_text_seconds(summary->head.created_ms, when);
     fprintf(out,
             "backup    %s, %s, sound\n"
             "made      %s by node %" PRIu64 " of cluster %016" PRIx64 "%016" PRIx64 "\n"

@@ -41,10 +41,12 @@ const struct option_row OPTION_ROWS[] = {
     {'x', NULL, NULL, "read the last argument from standard input"},
     {'3', NULL, NULL, "speak RESP3"},
     {OPTION_WATCH, "watch", NULL, "status: again and again, until q or Ctrl-C"},
-    {OPTION_INTERVAL, "interval", "TIME", "status --watch: time between two looks, default 1s"},
+    {OPTION_INTERVAL, "interval", "TIME",
+     "status --watch: time between two looks, default 1s; archive: between two log files, default 10s"},
     {OPTION_NO_WAIT, "no-wait", NULL,
      "add, promote, ...: end when the change is begun; else its progress is shown until it is done"},
-    {OPTION_FROM, "from", "HOST:PORT", "backup: of this node; default: of a follower if there is one"},
+    {OPTION_FROM, "from", "HOST:PORT",
+     "backup, archive: of this node; default: of a follower if there is one"},
     {OPTION_STALE, "stale", NULL, "backup: of what the node has, also when there is no leader"},
     {OPTION_PIPE, "pipe", NULL,
      "commands from standard input, one per line or in RESP, sent without waiting for each reply: for many "
@@ -58,6 +60,10 @@ const struct option_row OPTION_ROWS[] = {
     {OPTION_HELP, "help", NULL, "print this text"},
     {OPTION_VERSION, "version", NULL, "print the version"},
     {OPTION_PRINT_TABLES, "print-tables", NULL, NULL},
+    {OPTION_KEEP, "keep", "TIME", "archive: how far back a restore can go, default 7d"},
+    {OPTION_BACKUP_EVERY, "backup-every", "TIME", "archive: time between two backups, default 1d"},
+    {OPTION_FIND, "find", NULL,
+     "archive: show when a database was flushed, or the key behind the directory was deleted"},
     {OPTION_CHECK, "check", NULL, "import: report what will not fit, and change nothing"},
     {OPTION_CONFIG, "config", "FILE", "import --check: check this redis.conf too"},
     {OPTION_REPLACE, "replace", NULL,
@@ -92,14 +98,21 @@ const size_t OPTION_ROWS_COUNT = sizeof OPTION_ROWS / sizeof OPTION_ROWS[0];
 _Static_assert(sizeof OPTION_ROWS / sizeof OPTION_ROWS[0] <= OPTIONS_COUNT_MAX,
                "struct option_forms has room");
 
-void option_table_make_forms(struct option_forms *forms)
+/* An option of one word is unknown elsewhere, so that abbreviations keep their meaning. */
+static bool is_known_behind(const char *word, int code)
+{
+    const enum own_word_kind kind = code >= OPTION_MOVE_FIRST ? OWN_WORD_MOVE : OWN_WORD_ARCHIVE;
+    return code < OPTION_ARCHIVE_FIRST || (word != NULL && own_words_find(word)->kind == kind);
+}
+
+void option_table_make_forms(struct option_forms *forms, const char *word)
 {
     size_t names_count = 0;
     *forms = (struct option_forms){.letters = "+:"};
     char *letter = forms->letters + strlen(forms->letters);
     for (size_t i = 0; i < OPTION_ROWS_COUNT; i++) {
         const struct option_row *row = &OPTION_ROWS[i];
-        if (row->name != NULL) {
+        if (row->name != NULL && is_known_behind(word, row->code)) {
             forms->names[names_count++] =
                 (struct option){.name = row->name,
                                 .has_arg = row->argument == NULL ? no_argument : required_argument,

@@ -39,6 +39,11 @@ enum option_code {
     OPTION_HELP,
     OPTION_VERSION,
     OPTION_PRINT_TABLES,
+    /* These come only after archive. */
+    OPTION_ARCHIVE_FIRST,
+    OPTION_KEEP = OPTION_ARCHIVE_FIRST,
+    OPTION_BACKUP_EVERY,
+    OPTION_FIND,
     /* These come only after import, export, diff or switch. Their rows are the last ones. */
     OPTION_MOVE_FIRST,
     OPTION_CHECK = OPTION_MOVE_FIRST,
@@ -84,7 +89,8 @@ struct option_forms {
     char letters[2 * OPTIONS_COUNT_MAX + 4];
     struct option names[OPTIONS_COUNT_MAX + 1];
 };
-void option_table_make_forms(struct option_forms *forms);
+/* `word`: kvcli's own word that the options follow, or NULL. */
+void option_table_make_forms(struct option_forms *forms, const char *word);
 
 /* All options, each with its help beside it. */
 void option_table_append_help(struct byte_buffer *text);

@@ -25,6 +25,8 @@ void options_append_help(struct byte_buffer *text)
                 "                       | transfer [ID] [--no-wait]\n"
                 "       kvcli [options] backup FILE [--from HOST:PORT] [--stale]\n"
                 "       kvcli verify FILE\n"
+                "       kvcli [options] archive DIRECTORY [--keep 7d] [--backup-every 1d]\n"
+                "       kvcli [-n NUMBER] archive DIRECTORY --find [KEY]\n"
                 "       kvcli [options] finalize\n"
                 "       kvcli [options] follow KEY [ID]\n"
                 "       kvcli [options] import | export | diff FILE-OR-URL [options]\n"
@@ -62,12 +64,12 @@ void options_append_help(struct byte_buffer *text)
                       "  NO_COLOR        no colours\n");
 }
 
-bool options_parse_duration(const char *text, uint64_t *milliseconds)
+static bool options_parse_time(const char *text, double milliseconds_max, uint64_t *milliseconds)
 {
     static const struct {
         const char *unit;
         double milliseconds;
-    } units[] = {{"", 1000}, {"s", 1000}, {"ms", 1}, {"m", 60000}};
+    } units[] = {{"", 1000}, {"s", 1000}, {"ms", 1}, {"m", 60000}, {"h", 3600e3}, {"d", 86400e3}};
     char *end;
     size_t size = strspn(text, "0123456789.");
     double value = strtod(text, &end);
@@ -76,12 +78,17 @@ bool options_parse_duration(const char *text, uint64_t *milliseconds)
     }
     for (size_t i = 0; i < sizeof units / sizeof units[0]; i++) {
         double result = value * units[i].milliseconds;
-        if (strcmp(end, units[i].unit) == 0 && result >= 1 && result <= 86400e3) {
+        if (strcmp(end, units[i].unit) == 0 && result >= 1 && result <= milliseconds_max) {
             *milliseconds = (uint64_t)result;
             return true;
         }
     }
     return false;
+}
+
+bool options_parse_duration(const char *text, uint64_t *milliseconds)
+{
+    return options_parse_time(text, 86400e3, milliseconds);
 }
 
 static bool options_set_nodes(struct options *options, const char *text, const char *source, char *error,
@@ -131,7 +138,7 @@ static bool options_set_socket(struct options *options, char *error, size_t erro
     options->nodes.count = 1;
     if (!options->from_given) { /* a backup is made of this node */
         options->from = options->nodes.items[0];
-        options->from_given = options->action == OPTIONS_BACKUP;
+        options->from_given = options->action == OPTIONS_BACKUP || options->action == OPTIONS_ARCHIVE;
     }
     return true;
 }
@@ -161,6 +168,18 @@ static bool options_set_duration(const char *name, const char *text, uint64_t *m
         return true;
     }
     snprintf(error, error_bytes, "%s: '%.40s' is not a time such as 5s, 500ms or 1m", name, text);
+    return false;
+}
+
+static bool options_set_age(const char *name, const char *text, uint64_t *milliseconds, char *error,
+                            size_t error_bytes)
+{
+    /* A bare 7 would be seconds, and nearly all of the archive would go. */
+    if (text[strspn(text, "0123456789.")] != '\0' &&
+        options_parse_time(text, 36500 * 86400e3, milliseconds)) {
+        return true;
+    }
+    snprintf(error, error_bytes, "%s: '%.40s' is not a time such as 7d, 12h or 30m", name, text);
     return false;
 }
 
@@ -251,12 +270,30 @@ static bool options_choose_action(struct options *options, int option)
 
 static bool options_set_database(struct options *options, const char *value, char *error, size_t error_bytes)
 {
+    options->database_given = true;
     if (database_choice_parse(value, &options->database)) {
         return true;
     }
     snprintf(error, error_bytes, "-n: '%.40s' is not the number of a database, 0 to %d", value,
              DATABASE_CHOICE_MAX);
     return false;
+}
+
+static bool options_apply_archive(struct options *options, int option, const char *value, char *error,
+                                  size_t error_bytes)
+{
+    switch (option) {
+    case OPTION_KEEP:
+        return options_set_age("--keep", value, &options->archive.keep_ms, error, error_bytes);
+    case OPTION_BACKUP_EVERY:
+        return options_set_age("--backup-every", value, &options->archive.backup_every_ms, error,
+                               error_bytes);
+    case OPTION_FIND:
+        options->archive.finds = true;
+        return true;
+    default:
+        return false;
+    }
 }
 
 static bool options_apply(struct options *options, int option, const char *value, char *error,
@@ -305,6 +342,7 @@ static bool options_apply(struct options *options, int option, const char *value
         options->watch = true;
         return true;
     case OPTION_INTERVAL:
+        options->interval_given = true;
         return options_set_duration("--interval", value, &options->interval_ms, error, error_bytes);
     case OPTION_FROM:
         return options_set_from(options, value, error, error_bytes);
@@ -315,7 +353,7 @@ static bool options_apply(struct options *options, int option, const char *value
         options->no_wait = true;
         return true;
     default:
-        return false;
+        return options_apply_archive(options, option, value, error, error_bytes);
     }
 }
 
@@ -324,11 +362,7 @@ static bool options_parse_run(struct options *options, int argc, char *const *ar
                               size_t error_bytes)
 {
     struct option_forms forms;
-    option_table_make_forms(&forms);
-    const bool moves = options->word != NULL && own_words_find(options->word)->kind == OWN_WORD_MOVE;
-    for (struct option *form = forms.names; !moves && form->name != NULL; form++) {
-        form->name = form->val < OPTION_MOVE_FIRST ? form->name : NULL; /* abbreviations keep their meaning */
-    }
+    option_table_make_forms(&forms, options->word);
     for (;;) {
         int at = optind;
         int option = getopt_long(argc, argv, forms.letters, forms.names, NULL);
@@ -368,6 +402,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
         return OPTIONS_VERIFY;
     case OWN_WORD_FOLLOW:
         return OPTIONS_FOLLOW;
+    case OWN_WORD_ARCHIVE:
+        return OPTIONS_ARCHIVE;
     case OWN_WORD_MOVE:
         return OPTIONS_MOVE;
     case OWN_WORD_PROMPT:
@@ -404,7 +440,12 @@ static bool options_parse_word(struct options *options, const struct own_word *w
         return false;
     }
     options->action = asks ? options->action : options_word_action(word->kind);
-    if (options->action == OPTIONS_MOVE && options->database != 0) {
+    const bool archives = options->action == OPTIONS_ARCHIVE && !options->archive.finds;
+    if (archives && options->arguments_count > 1) {
+        snprintf(error, error_bytes, "archive: '%.80s' is one argument too many", options->arguments[1]);
+        return false;
+    }
+    if ((archives || options->action == OPTIONS_MOVE) && options->database != 0) {
         snprintf(error, error_bytes, "%s works on all databases, so it takes no -n", word->name);
         return false;
     }
@@ -449,7 +490,8 @@ static bool options_check_place(const struct options *options, char *error, size
         const char *text;
     } places[] = {
         {options->watch, OPTIONS_STATUS, "--watch is for 'kvcli status'"},
-        {options->from_given, OPTIONS_BACKUP, "--from is for 'kvcli backup'"},
+        {options->from_given && options->action != OPTIONS_ARCHIVE, OPTIONS_BACKUP,
+         "--from is for 'kvcli backup' and archive"},
         {options->stale, OPTIONS_BACKUP, "--stale is for 'kvcli backup'"},
         {options->no_wait, OPTIONS_CHANGE, "--no-wait is for changes of the members, as 'kvcli add'"},
         {options->pattern != NULL && !scans, OPTIONS_SCAN,

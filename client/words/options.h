@@ -31,6 +31,7 @@ enum options_action {
     OPTIONS_BACKUP,
     OPTIONS_VERIFY,
     OPTIONS_FOLLOW,
+    OPTIONS_ARCHIVE,
     OPTIONS_MOVE,        /* import, export, diff, switch */
     OPTIONS_PIPE,        /* commands from standard input, without waiting for each reply */
     OPTIONS_SCAN,        /* all keys */
@@ -59,6 +60,7 @@ struct options {
     const char *socket;      /* -s, the same */
     bool cluster_given;      /* -c */
     unsigned database;       /* -n */
+    bool database_given;
     bool uses_tls;
     struct node_tls_settings tls;
     const char *user;
@@ -73,6 +75,7 @@ struct options {
     bool timeout_given;
     uint64_t timeout_ms;
     bool watch; /* status */
+    bool interval_given;
     uint64_t interval_ms;
     int first_argument;
     /* Of an own word: the word in lower case, and what stands behind it, borrowed from argv. */
@@ -80,6 +83,10 @@ struct options {
     const char *arguments[OPTIONS_ARGUMENTS_MAX];
     int arguments_count;
     struct move_options move;
+    struct {
+        uint64_t keep_ms, backup_every_ms; /* 0: not given */
+        bool finds;
+    } archive;
     bool from_given; /* backup: from this node */
     struct endpoint from;
     const char *pattern;    /* scan; NULL: all keys */

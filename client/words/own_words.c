@@ -7,6 +7,8 @@ const struct own_word OWN_WORDS[] = {
     {"add", "id host:port [learner | voter]", "adds a node, and shows how it catches up", OWN_WORD_CHANGE, 2,
      3},
     {"address", "id host:port", "tells where the bus of a member is reached", OWN_WORD_CHANGE, 2, 2},
+    {"archive", "directory [--find [key]]", "keeps backups and the log, to restore any moment",
+     OWN_WORD_ARCHIVE, 1, 2},
     {"backup", "file [--from host:port] [--stale]", "writes a node's data to a file, online", OWN_WORD_BACKUP,
      1, 1},
     {"clear", "", "clears the screen", OWN_WORD_PROMPT, 0, 0},

@@ -14,7 +14,8 @@ enum own_word_kind {
     OWN_WORD_BACKUP,
     OWN_WORD_VERIFY,
     OWN_WORD_FOLLOW,
-    OWN_WORD_MOVE, /* from or to Redis; on the command line only */
+    OWN_WORD_ARCHIVE, /* on the command line only */
+    OWN_WORD_MOVE,    /* from or to Redis; on the command line only */
 };
 
 struct own_word {

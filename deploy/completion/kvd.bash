@@ -45,7 +45,7 @@ _kvd() {
         fi
     done
     case $program$said in
-    "kvd restore" | "kvcli backup" | "kvcli verify" | "kvcli import" | "kvcli export" | "kvcli diff") _kvd_complete_value file "$cur" ;;
+    "kvd restore" | "kvcli archive" | "kvcli backup" | "kvcli verify" | "kvcli import" | "kvcli export" | "kvcli diff") _kvd_complete_value file "$cur" ;;
     *) _kvd_complete_value "${_kvd_words[$program$said]-}" "$cur" ;;
     esac
 }

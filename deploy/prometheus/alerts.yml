@@ -106,6 +106,14 @@ groups:
           summary: "{{ $labels.job }} was not backed up for 26 hours"
           description: Look at the job that runs kvcli backup.
 
+      - alert: KvdArchiveBehind
+        # Only the node that the archive asks knows of it, and forgets it at a restart. Prometheus remembers it for a day.
+        expr: time() - (max by (job) (max_over_time(kvd_archive_timestamp_seconds[24h])) > 0) > 300
+        labels: {severity: warning}
+        annotations:
+          summary: "The archive of {{ $labels.job }} is {{ $value | humanizeDuration }} behind"
+          description: Look at the output of kvcli archive, and at its disk.
+
       - alert: KvdCertificateEnds
         # A tenth of its time is left.
         expr: kvd_certificate_end_timestamp_seconds - time() < 0.1 * kvd_certificate_lifetime_seconds

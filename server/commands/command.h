@@ -323,7 +323,12 @@ struct command_context {
         void (*run_gateway)(struct command_context *context);
         struct command_change change; /* out: to be done instead of a reply, which was not written */
         bool wants_backup;            /* out: RAFT BACKUP: to be streamed instead of a reply */
-        bool close_client;            /* out: QUIT: close after the reply */
+        struct {
+            bool is_wanted;
+            uint64_t first;    /* index; 0: no entries */
+            int64_t behind_ms; /* how far the archive is; -1: not told */
+        } log;                 /* out: RAFT LOG: its reply follows a read of the disk */
+        bool close_client;     /* out: QUIT: close after the reply */
     } local;
 
     /* AUTH, HELLO, RESET and ACL. */

@@ -308,7 +308,6 @@ static bool continue_entry(struct replica *replica)
     while (!application->wait.gives_up && send_events(replica) && run_riding_reads(replica)) {
         if (application->next_command == application->commands.count) {
             end_commands(replica);
-            note_applied(replica);
             return true;
         }
         if (awaits_checkpoint(replica) || !apply_has_time(replica) || replica->has_ready_readers ||
@@ -337,7 +336,6 @@ static bool begin_entry(struct replica *replica, const struct raft_entry *entry)
             return false; /* the half entry is never written */
         }
         map_end_entry(replica->map, raft_entry_bytes(entry));
-        note_applied(replica);
         break;
     }
     assert(batch == NULL); /* only entries of commands are proposed for clients */
@@ -391,6 +389,7 @@ static void apply_entries(void *context)
             replica->application->is_left = !replica->awaits_checkpoint;
             break;
         }
+        note_applied(replica);
         entries++;
         replica->application->has_applied = true;
     }
@@ -418,6 +417,23 @@ bool apply_committed(struct replica *replica)
         application->is_left = page_wait_is_over(replica, wait);
     }
     return application->has_applied;
+}
+
+/* Memberships are those of another cluster, so their entries count as empty ones. */
+bool apply_offline(struct replica *replica, const struct raft_entry *entry)
+{
+    assert(replica->raft == NULL && !replica->is_within_entry);
+    if (entry->type != RAFT_ENTRY_COMMANDS) {
+        return begin_entry(replica, &(struct raft_entry){.id = entry->id, .type = RAFT_ENTRY_NOOP});
+    }
+    if (!begin_entry(replica, entry)) {
+        return false;
+    }
+    replica->application->events.note_message = NULL;
+    replica->application->work_end = UINT64_MAX;
+    const bool is_whole = continue_entry(replica);
+    assert(is_whole);
+    return true;
 }
 
 /* Clients that wait for the rest of a half applied entry get no answer. */

@@ -18,6 +18,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct log_export_read;
+
 enum disk_queue {
     DISK_QUEUE_LOG,   /* writes of the log environment */
     DISK_QUEUE_MAP,   /* checkpoints */
@@ -64,7 +66,8 @@ struct disk_job {
     /* CHECKPOINT */
     struct map_checkpoint *checkpoint;
     /* LOG_READ */
-    struct raft_log_read read; /* `entries` get the result */
+    struct raft_log_read read;      /* `entries` get the result */
+    struct log_export_read *export; /* NULL: it is for the Raft core */
     /* LOG_SCRUB and MAP_SCRUB: a slice */
     uint64_t scrub_from, scrub_bytes_max;
     struct log_scrub_slice log_slice; /* result */

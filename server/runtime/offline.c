@@ -8,8 +8,8 @@
 #include <string.h>
 
 static const struct offline_command commands[] = {
-    {"restore", "FILE --data DIRECTORY [settings]",
-     "makes a backup the data of a new cluster of one node, and ends", offline_restore},
+    {"restore", "FILE | ARCHIVE [--until TIME | --before ENTRY] --data DIRECTORY [settings]",
+     "makes a backup or an archive the data of a new cluster of one node, and ends", offline_restore},
     {"force-new-cluster", "[--accept-data-loss] [settings]",
      "the majority is lost for good: makes this node a cluster of its own", offline_force_new_cluster},
     {"gateway", "--nodes HOST:PORT,... [settings]",

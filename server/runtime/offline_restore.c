@@ -1,4 +1,5 @@
-/* offline_restore.c: `kvd restore FILE`: makes a backup the data of a new cluster of one node, and ends.
+/* offline_restore.c: `kvd restore`: makes a backup, or a moment of an archive (archive_restore.h), the data
+ * of a new cluster of one node, and ends.
  *
  * The new cluster has an id of its own, and the node a new disk id, so that no member of the old cluster
  * takes it for one of its own. Where it is reached its settings say when it is started. Interrupted, it is
@@ -9,32 +10,40 @@
  */
 #include "offline.h"
 
+#include "archive_restore.h"
 #include "backup_restore.h"
 #include "config.h"
+#include "number_parse.h"
 #include "startup.h"
+#include "time_text.h"
 
 #include <inttypes.h>
 #include <string.h>
-#include <time.h>
+#include <sys/stat.h>
 #include <unistd.h>
 
 struct restore_progress {
     FILE *to;
     bool is_terminal;
-    int percent; /* shown */
+    int64_t shown; /* percent, or MiB of a pipe; -1: nothing yet */
 };
 
 static void show_progress(void *context, uint64_t bytes, uint64_t bytes_total)
 {
     struct restore_progress *progress = context;
-    int percent = bytes_total == 0 ? 100 : (int)((double)bytes / (double)bytes_total * 100);
+    const int64_t done =
+        bytes_total == 0 ? (int64_t)(bytes >> 20) : (int64_t)((double)bytes / (double)bytes_total * 100);
 
-    if (!progress->is_terminal || percent == progress->percent) {
+    if (!progress->is_terminal || done == progress->shown) {
         return;
     }
-    progress->percent = percent;
-    (void)fprintf(progress->to, "\r%3d%% of %" PRIu64 " MiB read%s", percent, bytes_total >> 20,
-                  percent == 100 ? "; sorting the indexes and writing" : "");
+    progress->shown = done;
+    if (bytes_total == 0) {
+        (void)fprintf(progress->to, "\r%" PRId64 " MiB read", done);
+    } else {
+        (void)fprintf(progress->to, "\r%3" PRId64 "%% of %" PRIu64 " MiB read%s", done, bytes_total >> 20,
+                      done == 100 ? "; sorting the indexes and writing " : "");
+    }
     (void)fflush(progress->to);
 }
 
@@ -72,39 +81,45 @@ static void make_identity(const struct config *config, struct log_identity *iden
     identity->members[0] = (struct log_member){.node_id = identity->node_id, .disk_id = identity->disk_id};
 }
 
-static void say_restored(const char *file, const struct config *config, const struct log_identity *identity,
-                         const struct backup_summary *summary)
+static void say_restored(const char *source, const struct archive_restore *archive,
+                         const struct log_identity *identity, const struct backup_summary *summary)
 {
-    time_t created = (time_t)(summary->head.created_ms / 1000);
-    struct tm parts;
-    char when[32] = "";
+    char when[TIME_TEXT_BYTES];
 
-    if (gmtime_r(&created, &parts) != NULL) {
-        (void)strftime(when, sizeof when, "%Y-%m-%dT%H:%M:%SZ", &parts);
+    (void)printf("restored  %s\n"
+                 "into      %s\n",
+                 source, archive->config->data);
+    if (archive->backup != NULL) {
+        (void)printf("backup    %s, and %" PRIu64 " entries after it\n", archive->backup->path,
+                     summary->applied_index - archive->backup->summary.applied_index);
     }
-    (void)printf(
-        "restored  %s\n"
-        "into      %s\n"
-        "made      %s by node %" PRIu64 " of cluster %016" PRIx64 "%016" PRIx64 "\n"
-        "position  entry %" PRIu64 " of term %" PRIu64 "\n"
-        "keys      %" PRIu64 ", digest %016" PRIx64 "\n"
-        "now       node %" PRIu64 ", the only member of the new cluster %016" PRIx64 "%016" PRIx64 "\n",
-        file, config->data, when, summary->head.node_id, summary->head.cluster_id[0],
-        summary->head.cluster_id[1], summary->applied_index, summary->applied_term, summary->key_count,
-        summary->digest, identity->node_id, identity->cluster_id[0], identity->cluster_id[1]);
+    (void)printf("made      %s by node %" PRIu64 " of cluster %016" PRIx64 "%016" PRIx64 "\n"
+                 "position  entry %" PRIu64 " of term %" PRIu64 "\n",
+                 time_text_seconds(summary->head.created_ms, when), summary->head.node_id,
+                 summary->head.cluster_id[0], summary->head.cluster_id[1], summary->applied_index,
+                 summary->applied_term);
+    if (archive->backup != NULL) {
+        (void)printf("moment    %s\n", time_text_milliseconds(archive->time_ms, when));
+    }
+    (void)printf("keys      %" PRIu64 ", digest %016" PRIx64 "\n"
+                 "now       node %" PRIu64 ", the only member of the new cluster %016" PRIx64 "%016" PRIx64
+                 "\n",
+                 summary->key_count, summary->digest, identity->node_id, identity->cluster_id[0],
+                 identity->cluster_id[1]);
 }
 
-static enum replica_exit restore(const char *file, const struct config *config)
+/* `archive->backup` is NULL if the source is a backup itself. */
+static enum replica_exit restore(const char *source, struct archive_restore *archive)
 {
-    struct restore_progress progress = {
-        .to = stderr, .is_terminal = isatty(STDERR_FILENO) == 1, .percent = -1};
+    const struct config *config = archive->config;
+    struct restore_progress progress = {.to = stderr, .is_terminal = isatty(STDERR_FILENO) == 1, .shown = -1};
     struct log_identity identity;
     struct backup_summary summary;
     struct storage_error error = {{0}};
 
     make_identity(config, &identity);
     const struct backup_restore restore = {
-        .file = file,
+        .file = archive->backup != NULL ? archive->backup->path : source,
         .data = config->data,
         .identity = &identity,
         .membership = (const uint8_t *)"", /* the member that formed it, as the identity says */
@@ -113,43 +128,120 @@ static enum replica_exit restore(const char *file, const struct config *config)
         .map_bytes = (size_t)config->data_map_bytes,
         .progress = show_progress,
         .progress_context = &progress,
+        .go_on = archive->backup != NULL ? archive_restore_go_on : NULL,
+        .go_on_context = archive,
     };
     enum storage_status status = backup_restore(&restore, &summary, &error);
 
-    if (progress.percent >= 0) {
+    if (progress.shown >= 0) {
         (void)fputc('\n', stderr);
     }
-    if (status != STORAGE_OK) {
-        (void)fprintf(stderr, "kvd: %s is not restored: %s\n", file, error.text);
+    if (status != STORAGE_OK) { /* the replay names its files itself */
+        (void)fprintf(stderr, "kvd: %s is not restored: %s\n",
+                      archive->has_begun ? source : backup_input_name(restore.file), error.text);
     } else {
-        say_restored(file, config, &identity, &summary);
+        say_restored(backup_input_name(source), archive, &identity, &summary);
     }
     return exit_code(status);
 }
 
+static enum replica_exit restore_source(const char *source, struct archive_restore *archive)
+{
+    struct stat information;
+    struct storage_error error = {{0}};
+    const bool has_moment = archive->until_ms != UINT64_MAX || archive->before_index != UINT64_MAX;
+    const bool is_there = !backup_path_is_standard(source) && stat(source, &information) == 0;
+
+    if (is_there ? !S_ISDIR(information.st_mode) : !has_moment || backup_path_is_standard(source)) {
+        if (has_moment) {
+            (void)fputs("kvd: restore: --until and --before are for the directory of an archive\n", stderr);
+            return REPLICA_EXIT_USAGE;
+        }
+        return restore(source, archive);
+    }
+    archive->directory = source;
+    const enum storage_status status = archive_restore_plan(archive, &error);
+
+    if (status != STORAGE_OK) {
+        (void)fprintf(stderr, "kvd: %s is not restored: %s\n", source, error.text);
+    }
+    const enum replica_exit code = status == STORAGE_OK ? restore(source, archive) : exit_code(status);
+
+    archive_restore_deinit(archive);
+    return code;
+}
+
+/* Takes `name` and its value out of the arguments. NULL: it is not among them. */
+static const char *take_option(const char *name, int *arguments_count, char **arguments)
+{
+    const size_t size = strlen(name);
+
+    for (int i = 1; i < *arguments_count; i++) {
+        const char *word = arguments[i];
+        if (strncmp(word, name, size) == 0 && (word[size] == '\0' || word[size] == '=')) {
+            const int taken = word[size] == '\0' && i + 1 < *arguments_count ? 2 : 1;
+            const char *value = taken == 2 ? arguments[i + 1] : word + size + (word[size] == '=');
+
+            *arguments_count -= taken;
+            memmove(&arguments[i], &arguments[i + taken], (size_t)(*arguments_count - i) * sizeof *arguments);
+            return value;
+        }
+    }
+    return NULL;
+}
+
+static bool take_moment(int *arguments_count, char **arguments, struct archive_restore *archive)
+{
+    const char *until = take_option("--until", arguments_count, arguments);
+    const char *before = take_option("--before", arguments_count, arguments);
+    const char *problem = NULL;
+    int64_t index = 0;
+
+    archive->until_ms = archive->before_index = UINT64_MAX;
+    if (until != NULL && before != NULL) {
+        problem = "--until and --before each name the moment: use one of them";
+    } else if (until != NULL && !time_text_read(until, &archive->until_ms)) {
+        problem = "--until needs a time such as 2026-12-28T17:42:38Z or '2026-12-28 18:42 +01:00'";
+    } else if (before != NULL &&
+               (!number_parse_int64((const uint8_t *)before, strlen(before), &index) || index < 1)) {
+        problem = "--before needs the number of an entry, as kvcli archive --find shows it";
+    } else if (before != NULL) {
+        archive->before_index = (uint64_t)index;
+    }
+    if (problem != NULL) {
+        (void)fprintf(stderr, "kvd: restore: %s\n", problem);
+    }
+    return problem == NULL;
+}
+
 int offline_restore(int arguments_count, char **arguments, char *const *environment)
 {
-    static const char help[] = "kvd restore FILE --data DIRECTORY [settings]\n\nMakes a backup the data of a "
-                               "new cluster of one node: in "
-                               "a directory that is empty or not there,\nof the node that --id names. Start "
-                               "it with the same settings "
-                               "afterwards, and let others join it.\n";
+    static const char help[] =
+        "kvd restore FILE --data DIRECTORY [settings]\n"
+        "kvd restore ARCHIVE [--until TIME | --before ENTRY] --data DIRECTORY [settings]\n\n"
+        "Makes a backup, or a moment of an archive, the data of a new cluster of one node: in a directory\n"
+        "that is empty or not there, of the node that --id names. Start it with the same settings\n"
+        "afterwards, and let others join it. The file - is standard input.\n";
     struct config config;
+    struct archive_restore archive = {.config = &config};
     int code;
-    const char *file = NULL;
+    const char *source = NULL;
+    if (!take_moment(&arguments_count, arguments, &archive)) {
+        return REPLICA_EXIT_USAGE;
+    }
     if (arguments_count > 1 && strncmp(arguments[1], "--", 2) != 0) {
-        file = arguments[1];
+        source = arguments[1];
         arguments_count--;
         arguments++;
     }
     if (!offline_read_settings(&config, arguments_count, arguments, environment, help, &code)) {
         return code;
     }
-    if (file == NULL) {
+    if (source == NULL) {
         (void)fputs("kvd: restore: which backup? kvd restore FILE --data DIRECTORY --id NUMBER\n", stderr);
         code = REPLICA_EXIT_USAGE;
     } else {
-        code = (int)restore(file, &config);
+        code = (int)restore_source(source, &archive);
         if (fflush(stdout) != 0 && code == REPLICA_EXIT_OK) {
             code = REPLICA_EXIT_START;
         }

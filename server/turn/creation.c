@@ -311,6 +311,15 @@ static struct replica *allocate_parts(void)
     return replica;
 }
 
+static void start_parts(struct replica *replica)
+{
+    waiters_init(replica->waiters, replica->options.seed);
+    gateway_table_init(replica->gateways);
+    page_reads_start(replica);
+    channels_start(replica);
+    sessions_start(replica);
+}
+
 static struct replica *create_replica(const struct replica_options *options, const struct replica_io *io,
                                       uint64_t now_ms, uint64_t wall_clock_ms)
 {
@@ -325,11 +334,7 @@ static struct replica *create_replica(const struct replica_options *options, con
     replica->forwarding->look_ms = UINT64_MAX;
     /* Not the seed itself, from which can be told when it will stand for election. */
     replica->process_id = (options->seed * UINT64_C(0x9e3779b97f4a7c15)) >> 8 | 1;
-    waiters_init(replica->waiters, options->seed);
-    gateway_table_init(replica->gateways);
-    page_reads_start(replica);
-    channels_start(replica);
-    sessions_start(replica);
+    start_parts(replica);
     assert(options->listeners_count <= BUS_LISTENERS_MAX && options->identity.disk_id != 0);
     for (uint32_t i = 0; i < options->listeners_count; i++) {
         replica->peers->listeners[i] = options->listeners[i];
@@ -358,6 +363,16 @@ enum storage_status replica_create(const struct replica_options *options, const 
     access_follow(created); /* before the first client comes */
     *replica = created;
     return STORAGE_OK;
+}
+
+struct replica *replica_create_offline(struct map *map, const struct replica_io *io)
+{
+    struct replica *replica = allocate_parts();
+    replica->io = *io;
+    replica->map = map;
+    replica->process_id = UINT64_MAX; /* no node has it, so no command is this one's own */
+    start_parts(replica);
+    return replica;
 }
 
 void replica_destroy(struct replica *replica)

@@ -5,6 +5,7 @@
 #include "creation.h"
 #include "disk_space.h"
 #include "formation.h"
+#include "log_export.h"
 #include "lost_files.h"
 #include "page_reads.h"
 #include "persist.h"
@@ -54,6 +55,10 @@ void replica_on_disk_job_done(struct replica *replica, struct disk_job *job)
         checkpoint_on_done(replica, job);
         break;
     case DISK_JOB_LOG_READ:
+        if (job->export != NULL) {
+            log_export_on_read(replica, job);
+            return;
+        }
         persist_on_read(replica, job);
         break;
     case DISK_JOB_LOG_SCRUB:

@@ -4,6 +4,8 @@
  * Refused are files that are no backup, are cut short, go on after their end, or differ in any byte from what
  * was written: STORAGE_CORRUPT, STORAGE_INCOMPATIBLE (no backup, or of a later form). STORAGE_FAILED: cannot
  * be read.
+ *
+ * The file may be a pipe. The path "-" stands for standard input.
  */
 #ifndef BACKUP_FILE_H
 #define BACKUP_FILE_H
@@ -11,7 +13,12 @@
 #include "backup_form.h"
 #include "map_meta.h"
 
-/* What is told while it is read: bytes done, of how many. NULL where nobody wants to know. */
+#include <stdbool.h>
+
+bool backup_path_is_standard(const char *path);  /* it is "-" */
+const char *backup_input_name(const char *path); /* for messages */
+
+/* What is told while it is read: bytes done, of how many (0 in a pipe). NULL where nobody wants to know. */
 typedef void backup_progress(void *context, uint64_t bytes, uint64_t bytes_total);
 
 /* Gets each chunk in turn, borrowed for the call, and checks it as map_stream_add() does (the caller of
@@ -46,5 +53,8 @@ void backup_summarize(const struct map_meta *meta, struct backup_summary *summar
 enum storage_status backup_file_verify(const char *path, backup_progress *progress, void *progress_context,
                                        struct backup_summary *summary,
                                        struct storage_error *error) STORAGE_MUST_CHECK;
+/* Reads only the beginning. Key count and digest stay 0. */
+enum storage_status backup_file_peek(const char *path, struct backup_summary *summary,
+                                     struct storage_error *error) STORAGE_MUST_CHECK;
 
 #endif

@@ -248,10 +248,10 @@ def server_environment(log_prefix):
     return environment
 
 
-def run_kvd(*arguments, seconds=60):
+def run_kvd(*arguments, seconds=60, binary=None):
     """A kvd that does something and ends, as `kvd restore`."""
     prefix = os.path.join(test_directory_root(), "kvd-sanitizer")
-    return subprocess.run([*_command_prefix(), kvd_binary(), *map(str, arguments)], stdin=subprocess.DEVNULL,
+    return subprocess.run([*_command_prefix(), binary or kvd_binary(), *map(str, arguments)], stdin=subprocess.DEVNULL,
                           stdout=subprocess.PIPE, stderr=subprocess.PIPE, text=True, env=server_environment(prefix),
                           timeout=seconds * PATIENCE)
 

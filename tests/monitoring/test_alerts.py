@@ -10,6 +10,7 @@ from pathlib import Path
 
 import pytest
 
+from archives import Archive
 from certificates import Authority
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, Node, free_ports, release_ports, wait_until
@@ -181,6 +182,17 @@ def test_no_backup_for_long(scratch: str) -> None:
         expect_no(prometheus, "KvdNoBackup")
         wait_until(lambda: len(prometheus.query(f"kvd_last_backup_timestamp_seconds > {int(begun) - 1}")) == 3, 30, "all to know")
         expect(prometheus, "KvdNoBackup")
+
+
+def test_an_archive_that_stands_still(scratch: str) -> None:
+    """For 10 s instead of 300."""
+    with watched(rules=rules_at_once().replace("> 0) > 300", "> 0) > 10")) as (cluster, prometheus), Archive(cluster.nodes, scratch) as archive:
+        wait_until(lambda: prometheus.query("kvd_archive_timestamp_seconds > 0"), 30, "the archive")
+        assert "KvdArchiveBehind" not in prometheus.firing()
+        archive.process.send_signal(signal.SIGSTOP)
+        expect(prometheus, "KvdArchiveBehind")
+        archive.process.send_signal(signal.SIGCONT)
+        expect_no(prometheus, "KvdArchiveBehind")
 
 
 def test_a_certificate_that_ends_soon(scratch: str) -> None:

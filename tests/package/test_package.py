@@ -127,6 +127,18 @@ def test_a_gateway_runs_once_it_is_enabled(start: Start) -> None:
     eventually(lambda: "OK" in node.shell("kvcli -p 6379 set k v || true"), "the gateway does not serve")
 
 
+def test_an_archive_runs_once_it_is_enabled_and_outlives_the_package(start: Start) -> None:
+    node, = start(1)
+    install(node)
+    assert "disabled" in node.shell("systemctl is-enabled kvd-archive || true")
+    node.run("systemctl", "enable", "--now", "kvd-archive")
+    eventually(lambda: ".kvd\n" in node.shell("ls /var/lib/kvd-archive"), "there is no backup")
+    kvcli(node, "flushall")
+    eventually(lambda: "FLUSHALL" in node.shell("kvcli archive /var/lib/kvd-archive --find"), "the log is not followed")
+    assert "/var/lib/kvd-archive are kept" in node.shell("dpkg --purge kvd")
+    assert node.shell("find /var/lib/kvd-archive ! -user root") == ""
+
+
 def test_backups_are_made_tried_and_kept(start: Start) -> None:
     node, = start(1)
     install(node)

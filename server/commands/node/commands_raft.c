@@ -369,6 +369,27 @@ static void raft_backup(struct command_context *context)
     context->local.wants_backup = true;
 }
 
+static bool take_count(const struct argument *word, int64_t *number)
+{
+    return number_parse_int64(word->bytes, word->size, number) && *number >= 0;
+}
+
+/* RAFT LOG index [behind-ms]: see server/session/request/log_export.c. */
+static void raft_log(struct command_context *context)
+{
+    int64_t first, behind_ms = -1;
+    if (context->arguments_count > 4) {
+        reply_error(context->reply, "ERR syntax error");
+    } else if (!take_count(&context->arguments[2], &first) ||
+               (context->arguments_count == 4 && !take_count(&context->arguments[3], &behind_ms))) {
+        reply_error(context->reply, ERROR_NOT_AN_INTEGER);
+    } else {
+        context->local.log.is_wanted = true;
+        context->local.log.first = (uint64_t)first;
+        context->local.log.behind_ms = behind_ms;
+    }
+}
+
 const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
     {"add", -4, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_add,
      "Adds a node: a learner, which becomes a voter when it has caught up.", "id host:port [LEARNER | VOTER]",
@@ -378,6 +399,8 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
     {"backup", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_backup,
      "Streams a backup of this node's data: for kvcli backup.", "", NULL},
     {"help", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
+    {"log", -3, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_log,
+     "Returns committed log entries: for kvcli archive.", "index [behind-ms]", NULL},
     {"promote", 3, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_promote,
      "Makes a learner a voter, when it has caught up.", "id", NULL},
     {"remove", 3, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_remove, "Removes a member.", "id",

@@ -24,6 +24,7 @@
     ROW(reads)                                                                                               \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \
+    ROW(log_export)                                                                                          \
     ROW(uploads)                                                                                             \
     ROW(large_writes)                                                                                        \
     ROW(sentinel) /* before plain clients are sent away */                                                   \

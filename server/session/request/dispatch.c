@@ -28,6 +28,7 @@
 #include "held_logins.h"
 #include "large_writes.h"
 #include "local_command.h"
+#include "log_export.h"
 #include "long_reads.h"
 #include "long_writes.h"
 #include "map_pages.h"
@@ -125,6 +126,21 @@ static enum begin_result hold(struct replica *replica, const struct request *req
     return BEGUN;
 }
 
+static enum begin_result begin_log(struct replica *replica, const struct request *request,
+                                   const struct command_context *context)
+{
+    struct replica_client *client = request->client;
+    if (replica->raft == NULL || !old_rights_count(client)) {
+        return WAIT_LEADER;
+    }
+    if (!log_export_is_ready(client, context->local.log.first)) {
+        return WAIT_ORDER;
+    }
+    leave_queue(replica, request);
+    log_export_answer(client, request->number, context->local.log.behind_ms);
+    return BEGUN;
+}
+
 static enum begin_result begin_local(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
@@ -170,6 +186,9 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     }
     if (context.local.wants_backup) {
         return begin_backup(replica, request);
+    }
+    if (context.local.log.is_wanted) {
+        return begin_log(replica, request, &context);
     }
     if (context.local.close_client) {
         client_drop_behind(replica, client, request->number);

@@ -1,4 +1,4 @@
-/* test_messages_entry_codec.c: the header of an entry's payload. */
+/* test_protocol_entry_codec.c: the header of an entry's payload. */
 #include "entry_codec.h"
 
 #include <setjmp.h>

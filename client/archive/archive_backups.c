@@ -1,0 +1,175 @@
+/* archive_backups.c: see archive_backups.h. */
+#include "archive_backups.h"
+
+#include "backup_command.h"
+#include "deadline.h"
+#include "minimum.h"
+
+#include <errno.h>
+#include <stdlib.h>
+#include <string.h>
+#include <sys/eventfd.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { DAY_MS = 86400000, KEEP_DAYS = 7, PAUSE_MS_MIN = 1000, PAUSE_MS_MAX = 600000 };
+
+/* ---- removing ------------------------------------------------------------------------------------ */
+
+static unsigned remove_file(const struct archive_backups *backups, const char *path)
+{
+    if (unlink(path) != 0 && errno != ENOENT) {
+        progress_say(backups->progress, "warning", "cannot remove %s: %s", path, strerror(errno));
+        return 0;
+    }
+    return 1;
+}
+
+/* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. The
+ * newest backup that is too old stays, because the moments after it need it. */
+static void remove_old_files(const struct archive_backups *backups, const struct archive_directory *files)
+{
+    const uint64_t given_ms = backups->options->archive.keep_ms;
+    const uint64_t keep_ms = given_ms != 0 ? given_ms : (uint64_t)KEEP_DAYS * DAY_MS;
+    uint32_t oldest = 0;
+    unsigned backups_count = 0, logs_count = 0;
+    while (oldest + 1 < files->backups_count &&
+           files->backups[oldest + 1].summary.head.created_ms + keep_ms <= backups->newest.head.created_ms) {
+        backups_count += remove_file(backups, files->backups[oldest++].path);
+    }
+    for (uint32_t i = 0; backups_count > 0 && i < files->logs_count &&
+                         files->logs[i].last <= files->backups[oldest].summary.applied_index;
+         i++) {
+        logs_count += remove_file(backups, files->logs[i].path);
+    }
+    if (backups_count > 0) {
+        progress_say(backups->progress, "removed", "removed what came before %s: backups %u, log files %u",
+                     files->backups[oldest].path, backups_count, logs_count);
+    }
+}
+
+static void follow_files(struct archive_backups *backups, const struct archive_directory *files)
+{
+    if (files->backups_count > 0) {
+        backups->has_one = true;
+        backups->newest = files->backups[files->backups_count - 1].summary;
+        remove_old_files(backups, files);
+    }
+}
+
+/* ---- making -------------------------------------------------------------------------------------- */
+
+static uint64_t wall_clock_ms(void)
+{
+    struct timespec now = {0};
+    (void)clock_gettime(CLOCK_REALTIME, &now);
+    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+}
+
+static void *make_backup(void *context)
+{
+    struct archive_backups *backups = context;
+    backups->exit_code = backup_command_run(&backups->order, backups->cancel_fd, stdout, stderr);
+    (void)fflush(stdout);
+    atomic_store(&backups->has_ended, true);
+    return NULL;
+}
+
+static void pause_after_failure(struct archive_backups *backups)
+{
+    backups->pause_ms = min_u64(max_u64(2 * backups->pause_ms, PAUSE_MS_MIN), PAUSE_MS_MAX);
+    backups->retry_ms = deadline_clock_ms() + backups->pause_ms;
+}
+
+static void forget_order(struct archive_backups *backups)
+{
+    if (backups->cancel_fd >= 0) {
+        (void)close(backups->cancel_fd);
+    }
+    free(backups->path);
+    backups->path = NULL;
+}
+
+static void begin_backup(struct archive_backups *backups, const struct endpoint *node)
+{
+    backups->path = archive_backup_path(backups->options->arguments[0], wall_clock_ms());
+    backups->order = *backups->options;
+    backups->order.arguments[0] = backups->path;
+    backups->order.from_given = true;
+    backups->order.from = *node;
+    backups->cancel_fd = eventfd(0, EFD_CLOEXEC);
+    backups->retry_ms = deadline_clock_ms() + PAUSE_MS_MIN; /* names differ by seconds */
+    atomic_store(&backups->has_ended, false);
+    progress_end(backups->progress);
+    const int problem =
+        backups->cancel_fd < 0 ? errno : pthread_create(&backups->thread, NULL, make_backup, backups);
+    if (problem != 0) {
+        progress_say(backups->progress, "warning", "cannot begin a backup: %s", strerror(problem));
+        forget_order(backups);
+        pause_after_failure(backups);
+    }
+}
+
+/* Without the permission for a first backup, the log is of no use. */
+static int end_backup(struct archive_backups *backups)
+{
+    struct archive_directory files;
+    struct storage_error error = {{0}};
+    (void)pthread_join(backups->thread, NULL);
+    forget_order(backups);
+    if (backups->exit_code != EXIT_CODE_OK) {
+        pause_after_failure(backups);
+        return backups->exit_code == EXIT_CODE_DENIED && !backups->has_one ? EXIT_CODE_DENIED : EXIT_CODE_OK;
+    }
+    backups->pause_ms = 0;
+    const enum storage_status status =
+        archive_directory_list(&files, backups->options->arguments[0], stderr, &error);
+    if (status == STORAGE_OK) {
+        follow_files(backups, &files);
+    } else {
+        (void)fprintf(stderr, "kvcli: %s\n", error.text);
+    }
+    archive_directory_deinit(&files);
+    return status == STORAGE_OK ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR;
+}
+
+bool archive_backups_reach(const struct archive_backups *backups, uint64_t log_first)
+{
+    return backups->has_one && backups->newest.applied_index + 1 >= log_first;
+}
+
+static bool is_due(const struct archive_backups *backups, uint64_t log_first)
+{
+    const uint64_t given_ms = backups->options->archive.backup_every_ms;
+    return deadline_clock_ms() >= backups->retry_ms &&
+           (!archive_backups_reach(backups, log_first) ||
+            wall_clock_ms() >= backups->newest.head.created_ms + (given_ms != 0 ? given_ms : DAY_MS));
+}
+
+int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node, uint64_t log_first)
+{
+    if (backups->path != NULL) {
+        return atomic_load(&backups->has_ended) ? end_backup(backups) : EXIT_CODE_OK;
+    }
+    if (is_due(backups, log_first)) {
+        begin_backup(backups, node);
+    }
+    return EXIT_CODE_OK;
+}
+
+void archive_backups_init(struct archive_backups *backups, const struct options *options,
+                          const struct archive_directory *files, struct progress *progress)
+{
+    backups->options = options;
+    backups->progress = progress;
+    follow_files(backups, files);
+}
+
+void archive_backups_deinit(struct archive_backups *backups)
+{
+    if (backups->path != NULL) {
+        (void)eventfd_write(backups->cancel_fd, 1);
+        (void)pthread_join(backups->thread, NULL);
+        forget_order(backups);
+    }
+}

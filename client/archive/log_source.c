@@ -1,0 +1,270 @@
+/* log_source.c: see log_source.h. */
+#include "log_source.h"
+
+#include "allocate.h"
+#include "cluster_status.h"
+#include "minimum.h"
+#include "request.h"
+#include "server_error.h"
+#include "status_command.h"
+#include "text.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+enum { ENTRIES_TIMEOUT_MS = 30000, STUCK_MS_MAX = 10000, HEX_DIGITS = 16, SHOWN_BYTES_MAX = 300 };
+
+void log_source_init(struct log_source *source, const struct options *options, int cancel_fd)
+{
+    *source = (struct log_source){.options = options, .cancel_fd = cancel_fd, .nodes = options->nodes};
+    node_connection_init(&source->connection);
+}
+
+void log_source_deinit(struct log_source *source)
+{
+    node_connection_deinit(&source->connection);
+}
+
+/* ---- one node ------------------------------------------------------------------------------------ */
+
+static int fail(struct log_source *source, const struct endpoint *node, int exit_code, const char *why)
+{
+    char name[ENDPOINT_TEXT_BYTES_MAX];
+    (void)snprintf(source->problem, sizeof source->problem, "%s: %s", endpoint_format(node, name), why);
+    node_connection_close(&source->connection);
+    return exit_code;
+}
+
+static int fail_connection(struct log_source *source, const struct endpoint *node,
+                           enum node_connection_result result)
+{
+    return fail(source, node,
+                result == NODE_CONNECTION_CANCELLED ? EXIT_CODE_INTERRUPTED
+                : result == NODE_CONNECTION_DENIED  ? EXIT_CODE_DENIED
+                                                    : EXIT_CODE_NOT_EXECUTED,
+                source->connection.error);
+}
+
+static int fail_answer(struct log_source *source, const struct endpoint *node, const struct answer *answer)
+{
+    struct byte_buffer text = {0};
+    text_append_escaped(&text, answer->text, (size_t)min_u64(answer->size, SHOWN_BYTES_MAX), false);
+    if (server_error_begins(answer, "ERR unknown subcommand")) {
+        text_append(&text, " This node is too old for an archive: upgrade it");
+    }
+    const int exit_code = fail(source, node,
+                               node_access_is_refused(answer)        ? EXIT_CODE_DENIED
+                               : server_error_begins(answer, "ERR ") ? EXIT_CODE_SERVER_ERROR
+                                                                     : EXIT_CODE_NOT_EXECUTED,
+                               text_c_string(&text));
+    byte_buffer_deinit(&text);
+    return exit_code;
+}
+
+static int ask(struct log_source *source, const struct endpoint *node, const char *const *words, size_t count,
+               uint64_t timeout_ms, struct answer *answer)
+{
+    const struct deadline deadline = deadline_in(timeout_ms, source->cancel_fd);
+    answer_deinit(answer);
+    const enum node_connection_result result =
+        request_ask(&source->connection, words, count, answer, &deadline);
+    if (result != NODE_CONNECTION_OK) {
+        return fail_connection(source, node, result);
+    }
+    return answer->type == ANSWER_ERROR ? fail_answer(source, node, answer) : EXIT_CODE_OK;
+}
+
+static bool is_count(const struct answer *answer)
+{
+    return answer != NULL && answer->type == ANSWER_INTEGER && answer->integer >= 0;
+}
+
+static bool read_hex(const struct answer *answer, uint64_t *numbers, size_t count)
+{
+    if (answer == NULL || answer->type != ANSWER_STRING || answer->size != count * HEX_DIGITS ||
+        strspn(answer->text, "0123456789abcdef") != answer->size) {
+        return false;
+    }
+    for (size_t i = 0; i < count; i++) {
+        char digits[HEX_DIGITS + 1] = "";
+        memcpy(digits, answer->text + i * HEX_DIGITS, HEX_DIGITS);
+        numbers[i] = strtoull(digits, NULL, 16);
+    }
+    return true;
+}
+
+static bool is_entry(const struct answer *entry)
+{
+    const struct answer *fields = entry->elements;
+    return entry->count == 4 && is_count(&fields[0]) && is_count(&fields[1]) &&
+           fields[1].integer <= UINT8_MAX && is_count(&fields[2]) && fields[3].type == ANSWER_STRING &&
+           fields[3].size <= ARCHIVE_ENTRY_BYTES_MAX;
+}
+
+static bool read_part(struct log_part *part, uint64_t cluster_id[2])
+{
+    const struct answer *first = answer_map_find(&part->answer, "first_index");
+    const struct answer *applied = answer_map_find(&part->answer, "applied_index");
+    const struct answer *entries = answer_map_find(&part->answer, "entries");
+    if (!is_count(first) || !is_count(applied) || entries == NULL ||
+        (part->from == 0 && entries->count > 0) ||
+        !read_hex(answer_map_find(&part->answer, "cluster_id"), cluster_id, 2) ||
+        !read_hex(answer_map_find(&part->answer, "digest"), &part->digest, 1)) {
+        return false;
+    }
+    part->first_index = (uint64_t)first->integer;
+    part->applied_index = (uint64_t)applied->integer;
+    part->entries = entries->elements;
+    part->count = entries->count;
+    for (size_t i = 0; i < part->count; i++) {
+        if (!is_entry(&part->entries[i])) {
+            return false;
+        }
+    }
+    return true;
+}
+
+struct archive_entry log_part_entry(const struct log_part *part, size_t i)
+{
+    const struct answer *fields = part->entries[i].elements;
+    return (struct archive_entry){.index = part->from + i,
+                                  .term = (uint64_t)fields[0].integer,
+                                  .type = (uint8_t)fields[1].integer,
+                                  .time_ms = (uint64_t)fields[2].integer,
+                                  .has_digest = part->from + i == part->applied_index,
+                                  .digest = part->digest,
+                                  .bytes = (const uint8_t *)fields[3].text,
+                                  .size = (uint32_t)fields[3].size};
+}
+
+static int check_part(struct log_source *source, const struct endpoint *node, struct log_part *part)
+{
+    uint64_t cluster_id[2];
+    if (!read_part(part, cluster_id)) {
+        return fail(source, node, EXIT_CODE_SERVER_ERROR, "an answer that makes no sense here");
+    }
+    if (source->cluster_id[0] != 0 && memcmp(source->cluster_id, cluster_id, sizeof cluster_id) != 0) {
+        return fail(
+            source, node, EXIT_CODE_SERVER_ERROR,
+            "it belongs to another cluster than this archive. A restored cluster needs a new directory");
+    }
+    if (part->from > part->applied_index + 1) {
+        return fail(
+            source, node, EXIT_CODE_SERVER_ERROR,
+            "it lacks entries that this archive has. A cluster that was rolled back needs a new directory");
+    }
+    memcpy(source->cluster_id, cluster_id, sizeof cluster_id);
+    if (part->count > 0 || part->from == 0 || part->from > part->applied_index) {
+        source->moved_ms = deadline_clock_ms();
+    } else if (deadline_clock_ms() - source->moved_ms > STUCK_MS_MAX) {
+        return fail(source, node, EXIT_CODE_NOT_EXECUTED, "its log on disk does not grow");
+    }
+    return EXIT_CODE_OK;
+}
+
+/* DBSIZE is linearizable. So a node that is cut off fails, and any other one has applied all that was
+ * acknowledged before. */
+static int fetch_here(struct log_source *source, uint64_t complete_ms, struct log_part *part)
+{
+    static const char *const barrier[] = {"DBSIZE"};
+    const struct endpoint node = source->connection.peer;
+    char from[24], behind[24];
+    const char *const words[] = {"RAFT", "LOG", from, behind};
+    part->asked_ms = deadline_clock_ms();
+    int exit_code = ask(source, &node, barrier, 1, source->options->timeout_ms, &part->answer);
+    if (exit_code == EXIT_CODE_OK) {
+        (void)snprintf(from, sizeof from, "%" PRIu64, part->from);
+        (void)snprintf(behind, sizeof behind, "%" PRIu64, deadline_clock_ms() - complete_ms);
+        exit_code = ask(source, &node, words, complete_ms == 0 ? 3 : 4,
+                        max_u64(ENTRIES_TIMEOUT_MS, source->options->timeout_ms), &part->answer);
+    }
+    return exit_code == EXIT_CODE_OK ? check_part(source, &node, part) : exit_code;
+}
+
+static int fetch_at(struct log_source *source, const struct endpoint *node, uint64_t complete_ms,
+                    struct log_part *part)
+{
+    const struct deadline deadline = deadline_in(source->options->timeout_ms, source->cancel_fd);
+    struct answer denial;
+    node_connection_close(&source->connection);
+    const enum node_connection_result result =
+        node_access_open(source->options->access, &source->connection, node, &deadline, &denial);
+    answer_deinit(&denial);
+    source->moved_ms = deadline_clock_ms();
+    return result == NODE_CONNECTION_OK ? fetch_here(source, complete_ms, part)
+                                        : fail_connection(source, node, result);
+}
+
+/* ---- which node ---------------------------------------------------------------------------------- */
+
+enum rank { RANK_FOLLOWER, RANK_LEADER, RANK_TROUBLED, RANK_FAILED, RANK_UNREACHABLE };
+
+static enum rank rank_of(const struct cluster_status_node *node, const struct endpoint *failed)
+{
+    return !node->answered && !node->denied         ? RANK_UNREACHABLE
+           : endpoint_equal(&node->address, failed) ? RANK_FAILED
+           : node->troubled || !node->reachable     ? RANK_TROUBLED
+           : node->is_leader                        ? RANK_LEADER
+                                                    : RANK_FOLLOWER;
+}
+
+static void list_nodes(struct log_source *source, const struct endpoint *failed, struct endpoint_list *list)
+{
+    const struct options *options = source->options;
+    if (options->from_given) {
+        (void)endpoint_list_add(list, &options->from);
+        return;
+    }
+    struct cluster_status *status = allocate_zeroed(1, sizeof *status);
+    cluster_status_collect(status, &source->nodes, options->access,
+                           options->timeout_given ? options->timeout_ms : STATUS_NODE_TIMEOUT_MS);
+    for (int rank = RANK_FOLLOWER; rank < RANK_UNREACHABLE; rank++) {
+        for (size_t i = 0; i < status->count; i++) {
+            if ((int)rank_of(&status->nodes[i], failed) == rank) {
+                (void)endpoint_list_add(list, &status->nodes[i].address);
+            }
+        }
+    }
+    free(status);
+}
+
+static bool has_them(const struct log_part *part)
+{
+    return part->from == 0 || part->from >= part->first_index;
+}
+
+/* A refusal counts only if no node may serve later. */
+static int fetch_anywhere(struct log_source *source, uint64_t complete_ms, struct log_part *part)
+{
+    const struct endpoint failed = source->connection.peer;
+    struct endpoint_list list = {.count = 0};
+    const struct endpoint *lacking = NULL;
+    int exit_code = EXIT_CODE_NOT_EXECUTED;
+    bool may_pass = false;
+    list_nodes(source, &failed, &list);
+    (void)snprintf(source->problem, sizeof source->problem, "no kvd answers at the addresses asked");
+    for (size_t i = 0; i < list.count; i++) {
+        exit_code = fetch_at(source, &list.items[i], complete_ms, part);
+        if (exit_code == EXIT_CODE_INTERRUPTED || (exit_code == EXIT_CODE_OK && has_them(part))) {
+            return exit_code;
+        }
+        lacking = lacking == NULL && exit_code == EXIT_CODE_OK ? &list.items[i] : lacking;
+        may_pass = may_pass || exit_code == EXIT_CODE_NOT_EXECUTED;
+    }
+    return lacking != NULL ? fetch_at(source, lacking, complete_ms, part)
+           : may_pass      ? EXIT_CODE_NOT_EXECUTED
+                           : exit_code;
+}
+
+int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete_ms, struct log_part *part)
+{
+    *part = (struct log_part){.from = from};
+    if (source->connection.fd >= 0) {
+        const int exit_code = fetch_here(source, complete_ms, part);
+        if (exit_code == EXIT_CODE_INTERRUPTED || (exit_code == EXIT_CODE_OK && has_them(part))) {
+            return exit_code;
+        }
+    }
+    return fetch_anywhere(source, complete_ms, part);
+}

@@ -1,0 +1,216 @@
+/* archive_restore.c: see archive_restore.h.
+ *
+ * It restores the moment that was asked for, or nothing. An error names the `--before` that would work.
+ */
+#include "archive_restore.h"
+
+#include "minimum.h"
+#include "process_memory.h"
+#include "replay.h"
+#include "storage_error.h"
+#include "time_text.h"
+
+#include <inttypes.h>
+#include <string.h>
+#include <time.h>
+#include <unistd.h>
+
+enum { PROGRESS_LINE_SECONDS = 5 };
+
+/* ---- the plan ------------------------------------------------------------------------------------ */
+
+static enum storage_status choose_backup(struct archive_restore *restore, struct storage_error *error)
+{
+    const struct archive_directory *files = &restore->files;
+    char when[TIME_TEXT_BYTES];
+    if (files->backups_count == 0) {
+        return storage_fail(error, STORAGE_INCOMPATIBLE, "it holds no backup, so it is no archive");
+    }
+    for (uint32_t i = files->backups_count; i-- > 0;) {
+        const struct backup_summary *summary = &files->backups[i].summary;
+        if (summary->applied_index < restore->before_index && summary->log_time_ms <= restore->until_ms) {
+            restore->backup = &files->backups[i];
+            return STORAGE_OK;
+        }
+    }
+    return storage_fail(error, STORAGE_INCOMPATIBLE,
+                        "the archive begins later: its oldest backup is of entry %" PRIu64 ", at %s",
+                        files->backups[0].summary.applied_index,
+                        time_text_milliseconds(files->backups[0].summary.log_time_ms, when));
+}
+
+/* The time of the last write in the log files from `begin` to before `end`. UINT64_MAX: a file cannot be
+ * read, which matters only if the replay comes to it. */
+static uint64_t find_last_time(const struct archive_restore *restore, uint32_t begin, uint32_t end)
+{
+    uint64_t time_ms = 0;
+    while (end-- > begin && time_ms == 0) {
+        struct archive_log log = {0};
+        struct storage_error error;
+        if (archive_log_read(&log, &restore->files.logs[end], &error) != STORAGE_OK) {
+            time_ms = UINT64_MAX;
+        }
+        for (struct archive_entry entry; time_ms != UINT64_MAX && archive_log_next(&log, &entry);) {
+            time_ms = max_u64(time_ms, entry.time_ms);
+        }
+        archive_log_deinit(&log);
+    }
+    return max_u64(time_ms, restore->backup->summary.log_time_ms);
+}
+
+/* The first entry after `last` at which the archive goes on; 0: it ends there. */
+static uint64_t find_next_part(const struct archive_directory *files, uint64_t last, uint32_t next_log)
+{
+    uint64_t next = next_log < files->logs_count ? files->logs[next_log].first : UINT64_MAX;
+    for (uint32_t i = 0; i < files->backups_count; i++) {
+        const uint64_t index = files->backups[i].summary.applied_index;
+        next = index > last ? min_u64(next, index + 1) : next;
+    }
+    return next == UINT64_MAX ? 0 : next;
+}
+
+static enum storage_status check_reach(const struct archive_restore *restore, struct storage_error *error)
+{
+    uint32_t begin, end;
+    char when[TIME_TEXT_BYTES];
+    const uint64_t last =
+        archive_directory_follow(&restore->files, restore->backup->summary.applied_index, &begin, &end);
+    const uint64_t next = find_next_part(&restore->files, last, end);
+    const bool wants_all = restore->until_ms == UINT64_MAX && restore->before_index == UINT64_MAX;
+    if (restore->before_index <= last + 1 || (wants_all && next == 0)) {
+        return STORAGE_OK;
+    }
+    const uint64_t time_ms = find_last_time(restore, begin, end);
+    if (restore->until_ms < time_ms || (restore->until_ms == time_ms && next == 0 && !wants_all)) {
+        return STORAGE_OK;
+    }
+    const char *time = time_ms == UINT64_MAX ? "a damaged file" : time_text_milliseconds(time_ms, when);
+    if (next == 0) {
+        return storage_fail(error, STORAGE_INCOMPATIBLE,
+                            "the archive ends earlier, with entry %" PRIu64 " (%s). Without --until and "
+                            "--before, all of it is restored",
+                            last, time);
+    }
+    return storage_fail(error, STORAGE_CORRUPT,
+                        "the entries from %" PRIu64 " to %" PRIu64
+                        " are missing: there is no file log-%012" PRIu64 "-*.kvdlog. --before %" PRIu64
+                        " restores all up to there (%s)",
+                        last + 1, next - 1, last + 1, last + 1, time);
+}
+
+enum storage_status archive_restore_plan(struct archive_restore *restore, struct storage_error *error)
+{
+    enum storage_status status = archive_directory_list(&restore->files, restore->directory, stderr, error);
+    if (status == STORAGE_OK) {
+        status = choose_backup(restore, error);
+    }
+    return status == STORAGE_OK ? check_reach(restore, error) : status;
+}
+
+void archive_restore_deinit(struct archive_restore *restore)
+{
+    archive_directory_deinit(&restore->files);
+}
+
+/* ---- the replay ---------------------------------------------------------------------------------- */
+
+struct replay_run {
+    struct archive_restore *restore;
+    struct replay *replay;
+    uint64_t next; /* the entry that is applied next */
+    bool is_reached;
+    time_t shown;
+};
+
+static void show_progress(struct replay_run *run)
+{
+    char when[TIME_TEXT_BYTES];
+    const time_t now = time(NULL);
+    if (now - run->shown >= PROGRESS_LINE_SECONDS) {
+        run->shown = now;
+        (void)fprintf(stderr, "replaying the log: entry %" PRIu64 ", %s\n", run->next - 1,
+                      time_text_seconds(run->restore->time_ms, when));
+    }
+}
+
+static enum storage_status apply_entries(struct replay_run *run, struct archive_log *log,
+                                         struct storage_error *error)
+{
+    struct archive_restore *restore = run->restore;
+    enum storage_status status = STORAGE_OK;
+    for (struct archive_entry entry; status == STORAGE_OK && archive_log_next(log, &entry);) {
+        if (entry.index < run->next) {
+            continue;
+        }
+        if (entry.index >= restore->before_index || entry.time_ms > restore->until_ms) {
+            run->is_reached = true;
+            break;
+        }
+        status = replay_apply(run->replay, &entry, error);
+        run->next++;
+        restore->time_ms = entry.time_ms != 0 ? entry.time_ms : restore->time_ms;
+        show_progress(run);
+    }
+    return status;
+}
+
+static enum storage_status apply_file(struct replay_run *run, const struct archive_log_name *name,
+                                      struct storage_error *error)
+{
+    struct archive_log log = {0};
+    struct storage_error inner = {{0}};
+    enum storage_status status = archive_log_read(&log, name, &inner);
+    if (status == STORAGE_OK &&
+        memcmp(log.cluster_id, run->restore->backup->summary.head.cluster_id, sizeof log.cluster_id) != 0) {
+        status = storage_fail(&inner, STORAGE_CORRUPT, "%s is of another cluster", name->path);
+    }
+    if (status != STORAGE_OK) {
+        (void)storage_fail(error, status, "%s. --before %" PRIu64 " restores all up to there", inner.text,
+                           run->next);
+    } else if ((status = apply_entries(run, &log, &inner)) != STORAGE_OK) {
+        (void)storage_fail(error, status, "%s: %s", name->path, inner.text);
+    }
+    archive_log_deinit(&log);
+    return status;
+}
+
+static enum storage_status apply_files(struct replay_run *run, struct storage_error *error)
+{
+    const struct archive_restore *restore = run->restore;
+    enum storage_status status = STORAGE_OK;
+    uint32_t at, end;
+    (void)archive_directory_follow(&restore->files, run->next - 1, &at, &end);
+    for (; status == STORAGE_OK && at < end && !run->is_reached && run->next < restore->before_index; at++) {
+        status = apply_file(run, &restore->files.logs[at], error);
+    }
+    return status == STORAGE_OK ? replay_save(run->replay, error) : status;
+}
+
+enum storage_status archive_restore_go_on(void *context, const char *map_directory,
+                                          struct backup_summary *summary, struct storage_error *error)
+{
+    struct archive_restore *restore = context;
+    const struct map_options options = {.directory = map_directory,
+                                        .map_bytes = (size_t)restore->config->data_map_bytes,
+                                        .buffer_bytes_max = (size_t)restore->config->write_buffer_bytes,
+                                        .dirty_bytes_max = process_memory_limit_bytes() / 16,
+                                        .checks = PAGE_CHECKS_NEVER};
+    struct replay_run run = {.restore = restore, .next = summary->applied_index + 1, .shown = time(NULL)};
+    struct map *map = NULL;
+    restore->has_begun = true;
+    restore->time_ms = summary->log_time_ms;
+    enum storage_status status = map_open(&options, &map, error);
+    if (status == STORAGE_OK) {
+        status = replay_create(map, &run.replay, error);
+    }
+    if (status == STORAGE_OK) {
+        status = apply_files(&run, error);
+    }
+    if (status == STORAGE_OK) {
+        backup_summarize(map_get_meta(map), summary);
+        summary->key_count = map_all_keys(map);
+        summary->digest = map_digest(map);
+    }
+    replay_destroy(run.replay);
+    return status;
+}

@@ -1,0 +1,119 @@
+/* replay.c: see replay.h. */
+#include "replay.h"
+
+#include "allocate.h"
+#include "apply.h"
+#include "creation.h"
+#include "gateway_row.h"
+#include "replica.h"
+#include "replica_state.h"
+#include "storage_error.h"
+#include "versions.h"
+#include "waiters_row.h"
+
+#include <inttypes.h>
+#include <stdlib.h>
+#include <string.h>
+
+struct replay {
+    struct replica *replica;
+    enum replica_exit stopped_with;
+};
+
+static void note_stop(void *context, enum replica_exit code, const char *reason)
+{
+    struct replay *replay = context;
+    (void)reason; /* it is meant for a node that runs */
+    replay->stopped_with = code;
+}
+
+static void log_nothing(void *context, enum replica_log_level level, const char *event, const char *fields)
+{
+    (void)context;
+    (void)level;
+    (void)event;
+    (void)fields;
+}
+
+enum storage_status replay_create(struct map *map, struct replay **replay, struct storage_error *error)
+{
+    struct replay *created = allocate_zeroed(1, sizeof *created);
+    const struct replica_io io = {.context = created, .stop = note_stop, .log = log_nothing};
+    created->replica = replica_create_offline(map, &io);
+    enum storage_status status = versions_check_start(created->replica, error);
+    if (status == STORAGE_OK) {
+        status = waiters_row_load(created->replica->waiters, map, error);
+    }
+    if (status == STORAGE_OK) {
+        status = gateway_row_load(created->replica->gateways, map, error);
+    }
+    if (status != STORAGE_OK) {
+        replay_destroy(created);
+        return status;
+    }
+    *replay = created;
+    return STORAGE_OK;
+}
+
+void replay_destroy(struct replay *replay)
+{
+    if (replay != NULL) {
+        replica_destroy(replay->replica);
+        free(replay);
+    }
+}
+
+enum storage_status replay_save(struct replay *replay, struct storage_error *error)
+{
+    struct replica *replica = replay->replica;
+    if (map_is_clean(replica->map)) {
+        return STORAGE_OK;
+    }
+    waiters_row_store(replica->waiters, replica->map);
+    gateway_row_store(replica->gateways, replica->map);
+    struct map_checkpoint *checkpoint = map_freeze(replica->map);
+    const enum storage_status status = map_checkpoint_write(checkpoint, error);
+    if (status == STORAGE_OK) {
+        map_checkpoint_finish(replica->map, checkpoint);
+    }
+    return status;
+}
+
+static bool try_apply(struct replica *replica, const struct archive_entry *archived)
+{
+    const struct raft_entry entry = {.id = {.term = archived->term, .index = archived->index},
+                                     .type = (enum raft_entry_type)archived->type,
+                                     .payload = raft_payload_create(archived->size)};
+    memcpy(entry.payload->bytes, archived->bytes, archived->size);
+    entry.payload->size = archived->size;
+    const bool is_applied = apply_offline(replica, &entry);
+    raft_payload_unref(entry.payload);
+    return is_applied;
+}
+
+enum storage_status replay_apply(struct replay *replay, const struct archive_entry *entry,
+                                 struct storage_error *error)
+{
+    struct map *map = replay->replica->map;
+    assert(entry->index == map_get_meta(map)->applied_index + 1);
+    const bool is_known = entry->type >= RAFT_ENTRY_NOOP && entry->type <= RAFT_ENTRY_MEMBERSHIP;
+    if (!is_known || !try_apply(replay->replica, entry)) {
+        return !is_known || replay->stopped_with == REPLICA_EXIT_START
+                   ? storage_fail(error, STORAGE_INCOMPATIBLE, "entry %" PRIu64 " needs a newer kvd",
+                                  entry->index)
+                   : storage_fail(error, STORAGE_CORRUPT, "entry %" PRIu64 " makes no sense", entry->index);
+    }
+    if (map_error(map) != NULL) {
+        return storage_fail(error, STORAGE_CORRUPT, "%s", map_error(map));
+    }
+    if (entry->has_digest && entry->digest != map_digest(map)) {
+        return storage_fail(error, STORAGE_CORRUPT,
+                            "after entry %" PRIu64 " the digest is %016" PRIx64
+                            ", but the cluster had %016" PRIx64,
+                            entry->index, map_digest(map), entry->digest);
+    }
+    while (map_has_retired_memory(map)) {
+        map_free_retired_memory(map);
+    }
+    return map_is_freeze_due(map) ? replay_save(replay, error) : STORAGE_OK;
+}

@@ -1,0 +1,61 @@
+/* test_time_text.c: moments as people type them. */
+#include "time_text.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdlib.h>
+#include <time.h>
+
+#include <cmocka.h>
+
+static void test_times_are_read_with_their_zones(void **state)
+{
+    static const char *const cases[][2] = {
+        {"2026-12-28T17:42:38Z", "2026-12-28T17:42:38.000Z"},
+        {" 2026-12-28t17:42:38.25z\r\n", "2026-12-28T17:42:38.250Z"},
+        {"2026-12-28 17:42:38,123999 UTC", "2026-12-28T17:42:38.123Z"},
+        {"2026-12-28 00:10 +05:30", "2026-12-27T18:40:00.000Z"},
+        {"2026-12-28T17:42:38-0800", "2026-12-29T01:42:38.000Z"},
+        {"2026-12-28 17:42", "2026-12-28T16:42:00.000Z"},
+        {"2026-07-01 17:42", "2026-07-01T15:42:00.000Z"},
+    };
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        char text[TIME_TEXT_BYTES];
+        uint64_t ms;
+        assert_true(time_text_read(cases[i][0], &ms));
+        assert_string_equal(time_text_milliseconds(ms, text), cases[i][1]);
+    }
+}
+
+static void test_what_names_no_moment_is_refused(void **state)
+{
+    static const char *const cases[] = {"",
+                                        "2026-12-28",
+                                        "2026-12-28 17",
+                                        "2026-02-30 10:00Z",
+                                        "26-12-28 10:00",
+                                        "2026-12-28 24:00",
+                                        "2026-12-28 10:00:",
+                                        "2026-12-28 10:00 CET",
+                                        "2026-12-28 10:00Zx",
+                                        "2026-12-28 10:00+",
+                                        "1798479758",
+                                        "2026-03-29 02:30"}; /* summer time skips it */
+    (void)state;
+    for (size_t i = 0; i < sizeof cases / sizeof cases[0]; i++) {
+        uint64_t ms;
+        assert_false(time_text_read(cases[i], &ms));
+    }
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_times_are_read_with_their_zones),
+        cmocka_unit_test(test_what_names_no_moment_is_refused),
+    };
+    (void)setenv("TZ", "CET-1CEST,M3.5.0,M10.5.0/3", 1);
+    tzset();
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
