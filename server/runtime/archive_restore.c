@@ -4,9 +4,9 @@
  */
 #include "archive_restore.h"
 
+#include "log_replay.h"
 #include "minimum.h"
 #include "process_memory.h"
-#include "replay.h"
 #include "storage_error.h"
 #include "time_text.h"
 
@@ -19,6 +19,12 @@ enum { PROGRESS_LINE_SECONDS = 5 };
 
 /* ---- the plan ------------------------------------------------------------------------------------ */
 
+/* Since when the cluster has been as the backup shows it. A cluster without a write has no time yet. */
+static uint64_t moment_of(const struct backup_summary *backup)
+{
+    return backup->log_time_ms != 0 ? backup->log_time_ms : backup->head.created_ms;
+}
+
 static enum storage_status choose_backup(struct archive_restore *restore, struct storage_error *error)
 {
     const struct archive_directory *files = &restore->files;
@@ -28,7 +34,7 @@ static enum storage_status choose_backup(struct archive_restore *restore, struct
     }
     for (uint32_t i = files->backups_count; i-- > 0;) {
         const struct backup_summary *summary = &files->backups[i].summary;
-        if (summary->applied_index < restore->before_index && summary->log_time_ms <= restore->until_ms) {
+        if (summary->applied_index < restore->before_index && moment_of(summary) <= restore->until_ms) {
             restore->backup = &files->backups[i];
             return STORAGE_OK;
         }
@@ -36,7 +42,7 @@ static enum storage_status choose_backup(struct archive_restore *restore, struct
     return storage_fail(error, STORAGE_INCOMPATIBLE,
                         "the archive begins later: its oldest backup is of entry %" PRIu64 ", at %s",
                         files->backups[0].summary.applied_index,
-                        time_text_milliseconds(files->backups[0].summary.log_time_ms, when));
+                        time_text_milliseconds(moment_of(&files->backups[0].summary), when));
 }
 
 /* The time of the last write in the log files from `begin` to before `end`. UINT64_MAX: a file cannot be
@@ -55,7 +61,7 @@ static uint64_t find_last_time(const struct archive_restore *restore, uint32_t b
         }
         archive_log_deinit(&log);
     }
-    return max_u64(time_ms, restore->backup->summary.log_time_ms);
+    return max_u64(time_ms, moment_of(&restore->backup->summary));
 }
 
 /* The first entry after `last` at which the archive goes on; 0: it ends there. */
@@ -116,7 +122,7 @@ void archive_restore_deinit(struct archive_restore *restore)
 
 struct replay_run {
     struct archive_restore *restore;
-    struct replay *replay;
+    struct log_replay *replay;
     uint64_t next; /* the entry that is applied next */
     bool is_reached;
     time_t shown;
@@ -146,7 +152,7 @@ static enum storage_status apply_entries(struct replay_run *run, struct archive_
             run->is_reached = true;
             break;
         }
-        status = replay_apply(run->replay, &entry, error);
+        status = log_replay_apply(run->replay, &entry, error);
         run->next++;
         restore->time_ms = entry.time_ms != 0 ? entry.time_ms : restore->time_ms;
         show_progress(run);
@@ -183,7 +189,7 @@ static enum storage_status apply_files(struct replay_run *run, struct storage_er
     for (; status == STORAGE_OK && at < end && !run->is_reached && run->next < restore->before_index; at++) {
         status = apply_file(run, &restore->files.logs[at], error);
     }
-    return status == STORAGE_OK ? replay_save(run->replay, error) : status;
+    return status == STORAGE_OK ? log_replay_save(run->replay, error) : status;
 }
 
 enum storage_status archive_restore_go_on(void *context, const char *map_directory,
@@ -198,10 +204,10 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
     struct replay_run run = {.restore = restore, .next = summary->applied_index + 1, .shown = time(NULL)};
     struct map *map = NULL;
     restore->has_begun = true;
-    restore->time_ms = summary->log_time_ms;
+    restore->time_ms = moment_of(summary);
     enum storage_status status = map_open(&options, &map, error);
     if (status == STORAGE_OK) {
-        status = replay_create(map, &run.replay, error);
+        status = log_replay_create(map, &run.replay, error);
     }
     if (status == STORAGE_OK) {
         status = apply_files(&run, error);
@@ -211,6 +217,6 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
         summary->key_count = map_all_keys(map);
         summary->digest = map_digest(map);
     }
-    replay_destroy(run.replay);
+    log_replay_destroy(run.replay);
     return status;
 }

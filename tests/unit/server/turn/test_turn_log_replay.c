@@ -1,9 +1,9 @@
-/* test_turn_replay.c: a replay refuses entries that it cannot apply as the cluster did. */
+/* test_turn_log_replay.c: a replay refuses entries that it cannot apply as the cluster did. */
 #include "command.h"
 #include "command_codec.h"
 #include "entry_codec.h"
+#include "log_replay.h"
 #include "raft.h"
-#include "replay.h"
 #include "temp_directory.h"
 
 #include <setjmp.h>
@@ -29,18 +29,18 @@ static void expect(uint8_t type, uint16_t rules, uint16_t opcode, bool has_diges
                                         .size = (uint32_t)(ENTRY_HEADER_BYTES + command_codec_size(&key, 1))};
     struct storage_error error = {{0}};
     struct map *map = NULL;
-    struct replay *replay = NULL;
+    struct log_replay *replay = NULL;
     entry_codec_write_header(bytes, &(struct entry_header){rules, 1, 1000});
     command_codec_write(bytes + ENTRY_HEADER_BYTES, opcode, &key, 1);
     assert_int_equal(map_open(&options, &map, &error), STORAGE_OK);
-    assert_int_equal(replay_create(map, &replay, &error), STORAGE_OK);
-    assert_int_equal(replay_apply(replay, &entry, &error), expected);
+    assert_int_equal(log_replay_create(map, &replay, &error), STORAGE_OK);
+    assert_int_equal(log_replay_apply(replay, &entry, &error), expected);
     assert_non_null(strstr(error.text, words));
     if (expected == STORAGE_OK) {
-        assert_int_equal(replay_save(replay, &error), STORAGE_OK);
+        assert_int_equal(log_replay_save(replay, &error), STORAGE_OK);
         assert_true(map_durable_index(map) == 1 && map_all_keys(map) == 1);
     }
-    replay_destroy(replay);
+    log_replay_destroy(replay);
     temp_directory_remove(directory);
 }
 

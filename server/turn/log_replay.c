@@ -1,5 +1,5 @@
-/* replay.c: see replay.h. */
-#include "replay.h"
+/* log_replay.c: see log_replay.h. */
+#include "log_replay.h"
 
 #include "allocate.h"
 #include "apply.h"
@@ -15,14 +15,14 @@
 #include <stdlib.h>
 #include <string.h>
 
-struct replay {
+struct log_replay {
     struct replica *replica;
     enum replica_exit stopped_with;
 };
 
 static void note_stop(void *context, enum replica_exit code, const char *reason)
 {
-    struct replay *replay = context;
+    struct log_replay *replay = context;
     (void)reason; /* it is meant for a node that runs */
     replay->stopped_with = code;
 }
@@ -35,9 +35,10 @@ static void log_nothing(void *context, enum replica_log_level level, const char 
     (void)fields;
 }
 
-enum storage_status replay_create(struct map *map, struct replay **replay, struct storage_error *error)
+enum storage_status log_replay_create(struct map *map, struct log_replay **replay,
+                                      struct storage_error *error)
 {
-    struct replay *created = allocate_zeroed(1, sizeof *created);
+    struct log_replay *created = allocate_zeroed(1, sizeof *created);
     const struct replica_io io = {.context = created, .stop = note_stop, .log = log_nothing};
     created->replica = replica_create_offline(map, &io);
     enum storage_status status = versions_check_start(created->replica, error);
@@ -48,14 +49,14 @@ enum storage_status replay_create(struct map *map, struct replay **replay, struc
         status = gateway_row_load(created->replica->gateways, map, error);
     }
     if (status != STORAGE_OK) {
-        replay_destroy(created);
+        log_replay_destroy(created);
         return status;
     }
     *replay = created;
     return STORAGE_OK;
 }
 
-void replay_destroy(struct replay *replay)
+void log_replay_destroy(struct log_replay *replay)
 {
     if (replay != NULL) {
         replica_destroy(replay->replica);
@@ -63,7 +64,7 @@ void replay_destroy(struct replay *replay)
     }
 }
 
-enum storage_status replay_save(struct replay *replay, struct storage_error *error)
+enum storage_status log_replay_save(struct log_replay *replay, struct storage_error *error)
 {
     struct replica *replica = replay->replica;
     if (map_is_clean(replica->map)) {
@@ -91,8 +92,8 @@ static bool try_apply(struct replica *replica, const struct archive_entry *archi
     return is_applied;
 }
 
-enum storage_status replay_apply(struct replay *replay, const struct archive_entry *entry,
-                                 struct storage_error *error)
+enum storage_status log_replay_apply(struct log_replay *replay, const struct archive_entry *entry,
+                                     struct storage_error *error)
 {
     struct map *map = replay->replica->map;
     assert(entry->index == map_get_meta(map)->applied_index + 1);
@@ -115,5 +116,5 @@ enum storage_status replay_apply(struct replay *replay, const struct archive_ent
     while (map_has_retired_memory(map)) {
         map_free_retired_memory(map);
     }
-    return map_is_freeze_due(map) ? replay_save(replay, error) : STORAGE_OK;
+    return map_is_freeze_due(map) ? log_replay_save(replay, error) : STORAGE_OK;
 }
