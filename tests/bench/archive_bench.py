@@ -47,7 +47,8 @@ def compare(kvd: Any, load: Load, options: argparse.Namespace) -> str:
     for number in range(options.rounds):
         taken = {}
         for is_on in (number % 2 == 0, number % 2 == 1):
-            with archiving(kvd, options) if is_on else contextlib.nullcontext([]) as archive:
+            with contextlib.ExitStack() as stack:
+                archive = stack.enter_context(archiving(kvd, options)) if is_on else []
                 taken[is_on] = measure(kvd, archive, load, options)
         rounds.append((taken[True][0] / taken[False][0], taken[True][1] / taken[False][1], taken[True][2], taken[False][1]))
     rates = [one[0] for one in rounds]

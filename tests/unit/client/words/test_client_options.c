@@ -140,7 +140,11 @@ static void wrong_use_is_explained(void **state)
                                            {"-x", "-x"},
                                            {"-x status", "-x"},
                                            {"status --nonsense", "--nonsense"},
-                                           {"--interval 1h status", "1h"},
+                                           {"--interval 1w status", "1w"},
+                                           {"archive d --keep 7", "such as 7d"},
+                                           {"archive d key", "'key'"},
+                                           {"-n 1 archive d", "no -n"},
+                                           {"status --keep 1d", "--keep"},
                                            {"backup", "backup needs: file"},
                                            {"backup a b", "'b'"},
                                            {"add 4", "add needs: id host:port"},
@@ -299,7 +303,8 @@ static void every_option_of_the_table_is_understood(void **state)
     for (size_t i = 0; i < OPTION_ROWS_COUNT; i++) {
         const struct option_row *row = &OPTION_ROWS[i];
         char words[2][80];
-        snprintf(words[0], sizeof words[0], "%s--%s%s", row->code < OPTION_MOVE_FIRST ? "" : "import ",
+        const char *word = row->code < OPTION_MOVE_FIRST ? "archive " : "import ";
+        snprintf(words[0], sizeof words[0], "%s--%s%s", row->code < OPTION_ARCHIVE_FIRST ? "" : word,
                  row->name == NULL ? "json" : row->name,
                  row->name == NULL || row->argument == NULL ? "" : " 1");
         snprintf(words[1], sizeof words[1], "-%c%s", row->code, row->argument == NULL ? "" : " 1");
