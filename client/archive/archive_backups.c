@@ -26,16 +26,27 @@ static unsigned remove_file(const struct archive_backups *backups, const char *p
 }
 
 /* Ages count from the newest backup, and not from now: an archive that has stood still keeps what it has. The
- * newest backup that is too old stays, because the moments after it need it. */
-static void remove_old_files(const struct archive_backups *backups, const struct archive_directory *files)
+ * clocks of this machine and of the nodes must agree on it, so a single wrong one removes nothing. */
+static bool is_too_old(const struct archive_backups *backups, const struct archive_backup *backup,
+                       const struct archive_backup *newest)
 {
     const uint64_t given_ms = backups->options->archive.keep_ms;
     const uint64_t keep_ms = given_ms != 0 ? given_ms : (uint64_t)KEEP_DAYS * DAY_MS;
+    return backup->asked_ms + keep_ms <= newest->asked_ms &&
+           backup->summary.head.created_ms + keep_ms <= newest->summary.head.created_ms;
+}
+
+/* The newest backup that is too old stays, because the moments after it need it. */
+static void remove_old_files(const struct archive_backups *backups, const struct archive_directory *files)
+{
     uint32_t oldest = 0;
     unsigned backups_count = 0, logs_count = 0;
-    while (oldest + 1 < files->backups_count &&
-           files->backups[oldest + 1].summary.head.created_ms + keep_ms <= backups->newest.head.created_ms) {
-        backups_count += remove_file(backups, files->backups[oldest++].path);
+    for (uint32_t i = 1; i < files->backups_count; i++) {
+        oldest =
+            is_too_old(backups, &files->backups[i], &files->backups[files->backups_count - 1]) ? i : oldest;
+    }
+    for (uint32_t i = 0; i < oldest; i++) {
+        backups_count += remove_file(backups, files->backups[i].path);
     }
     for (uint32_t i = 0; backups_count > 0 && i < files->logs_count &&
                          files->logs[i].last <= files->backups[oldest].summary.applied_index;
@@ -53,7 +64,6 @@ static void follow_files(struct archive_backups *backups, const struct archive_d
     if (files->backups_count > 0) {
         backups->has_one = true;
         backups->newest = files->backups[files->backups_count - 1].summary;
-        remove_old_files(backups, files);
     }
 }
 
@@ -92,7 +102,8 @@ static void forget_order(struct archive_backups *backups)
 
 static void begin_backup(struct archive_backups *backups, const struct endpoint *node)
 {
-    backups->path = archive_backup_path(backups->options->arguments[0], wall_clock_ms());
+    backups->begun_ms = wall_clock_ms();
+    backups->path = archive_backup_path(backups->options->arguments[0], backups->begun_ms);
     backups->order = *backups->options;
     backups->order.arguments[0] = backups->path;
     backups->order.from_given = true;
@@ -117,15 +128,20 @@ static int end_backup(struct archive_backups *backups)
     struct storage_error error = {{0}};
     (void)pthread_join(backups->thread, NULL);
     forget_order(backups);
-    if (backups->exit_code != EXIT_CODE_OK) {
-        pause_after_failure(backups);
-        return backups->exit_code == EXIT_CODE_DENIED && !backups->has_one ? EXIT_CODE_DENIED : EXIT_CODE_OK;
+    if (backups->exit_code == EXIT_CODE_DENIED && !backups->has_one) {
+        return EXIT_CODE_DENIED;
     }
-    backups->pause_ms = 0;
+    if (backups->exit_code == EXIT_CODE_OK) {
+        backups->made_ms = backups->begun_ms;
+        backups->pause_ms = 0;
+    } else {
+        pause_after_failure(backups);
+    }
     const enum storage_status status =
         archive_directory_list(&files, backups->options->arguments[0], stderr, &error);
     if (status == STORAGE_OK) {
         follow_files(backups, &files);
+        remove_old_files(backups, &files);
     } else {
         (void)fprintf(stderr, "kvcli: %s\n", error.text);
     }
@@ -138,12 +154,13 @@ bool archive_backups_reach(const struct archive_backups *backups, uint64_t log_f
     return backups->has_one && backups->newest.applied_index + 1 >= log_first;
 }
 
+/* A clock that was set back makes one due, too. */
 static bool is_due(const struct archive_backups *backups, uint64_t log_first)
 {
-    const uint64_t given_ms = backups->options->archive.backup_every_ms;
+    const uint64_t given_ms = backups->options->archive.backup_every_ms, now_ms = wall_clock_ms();
     return deadline_clock_ms() >= backups->retry_ms &&
-           (!archive_backups_reach(backups, log_first) ||
-            wall_clock_ms() >= backups->newest.head.created_ms + (given_ms != 0 ? given_ms : DAY_MS));
+           (!archive_backups_reach(backups, log_first) || now_ms < backups->made_ms ||
+            now_ms >= backups->made_ms + (given_ms != 0 ? given_ms : DAY_MS));
 }
 
 int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node, uint64_t log_first)
@@ -162,6 +179,7 @@ void archive_backups_init(struct archive_backups *backups, const struct options 
 {
     backups->options = options;
     backups->progress = progress;
+    backups->made_ms = files->backups_count == 0 ? 0 : files->backups[files->backups_count - 1].asked_ms;
     follow_files(backups, files);
 }
 

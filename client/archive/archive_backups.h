@@ -1,5 +1,5 @@
 /* archive_backups.h: the backups of an archive. Each is made on a thread of its own, because the log must be
- * followed meanwhile. After each one, the files go that no restore within --keep needs. */
+ * followed meanwhile. After each try, the files go that no restore within --keep needs. */
 #ifndef ARCHIVE_BACKUPS_H
 #define ARCHIVE_BACKUPS_H
 
@@ -15,6 +15,8 @@ struct archive_backups {
     struct progress *progress;
     bool has_one;
     struct backup_summary newest;
+    uint64_t made_ms,
+        begun_ms; /* of the last one that succeeded, and of the last try; this machine's Unix time */
     uint64_t retry_ms, pause_ms; /* after a failure; monotonic */
     /* The one that is being made. */
     char *path; /* NULL: none is */
@@ -25,7 +27,6 @@ struct archive_backups {
     int exit_code;
 };
 
-/* Also removes what is too old. */
 void archive_backups_init(struct archive_backups *backups, const struct options *options,
                           const struct archive_directory *files, struct progress *progress);
 /* Gives up one that is being made. */

@@ -107,10 +107,6 @@ static int begin(struct archive *archive)
     }
     if (status == STORAGE_OK) {
         archive_backups_init(&archive->backups, archive->options, &files, &archive->progress);
-        archive_directory_deinit(&files); /* some may be gone now */
-        status = archive_directory_list(&files, archive->directory, NULL, &error);
-    }
-    if (status == STORAGE_OK) {
         status = find_end(archive, &files, &error);
     }
     archive_directory_deinit(&files);

@@ -29,11 +29,6 @@ struct search {
     bool is_incomplete;
 };
 
-static const char *place_of(const struct deletion *deletion)
-{
-    return deletion->is_in_multi ? "MULTI" : deletion->is_in_script ? "a script" : "";
-}
-
 /* Without a command it is the last write that names the key. */
 static void print_json(const struct match *match)
 {
@@ -44,7 +39,7 @@ static void print_json(const struct match *match)
     json_add_word(object, "time", time_text_milliseconds(match->time_ms, when), true);
     json_add_word(object, "command", command == NULL ? "" : command->name, true);
     json_add_number(object, "database", match->deletion.database, command != NULL);
-    json_add_word(object, "inside", place_of(&match->deletion), true);
+    json_add_word(object, "inside", match->deletion.is_in_script ? "a script" : "", true);
     char *line = json_take_line(object);
     (void)puts(line);
     cJSON_free(line);
@@ -64,7 +59,7 @@ static void print_match(const struct search *search, const struct match *match)
         deletion->command->reach != DELETES_DATABASES) {
         (void)printf(" in database %u", deletion->database);
     }
-    (void)printf("%s%s\n", place_of(deletion)[0] == '\0' ? "" : ", inside ", place_of(deletion));
+    (void)puts(deletion->is_in_script ? ", inside a script" : "");
 }
 
 static void search_log(struct search *search, struct archive_log *log)
@@ -105,11 +100,9 @@ static void search_file(struct search *search, const struct archive_directory *f
     const struct archive_log_name *name = &files->logs[at];
     struct archive_log log = {0};
     struct storage_error error = {{0}};
-    if (at + 1 < files->logs_count && name[1].first > name->last + 1) {
-        progress_end(&search->progress);
-        (void)fprintf(stderr, "kvcli: the entries from %" PRIu64 " to %" PRIu64 " are missing\n",
-                      name->last + 1, name[1].first - 1);
-    }
+    const uint64_t before = at > 0                     ? name[-1].last
+                            : files->backups_count > 0 ? files->backups[0].summary.applied_index
+                                                       : name->first;
     if (archive_log_read(&log, name, &error) == STORAGE_OK) {
         search_log(search, &log);
     } else {
@@ -118,6 +111,12 @@ static void search_file(struct search *search, const struct archive_directory *f
         search->is_incomplete = true;
     }
     archive_log_deinit(&log);
+    if (name->first > before + 1 && search->shown_count < SHOWN_MAX) {
+        progress_end(&search->progress);
+        (void)fprintf(stderr, "kvcli: the entries from %" PRIu64 " to %" PRIu64 " are missing\n", before + 1,
+                      name->first - 1);
+        search->is_incomplete = true;
+    }
 }
 
 static void print_end(const struct search *search, const char *directory)
@@ -129,17 +128,23 @@ static void print_end(const struct search *search, const char *directory)
     if (search->json) {
         return;
     }
-    if (search->shown_count > 0) {
+    if (search->query.key != NULL && (search->shown_count > 0 || search->last_use.index != 0)) {
+        /* Only the reader knows whether the key was there at a flush. */
+        (void)printf(
+            "A key also goes when it expires, or loses its last element.\n"
+            "To restore the moment before an entry: kvd restore %s --before ENTRY --data DIRECTORY\n",
+            directory);
+    } else if (search->shown_count > 0) {
         (void)printf("To restore the moment before the latest deletion: kvd restore %s --before %" PRIu64
                      " --data DIRECTORY\n",
                      directory, search->newest_index);
+    } else if (search->is_incomplete) {
+        (void)puts("A part of the log could not be searched. The rest has no deletion.");
     } else if (search->to_ms == 0) {
         (void)puts("The archive has no writes yet.");
     } else {
-        (void)printf(
-            "No deletion from %s to %s.%s\n", time_text_seconds(search->from_ms, from),
-            time_text_seconds(search->to_ms, to),
-            search->query.key != NULL ? " A key also goes when it expires, or loses its last element." : "");
+        (void)printf("No deletion from %s to %s.\n", time_text_seconds(search->from_ms, from),
+                     time_text_seconds(search->to_ms, to));
     }
 }
 

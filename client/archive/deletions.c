@@ -6,7 +6,7 @@
 
 #include <string.h>
 
-enum { FIRST_INNER_COMMAND = 2 };
+enum { FIRST_INNER_COMMAND = 2, DEPTH_MAX = 3 };
 
 const struct deleting_command DELETING_COMMANDS[] = {
     {"FLUSHALL", 302, DELETES_ALL},     {"FLUSHDB", 303, DELETES_DATABASE},
@@ -63,7 +63,7 @@ static bool judge(const struct deletion_query *query, const struct logged_comman
 {
     const bool is_here = query->database < 0 || query->database == command->database;
     const uint32_t key_at = is_here ? find_key(query, command) : 0;
-    found->names_key = found->names_key || key_at > 0;
+    found->names_key = found->names_key || key_at == 1;
     for (size_t i = 0; i < DELETING_COMMANDS_COUNT; i++) {
         const enum deletion_reach reach = DELETING_COMMANDS[i].reach;
         if (DELETING_COMMANDS[i].opcode == command->opcode &&
@@ -85,18 +85,25 @@ static bool holds_others(uint16_t opcode)
            opcode == DELETIONS_OPCODE_POP;
 }
 
-static void judge_inside(const struct deletion_query *query, const struct logged_command *outer,
-                         struct deletion *found)
+/* A transaction may hold scripts. True: something in it matches. */
+static bool search(const struct deletion_query *query, const struct logged_command *command, unsigned depth,
+                   struct deletion *found)
 {
+    if (!holds_others(command->opcode)) {
+        return judge(query, command, found);
+    }
     struct logged_command inner = {0};
-    for (uint32_t i = FIRST_INNER_COMMAND; i < outer->arguments.count; i++) {
-        const struct argument *encoded = &outer->arguments.items[i];
-        if (read_command(&inner, encoded->bytes, encoded->size) > 0 && judge(query, &inner, found)) {
-            found->is_in_multi = outer->opcode == DELETIONS_OPCODE_MULTI;
-            found->is_in_script = outer->opcode == DELETIONS_OPCODE_SCRIPT;
+    bool matches = false;
+    for (uint32_t i = FIRST_INNER_COMMAND; depth < DEPTH_MAX && i < command->arguments.count; i++) {
+        const struct argument *encoded = &command->arguments.items[i];
+        if (read_command(&inner, encoded->bytes, encoded->size) > 0 &&
+            search(query, &inner, depth + 1, found)) {
+            found->is_in_script = found->is_in_script || command->opcode == DELETIONS_OPCODE_SCRIPT;
+            matches = true;
         }
     }
     argument_list_deinit(&inner.arguments);
+    return matches;
 }
 
 struct deletion deletions_find(const struct deletion_query *query, const uint8_t *entry, size_t size)
@@ -107,11 +114,7 @@ struct deletion deletions_find(const struct deletion_query *query, const uint8_t
     size_t at = entry_codec_read_header(entry, size, &header) ? ENTRY_HEADER_BYTES : size;
     for (size_t taken; at < size && (taken = read_command(&command, entry + at, size - at)) > 0;
          at += taken) {
-        if (holds_others(command.opcode)) {
-            judge_inside(query, &command, &found);
-        } else {
-            (void)judge(query, &command, &found);
-        }
+        (void)search(query, &command, 0, &found);
     }
     argument_list_deinit(&command.arguments);
     return found;

@@ -36,8 +36,8 @@ struct deletion_query {
 struct deletion {
     const struct deleting_command *command; /* NULL: there is none */
     uint8_t database;
-    bool is_in_multi, is_in_script;
-    bool names_key; /* any command of the entry has the key as an argument */
+    bool is_in_script;
+    bool names_key; /* any command of the entry has the key as its first argument */
 };
 
 struct deletion deletions_find(const struct deletion_query *query, const uint8_t *entry, size_t size);

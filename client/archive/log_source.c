@@ -237,7 +237,8 @@ static bool has_them(const struct log_part *part)
 /* A refusal counts only if no node may serve later. */
 static int fetch_anywhere(struct log_source *source, uint64_t complete_ms, struct log_part *part)
 {
-    const struct endpoint failed = source->connection.peer;
+    const struct endpoint failed =
+        source->looks_again ? (struct endpoint){.port = 0} : source->connection.peer;
     struct endpoint_list list = {.count = 0};
     const struct endpoint *lacking = NULL;
     int exit_code = EXIT_CODE_NOT_EXECUTED;
@@ -257,14 +258,25 @@ static int fetch_anywhere(struct log_source *source, uint64_t complete_ms, struc
                            : exit_code;
 }
 
+/* An entry without commands shows a new leader or other members. */
+static bool shows_change(const struct log_part *part)
+{
+    for (size_t i = 0; i < part->count; i++) {
+        if (log_part_entry(part, i).time_ms == 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete_ms, struct log_part *part)
 {
     *part = (struct log_part){.from = from};
-    if (source->connection.fd >= 0) {
-        const int exit_code = fetch_here(source, complete_ms, part);
-        if (exit_code == EXIT_CODE_INTERRUPTED || (exit_code == EXIT_CODE_OK && has_them(part))) {
-            return exit_code;
-        }
+    const bool stays = source->connection.fd >= 0 && !source->looks_again;
+    int exit_code = stays ? fetch_here(source, complete_ms, part) : EXIT_CODE_NOT_EXECUTED;
+    if (exit_code != EXIT_CODE_INTERRUPTED && (exit_code != EXIT_CODE_OK || !has_them(part))) {
+        exit_code = fetch_anywhere(source, complete_ms, part);
     }
-    return fetch_anywhere(source, complete_ms, part);
+    source->looks_again = exit_code == EXIT_CODE_OK && shows_change(part);
+    return exit_code;
 }

@@ -1,5 +1,5 @@
 /* log_source.h: committed entries of a cluster, from any node that has them (RAFT LOG). A follower is
- * preferred, and is asked until it fails. */
+ * preferred, and is asked until it fails, or the leader or the members change. */
 #ifndef LOG_SOURCE_H
 #define LOG_SOURCE_H
 
@@ -16,6 +16,7 @@ struct log_source {
     struct endpoint_list nodes;
     struct node_connection connection; /* its peer has given the last part */
     uint64_t moved_ms;                 /* when that node last had entries, or all that there are */
+    bool looks_again;                  /* at the members, before the next part */
     char problem[LOG_SOURCE_PROBLEM_BYTES];
 };
 

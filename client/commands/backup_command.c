@@ -27,6 +27,7 @@
 enum {
     BACKUP_BEGIN_MS_MAX = 10 * 60 * 1000, /* for the node to write down what it has in memory */
     BACKUP_SILENCE_MS_MAX = 2 * 60 * 1000,
+    BACKUP_STALL_MS = 60 * 1000, /* after which a node ends a stream that does not move */
     BACKUP_ASK_AGAIN_MS = 200,
     BACKUP_REASON_BYTES_MAX = 700,
     BACKUP_NICE = 10,
@@ -287,17 +288,23 @@ static int backup_take_piece(struct backup_run *run, const struct answer *answer
 static int backup_take_all(struct backup_run *run)
 {
     int exit_code = EXIT_CODE_OK;
-    bool ended = false;
+    bool ended = false, has_stalled = false;
     run->begun_ms = deadline_clock_ms();
     while (exit_code == EXIT_CODE_OK && !ended) {
         struct answer answer = {0};
         struct deadline deadline = deadline_in(BACKUP_SILENCE_MS_MAX, run->cancel_fd);
         enum node_connection_result result = node_connection_receive(&run->connection, &answer, &deadline);
+        if (result != NODE_CONNECTION_OK && result != NODE_CONNECTION_CANCELLED && has_stalled) {
+            return backup_fail(run, EXIT_CODE_SERVER_ERROR,
+                               "the output took nothing for a minute, so %s gave up", run->node_name);
+        }
         if (result != NODE_CONNECTION_OK) {
             return backup_fail_connection(run, result, EXIT_CODE_SERVER_ERROR);
         }
+        const uint64_t received_ms = deadline_clock_ms();
         ended = answer.type == ANSWER_STATUS;
         exit_code = ended ? EXIT_CODE_OK : backup_take_piece(run, &answer);
+        has_stalled = has_stalled || deadline_clock_ms() - received_ms >= BACKUP_STALL_MS;
         answer_deinit(&answer);
         /* While pieces are there nothing is waited for, and nobody looks whether we are to end. */
         struct deadline at_once = deadline_in(0, run->cancel_fd);

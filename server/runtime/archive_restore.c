@@ -29,6 +29,9 @@ static enum storage_status choose_backup(struct archive_restore *restore, struct
 {
     const struct archive_directory *files = &restore->files;
     char when[TIME_TEXT_BYTES];
+    if (files->backups_count == 0 && files->left_out != STORAGE_OK) {
+        return storage_fail(error, files->left_out, "none of its backups can be read");
+    }
     if (files->backups_count == 0) {
         return storage_fail(error, STORAGE_INCOMPATIBLE, "it holds no backup, so it is no archive");
     }
@@ -93,8 +96,9 @@ static enum storage_status check_reach(const struct archive_restore *restore, st
     const char *time = time_ms == UINT64_MAX ? "a damaged file" : time_text_milliseconds(time_ms, when);
     if (next == 0) {
         return storage_fail(error, STORAGE_INCOMPATIBLE,
-                            "the archive ends earlier, with entry %" PRIu64 " (%s). Without --until and "
-                            "--before, all of it is restored",
+                            "the archive ends earlier: its last write is in entry %" PRIu64
+                            " (%s). To restore "
+                            "up to there, leave out --until and --before",
                             last, time);
     }
     return storage_fail(error, STORAGE_CORRUPT,

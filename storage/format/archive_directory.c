@@ -12,8 +12,9 @@
 #include <time.h>
 #include <unistd.h>
 
-#define LOG_NAMES    "log-+([0-9])-+([0-9]).kvdlog"
-#define BACKUP_NAMES "backup-+([0-9])T+([0-9])Z.kvd"
+#define LOG_NAMES     "log-+([0-9])-+([0-9]).kvdlog"
+#define BACKUP_NAMES  "backup-+([0-9])T+([0-9])Z.kvd"
+#define TIME_IN_NAMES "%Y%m%dT%H%M%SZ"
 
 struct listing {
     struct archive_directory *archive;
@@ -31,7 +32,7 @@ char *archive_backup_path(const char *directory, uint64_t time_ms)
     struct tm parts = {0};
     char when[32] = "";
     (void)gmtime_r(&seconds, &parts);
-    (void)strftime(when, sizeof when, "%Y%m%dT%H%M%SZ", &parts);
+    (void)strftime(when, sizeof when, TIME_IN_NAMES, &parts);
     return allocate_format("%s/backup-%s.kvd", directory, when);
 }
 
@@ -53,21 +54,25 @@ static void add_log(struct archive_directory *archive, const char *path, const c
     }
 }
 
-static void add_backup(const struct listing *listing, const char *path)
+static void add_backup(const struct listing *listing, const char *path, const char *name)
 {
     struct archive_directory *archive = listing->archive;
     struct backup_summary summary;
     struct storage_error error = {{0}};
-    if (backup_file_peek(path, &summary, &error) != STORAGE_OK) {
+    struct tm asked = {0};
+    const enum storage_status status = backup_file_peek(path, &summary, &error);
+    if (status != STORAGE_OK) {
+        archive->left_out = status;
         if (listing->warnings != NULL) {
             (void)fprintf(listing->warnings, "warning: %s is left out: %s\n", path, error.text);
         }
         return;
     }
+    const time_t seconds = strptime(name, "backup-" TIME_IN_NAMES, &asked) == NULL ? 0 : timegm(&asked);
     archive->backups = allocate_reserve(archive->backups, &archive->backups_capacity,
                                         archive->backups_count + 1, sizeof *archive->backups);
-    archive->backups[archive->backups_count++] =
-        (struct archive_backup){allocate_format("%s", path), summary};
+    archive->backups[archive->backups_count++] = (struct archive_backup){
+        allocate_format("%s", path), seconds > 0 ? (uint64_t)seconds * 1000 : 0, summary};
 }
 
 static enum storage_status add_file(void *context, const char *path, const char *name,
@@ -78,7 +83,7 @@ static enum storage_status add_file(void *context, const char *path, const char 
     if (is_named(name, LOG_NAMES)) {
         add_log(listing->archive, path, name);
     } else if (is_named(name, BACKUP_NAMES)) {
-        add_backup(listing, path);
+        add_backup(listing, path, name);
     }
     return STORAGE_OK;
 }
@@ -96,11 +101,9 @@ static int compare_logs(const void *a, const void *b)
 
 static int compare_backups(const void *a, const void *b)
 {
-    const struct backup_summary *left = &((const struct archive_backup *)a)->summary;
-    const struct backup_summary *right = &((const struct archive_backup *)b)->summary;
-    return left->applied_index != right->applied_index
-               ? compare_numbers(left->applied_index, right->applied_index)
-               : compare_numbers(left->head.created_ms, right->head.created_ms);
+    const struct archive_backup *left = a, *right = b;
+    const int by_position = compare_numbers(left->summary.applied_index, right->summary.applied_index);
+    return by_position != 0 ? by_position : compare_numbers(left->asked_ms, right->asked_ms);
 }
 
 enum storage_status archive_directory_list(struct archive_directory *archive, const char *path,

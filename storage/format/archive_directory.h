@@ -21,6 +21,7 @@ struct archive_log_name {
 
 struct archive_backup {
     char *path;
+    uint64_t asked_ms;             /* from its name: by the clock of the archive's machine */
     struct backup_summary summary; /* as of backup_file_peek() */
 };
 
@@ -29,6 +30,7 @@ struct archive_directory {
     uint32_t logs_count, logs_capacity;
     struct archive_backup *backups; /* by their position, then by their time */
     uint32_t backups_count, backups_capacity;
+    enum storage_status left_out; /* why a backup is not among them; STORAGE_OK: all are */
 };
 
 /* A backup whose head cannot be read is left out, and a line on `warnings` (may be NULL) names it. */

@@ -16,6 +16,7 @@ from growing import Growing
 from http_port import ask, open_http_ports
 from kvcli import DENIED, OK, SERVER_ERROR, USAGE, kvcli
 from kvd_cluster import EXIT_CORRUPT, EXIT_START, EXIT_USAGE, STEADY, Cluster, kvd_binary, wait_until
+from test_expiry import Clock
 from test_snapshot import SHORT_LOG, fill
 from test_upgrade import pretender, restart_with
 
@@ -90,9 +91,11 @@ def history(tmp_path_factory):
     with Cluster(1) as cluster, Archive(cluster.nodes, directory) as archive:
         archive.wait_for_backups()
         with cluster.wait_for_leader().connect() as connection:
-            for name, *commands in (("set", ("MSET", "a", 1, "b", 2, "c", 3), ("LPUSH", "list", 1)), ("del", ("DEL", "x", "a")),
+            for name, *commands in (("set", ("MSET", "a", 1, "b", 2, "c", 3, "d", 4, "e", 5), ("LPUSH", "list", 1)), ("del", ("DEL", "x", "a")),
                                     ("multi", ("MULTI",), ("UNLINK", "b"), ("EXEC",)), ("pop", ("LPOP", "list")),
                                     ("script", ("EVAL", "return redis.call('getdel', 'c')", 0)),
+                                    ("nested", ("MULTI",), ("EVAL", "redis.call('del', 'd')", 0), ("EXEC",)),
+                                    ("once", ("ONCE", "token", 60, "EVAL", "redis.call('del', 'e')", 0)), ("value", ("HSET", "h", "f", "list")),
                                     ("flush", ("SELECT", 3), ("SET", "a", "c"), ("FLUSHDB",)), ("last", ("SET", "z", 1))):
                 time.sleep(0.01)
                 connection.pipeline(commands)
@@ -111,8 +114,10 @@ def test_find_shows_deletions_newest_first(history):
     flush = (states["flush"][0], "FLUSHDB", None)
     assert found() == found("-n", 3) == [flush] and found("-n", 0) == []
     assert found("a") == [flush, (states["del"][0], "DEL", None)]
-    assert found("b", "-n", 0) == [(states["multi"][0], "UNLINK", "MULTI")]
+    assert found("b", "-n", 0) == [(states["multi"][0], "UNLINK", None)]
     assert found("c", "-n", 0) == [(states["script"][0], "GETDEL", "a script")]
+    assert found("d", "-n", 0) + found("e", "-n", 0) == [(states[name][0], "DEL", "a script") for name in ("nested", "once")]
+    assert "--before ENTRY" in kvcli(["127.0.0.1:1"], "archive", directory, "--find", "a").stdout  # the newest flush may not concern it
     assert found("list", "-n", 0) == [(states["pop"][0], None, None)]
     shown = kvcli(["127.0.0.1:1"], "archive", directory, "--find").stdout
     assert "entry %d  FLUSHDB in database 3" % flush[0] in shown and "--before %d" % flush[0] in shown
@@ -155,7 +160,8 @@ def test_a_missing_or_damaged_file_is_named_and_nothing_is_restored_past_it(hist
         assert refused.returncode == EXIT_CORRUPT and "log-%012d-" % span(path)[0] in refused.stderr, refused
         assert "--before %d restores" % span(path)[0] in refused.stderr
     assert position(restore(directory, tmp_path / "data", "--before", span(path)[0])) == states["del"]
-    assert "%d" % span(path)[0] in kvcli(["127.0.0.1:1"], "archive", directory, "--find").stderr
+    searched = kvcli(["127.0.0.1:1"], "archive", directory, "--find", "-n", 0)
+    assert searched.returncode == SERVER_ERROR and "%d" % span(path)[0] in searched.stderr and "could not be searched" in searched.stdout
 
 
 @pytest.mark.parametrize("at", [20, -50])
@@ -164,7 +170,7 @@ def test_a_damaged_backup_is_named(history, tmp_path, at):
     backup, = files(directory, "backup")
     flip(backup, at)
     refused = restore(directory, tmp_path / "data")
-    assert refused.returncode != 0 and backup in refused.stderr, refused
+    assert refused.returncode == EXIT_CORRUPT and backup in refused.stderr, refused
 
 
 def test_a_stopped_archive_holds_no_log_back_and_begins_anew(tmp_path):
@@ -209,6 +215,42 @@ def test_old_files_go_and_the_rest_can_be_restored(tmp_path):
     for newer in files(directory, "backup")[1:]:
         os.remove(newer)
     assert position(restore(directory, tmp_path / "oldest")) == last
+
+
+def test_one_wrong_clock_or_a_wrong_cluster_removes_nothing(tmp_path):
+    with Cluster(1) as cluster:
+        with Archive(cluster.nodes, tmp_path, "--backup-every", "1s") as archive:
+            archive.wait_for(lambda: write(cluster, "INCR", "n") and len(files(tmp_path, "backup")) >= 3, "three backups")
+            archive.stop()
+        for day, path in enumerate(files(tmp_path, "backup"), 1):  # as if this machine's clock had been wrong
+            os.rename(path, tmp_path / ("backup-200101%02dT000000Z.kvd" % day))
+        before = files(tmp_path, "backup")
+        with Cluster(1) as other:
+            other.wait_for_leader()
+            assert "another cluster" in kvcli(other.nodes, "archive", tmp_path, "--keep", "1ms").stderr
+        with Archive(cluster.nodes, tmp_path, "--backup-every", "1s") as archive:
+            archive.wait_for_backups(len(before) + 2)
+    assert files(tmp_path, "backup")[:len(before)] == before
+
+
+def test_a_node_with_a_wrong_clock_does_not_change_when_backups_are_due(tmp_path):
+    with Cluster(1, configure=Clock(30 * 86400).configure) as cluster, Archive(cluster.nodes, tmp_path, "--backup-every", "1s") as archive:
+        archive.wait_for_backups(2)
+
+
+def test_an_archive_learns_of_new_members(tmp_path):
+    with Growing(3, 1) as cluster:
+        cluster.start()
+        first = cluster.node(1)
+        with Archive([first], tmp_path) as archive:
+            archive.wait_for_backups()
+            for number in (2, 3):
+                cluster.join(cluster.node(number), first)
+                cluster.wait_for_voters(*range(1, number + 1))
+            for _ in range(2):
+                archive.wait_for_entry(write(cluster, "INCR", "n")[0])
+            first.kill9()
+            archive.wait_for_entry(write(cluster, "INCR", "n")[0])
 
 
 def test_large_values_users_and_writes_through_a_gateway_are_replayed(tmp_path):

@@ -21,10 +21,10 @@ def node():
         yield cluster.nodes[0]
 
 
-def shell(node, directory, line):
+def shell(node, directory, line, seconds=60):
     line = line.format(backup=shlex.join(command([node], "--json", "backup", "-")), kvcli=shlex.quote(KVCLI), kvd=shlex.quote(kvd_binary()))
     return subprocess.run(["bash", "-o", "pipefail", "-c", line], cwd=directory, env=environment(), stdin=subprocess.DEVNULL,
-                          capture_output=True, text=True, timeout=60 * PATIENCE)
+                          capture_output=True, text=True, timeout=seconds * PATIENCE)
 
 
 def test_a_backup_is_compressed_verified_and_restored(node, tmp_path):

@@ -40,7 +40,7 @@ static void test_only_a_whole_command_matches(void **state)
     command_codec_write(inner, 201, &key, 1);
     entry_codec_write_header(entry, &(struct entry_header){.commands_count = 1});
     command_codec_write(entry + ENTRY_HEADER_BYTES, DELETIONS_OPCODE_MULTI, outer, 2);
-    assert_true(deletions_find(&query, entry, size).is_in_multi);
+    assert_non_null(deletions_find(&query, entry, size).command);
     for (size_t cut = 1; cut < size; cut++) {
         uint8_t *copy = memcpy(malloc(cut), entry, cut);
         assert_null(deletions_find(&query, copy, cut).command);
