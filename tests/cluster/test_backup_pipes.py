@@ -23,7 +23,8 @@ def node():
 
 def shell(node, directory, line, seconds=60):
     line = line.format(backup=shlex.join(command([node], "--json", "backup", "-")), kvcli=shlex.quote(KVCLI), kvd=shlex.quote(kvd_binary()))
-    return subprocess.run(["bash", "-o", "pipefail", "-c", line], cwd=directory, env=environment(), stdin=subprocess.DEVNULL,
+    variables = {name: value for name, value in environment().items() if not name.startswith("KVD_")}  # kvd takes those for settings
+    return subprocess.run(["bash", "-o", "pipefail", "-c", line], cwd=directory, env=variables, stdin=subprocess.DEVNULL,
                           capture_output=True, text=True, timeout=seconds * PATIENCE)
 
 
