@@ -44,6 +44,9 @@ struct node_status {
     int64_t clock_skew_ms; /* against the median of the members; 0: not known */
     bool leader_ready;     /* a leader that has committed an entry of its term */
     uint64_t transferee;
+    uint64_t leader_priority;
+    uint64_t preferred_id,
+        preferred_wait_ms; /* a leader only: who is next to lead (0: nobody), and how soon */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index;
     uint64_t key_count, uptime_ms;
     uint64_t rules_version;

@@ -17,6 +17,7 @@ enum column {
     COLUMN_NODE,
     COLUMN_ADDRESS,
     COLUMN_ROLE,
+    COLUMN_PRIORITY,
     COLUMN_TERM,
     COLUMN_COMMIT,
     COLUMN_APPLIED,
@@ -33,11 +34,12 @@ static const struct {
     const char *title;
     bool right; /* numbers stand under one another */
 } columns[COLUMNS_COUNT] = {
-    [COLUMN_NODE] = {"NODE", false},    [COLUMN_ADDRESS] = {"ADDRESS", false},
-    [COLUMN_ROLE] = {"ROLE", false},    [COLUMN_TERM] = {"TERM", true},
-    [COLUMN_COMMIT] = {"COMMIT", true}, [COLUMN_APPLIED] = {"APPLIED", true},
-    [COLUMN_LAG] = {"LAG", true},       [COLUMN_KEYS] = {"KEYS", true},
-    [COLUMN_UPTIME] = {"UPTIME", true}, [COLUMN_STATE] = {"STATE", false},
+    [COLUMN_NODE] = {"NODE", false},        [COLUMN_ADDRESS] = {"ADDRESS", false},
+    [COLUMN_ROLE] = {"ROLE", false},        [COLUMN_TERM] = {"TERM", true},
+    [COLUMN_COMMIT] = {"COMMIT", true},     [COLUMN_APPLIED] = {"APPLIED", true},
+    [COLUMN_LAG] = {"LAG", true},           [COLUMN_KEYS] = {"KEYS", true},
+    [COLUMN_UPTIME] = {"UPTIME", true},     [COLUMN_STATE] = {"STATE", false},
+    [COLUMN_PRIORITY] = {"PRIORITY", true},
 };
 
 struct row {
@@ -78,6 +80,7 @@ static void row_fill(struct row *row, const struct cluster_status_node *node, bo
         return;
     }
     snprintf(row->cells[COLUMN_ROLE], CELL_BYTES_MAX, "%s", node->is_leader ? "LEADER" : node->status.role);
+    snprintf(row->cells[COLUMN_PRIORITY], CELL_BYTES_MAX, "%" PRIu64, node->status.leader_priority);
     snprintf(row->cells[COLUMN_TERM], CELL_BYTES_MAX, "%" PRIu64, node->status.term);
     snprintf(row->cells[COLUMN_COMMIT], CELL_BYTES_MAX, "%" PRIu64, node->status.commit_index);
     snprintf(row->cells[COLUMN_APPLIED], CELL_BYTES_MAX, "%" PRIu64, node->status.applied_index);
@@ -99,6 +102,9 @@ static void table_append_row(struct byte_buffer *text, const struct row *row, co
 {
     struct byte_buffer line = {0};
     for (size_t i = 0; i < COLUMNS_COUNT; i++) {
+        if (widths[i] == 0) {
+            continue;
+        }
         const char *gap = i == 0 ? "" : "  ";
         int width = i == COLUMN_STATE ? 0 : (int)widths[i];
         text_append_format(&line, "%s%*s", gap, columns[i].right ? width : -width, row->cells[i]);
@@ -216,6 +222,28 @@ static void table_append_gateways(struct table *table, const struct node_status 
     byte_buffer_deinit(&line);
 }
 
+static void table_append_preferred(struct table *table, const struct node_status *leader)
+{
+    char wait[CELL_BYTES_MAX];
+    struct byte_buffer line = {0};
+    cell_set_uptime(wait, leader->preferred_wait_ms + 999);
+    text_append_format(&line,
+                       "node %" PRIu64 " is preferred: it takes over in %s, if it is healthy all that time",
+                       leader->preferred_id, wait);
+    table_append_advice(table, text_c_string(&line));
+    byte_buffer_deinit(&line);
+}
+
+static bool has_priorities(const struct cluster_status *status)
+{
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].reachable && status->nodes[i].status.leader_priority > 0) {
+            return true;
+        }
+    }
+    return status->leader != NULL && status->leader->status.preferred_id != 0;
+}
+
 static const char *health_colour(enum cluster_health health)
 {
     return health == CLUSTER_HEALTHY ? "\033[32m" : health == CLUSTER_DEGRADED ? "\033[33m" : "\033[31m";
@@ -238,6 +266,9 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
             widths[k] = width > widths[k] ? width : widths[k];
         }
     }
+    if (!has_priorities(status)) {
+        widths[COLUMN_PRIORITY] = 0; /* it is left out */
+    }
     for (size_t i = 0; i <= status->count; i++) {
         const struct cluster_status_node *node = i == 0 ? NULL : &status->nodes[i - 1];
         const char *colour = node == NULL      ? "\033[2m"
@@ -258,6 +289,9 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     if (status->leader != NULL && status->leader->status.gateways_count > 0) {
         table_append_gateways(&table, &status->leader->status);
     }
+    if (status->leader != NULL && status->leader->status.preferred_id != 0) {
+        table_append_preferred(&table, &status->leader->status);
+    }
     status_advice_each(status, table_append_advice, &table);
 }
 
@@ -276,6 +310,7 @@ static cJSON *json_node(const struct cluster_status_node *node, bool has_leader)
     json_add_word(item, "state", node->state, true);
     json_add(item, "is_leader", cJSON_CreateBool(node->is_leader));
     json_add_word(item, "role", status->role, up);
+    json_add_number(item, "leader_priority", status->leader_priority, up);
     json_add_number(item, "term", status->term, up);
     json_add_number(item, "leader_id", status->leader_id, up && status->leader_id != 0);
     json_add_number(item, "commit_index", status->commit_index, up);
@@ -330,6 +365,9 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
     json_add(root, "advice", advice);
     json_add_number(root, "leader_id", leader != NULL ? leader->id : 0, leader != NULL);
     json_add_number(root, "term", leader != NULL ? leader->status.term : 0, leader != NULL);
+    const bool is_due = leader != NULL && leader->status.preferred_id != 0;
+    json_add_number(root, "preferred_id", is_due ? leader->status.preferred_id : 0, is_due);
+    json_add_number(root, "preferred_wait_ms", is_due ? leader->status.preferred_wait_ms : 0, is_due);
     json_add_number(root, "members_count", status->members_count, true);
     json_add_number(root, "members_up", status->members_up, true);
     json_add_number(root, "quorum", status->quorum, true);

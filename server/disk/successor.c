@@ -1,9 +1,10 @@
 /* successor.c: who can lead in the place of a leader whose disk is in trouble: of the voters that are
- * connected, have room and are not damaged, the one whose log is longest.
+ * connected, have room and are not damaged, the preferred one, or else the one whose log is longest.
  */
 #include "successor.h"
 
 #include "peers.h"
+#include "priorities.h"
 #include "replica_state.h"
 
 static uint64_t match_of(const struct raft_status *status, uint64_t node_id)
@@ -26,6 +27,10 @@ uint64_t successor_find(const struct replica *replica)
     const struct raft_membership *members = raft_get_membership(replica->raft);
     struct raft_status status;
     raft_get_status(replica->raft, &status);
+    const uint64_t preferred = priorities_find_successor(replica);
+    if (match_of(&status, preferred) > 0 && has_sound_disk(peers_find_const(replica, preferred))) {
+        return preferred;
+    }
     uint64_t best = RAFT_NODE_NONE;
     uint64_t best_match = 0;
     for (uint32_t i = 0; i < members->voters_count; i++) {

@@ -8,6 +8,7 @@
 
 #include "membership.h"
 #include "peers.h"
+#include "priorities.h"
 #include "replica_state.h"
 
 #include <inttypes.h>
@@ -331,11 +332,14 @@ static bool transfer(struct replica *replica, struct plan *plan, const struct co
     if (change->node_id == replica->options.node_id) {
         return fail(plan, "ERR node %" PRIu64 " leads already", change->node_id);
     }
-    if (!raft_transfer_leadership(replica->raft, change->node_id)) {
+    const bool is_begun = (change->node_id == RAFT_NODE_NONE && priorities_hand_over_to_successor(replica)) ||
+                          raft_transfer_leadership(replica->raft, change->node_id);
+    if (!is_begun) {
         return fail(plan, change->node_id == RAFT_NODE_NONE
                               ? "ERR there is nobody who could take over: no other voter is alive"
                               : "ERR that node cannot take over: nothing is heard of it");
     }
+    priorities_note_transfer(replica);
     if (change->node_id == RAFT_NODE_NONE) {
         (void)snprintf(plan->text, sizeof plan->text, "OK leadership is being handed over");
     } else {

@@ -34,6 +34,16 @@ struct peer_vitals {
     uint64_t second_here, second_there; /* the same second, by our count and by its own */
 };
 
+/* Whether it should lead. See priorities.c. */
+struct peer_priority {
+    struct bus_priority said; /* all zero: nothing yet */
+    uint64_t heard_ms;
+    uint64_t unfit_ms;   /* when it was last not fit to lead */
+    uint64_t setback_ms; /* of the last one that counted */
+    uint32_t setbacks;
+    uint32_t breaks; /* those of the peer at the last look */
+};
+
 struct peer {
     struct replica_member member;
     enum peer_standing standing;
@@ -55,6 +65,7 @@ struct peer {
     struct bus_report report;    /* the last one it sent; all zero: none yet */
     struct bus_state state;      /* the last one it sent; all zero: none yet */
     struct peer_vitals vitals;
+    struct peer_priority priority;
     bool is_told_as_sentinel;         /* see sentinel_events.c */
     uint64_t process_told_as_replica; /* the same; 0: none */
     bool loss_told;                   /* see member_story.c */

@@ -1,7 +1,7 @@
 /* vitals.c: how each member is: its version, its room on disk, its clients, and what it answered.
  *
  * At the end of each second, each member tells all others. Members with a bus version before 8 get nothing,
- * and say nothing. All this is for people; nothing else depends on it.
+ * and say nothing. All this is for people, except for what priorities.c adds.
  *
  * All remember when the last backup of any of them was begun. So a node that was restarted hears of it again.
  *
@@ -12,6 +12,7 @@
 
 #include "history.h"
 #include "peers.h"
+#include "priorities.h"
 #include "replica_state.h"
 #include "statistics.h"
 #include "told_times.h"
@@ -96,10 +97,14 @@ static void find_out(struct replica *replica, uint64_t clients)
 static void tell(struct replica *replica)
 {
     struct bus_message message = {.type = BUS_MESSAGE_VITALS, .vitals = replica->vitals->own};
+    struct bus_priority priority;
+    priorities_fill_own(replica, &priority);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && peer->hello_known &&
             peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_VITALS) {
+            const bool knows_priority = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_PRIORITY;
+            message.vitals.priority = knows_priority ? priority : (struct bus_priority){0};
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }

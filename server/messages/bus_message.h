@@ -29,6 +29,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_NUMBERS = 9, /* one without an id speaks only with nodes that can give it one */
     BUS_PROTOCOL_VERSION_OF_CHANNELS = 10, /* publish and subscribe, among nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_ORDER = 11,    /* ... in the order of one server */
+    BUS_PROTOCOL_VERSION_OF_PRIORITY = 12, /* vitals tell the leader-priority */
     BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
@@ -220,7 +221,16 @@ struct bus_answers {
     uint32_t times[BUS_TIMES_CLASSES];
 };
 
-/* How a member is, in every second. For people: nothing else depends on it. */
+/* Whether a member should lead: server/members/priorities.c. Without a priority and a chosen term, nothing of
+ * it is sent. */
+struct bus_priority {
+    uint32_t priority;       /* its leader-priority */
+    uint8_t voters_in_touch; /* with it, itself included */
+    uint64_t fit_ms;         /* for so long nothing has been wrong with it */
+    uint64_t chosen_term;    /* an operator told it to hand over to the leader of this term; 0: none */
+};
+
+/* How a member is, in every second. */
 struct bus_vitals {
     uint64_t second;                         /* that has ended: the sender counts them from its start */
     char version[BUS_VERSION_BYTES_MAX + 1]; /* of its kvd */
@@ -232,6 +242,7 @@ struct bus_vitals {
     struct bus_answers reads, writes;
     /* About its settings: names, separated by commas. Older versions do not say it. */
     char warnings[BUS_WARNINGS_BYTES_MAX + 1];
+    struct bus_priority priority;
 };
 
 /* Tells one state of the users from any other: server/entries/users_mark.h. 0, 0: nobody has changed them. */

@@ -3,9 +3,12 @@
  *   u64 second | u8 version bytes | version | u8 host bytes | host | u16 port | u8 TLS (0, 1)
  *   | u64 free room | u64 data | u64 clients | u64 applied index | u64 wall clock | u64 last backup
  *   | u8 damaged (0, 1) | answers to reads | answers to writes
- *   | u8 warnings bytes | warnings | what later versions add
+ *   | u8 warnings bytes | warnings
+ *   | u32 priority | u8 voters in touch | u64 fit | u64 chosen term | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
+ *
+ * The body ends after the warnings if priority and chosen term are 0.
  *
  * What follows is skipped. So a field that is added at the end needs no other message.
  */
@@ -50,6 +53,12 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
     put_answers(out, &vitals->reads);
     put_answers(out, &vitals->writes);
     put_text(out, vitals->warnings, BUS_WARNINGS_BYTES_MAX);
+    if (vitals->priority.priority != 0 || vitals->priority.chosen_term != 0) {
+        put_number(out, vitals->priority.priority, 4);
+        put_number(out, vitals->priority.voters_in_touch, 1);
+        put_number(out, vitals->priority.fit_ms, 8);
+        put_number(out, vitals->priority.chosen_term, 8);
+    }
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -93,6 +102,12 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
     if (cursor->left > 0 && !take_text(cursor, vitals->warnings, BUS_WARNINGS_BYTES_MAX)) {
         return false;
     }
+    if (cursor->left > 0) {
+        vitals->priority.priority = (uint32_t)take_number(cursor, 4);
+        vitals->priority.voters_in_touch = (uint8_t)take_number(cursor, 1);
+        vitals->priority.fit_ms = take_number(cursor, 8);
+        vitals->priority.chosen_term = take_number(cursor, 8);
+    }
     cursor->left = 0; /* words of a later version */
-    return true;
+    return !cursor->failed;
 }

@@ -103,6 +103,7 @@ struct replica {
     struct page_reads *page_reads;
     struct peers *peers;
     struct persistence *persist;
+    struct priorities *priorities;
     struct promises *promises;
     struct replica_scrub *scrub;
     struct disk_space *disk_space;

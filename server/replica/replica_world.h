@@ -148,6 +148,7 @@ struct replica_options {
     uint32_t election_timeout_ms;
     uint32_t heartbeat_interval_ms;
     uint32_t unreachable_delay_ms;
+    uint64_t leader_priority, leader_priority_delay_ms; /* see priorities.c */
     uint64_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
     uint64_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
     uint64_t script_timeout_ms;     /* how long a script may run, or an EXEC with some. 0: kvd's own */

@@ -58,6 +58,16 @@ const struct setting config_settings[] = {
      "Where this node listens for other members; 0.0.0.0:PORT or [::]:PORT for every interface. After @: the "
      "address that it announces when it joins or is alone. Empty: its address in `cluster`; with `join`, the "
      "first port of `listen` plus 10000; otherwise nowhere."},
+    {GROUP_CLUSTER, "leader-priority", LIVE, SETTING_NUMBER, AT(replica.leader_priority), "0", 0, 1000000,
+     NULL, "NUMBER",
+     "The leader hands over to a healthy voter whose priority is higher than its own. Any voter can still "
+     "win "
+     "an election."},
+    {GROUP_CLUSTER, "leader-priority-delay", LIVE, SETTING_DURATION, AT(replica.leader_priority_delay_ms),
+     "10s", 2000, 10 * MINUTE, NULL, "TIME",
+     "How long that voter must have been healthy and caught up. It doubles each time the voter loses the "
+     "lead. "
+     "The leader's setting applies."},
     {GROUP_CLUSTER, "secret-file", LIVE, SETTING_PATH, AT(secret_file), "", 0, 0, NULL, "FILE",
      "A file with the cluster secret, by which members authenticate each other. All members have the same "
      "one, or none. Trailing line ends are ignored."},

@@ -29,6 +29,7 @@
 #include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
+#include "priorities.h"
 #include "promises.h"
 #include "replica_state.h"
 #include "report.h"
@@ -253,6 +254,7 @@ struct replica_parts {
     struct page_reads page_reads;
     struct peers peers;
     struct persistence persist;
+    struct priorities priorities;
     struct promises promises;
     struct replica_scrub scrub;
     struct lost_files lost_files;
@@ -293,6 +295,7 @@ static struct replica *allocate_parts(void)
     replica->page_reads = &parts->page_reads;
     replica->peers = &parts->peers;
     replica->persist = &parts->persist;
+    replica->priorities = &parts->priorities;
     replica->promises = &parts->promises;
     replica->scrub = &parts->scrub;
     replica->lost_files = &parts->lost_files;

@@ -6,10 +6,12 @@
 #include "leader_story.h"
 #include "membership.h"
 #include "peers.h"
+#include "priorities.h"
 #include "promises.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "report.h"
+#include "scripting.h"
 #include "settling.h"
 #include "vitals.h"
 
@@ -60,6 +62,15 @@ static void on_raft(struct replica *replica, uint64_t peer, const struct bus_mes
     }
 }
 
+static void on_vitals(struct replica *replica, uint64_t peer, const struct bus_vitals *vitals)
+{
+    vitals_on_message(replica, peer, vitals);
+    priorities_on_vitals(replica, peer, &vitals->priority);
+    if (!replica->stopping && !scripting_is_busy(replica)) { /* a long script would have to begin again */
+        priorities_maybe_hand_over(replica, peer);
+    }
+}
+
 void replica_on_message(struct replica *replica, uint64_t peer, const struct bus_message *message)
 {
     peers_note_heard(replica, peer);
@@ -81,7 +92,7 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         on_commands(replica, peer, &message->commands);
         return;
     case BUS_MESSAGE_VITALS:
-        vitals_on_message(replica, peer, &message->vitals);
+        on_vitals(replica, peer, &message->vitals);
         return;
     case BUS_MESSAGE_CHANNELS:
         relay_on_frame(replica, &replica->channels->relay, peer, &message->channels);

@@ -6,6 +6,7 @@
 #include "batch.h"
 #include "membership.h"
 #include "peers.h"
+#include "priorities.h"
 #include "promises.h"
 #include "replica_state.h"
 #include "sessions.h"
@@ -98,7 +99,8 @@ void shutdown_tick(struct replica *replica)
     } else if (is_leader(replica) && replica->now_ms >= shutdown->again_ms &&
                raft_transferee(replica->raft) == RAFT_NODE_NONE) {
         /* If the transfer cannot begin now, the next turn tries again. */
-        shutdown->handing_over =
-            raft_transfer_leadership(replica->raft, RAFT_NODE_NONE) || shutdown->handing_over;
+        const bool is_begun = (!shutdown->handing_over && priorities_hand_over_to_successor(replica)) ||
+                              raft_transfer_leadership(replica->raft, RAFT_NODE_NONE);
+        shutdown->handing_over = is_begun || shutdown->handing_over;
     }
 }

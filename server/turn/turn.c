@@ -24,6 +24,7 @@
 #include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
+#include "priorities.h"
 #include "reads.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
@@ -185,6 +186,7 @@ static void take_turn(struct replica *replica)
         checkpoint_tick(replica);
         disk_space_tick(replica);
         report_tick(replica);
+        priorities_tick(replica, page_reads_hang(replica));
         vitals_tick(replica, replica->sessions->clients_count);
         scrub_tick(replica);
         lost_files_tick(replica);

@@ -217,6 +217,9 @@ struct node_view {
     uint64_t leader_id; /* 0: none known */
     bool leader_ready;
     uint64_t transferee;
+    uint64_t leader_priority;
+    /* Known to the leader only: the voter that it will hand over to (0: none), and how soon. */
+    uint64_t preferred_id, preferred_wait_ms;
     uint64_t first_index, last_index, last_term, durable_index, commit_index, applied_index;
     uint64_t map_durable_index;
     uint64_t election_age_ms; /* how long no leader has been known; 0 when one is */

@@ -11,6 +11,9 @@
  *   leader_address     host:port for this client; empty if unknown
  *   leader_ready       yes or no
  *   transferee         0: none
+ *   leader_priority    this node's setting
+ *   preferred_id       the leader: the voter of a higher priority that is next to lead; 0: none
+ *   preferred_wait_ms  ... and how soon, if it is fit all that time
  *   commit_index, applied_index, last_index, last_term, durable_index, first_index, map_durable_index
  *   election_age_ms    0: a leader is known
  *   state_ok, formed   yes or no
@@ -223,6 +226,9 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
     write_leader_address(&writer, node);
     write_text(&writer, "leader_ready", yes_no(node->leader_ready));
     write_number(&writer, "transferee", node->transferee);
+    write_number(&writer, "leader_priority", node->leader_priority);
+    write_number(&writer, "preferred_id", node->preferred_id);
+    write_number(&writer, "preferred_wait_ms", node->preferred_wait_ms);
     write_metric(&writer, "commit_index", node, METRIC_COMMIT_INDEX);
     write_metric(&writer, "applied_index", node, METRIC_APPLIED_INDEX);
     write_number(&writer, "last_index", node->last_index);

@@ -13,6 +13,7 @@
 #include "membership.h"
 #include "pause.h"
 #include "peers.h"
+#include "priorities.h"
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "rules.h"
@@ -224,6 +225,7 @@ static void fill_consensus(const struct replica *replica, const struct raft_stat
     view->leader_id = status->leader;
     view->leader_ready = status->leader_ready;
     view->transferee = status->transferee;
+    priorities_fill_view(replica, view);
     view->first_index = status->first_index;
     view->last_index = status->last.index;
     view->last_term = status->last.term;

@@ -90,6 +90,28 @@ static void what_to_do_stands_below_and_in_json(void **state)
     free(status);
 }
 
+static void priorities_are_shown_if_there_are_any(void **state)
+{
+    struct cluster_status *status = make_status();
+    struct byte_buffer text = {0};
+    (void)state;
+    status->nodes[0].status.leader_priority = 20;
+    status->nodes[1].status.preferred_id = 1;
+    status->nodes[1].status.preferred_wait_ms = 79200;
+    status_print_table(&text, status, false, 0);
+    assert_non_null(strstr(text_c_string(&text), "ROLE      PRIORITY  TERM"));
+    assert_non_null(strstr(text_c_string(&text), "follower        20     3"));
+    assert_non_null(strstr(text_c_string(&text), "LEADER           0     3"));
+    assert_non_null(strstr(text_c_string(&text), "\nnode 1 is preferred: it takes over in 1m20s, if it is"));
+    byte_buffer_consume(&text, byte_buffer_size(&text));
+    status_print_json(&text, status);
+    assert_non_null(strstr(text_c_string(&text), "\"preferred_id\":1,\"preferred_wait_ms\":79200,"));
+    assert_non_null(strstr(text_c_string(&text), "\"role\":\"follower\",\"leader_priority\":20,"));
+    assert_non_null(strstr(text_c_string(&text), "\"role\":null,\"leader_priority\":null,"));
+    byte_buffer_deinit(&text);
+    free(status);
+}
+
 static void a_node_that_waits_for_its_id_shows_none(void **state)
 {
     struct cluster_status *status = make_status();
@@ -167,13 +189,15 @@ static void json_is_one_line_with_exact_numbers(void **state)
     assert_memory_equal(json, "{\"health\":\"degraded\",\"summary\":\"degraded: 2 of 3", 48);
     assert_non_null(strstr(json, "\"advice\":[],"));
     assert_non_null(strstr(json,
-                           "\"leader_id\":2,\"term\":3,\"members_count\":3,\"members_up\":2,\"quorum\":2,"
+                           "\"leader_id\":2,\"term\":3,\"preferred_id\":null,\"preferred_wait_ms\":null,"
+                           "\"members_count\":3,\"members_up\":2,\"quorum\":2,"
                            "\"digests\":\"not_comparable\",\"digest_index\":null,\"nodes\":["));
     assert_non_null(
         strstr(json, "\"commit_index\":9007199254740993,\"applied_index\":9007199254740986,\"lag\":7,"));
     assert_non_null(
         strstr(json, "{\"id\":3,\"address\":\"127.0.0.1:7002\",\"reachable\":false,\"state\":\"unreachable: "
-                     "connection refused\",\"is_leader\":false,\"role\":null,\"term\":null,"));
+                     "connection refused\",\"is_leader\":false,\"role\":null,"
+                     "\"leader_priority\":null,\"term\":null,"));
     assert_string_equal(strchr(json, '\n'), "\n");
     byte_buffer_deinit(&text);
     free(status);
@@ -184,6 +208,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(the_table_is_readable_at_a_glance),
         cmocka_unit_test(what_to_do_stands_below_and_in_json),
+        cmocka_unit_test(priorities_are_shown_if_there_are_any),
         cmocka_unit_test(a_node_that_waits_for_its_id_shows_none),
         cmocka_unit_test(lines_are_cut_at_the_terminals_edge),
         cmocka_unit_test(colours_are_there_when_asked_for),

@@ -19,6 +19,7 @@ static struct bus_message vitals_message(void)
         .reads = {.per_second = 5, .times = {[0] = 1, [BUS_TIMES_CLASSES - 1] = UINT32_MAX}},
         .writes = {.per_second = 6, .times = {[100] = 7}},
         .warnings = "bus-unprotected,tls-is-optional",
+        .priority = {.priority = UINT32_MAX, .voters_in_touch = 5, .fit_ms = 8, .chosen_term = 9},
     };
     return message;
 }
@@ -33,6 +34,7 @@ enum {
     AT_READS = AT_DAMAGED + 1,
     AT_CLASSES = AT_READS + 8,
     AT_SECOND_CLASS = AT_CLASSES + 1 + 5,
+    PRIORITY_BYTES = 4 + 1 + 8 + 8,
 };
 
 static void vitals_come_back_whole(void **state)
@@ -58,6 +60,10 @@ static void vitals_come_back_whole(void **state)
     assert_memory_equal(&got.vitals.reads, &sent.vitals.reads, sizeof sent.vitals.reads);
     assert_memory_equal(&got.vitals.writes, &sent.vitals.writes, sizeof sent.vitals.writes);
     assert_string_equal(got.vitals.warnings, sent.vitals.warnings);
+    assert_int_equal(got.vitals.priority.priority, UINT32_MAX);
+    assert_int_equal(got.vitals.priority.voters_in_touch, 5);
+    assert_int_equal(got.vitals.priority.fit_ms, 8);
+    assert_int_equal(got.vitals.priority.chosen_term, 9);
     byte_buffer_deinit(&frame);
 }
 
@@ -89,7 +95,8 @@ static void what_a_later_version_adds_is_skipped(void **state)
 static void a_body_cut_anywhere_is_refused(void **state)
 {
     struct byte_buffer whole = bus_frame_encode(vitals_message());
-    const size_t end_of_older_ones = byte_buffer_size(&whole) - strlen(vitals_message().vitals.warnings) - 1;
+    const size_t end_of_warnings = byte_buffer_size(&whole) - PRIORITY_BYTES;
+    const size_t end_of_older_ones = end_of_warnings - strlen(vitals_message().vitals.warnings) - 1;
 
     (void)state;
     for (size_t cut = BUS_FRAME_HEADER_BYTES; cut < byte_buffer_size(&whole); cut++) {
@@ -97,13 +104,15 @@ static void a_body_cut_anywhere_is_refused(void **state)
         struct bus_message got;
 
         byte_buffer_append(&frame, byte_buffer_front(&whole), cut);
-        if (cut != end_of_older_ones) {
+        if (cut != end_of_older_ones && cut != end_of_warnings) {
             bus_frame_expect_refused(&frame);
             continue;
         }
         bus_frame_seal(&frame);
         assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
-        assert_string_equal(got.vitals.warnings, "");
+        assert_string_equal(got.vitals.warnings,
+                            cut == end_of_warnings ? vitals_message().vitals.warnings : "");
+        assert_int_equal(got.vitals.priority.priority, 0);
         byte_buffer_deinit(&frame);
     }
     byte_buffer_deinit(&whole);

@@ -5,7 +5,8 @@
 
 static const char STATUS[] =
     "node_id:2\nrole:follower\nterm:5\nvote:1\nleader_id:1\nleader_address:10.0.0.1:7000\nleader_ready:yes\n"
-    "transferee:0\ncommit_index:10\napplied_index:9\nlast_index:12\nlast_term:5\ndurable_index:11\nfirst_"
+    "transferee:0\nleader_priority:0\npreferred_id:0\npreferred_wait_ms:0\n"
+    "commit_index:10\napplied_index:9\nlast_index:12\nlast_term:5\ndurable_index:11\nfirst_"
     "index:1\n"
     "map_durable_index:8\nelection_age_ms:0\nstate_ok:yes\nformed:yes\n"
     "cluster_id:0123456789abcdef0123456789abcdef\ndisk_id:00112233aabbccdd\nkey_count:3\ndigest:"
