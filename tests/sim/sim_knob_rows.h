@@ -14,6 +14,7 @@ SIM_KNOB(faults_at_formation, 0, 1, 1, 150, "1: faults begin before the cluster 
 SIM_KNOB(election_timeout_ms, 300, 150, 1200, 500, "election timeout")
 SIM_KNOB(heartbeats, 6, 3, 12, 300, "heartbeats in an election timeout")
 SIM_KNOB(unreachable_delay_ms, 20, 1, 200, 300, "delay of an election after a connection broke")
+SIM_KNOB(priorities, 0, 1, 100, 0, "highest leader-priority that a node may have; no seed draws it")
 SIM_KNOB(parking_ms, 1000, 10, 2000, 500, "how long commands wait for a leader")
 SIM_KNOB(command_timeout_ms, 5000, 200, 8000, 500, "when the outcome of a write is given up")
 SIM_KNOB(entries_in_flight, 4, 1, 16, 500, "entries of the leader that are not committed")

@@ -160,6 +160,7 @@ static void log_event(void *context, enum replica_log_level level, const char *e
         sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 ": %s %s", node->id, event, fields);
     }
     maybe_die_of_change(node, event);
+    sim_priorities_on_event(node, event, fields);
     if (strcmp(event, "role-changed") == 0 && strncmp(fields, "role=leader", 11) == 0) {
         sim_check_leads(node, strtoull(fields + sizeof "role=leader term=" - 1, NULL, 10));
         sim_operator_on_leader(node->sim);

@@ -10,6 +10,7 @@
 
 #include "sim.h"
 #include "sim_disk.h"
+#include "sim_priorities.h"
 
 enum sim_node_state {
     SIM_NODE_DOWN,
@@ -71,6 +72,7 @@ struct sim_node {
     /* A fault that waits for the end of a turn in which entries were sent; NULL: none does. */
     void (*when_entries_are_sent)(struct sim_node *node);
     bool entries_were_sent;
+    struct sim_handovers handovers;
 };
 
 struct sim_node *sim_node_create(struct sim *sim, uint32_t number);

@@ -172,6 +172,7 @@ void sim_start_fill(struct sim_node *node, struct sim_start *start)
     start->listener = (struct bus_listener_address){.name = "client", .port = 7000};
     (void)snprintf(start->listener.host, sizeof start->listener.host, "node%" PRIu64, node->id);
     fill_limits(sim, options);
+    sim_priorities_fill_options(node, options);
     options->node_id = node->id;
     options->listeners = &start->listener;
     options->listeners_count = 1;

@@ -300,6 +300,7 @@ static void check_leader_stays(struct sim *sim)
     if (sim->knobs.link_bytes_per_ms == 0) {
         return;
     }
+    sim_priorities_settle(sim);
     uint64_t timeout_us = sim->knobs.election_timeout_ms * 1000;
     sim_run_until(sim, sim->now_us + timeout_us * UNDISTURBED_TIMEOUTS);
     wait_until(sim, is_led, "there is no leader while the links are slow");
@@ -398,6 +399,7 @@ void sim_verdict(struct sim *sim, bool canary)
         wait_until(sim, dead_trees_are_gone, "nodes of dead trees are still there");
         sim_check_all(sim);
     }
+    sim_priorities_settle(sim);
     check_nobody_disturbs(sim);
     restart_all(sim, 0);
     wait_until(sim, all_run, "a node does not run after the last restart");
