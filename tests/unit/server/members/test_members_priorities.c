@@ -245,6 +245,48 @@ static void test_requests_in_flight_are_all_answered(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_long_script_ends_first(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create(3, 3, 21);
+    struct cluster_node *leader = cluster_find_leader(cluster), *high = prefer(cluster_follower(cluster, 0));
+    struct cluster_client *client = cluster_connect(leader, 0);
+    cluster_run(cluster, DELAY_MS - SECOND_MS / 2);
+    replica_options(leader->replica)->script_timeout_ms = 60 * SECOND_MS;
+    leader->clock_step_ns = 1000 * 1000; /* each command takes some milliseconds */
+    cluster_send(client, "EVAL \"for i = 1, 2500 do redis.call('SET', 'k', i) end return 1\" 0");
+    cluster_expect_nothing(client, 3 * SECOND_MS);
+    assert_int_equal(view_of(leader)->preferred_wait_ms, 0);
+    cluster_expect(client, ":1\r\n");
+    (void)await_lead(high, SLACK_MS);
+    cluster_destroy(cluster);
+}
+
+static void test_a_snapshot_ends_first(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 22);
+    cluster->defaults.leader_priority_delay_ms = DELAY_MS;
+    cluster->defaults.log_tail_bytes = cluster->defaults.checkpoint_log_bytes = 10 * 1000;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    struct cluster_node *high = cluster_follower(cluster, 0), *away = cluster_follower(cluster, 1);
+    const uint64_t needed = cluster_last_index(leader) + 1;
+    cluster_crash(away);
+    for (int i = 0; i < 100 && cluster_status(leader).first_index <= needed; i++) {
+        cluster_write_values(cluster, "k", 20);
+        cluster_run(cluster, 300);
+    }
+    cluster->hold_streams = true;
+    assert_true(cluster_start_node(away));
+    (void)prefer(high);
+    expect_leader_to_stay(cluster, 2 * DELAY_MS);
+    assert_non_null(cluster->streams);
+    cluster->hold_streams = false;
+    (void)await_lead(high, DELAY_MS + SLACK_MS);
+    cluster_destroy(cluster);
+}
+
 /* ---- who is fit ---------------------------------------------------------------------------------- */
 
 static void test_not_while_it_is_low_on_space(void **state)
@@ -281,6 +323,46 @@ static void test_not_while_its_disk_is_slow(void **state)
         expect_leader_to_stay(cluster, SECOND_MS);
     }
     (void)await_lead(high, DELAY_MS + SLACK_MS);
+    cluster_destroy(cluster);
+}
+
+/* A client's read hangs, which takes command-timeout to notice; or a write cannot be applied. */
+static void test_not_while_its_disk_reads_nothing(void **state)
+{
+    (void)state;
+    for (int is_write = 0; is_write < 2; is_write++) {
+        struct cluster *cluster = cluster_create(3, 19);
+        cluster->defaults.leader_priority_delay_ms = DELAY_MS;
+        cluster->defaults.checkpoint_idle_ms = 50;
+        cluster->defaults.command_timeout_ms = is_write ? 10 * DELAY_MS : SECOND_MS;
+        cluster->data_is_cold = true;
+        cluster_start_all(cluster);
+        (void)cluster_await_leader(cluster);
+        cluster_write_values(cluster, "cold", 20);
+        cluster_run(cluster, SECOND_MS);
+        struct cluster_node *high = prefer(cluster_follower(cluster, 0));
+        cluster_hold_disk(high, DISK_QUEUE_PAGES, true);
+        cluster_send(cluster_connect(high, CLUSTER_PLAIN_LISTENER),
+                     is_write ? "APPEND cold:7 x" : "GET cold:7");
+        cluster_run(cluster, 3 * DELAY_MS);
+        assert_int_equal(count_handovers(cluster), 0);
+        cluster_hold_disk(high, DISK_QUEUE_PAGES, false);
+        expect_lead_after_delay(high);
+        cluster_destroy(cluster);
+    }
+}
+
+static void test_not_if_its_data_differs(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create(3, 3, 20);
+    struct cluster_node *high = prefer(cluster_follower(cluster, 0));
+    for (uint64_t id = 1; id <= 3; id++) {
+        replica_options(cluster_node(cluster, id)->replica)->digest_interval = 4;
+    }
+    cluster->may_differ = true;
+    ((struct map_meta *)(uintptr_t)cluster_meta(high))->digest ^= 1;
+    expect_leader_to_stay(cluster, 2 * DELAY_MS);
     cluster_destroy(cluster);
 }
 
@@ -432,9 +514,13 @@ int main(void)
         cmocka_unit_test(test_an_older_member_is_told_no_priority),
         cmocka_unit_test(test_a_leader_that_has_to_go_chooses_by_priority),
         cmocka_unit_test(test_requests_in_flight_are_all_answered),
+        cmocka_unit_test(test_a_long_script_ends_first),
+        cmocka_unit_test(test_a_snapshot_ends_first),
         cmocka_unit_test(test_not_while_it_is_low_on_space),
         cmocka_unit_test(test_not_if_it_is_damaged),
         cmocka_unit_test(test_not_while_its_disk_is_slow),
+        cmocka_unit_test(test_not_while_its_disk_reads_nothing),
+        cmocka_unit_test(test_not_if_its_data_differs),
         cmocka_unit_test(test_not_while_it_reaches_only_the_leader),
         cmocka_unit_test(test_not_while_it_keeps_restarting_or_standing_still),
         cmocka_unit_test(test_not_when_it_is_stopping),
