@@ -34,7 +34,7 @@ def handovers(cluster: Cluster) -> int:
     return sum(node.log_text().count("reason=priority") for node in cluster.nodes)
 
 
-def test_the_preferred_node_takes_over_under_load_and_waits_longer_after_a_crash(capsys):
+def test_it_takes_over_under_load_and_waits_longer_after_a_crash(capsys: pytest.CaptureFixture[str]) -> None:
     with Cluster(settings=STEADY) as cluster:
         preferred = cluster.followers()[0]
         with WriterLoad(cluster.addresses(), clients=4).start() as load:
@@ -55,7 +55,7 @@ def test_the_preferred_node_takes_over_under_load_and_waits_longer_after_a_crash
         load.verify_everywhere(cluster)
 
 
-def test_status_shows_the_priorities_and_that_a_transfer_overrides_them():
+def test_status_shows_the_priorities_and_that_a_transfer_overrides_them() -> None:
     with Cluster(settings=STEADY) as cluster:
         preferred, chosen = cluster.wait_for_leader(), cluster.followers()[0]
         assert "PRIORITY" not in kvcli(cluster.nodes, "status").stdout
@@ -70,7 +70,7 @@ def test_status_shows_the_priorities_and_that_a_transfer_overrides_them():
         assert [node["leader_priority"] for node in status["nodes"]] == [10 if node is preferred else 0 for node in cluster.nodes]
 
 
-def test_a_member_of_the_last_release_follows_the_preferred_node():
+def test_a_member_of_the_last_release_follows_the_preferred_node() -> None:
     def configure(cluster: Cluster) -> None:
         cluster.node(3).binary = earlier.released(earlier.LAST_RELEASE)
 
@@ -84,7 +84,7 @@ def test_a_member_of_the_last_release_follows_the_preferred_node():
 
 
 @pytest.mark.skipif(NO_NETWORK is not None, reason="partition tests: %s" % NO_NETWORK)
-def test_a_node_that_reaches_only_the_leader_does_not_get_the_lead():
+def test_a_node_that_reaches_only_the_leader_does_not_get_the_lead() -> None:
     with Network() as network, networked_cluster(network, STEADY) as cluster:
         preferred, other = cluster.followers()
         network.cut(preferred.id, other.id)
