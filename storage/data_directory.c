@@ -145,6 +145,23 @@ static enum storage_status reset_uncommitted_files(const struct data_directory *
     return status != STORAGE_OK || log_was_used ? status : reset_database(directory->log_path, error);
 }
 
+/* ---- a compaction that was interrupted ---- */
+
+static enum storage_status remove_copy(void *context, const char *path, const char *name,
+                                       struct storage_error *error)
+{
+    const char *suffix = strrchr(name, '.');
+    uint64_t generation = 0;
+    (void)context;
+    if (suffix == NULL || strcmp(suffix, MAP_COPY_SUFFIX) != 0) {
+        return STORAGE_OK;
+    }
+    char *map_name = allocate_format("%.*s", (int)(suffix - name), name);
+    const bool is_copy = data_directory_parse_map_name(map_name, &generation);
+    free(map_name);
+    return is_copy ? storage_remove_directory(path, error) : STORAGE_OK;
+}
+
 /* ---- the interface ---- */
 
 enum storage_status data_directory_open(const char *path, struct data_directory **directory,
@@ -172,6 +189,9 @@ enum storage_status data_directory_open(const char *path, struct data_directory 
     }
     if (status == STORAGE_OK) {
         status = reset_uncommitted_files(opened, error);
+    }
+    if (status == STORAGE_OK) {
+        status = storage_visit_directory(path, remove_copy, NULL, error);
     }
     if (status != STORAGE_OK) {
         data_directory_close(opened);

@@ -3,6 +3,7 @@
  * - <data>/LOCK: locked while a kvd uses the folder. LMDB itself would admit a second one.
  * - <data>/log/: the log environment.
  * - <data>/map-<generation>/: the map. The log environment names the live one; others are left-overs.
+ * - <data>/map-<generation>.new/: its copy, during a compaction.
  * - <data>/admin.sock: a Unix socket, while a node runs (server/clients/admin_socket.h).
  *
  * Refused: a folder that cannot be written, one that another process has locked, and one on a network or
@@ -23,7 +24,8 @@ struct map;
 #define DATA_DIRECTORY_ADMIN_SOCKET "admin.sock"
 
 /* Creates what is missing (mode 0700), syncs the parents of what it created, takes the lock. Then empties the
- * files that an interrupted first start has left unused (uncommitted_file.h). */
+ * files that an interrupted first start has left unused (uncommitted_file.h), and removes what an interrupted
+ * compaction has left. */
 enum storage_status data_directory_open(const char *path, struct data_directory **directory,
                                         struct storage_error *error) STORAGE_MUST_CHECK;
 void data_directory_close(struct data_directory *directory); /* releases the lock; NULL is allowed */

@@ -183,13 +183,11 @@ int lmdb_environment_clear_readers(MDB_env *environment)
     return mdb_reader_check(environment, &dead_readers);
 }
 
-enum storage_status lmdb_environment_check_place(MDB_env *environment, struct storage_error *error)
+enum storage_status lmdb_environment_check_place(MDB_env *environment, const char *directory,
+                                                 struct storage_error *error)
 {
-    const char *directory = NULL;
     int file = -1;
-    int result = mdb_env_get_path(environment, &directory);
-    assert(result == 0);
-    result = mdb_env_get_fd(environment, &file);
+    const int result = mdb_env_get_fd(environment, &file);
     assert(result == 0);
     char *path = allocate_format("%s/data.mdb", directory);
     const enum storage_status status = storage_check_place(file, path, error);

@@ -43,11 +43,11 @@ int lmdb_environment_clear_readers(MDB_env *environment);
 /* Of this file: the system's pages where it was made, up to 32 KiB. */
 size_t lmdb_environment_page_bytes(MDB_env *environment);
 
-/* storage_check_place() of its file. Any thread. */
-enum storage_status lmdb_environment_check_place(MDB_env *environment,
+/* storage_check_place() of its file, which belongs in this folder. Any thread. */
+enum storage_status lmdb_environment_check_place(MDB_env *environment, const char *directory,
                                                  struct storage_error *error) STORAGE_MUST_CHECK;
 
-/* Size of the file, which never shrinks, and its fixed limit. */
+/* Size of the file, which LMDB never lowers, and its fixed limit. */
 void lmdb_environment_get_usage(MDB_env *environment, uint64_t *file_bytes, uint64_t *map_bytes);
 
 #endif

@@ -226,7 +226,8 @@ enum storage_status log_store_move_journal(struct log_store *store, const struct
 
 enum storage_status log_store_check_places(const struct log_store *store, struct storage_error *error)
 {
-    const enum storage_status status = lmdb_environment_check_place(store->environment, error);
+    const enum storage_status status =
+        lmdb_environment_check_place(store->environment, store->directory, error);
     return status != STORAGE_OK || store->journal == NULL ? status
                                                           : log_journal_check_places(store->journal, error);
 }

@@ -42,6 +42,8 @@
 
 struct map;
 
+#define MAP_COPY_SUFFIX ".new" /* behind the name of a map's folder: that of its copy (map_compaction.h) */
+
 struct map_options {
     const char *directory;    /* "<data>/map-<generation>", created if missing */
     size_t map_bytes;         /* LMDB's map size, fixed while open */
@@ -269,7 +271,7 @@ struct map_usage {
     uint64_t buffer_bytes;     /* memory of the active and the frozen table */
     uint64_t retired_bytes;    /* memory of retired tables */
     uint64_t hash_cache_bytes; /* memory of the hash cache */
-    uint64_t file_bytes;       /* size of data.mdb, which never shrinks */
+    uint64_t file_bytes;       /* size of data.mdb; only a compaction lowers it */
     uint64_t used_bytes;       /* the part of it that is in use, as of the last checkpoint */
     uint64_t map_bytes;        /* the most that used_bytes can be: refuse growth well before (pitfall 19) */
     /* Of used_bytes, what keys and rows fill (stored_bytes.h). All of it until the keys are counted. */

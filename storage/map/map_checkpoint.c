@@ -250,6 +250,9 @@ enum storage_status map_checkpoint_write(struct map_checkpoint *checkpoint, stru
                                               .meta = &checkpoint->meta};
     /* If a read has failed, what was applied since is not to be trusted. map_store_write() refuses it. */
     enum storage_status status = map_store_write(checkpoint->store, &changes, &checkpoint->need, error);
+    if (status == STORAGE_OK && checkpoint->echo != NULL) {
+        checkpoint->echo(checkpoint->echo_context, &changes);
+    }
     paced_sync_end();
     atomic_store(&checkpoint->writer_clock, 0);
     checkpoint->written = status == STORAGE_OK;
@@ -367,6 +370,17 @@ void map_checkpoint_finish(struct map *map, struct map_checkpoint *checkpoint)
     map->durable_index = checkpoint->meta.applied_index;
 }
 
+void map_replace_store(struct map *map, struct map_store *store)
+{
+    assert(!map->in_entry && atomic_load(&map->store->snapshots_count) == 0);
+    assert(store->reading.applied_index == map->durable_index && map->store->next.transaction == NULL);
+    map->store = map->checkpoint.store = store;
+    map->pace = page_checks_make_pace(&store->checks, map->node_bytes);
+    if (map->checkpoint.is_begun) {
+        map->checkpoint.need = frozen_need(map);
+    }
+}
+
 static uint64_t retired_bytes(const struct map *map)
 {
     uint64_t bytes = 0;
@@ -469,5 +483,5 @@ void map_get_space(const struct map *map, struct storage_space *space)
 
 enum storage_status map_check_place(const struct map *map, struct storage_error *error)
 {
-    return lmdb_environment_check_place(map->store->environment, error);
+    return lmdb_environment_check_place(map->store->environment, map->store->directory, error);
 }

@@ -30,6 +30,9 @@ struct map_checkpoint {
     bool is_paced;
     struct paced_sync sync;
     _Atomic clockid_t writer_clock; /* of the processor time of the thread that writes it; 0: none does */
+    /* Gets each checkpoint that was written, on the same thread (map_compaction.h). NULL: nobody does. */
+    void (*echo)(void *context, const struct map_store_changes *changes);
+    void *echo_context;
 };
 
 struct map_part {
@@ -180,6 +183,9 @@ static inline bool map_has_failed(const struct map *map)
 
 /* Breaks the map, because this index does not agree with the keys. */
 void map_break_index(struct map *map, const char *index);
+
+/* The map goes on with another store, which has the same content. The old one stays open. */
+void map_replace_store(struct map *map, struct map_store *store);
 
 /* Of struct map_usage. */
 uint64_t map_stored_bytes(const struct map *map);

@@ -7,6 +7,8 @@
 #include "free_pages.h"
 #include "lmdb_environment.h"
 #include "lmdb_page.h"
+#include "minimum.h"
+#include "node_checkpoint.h"
 #include "storage_bytes.h"
 #include "storage_file.h"
 #include "storage_hash.h"
@@ -446,6 +448,57 @@ void map_store_renew(struct map_store *store, uint64_t applied_index)
                         "%s: the map on disk is not the one that was just written. " STORAGE_DAMAGED_ADVICE,
                         store->directory);
     }
+}
+
+/* ---- the room for a checkpoint ---- */
+
+enum { PAGES_PER_EXPIRY = 3 }; /* copied for a change in `expiry`: the keys of one time may be a tree */
+
+/* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
+ * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
+ * for each. New data comes on top. */
+static uint64_t copied_pages(const struct map_store_part *part, const struct write_buffer *table)
+{
+    const uint64_t keys = table->entries_count;
+    const uint64_t expiries = table->expiring_count + min_u64(keys, part->expiring_count);
+    return table->cleared ? 0
+                          : min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
+                                expiries * PAGES_PER_EXPIRY + part->branch_pages;
+}
+
+/* Every turn asks, and few clusters use more than Redis' 16 databases. */
+static unsigned tables_end(const struct write_buffer *const *tables)
+{
+    enum { USUAL = 16 };
+    static const struct write_buffer *const NONE[MAP_DATABASES - USUAL];
+    return memcmp(tables + USUAL, NONE, sizeof NONE) == 0 ? USUAL : MAP_DATABASES;
+}
+
+struct space_need map_store_need(const struct map_store *store, const struct write_buffer *const *tables,
+                                 const struct map_row_share *rows)
+{
+    const uint64_t page = store->page_bytes;
+    uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
+    for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
+        copied += tables[i] == NULL ? 0 : copied_pages(&store->parts[i], tables[i]);
+        for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
+            new_bytes += table->page_bytes;
+            value_bytes_max =
+                table->value_bytes_max > value_bytes_max ? table->value_bytes_max : value_bytes_max;
+        }
+    }
+    struct space_need need = {
+        .pages = min_u64(copied, store->reading.used_bytes / page) + new_bytes / page +
+                 MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
+        .run_pages = (MAP_RECORD_HEAD_BYTES + value_bytes_max) / page + 2,
+    };
+    for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
+        const uint64_t pages =
+            rows[kind].has_changed ? (MAP_ROW_HEAD_BYTES + (uint64_t)rows[kind].size) / page + 2 : 0;
+        need.pages += pages;
+        need.run_pages = need.run_pages > pages ? need.run_pages : pages;
+    }
+    return need;
 }
 
 /* ---- views ---- */

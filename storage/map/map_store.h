@@ -23,6 +23,7 @@
 #ifndef MAP_STORE_H
 #define MAP_STORE_H
 
+#include "copy_front.h"
 #include "dirty_pages.h"
 #include "map_databases.h"
 #include "map_record.h"
@@ -136,7 +137,8 @@ struct map_store {
     } last_node;
     size_t page_bytes;
     /* For the thread that writes. */
-    struct map_store_reading next; /* after a checkpoint, until map_store_renew() takes it */
+    struct map_store_reading next;  /* after a checkpoint, until map_store_renew() takes it */
+    const struct copy_front *front; /* NULL: it is not the copy of a compaction */
     struct space_reserve space;
     struct scrub_progress scrub;
     struct dirty_pages dirty;

@@ -23,7 +23,6 @@
 #include <sys/mman.h>
 
 enum {
-    PAGES_PER_EXPIRY = 3,     /* copied for a change in `expiry`: the keys of one time may be a tree */
     ENTRIES_AHEAD = 8,        /* how early entries are fetched into the processor's cache */
     RUN_KEYS_MIN = 64,        /* so many new keys in a row are worth a page_tail */
     FREED_PAGES_MIN = 256,    /* fewer are neither recycled at once nor evicted */
@@ -64,17 +63,24 @@ static int checkpoint_remove_index(MDB_txn *transaction, MDB_dbi table, MDB_val 
     return result == MDB_NOTFOUND ? MDB_CORRUPTED : result;
 }
 
+static bool is_indexed(const struct checkpoint_writer *writer, enum copy_table index, uint64_t number,
+                       MDB_val name)
+{
+    return copy_front_has(writer->store->front, copy_table_of(writer->number, index), number, name.mv_data,
+                          name.mv_size);
+}
+
 static int checkpoint_change_expiry(struct checkpoint_writer *writer, uint64_t old_ms, uint64_t new_ms,
                                     MDB_val name)
 {
     uint8_t time[8];
     MDB_val key = {sizeof time, time};
     int result = MDB_SUCCESS;
-    if (old_ms != 0 && old_ms != new_ms) {
+    if (old_ms != 0 && old_ms != new_ms && is_indexed(writer, COPY_EXPIRY, old_ms, name)) {
         storage_put_u64_big(time, old_ms);
         result = checkpoint_remove_index(writer->transaction, writer->part->expiry, key, name);
     }
-    if (result == 0 && new_ms != 0 && old_ms != new_ms) {
+    if (result == 0 && new_ms != 0 && old_ms != new_ms && is_indexed(writer, COPY_EXPIRY, new_ms, name)) {
         storage_put_u64_big(time, new_ms);
         result = checkpoint_add_index(writer->transaction, writer->part->expiry, key, name);
     }
@@ -237,6 +243,9 @@ static int checkpoint_write_scan(struct checkpoint_writer *writer)
         uint64_t hash = writer->sorted[i].digits;
         MDB_val name = map_store_borrow(entry->key, entry->key_size);
         MDB_val key = {sizeof hash, &hash};
+        if (!is_indexed(writer, COPY_SCAN, hash, name)) {
+            continue;
+        }
         result = entry->deleted ? checkpoint_remove_index(writer->transaction, writer->part->scan, key, name)
                                 : checkpoint_add_index(writer->transaction, writer->part->scan, key, name);
         result = result != 0 ? result : add_dirty_page(writer, 0);
@@ -283,11 +292,13 @@ static int checkpoint_write_rows(struct map_store *store, MDB_txn *transaction,
 static int checkpoint_write_part(struct checkpoint_writer *writer, const struct write_buffer *table,
                                  uint64_t keys)
 {
+    const struct copy_front *front = writer->store->front;
+    const unsigned data = copy_table_of(writer->number, COPY_DATA);
     MDB_stat statistics;
     int result = MDB_SUCCESS;
     writer->cleared = table->cleared;
     writer->sorted = write_buffer_sort(table);
-    writer->sorted_count = table->entries_count;
+    writer->sorted_count = copy_front_count(front, data, writer->sorted, table->entries_count);
     if (table->cleared) {
         const MDB_dbi tables[] = {writer->part->data, writer->part->expiry, writer->part->scan};
         writer->stored->parts[writer->number] = 0;
@@ -299,7 +310,8 @@ static int checkpoint_write_part(struct checkpoint_writer *writer, const struct 
     result = result != 0 ? result : checkpoint_write_scan(writer);
     free(writer->sorted);
     result = result != 0 ? result : mdb_stat(writer->transaction, writer->part->data, &statistics);
-    return result == 0 && statistics.ms_entries != keys ? MDB_CORRUPTED : result;
+    return result == 0 && copy_front_has_table(front, data) && statistics.ms_entries != keys ? MDB_CORRUPTED
+                                                                                             : result;
 }
 
 static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
@@ -309,6 +321,7 @@ static int checkpoint_write_nodes(const struct checkpoint_writer *writer,
         .store = &writer->store->nodes,
         .transaction = writer->transaction,
         .tables = tables,
+        .front = writer->store->front,
         .page_bytes = writer->store->page_bytes,
         .ahead = writer->ahead,
         .dirty = &writer->store->dirty,
@@ -349,53 +362,6 @@ static int checkpoint_write_all(struct map_store *store, MDB_txn *transaction,
         result = checkpoint_write_rows(store, transaction, changes->rows);
     }
     return result != 0 ? result : map_store_put_meta(store, transaction, changes->meta);
-}
-
-/* Of one part: LMDB copies the pages that it changes: for each key a leaf of `data` and one of `scan`, at
- * most all leaves, and the pages above them. A page_tail changes some leaves more, but has at least 64 keys
- * for each. New data comes on top. */
-static uint64_t copied_pages(const struct map_store_part *part, const struct write_buffer *table)
-{
-    const uint64_t keys = table->entries_count;
-    const uint64_t expiries = table->expiring_count + min_u64(keys, part->expiring_count);
-    return table->cleared ? 0
-                          : min_u64(keys, part->data_leaves) + min_u64(keys, part->scan_leaves) +
-                                expiries * PAGES_PER_EXPIRY + part->branch_pages;
-}
-
-/* Every turn asks, and few clusters use more than Redis' 16 databases. */
-static unsigned tables_end(const struct write_buffer *const *tables)
-{
-    enum { USUAL = 16 };
-    static const struct write_buffer *const NONE[MAP_DATABASES - USUAL];
-    return memcmp(tables + USUAL, NONE, sizeof NONE) == 0 ? USUAL : MAP_DATABASES;
-}
-
-struct space_need map_store_need(const struct map_store *store, const struct write_buffer *const *tables,
-                                 const struct map_row_share *rows)
-{
-    const uint64_t page = store->page_bytes;
-    uint64_t copied = node_checkpoint_copied_pages(&store->nodes, tables), new_bytes = 0, value_bytes_max = 0;
-    for (unsigned i = 0, end = tables_end(tables); i < end; i++) {
-        copied += tables[i] == NULL ? 0 : copied_pages(&store->parts[i], tables[i]);
-        for (const struct write_buffer *table = tables[i]; table != NULL; table = table->nodes) {
-            new_bytes += table->page_bytes;
-            value_bytes_max =
-                table->value_bytes_max > value_bytes_max ? table->value_bytes_max : value_bytes_max;
-        }
-    }
-    struct space_need need = {
-        .pages = min_u64(copied, store->reading.used_bytes / page) + new_bytes / page +
-                 MAP_MEMBERSHIP_BYTES_MAX / page + 1 + SPACE_SMALL_PAGES,
-        .run_pages = (MAP_RECORD_HEAD_BYTES + value_bytes_max) / page + 2,
-    };
-    for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
-        const uint64_t pages =
-            rows[kind].has_changed ? (MAP_ROW_HEAD_BYTES + (uint64_t)rows[kind].size) / page + 2 : 0;
-        need.pages += pages;
-        need.run_pages = need.run_pages > pages ? need.run_pages : pages;
-    }
-    return need;
 }
 
 /* Fails if an earlier failure has left the store, or what is on the disk, in doubt. */

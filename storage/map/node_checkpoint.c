@@ -302,13 +302,14 @@ static int write_entries(struct node_writer *writer)
 
 static int write_part(struct node_checkpoint *checkpoint, const struct write_buffer *nodes)
 {
-    struct node_writer writer = {.checkpoint = checkpoint, .count = nodes->entries_count};
+    struct node_writer writer = {.checkpoint = checkpoint};
     int result = mdb_cursor_open(checkpoint->transaction, checkpoint->store->nodes, &writer.cursor);
     if (result != 0) {
         return result;
     }
     struct write_buffer_sorted *sorted = write_buffer_sort(nodes);
     writer.sorted = sorted;
+    writer.count = copy_front_count(checkpoint->front, COPY_NODES, sorted, nodes->entries_count);
     result = write_entries(&writer);
     mdb_cursor_close(writer.cursor);
     page_tail_deinit(&writer.tail);

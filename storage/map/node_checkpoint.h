@@ -5,6 +5,7 @@
 #ifndef NODE_CHECKPOINT_H
 #define NODE_CHECKPOINT_H
 
+#include "copy_front.h"
 #include "dirty_pages.h"
 #include "node_store.h"
 #include "read_ahead.h"
@@ -15,6 +16,7 @@ struct node_checkpoint {
     const struct node_store *store;
     MDB_txn *transaction;
     const struct write_buffer *const *tables;
+    const struct copy_front *front;
     size_t page_bytes;
     struct read_ahead ahead;
     struct dirty_pages *dirty;

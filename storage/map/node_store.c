@@ -104,7 +104,13 @@ static int find_dead(const struct node_store *store, MDB_txn *transaction, const
 
 int node_store_next_live(struct live_nodes *walk, MDB_val *key, MDB_val *value)
 {
-    int result = check_key(mdb_cursor_get(walk->cursor, key, value, MDB_NEXT), key);
+    const int result = mdb_cursor_get(walk->cursor, key, value, MDB_NEXT);
+    return result != 0 ? result : node_store_skip_dead(walk, key, value);
+}
+
+int node_store_skip_dead(struct live_nodes *walk, MDB_val *key, MDB_val *value)
+{
+    int result = check_key(MDB_SUCCESS, key);
     while (result == 0 && !(walk->has_tree && map_node_is_same_tree(walk->tree, key->mv_data))) {
         struct dead_trees trees;
         result = find_dead(walk->store, mdb_cursor_txn(walk->cursor), key->mv_data, &trees);

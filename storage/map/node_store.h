@@ -58,6 +58,8 @@ struct live_nodes {
 };
 /* The key has MAP_NODE_KEY_BYTES; the value is not checked. MDB_NOTFOUND: there are no more. */
 int node_store_next_live(struct live_nodes *walk, MDB_val *key, MDB_val *value);
+/* The same from the node where the cursor stands: it stays there if that one lives. */
+int node_store_skip_dead(struct live_nodes *walk, MDB_val *key, MDB_val *value);
 
 /* LMDB does not write through it. */
 static inline MDB_val node_store_borrow(const uint8_t *key)

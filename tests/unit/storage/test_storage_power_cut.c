@@ -1,9 +1,11 @@
 /* test_storage_power_cut.c: the power goes at every call that changes the disk, while a node starts for the
- * first time, writes checkpoints, installs a snapshot, restores a backup; and soon after a node was killed
- * and started again, which has read what nobody had synced yet. It must start, with all that was promised.
+ * first time, writes checkpoints, compacts, installs a snapshot, restores a backup; and soon after a node
+ * was killed and started again, which has read what nobody had synced yet. It must start, with all that was
+ * promised.
  */
 #include "backup_restore.h"
 #include "backup_testing.h"
+#include "map_compaction.h"
 #include "storage_nodes.h"
 #include "torn_disk.h"
 
@@ -228,6 +230,86 @@ static void checkpoints_that_lose_power_at_every_call_keep_trees_whole(void **st
     }
     assert_true(nodes > 10);
     assert_int_equal(seen, (2U << CHECKPOINTS) - 1);
+    free(source);
+}
+
+/* ---- a compaction ---- */
+
+enum { COMPACTION_ENTRIES = 4, COMPACTION_CHECKPOINTS_MAX = 20 };
+
+static void write_checkpoint(struct map *map, struct checkpoints *checkpoints)
+{
+    for (int entry = 0; entry < COMPACTION_ENTRIES; entry++) {
+        node_apply_next(map);
+    }
+    testing_checkpoint(map);
+    checkpoints->promised = torn_disk.power_is_off ? checkpoints->promised : map_durable_index(map);
+}
+
+/* A checkpoint follows each step, and the end. */
+static void compact(void *context)
+{
+    struct checkpoints *checkpoints = context;
+    struct node_stores stores;
+    struct map_compaction_progress progress = {0};
+    struct storage_error error = {{0}};
+    node_open(checkpoints->path, &stores);
+    struct map_compaction *compaction = map_compaction_create(stores.map);
+    while (!progress.is_whole && !torn_disk.power_is_off) {
+        assert_ok(map_compaction_step(compaction, 1500, &progress, &error), error);
+        write_checkpoint(stores.map, checkpoints);
+    }
+    if (!torn_disk.power_is_off) {
+        assert_int_equal(map_compaction_switch(compaction), MAP_COMPACTION_SWITCHED);
+        assert_ok(map_compaction_end(compaction, &error), error);
+        write_checkpoint(stores.map, checkpoints);
+    }
+    map_compaction_destroy(compaction);
+    node_close(&stores);
+}
+
+static ino_t inode_of_map(const char *node)
+{
+    struct stat information;
+    char *path = temp_directory_join(node, "map-1/data.mdb");
+    assert_int_equal(stat(path, &information), 0);
+    free(path);
+    return information.st_ino;
+}
+
+static void a_compaction_that_loses_power_at_every_call_loses_no_checkpoint(void **state)
+{
+    char *source = temp_directory_join(*state, "source");
+    struct map *map = testing_open_map(source, TESTING_MAP_BYTES);
+    uint64_t digests[COMPACTION_CHECKPOINTS_MAX];
+    for (unsigned i = 0; i < COMPACTION_CHECKPOINTS_MAX; i++) {
+        node_apply_to(map, NODE_OLD_APPLIED + i * COMPACTION_ENTRIES);
+        digests[i] = map_digest(map);
+    }
+    map_close(map);
+    int counts[2] = {0}; /* of the old file, and of the new one */
+    bool was_cut = true;
+    for (int k = 0; was_cut; k++) {
+        char *path = temp_directory_join(*state, "node");
+        struct checkpoints context = {.path = path, .promised = NODE_OLD_APPLIED};
+        struct node_stores stores;
+        node_prepare(path);
+        const ino_t old_file = inode_of_map(path);
+        was_cut = cut_at(k, path, compact, &context);
+        node_open(path, &stores);
+        const uint64_t applied = map_get_meta(stores.map)->applied_index;
+        const uint64_t written = (applied - NODE_OLD_APPLIED) / COMPACTION_ENTRIES;
+        assert_true(applied == context.promised || applied == context.promised + COMPACTION_ENTRIES);
+        assert_true(written < COMPACTION_CHECKPOINTS_MAX);
+        assert_int_equal(map_digest(stores.map), digests[written]);
+        testing_assert_counts(stores.map);
+        assert_int_equal(node_count_maps(path), 1);
+        counts[inode_of_map(path) != old_file]++;
+        node_close(&stores);
+        temp_directory_remove(path);
+        assert_true(k < CALLS_MAX);
+    }
+    assert_true(counts[0] > 20 && counts[1] > 1);
     free(source);
 }
 
@@ -463,6 +545,7 @@ int main(void)
         testing_in_directory(pitfall_27_a_file_that_lost_its_first_pages_is_damaged),
         testing_in_directory(pitfall_27_a_map_that_was_cut_to_its_first_pages_is_damaged),
         testing_in_directory(checkpoints_that_lose_power_at_every_call_keep_trees_whole),
+        testing_in_directory(a_compaction_that_loses_power_at_every_call_loses_no_checkpoint),
         testing_in_directory(
             pitfall_12_an_install_that_loses_power_at_every_call_leaves_the_old_or_the_new_state),
         testing_in_directory(a_restore_that_loses_power_at_every_call_is_done_or_can_be_done_again),

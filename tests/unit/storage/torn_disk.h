@@ -4,7 +4,8 @@
  * or a file of the journal is remembered, with what was there before, until it is synced; so is that a file
  * has grown, and that it was created, until its folder is synced. When the power goes, any part of what was
  * not synced is lost, sector by sector; the order of writes means nothing. So a file may have its new length
- * and zeros, or the old length.
+ * and zeros, or the old length. A data.mdb that was replaced by rename() may be back, until its folder is
+ * synced.
  *
  * A write by a descriptor that is O_DSYNC or O_SYNC is synced when it returns, but for the length that it has
  * given the file: for direct writes ext4 forgot it before Linux 6.7.
@@ -40,8 +41,8 @@
 enum { TORN_DISK_SECTOR_BYTES = 512 };
 enum torn_disk_fault { TORN_DISK_NONE, TORN_DISK_ERROR, TORN_DISK_SHORT, TORN_DISK_POWER };
 
-/* What was done to a file: a piece of it was written, it became longer, it was created. */
-enum torn_disk_kind { TORN_DISK_WRITTEN, TORN_DISK_LONGER, TORN_DISK_CREATED };
+/* What was done to a file: a piece of it was written, it became longer, it was created, it was replaced. */
+enum torn_disk_kind { TORN_DISK_WRITTEN, TORN_DISK_LONGER, TORN_DISK_CREATED, TORN_DISK_REPLACED };
 
 /* ... and is not durable. */
 struct torn_disk_write {
@@ -167,9 +168,26 @@ static bool torn_disk_belongs(const struct torn_disk_write *write, const char *p
 {
     const char *name = strrchr(write->path, '/');
     const size_t folder_size = (size_t)(name - write->path);
-    return write->kind == TORN_DISK_CREATED
+    return write->kind == TORN_DISK_CREATED || write->kind == TORN_DISK_REPLACED
                ? strlen(path) == folder_size && memcmp(write->path, path, folder_size) == 0
                : strcmp(write->path, path) == 0;
+}
+
+/* The file that was replaced has this other name, while it may come back. */
+static const char *torn_disk_name_replaced(const char *path, char name[PATH_MAX])
+{
+    (void)snprintf(name, PATH_MAX, "%.*s.replaced", PATH_MAX - 10, path);
+    return name;
+}
+
+static void torn_disk_end_replacement(const struct torn_disk_write *write, bool is_undone)
+{
+    char name[PATH_MAX];
+    torn_disk_name_replaced(write->path, name);
+    if ((is_undone ? syscall(SYS_renameat, AT_FDCWD, name, AT_FDCWD, write->path)
+                   : syscall(SYS_unlinkat, AT_FDCWD, name, 0)) != 0) {
+        abort();
+    }
 }
 
 /* All that was done to this file before is durable, or (a sync that failed) never will be for sure. */
@@ -182,6 +200,9 @@ static void torn_disk_settle(const char *path, bool good)
         if (!torn_disk_belongs(write, path) || write->doomed || torn_disk.power_is_off || torn_disk.lies) {
             link = &write->next;
         } else if (good) {
+            if (write->kind == TORN_DISK_REPLACED) {
+                torn_disk_end_replacement(write, false);
+            }
             *link = write->next;
             free(write);
         } else {
@@ -224,6 +245,8 @@ static void torn_disk_undo(const struct torn_disk_write *write, uint64_t *random
     }
     if (write->kind == TORN_DISK_WRITTEN) {
         torn_disk_undo_write(write, file, random, lost_percent);
+    } else if (write->kind == TORN_DISK_REPLACED) {
+        torn_disk_end_replacement(write, write->is_lost || torn_disk_random(random) % 100 < lost_percent);
     } else if (write->is_lost || torn_disk_random(random) % 100 < lost_percent) {
         int result = write->kind == TORN_DISK_CREATED ? (int)syscall(SYS_unlinkat, AT_FDCWD, write->path, 0)
                                                       : ftruncate(file, write->offset);
@@ -396,6 +419,35 @@ int open(const char *name, int flags, ...)
         torn_disk_next_of_metadata(path);
     }
     return descriptor;
+}
+
+/* What is not synced of the two files follows them. The replacement is undone last. */
+static void torn_disk_note_replacement(const char *from, const char *to)
+{
+    char name[PATH_MAX];
+    struct torn_disk_write *replacement = torn_disk_add(TORN_DISK_REPLACED, to, 0, 0, torn_disk.power_is_off);
+    struct torn_disk_write **link = &torn_disk.writes;
+    if (syscall(SYS_linkat, AT_FDCWD, to, AT_FDCWD, torn_disk_name_replaced(to, name), 0) != 0) {
+        abort();
+    }
+    for (*link = replacement->next; *link != NULL; link = &(*link)->next) {
+        char *path = (*link)->path;
+        if (strcmp(path, to) == 0 || strcmp(path, from) == 0) {
+            (void)snprintf(path, PATH_MAX, "%s", strcmp(path, to) == 0 ? name : to);
+        }
+    }
+    replacement->next = NULL;
+    *link = replacement;
+}
+
+int rename(const char *from, const char *to)
+{
+    const char *name = strrchr(to, '/');
+    if (name != NULL && strcmp(name, "/data.mdb") == 0) {
+        torn_disk_note_replacement(from, to);
+        torn_disk_next_of_metadata(to);
+    }
+    return (int)syscall(SYS_renameat, AT_FDCWD, from, AT_FDCWD, to);
 }
 
 /* What is removed while the power is off is still there later. */

@@ -1,0 +1,185 @@
+/* table_copy.c: see table_copy.h. */
+#include "table_copy.h"
+
+#include "storage_bytes.h"
+
+#include <assert.h>
+
+enum { RECORD_HEAD_BYTES = 10, NUMBER_BYTES = 8 };
+
+/* The table that the front is in. */
+struct table_walk {
+    struct table_copy *copy;
+    enum copy_table kind; /* nodes count as COPY_DATA */
+    bool is_nodes;
+    struct live_nodes nodes;
+    MDB_cursor *from, *to;
+    MDB_val key, value; /* where `from` stands */
+};
+
+static MDB_dbi find_table(const struct map_store *store, unsigned table)
+{
+    if (table == COPY_NODES) {
+        return store->nodes.nodes;
+    }
+    const struct map_store_part *part = &store->parts[table / COPY_PART_TABLES];
+    const MDB_dbi tables[COPY_PART_TABLES] = {part->data, part->scan, part->expiry};
+    return tables[table % COPY_PART_TABLES];
+}
+
+/* In an index, the key is a number and the value a name. */
+static bool is_index(const struct table_walk *walk)
+{
+    return walk->kind != COPY_DATA;
+}
+
+static const MDB_val *name_of(const struct table_walk *walk)
+{
+    return is_index(walk) ? &walk->value : &walk->key;
+}
+
+static uint64_t number_of(const struct table_walk *walk)
+{
+    return walk->kind == COPY_SCAN     ? storage_get_u64(walk->key.mv_data)
+           : walk->kind == COPY_EXPIRY ? storage_get_u64_big(walk->key.mv_data)
+                                       : 0;
+}
+
+static int move(struct table_walk *walk, MDB_cursor_op where)
+{
+    const int result = mdb_cursor_get(walk->from, &walk->key, &walk->value, where);
+    const size_t name_size = name_of(walk)->mv_size;
+    const bool is_sound = name_size > 0 && name_size <= MAP_NAME_BYTES_MAX &&
+                          (!is_index(walk) || walk->key.mv_size == NUMBER_BYTES);
+    return result == 0 && !is_sound ? MDB_CORRUPTED : result;
+}
+
+static bool is_copied(const struct table_walk *walk)
+{
+    const struct copy_front *front = walk->copy->front;
+    return copy_front_has(front, front->table, number_of(walk), name_of(walk)->mv_data,
+                          name_of(walk)->mv_size);
+}
+
+/* Goes to the first record behind the front. The one at the front may have been removed meanwhile. */
+static int seek(struct table_walk *walk)
+{
+    struct copy_front *front = walk->copy->front;
+    const MDB_val name = {front->name_size, front->name};
+    _Alignas(uint64_t) uint8_t bytes[NUMBER_BYTES];
+    const MDB_val number = {sizeof bytes, bytes};
+    if (front->name_size == 0) {
+        return move(walk, MDB_FIRST);
+    }
+    if (walk->kind == COPY_EXPIRY) {
+        storage_put_u64_big(bytes, front->number);
+    } else {
+        storage_put_u64(bytes, front->number);
+    }
+    walk->key = is_index(walk) ? number : name;
+    int result = move(walk, MDB_SET_RANGE);
+    if (result == 0 && is_index(walk) && is_copied(walk)) { /* millions of names may have this number */
+        MDB_val key = number, value = name;
+        result = mdb_cursor_get(walk->from, &key, &value, MDB_GET_BOTH_RANGE);
+        if (result == MDB_NOTFOUND) {
+            result = move(walk, MDB_SET_KEY);
+            return result != 0 ? result : move(walk, MDB_NEXT_NODUP);
+        }
+        result = result != 0 ? result : move(walk, MDB_GET_CURRENT);
+    }
+    return result == 0 && is_copied(walk) ? move(walk, MDB_NEXT) : result;
+}
+
+static void count(struct table_copy *copy, const MDB_val *key, const MDB_val *value)
+{
+    const uint64_t bytes = RECORD_HEAD_BYTES + key->mv_size + value->mv_size, page = copy->to->page_bytes;
+    copy->bytes += bytes;
+    copy->page_bytes += bytes > page / 2 ? bytes + page : 2 * bytes;
+}
+
+static int append(struct table_walk *walk)
+{
+    struct table_copy *copy = walk->copy;
+    struct copy_front *front = copy->front;
+    const bool is_same_number = is_index(walk) && front->name_size > 0 && number_of(walk) == front->number;
+    MDB_val key = walk->key, value = walk->value;
+    read_ahead_note(&copy->ahead, key.mv_data);
+    if (value.mv_size > copy->from->page_bytes) {
+        read_ahead_ask(value.mv_data, value.mv_size);
+    }
+    count(copy, &key, &value);
+    front->number = number_of(walk);
+    front->name_size = name_of(walk)->mv_size;
+    memcpy(front->name, name_of(walk)->mv_data, front->name_size);
+    const int result = mdb_cursor_put(walk->to, &key, &value, is_same_number ? MDB_APPENDDUP : MDB_APPEND);
+    return result == MDB_KEYEXIST ? MDB_CORRUPTED : result; /* it is out of order */
+}
+
+/* MDB_NOTFOUND: the table has no more. */
+static int copy_records(struct table_walk *walk)
+{
+    int result = seek(walk);
+    while (result == 0 && walk->copy->bytes < walk->copy->bytes_max) {
+        result = walk->is_nodes ? node_store_skip_dead(&walk->nodes, &walk->key, &walk->value) : MDB_SUCCESS;
+        result = result != 0 ? result : append(walk);
+        result = result != 0 ? result : move(walk, MDB_NEXT);
+    }
+    return result;
+}
+
+static int compare_counts(const struct table_copy *copy, unsigned table)
+{
+    MDB_stat from = {0}, to = {0};
+    int result = mdb_stat(copy->reading, find_table(copy->from, table), &from);
+    result = result != 0 ? result : mdb_stat(copy->writing, find_table(copy->to, table), &to);
+    return result == 0 && from.ms_entries != to.ms_entries ? MDB_CORRUPTED : result;
+}
+
+static void close_cursor(MDB_cursor *cursor)
+{
+    if (cursor != NULL) {
+        mdb_cursor_close(cursor);
+    }
+}
+
+static int copy_table(struct table_copy *copy)
+{
+    const unsigned table = copy->front->table;
+    struct table_walk walk = {
+        .copy = copy, .kind = (enum copy_table)(table % COPY_PART_TABLES), .is_nodes = table == COPY_NODES};
+    int result = mdb_cursor_open(copy->reading, find_table(copy->from, table), &walk.from);
+    result = result != 0 ? result : mdb_cursor_open(copy->writing, find_table(copy->to, table), &walk.to);
+    walk.nodes = (struct live_nodes){.store = &copy->from->nodes, .cursor = walk.from};
+    result = result != 0 ? result : copy_records(&walk);
+    close_cursor(walk.to);
+    close_cursor(walk.from);
+    if (result != MDB_NOTFOUND) {
+        return result;
+    }
+    *copy->front = (struct copy_front){.table = table + 1};
+    return walk.is_nodes ? MDB_SUCCESS : compare_counts(copy, table); /* each has other dead nodes */
+}
+
+static int copy_meta(struct table_copy *copy)
+{
+    MDB_cursor *cursor = NULL;
+    MDB_val key, value;
+    int result = mdb_drop(copy->writing, copy->to->meta, 0);
+    result = result != 0 ? result : mdb_cursor_open(copy->reading, copy->from->meta, &cursor);
+    while (result == 0 && (result = mdb_cursor_get(cursor, &key, &value, MDB_NEXT)) == 0) {
+        count(copy, &key, &value);
+        result = mdb_put(copy->writing, copy->to->meta, &key, &value, 0);
+    }
+    close_cursor(cursor);
+    return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
+}
+
+int table_copy_some(struct table_copy *copy)
+{
+    int result = MDB_SUCCESS;
+    assert(copy->front->table < COPY_END && copy->bytes_max > 0);
+    while (result == 0 && copy->front->table < COPY_END && copy->bytes < copy->bytes_max) {
+        result = copy_table(copy);
+    }
+    return result == 0 && copy->front->table == COPY_END ? copy_meta(copy) : result;
+}
