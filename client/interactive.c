@@ -318,7 +318,8 @@ static bool only_reads(const struct command_list *list, const char *name)
 {
     const struct own_word *word = own_words_find(name);
     const struct command_entry *entry = command_list_find(list, name, strlen(name));
-    return word != NULL ? word->kind != OWN_WORD_CHANGE && word->kind != OWN_WORD_FINALIZE
+    return word != NULL ? word->kind != OWN_WORD_CHANGE && word->kind != OWN_WORD_FINALIZE &&
+                              word->kind != OWN_WORD_COMPACT
                         : entry != NULL && !entry->may_change;
 }
 
@@ -400,9 +401,9 @@ static void interactive_run_own(struct interactive *interactive, const struct co
 static bool line_is_own_command(const struct command_line *line)
 {
     const struct own_word *word = own_words_find(line->arguments[0].bytes);
-    return word != NULL &&
-           (word->kind == OWN_WORD_CHANGE || word->kind == OWN_WORD_FINALIZE ||
-            word->kind == OWN_WORD_BACKUP || word->kind == OWN_WORD_VERIFY || word->kind == OWN_WORD_FOLLOW);
+    return word != NULL && (word->kind == OWN_WORD_CHANGE || word->kind == OWN_WORD_FINALIZE ||
+                            word->kind == OWN_WORD_COMPACT || word->kind == OWN_WORD_BACKUP ||
+                            word->kind == OWN_WORD_VERIFY || word->kind == OWN_WORD_FOLLOW);
 }
 
 /* IMPORT is a command of the server too. */

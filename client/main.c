@@ -196,6 +196,7 @@ static int run_action(const struct options *options, int argc, char **argv)
     case OPTIONS_VERIFY:
     case OPTIONS_CHANGE:
     case OPTIONS_FINALIZE:
+    case OPTIONS_COMPACT:
     case OPTIONS_FOLLOW:
     case OPTIONS_ARCHIVE:
     case OPTIONS_PIPE:

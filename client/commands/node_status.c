@@ -226,6 +226,11 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         {"gateways", .number = &status->gateways_count},
         {"key_count", .number = &status->key_count},
         {"uptime_ms", .number = &status->uptime_ms},
+        {"data_bytes", .number = &status->data_bytes},
+        {"data_file_bytes", .number = &status->data_file_bytes},
+        {"data_used_bytes", .number = &status->data_used_bytes},
+        {"compaction_bytes", .number = &status->compaction_bytes},
+        {"compaction", .word = status->compaction, .word_bytes = sizeof status->compaction},
         {"leader_ready", .yes = &status->leader_ready},
         {"low_space", .yes = &status->low_space},
         {"role", .word = status->role, .word_bytes = sizeof status->role},
@@ -242,6 +247,8 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         status->clock_skew_ms = (is_behind ? -1 : 1) * (int64_t)(away > INT64_MAX ? INT64_MAX : away);
     } else if (span_is(key, "damage")) {
         span_copy_sentence(value, status->damage, sizeof status->damage);
+    } else if (span_is(key, "compaction_error")) {
+        span_copy_sentence(value, status->compaction_error, sizeof status->compaction_error);
     } else if (span_is(key, "digest_differs")) {
         parse_ids(value, status->differing, &status->differing_count);
     } else if (span_is(key, "forgetful")) {

@@ -3,6 +3,7 @@
 
 #include "backup_command.h"
 #include "big_keys_command.h"
+#include "compact_command.h"
 #include "finalize_command.h"
 #include "follow_command.h"
 #include "member_command.h"
@@ -16,7 +17,8 @@ bool own_commands_are(enum options_action action)
 {
     return action == OPTIONS_BACKUP || action == OPTIONS_VERIFY || action == OPTIONS_CHANGE ||
            action == OPTIONS_FINALIZE || action == OPTIONS_PIPE || action == OPTIONS_SCAN ||
-           action == OPTIONS_BIG_KEYS || action == OPTIONS_MEMORY_KEYS || action == OPTIONS_FOLLOW;
+           action == OPTIONS_BIG_KEYS || action == OPTIONS_MEMORY_KEYS || action == OPTIONS_FOLLOW ||
+           action == OPTIONS_COMPACT;
 }
 
 int own_commands_run(const struct options *options, int cancel_fd, FILE *out, FILE *errors)
@@ -30,6 +32,9 @@ int own_commands_run(const struct options *options, int cancel_fd, FILE *out, FI
     }
     if (options->action == OPTIONS_FINALIZE) {
         return finalize_command_run(options, cancel_fd, out, errors);
+    }
+    if (options->action == OPTIONS_COMPACT) {
+        return compact_command_run(options, cancel_fd, out, errors);
     }
     if (options->action == OPTIONS_FOLLOW) {
         return follow_command_run(options, cancel_fd, out, errors);

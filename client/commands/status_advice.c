@@ -1,6 +1,8 @@
 /* status_advice.c: see status_advice.h. */
 #include "status_advice.h"
 
+#include "progress.h"
+
 #include <ctype.h>
 #include <inttypes.h>
 #include <stdarg.h>
@@ -90,10 +92,31 @@ static void advise_about_connections(const struct adviser *adviser)
     }
 }
 
+/* Checkpoints keep old pages beside new ones, so a file of up to three times its data would grow again. */
+static void advise_about_files(const struct adviser *adviser)
+{
+    enum { USUAL_TIMES = 3, GAIN_BYTES_MIN = 64 << 20 };
+    char names[LINE_BYTES_MAX / 2] = "", size[PROGRESS_SIZE_BYTES_MAX];
+    uint64_t gain = 0;
+    for (size_t i = 0; i < adviser->status->count; i++) {
+        const struct cluster_status_node *node = &adviser->status->nodes[i];
+        const uint64_t file = node->status.data_file_bytes, used = node->status.data_used_bytes;
+        if (node->reachable && file / USUAL_TIMES > used && file - used >= GAIN_BYTES_MIN) {
+            add_node(node, names, sizeof names);
+            gain += file - used;
+        }
+    }
+    if (gain > 0) {
+        advise(adviser, "kvcli compact would free about %s of disk space on node%s %s",
+               progress_format_size(gain, size), strchr(names, ',') != NULL ? "s" : "", names);
+    }
+}
+
 void status_advice_each(const struct cluster_status *status, void (*take)(void *context, const char *line),
                         void *context)
 {
     const struct adviser adviser = {.status = status, .take = take, .context = context};
     advise_about_problems(&adviser);
     advise_about_connections(&adviser);
+    advise_about_files(&adviser);
 }

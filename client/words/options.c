@@ -27,6 +27,7 @@ void options_append_help(struct byte_buffer *text)
                 "       kvcli verify FILE\n"
                 "       kvcli [options] archive DIRECTORY [--keep 7d] [--backup-every 1d]\n"
                 "       kvcli [-n NUMBER] archive DIRECTORY --find [KEY]\n"
+                "       kvcli [options] compact [ID]\n"
                 "       kvcli [options] finalize\n"
                 "       kvcli [options] follow KEY [ID]\n"
                 "       kvcli [options] import | export | diff FILE-OR-URL [options]\n"
@@ -396,6 +397,8 @@ static enum options_action options_word_action(enum own_word_kind kind)
         return OPTIONS_CHANGE;
     case OWN_WORD_FINALIZE:
         return OPTIONS_FINALIZE;
+    case OWN_WORD_COMPACT:
+        return OPTIONS_COMPACT;
     case OWN_WORD_BACKUP:
         return OPTIONS_BACKUP;
     case OWN_WORD_VERIFY:

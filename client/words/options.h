@@ -28,6 +28,7 @@ enum options_action {
     OPTIONS_STATUS,
     OPTIONS_CHANGE, /* word and arguments are a change of the members, or of who leads */
     OPTIONS_FINALIZE,
+    OPTIONS_COMPACT,
     OPTIONS_BACKUP,
     OPTIONS_VERIFY,
     OPTIONS_FOLLOW,

@@ -12,6 +12,7 @@ const struct own_word OWN_WORDS[] = {
     {"backup", "file [--from host:port] [--stale]", "writes a node's data to a file, online", OWN_WORD_BACKUP,
      1, 1},
     {"clear", "", "clears the screen", OWN_WORD_PROMPT, 0, 0},
+    {"compact", "[id]", "shrinks the data files, node by node, online", OWN_WORD_COMPACT, 0, 1},
     {"diff", "file | url", "names the keys that differ from Redis", OWN_WORD_MOVE, 1, 1},
     {"exit", "", "ends, as do quit and Ctrl-D", OWN_WORD_PROMPT, 0, 0},
     {"export", "file | url", "writes an RDB file, or keeps a Redis up to date", OWN_WORD_MOVE, 1, 1},

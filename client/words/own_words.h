@@ -11,6 +11,7 @@ enum own_word_kind {
     OWN_WORD_STATUS,
     OWN_WORD_CHANGE, /* of the members, or of who leads */
     OWN_WORD_FINALIZE,
+    OWN_WORD_COMPACT,
     OWN_WORD_BACKUP,
     OWN_WORD_VERIFY,
     OWN_WORD_FOLLOW,

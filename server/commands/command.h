@@ -318,6 +318,7 @@ struct command_context {
         struct command_copies copies;                          /* WAIT, WAITAOF, SAVE */
         const struct pubsub_functions *pubsub;                 /* NULL: there are no channels here */
         void (*begin_checkpoint)(void *handle);                /* BGSAVE */
+        const char *(*compact)(void *handle, bool cancels);    /* RAFT COMPACT: NULL, or why not */
         void (*release_memory)(void *handle);                  /* MEMORY PURGE */
         void (*run_tracking)(struct command_context *context); /* CLIENT TRACKING and its like, RESET */
         void (*run_gateway)(struct command_context *context);

@@ -13,6 +13,7 @@
  */
 #include "lost_files.h"
 
+#include "compaction.h"
 #include "replica_state.h"
 #include "scrub.h"
 #include "snapshot.h"
@@ -34,7 +35,7 @@ void lost_files_tick(struct replica *replica)
         return;
     }
     replica->lost_files->next_ms = replica->now_ms + LOOK_INTERVAL_MS;
-    if (snapshot_is_taking_over(replica)) {
+    if (snapshot_is_taking_over(replica) || replica->compaction->state == COMPACTION_SWITCHING) {
         return; /* the map will soon have another file */
     }
     struct disk_job *job = disk_job_create(DISK_JOB_PLACES, replica->options.log);

@@ -41,6 +41,11 @@ void map_readers_remove(struct replica *replica, const struct map *map)
     replica->map_readers->list[place].is_retired = false;
 }
 
+bool map_readers_has(const struct replica *replica, const struct map *map)
+{
+    return find(replica, map) >= 0;
+}
+
 bool map_readers_can_retire(const struct replica *replica)
 {
     uint32_t retired = 0;

@@ -24,6 +24,8 @@ struct map_readers {
 /* A stream of the live map begins. */
 void map_readers_add(struct replica *replica);
 void map_readers_remove(struct replica *replica, const struct map *map);
+/* Does a stream read it? */
+bool map_readers_has(const struct replica *replica, const struct map *map);
 /* False: too many former maps are still being read, so the live one cannot be replaced now. */
 bool map_readers_can_retire(const struct replica *replica);
 void map_readers_retire(struct replica *replica);

@@ -242,7 +242,7 @@ void snapshot_tick(struct replica *replica, bool is_log_idle)
 {
     struct snapshots *snapshots = replica->snapshots;
     if (snapshots->state != SNAPSHOT_LOADED || !is_log_idle || replica->jobs_out > 0 ||
-        replica->is_within_entry || replica->page_reads->locks_count > 0) {
+        replica->is_within_entry || replica->page_reads->locks_count > 0 || replica->is_compacting) {
         return;
     }
     if (!raft_install_snapshot(replica->raft, snapshots->upto, snapshots->membership)) {

@@ -31,6 +31,8 @@ struct disk_job *disk_job_create(enum disk_job_kind kind, struct log_store *log)
     case DISK_JOB_MAP_SCRUB:
     case DISK_JOB_MAP_COUNT:
     case DISK_JOB_SPARE_MEMORY:
+    case DISK_JOB_COMPACTION_STEP:
+    case DISK_JOB_COMPACTION_END:
         job->queue = DISK_QUEUE_MAP;
         break;
     case DISK_JOB_LOG_READ:
@@ -151,6 +153,12 @@ void disk_job_run(struct disk_job *job)
         map_free_spare_pages(job->map);
         log_store_free_spare_pages(job->log);
         (void)malloc_trim(0);
+        break;
+    case DISK_JOB_COMPACTION_STEP:
+        job->status = map_compaction_step(job->compaction, job->step_bytes, &job->progress, &job->error);
+        break;
+    case DISK_JOB_COMPACTION_END:
+        job->status = map_compaction_end(job->compaction, &job->error);
         break;
     case DISK_JOB_PLACES:
         job->status = data_directory_check_places(job->directory, job->log, job->map, &job->error);

@@ -11,6 +11,7 @@
 #include "data_directory.h"
 #include "log_identity.h"
 #include "log_scrub.h"
+#include "map_compaction.h"
 #include "map_scrub.h"
 #include "page_cache.h"
 #include "raft.h"
@@ -38,10 +39,12 @@ enum disk_job_kind {
     DISK_JOB_LOG_MOVE,   /* log_store_move_journal() */
     DISK_JOB_LOG_SETTLE, /* log_store_settle(); made by the runtime, as the last job of all */
     DISK_JOB_MAP_SCRUB,
-    DISK_JOB_PLACES,       /* data_directory_check_places() */
-    DISK_JOB_MAP_COUNT,    /* map_count_some() */
-    DISK_JOB_SPARE_MEMORY, /* gives memory back to the system */
-    DISK_JOB_PAGES,        /* page_list_read() */
+    DISK_JOB_PLACES,          /* data_directory_check_places() */
+    DISK_JOB_MAP_COUNT,       /* map_count_some() */
+    DISK_JOB_SPARE_MEMORY,    /* gives memory back to the system */
+    DISK_JOB_PAGES,           /* page_list_read() */
+    DISK_JOB_COMPACTION_STEP, /* map_compaction_step() */
+    DISK_JOB_COMPACTION_END,  /* map_compaction_end() */
 };
 
 struct disk_job {
@@ -72,10 +75,14 @@ struct disk_job {
     uint64_t scrub_from, scrub_bytes_max;
     struct log_scrub_slice log_slice; /* result */
     struct map_scrub_slice map_slice; /* result */
-    /* CHECKPOINT, MAP_ROOM, MAP_SCRUB, MAP_COUNT, SPARE_MEMORY, PLACES */
+    /* CHECKPOINT, MAP_ROOM, MAP_SCRUB, MAP_COUNT, SPARE_MEMORY, PLACES, COMPACTION_* */
     struct map *map;
     const struct data_directory *directory; /* for PLACES; may be NULL */
     struct map_room room;                   /* MAP_COUNT: so many pages */
+    /* COMPACTION_STEP and COMPACTION_END */
+    struct map_compaction *compaction;
+    uint64_t step_bytes;
+    struct map_compaction_progress progress; /* result */
     /* PAGES */
     struct page_list pages;
     int file; /* its own: the map may be replaced meanwhile */

@@ -22,6 +22,7 @@ void replica_submit(struct replica *replica, struct disk_job *job)
         replica->map_write = job;
     }
     replica->jobs_out++;
+    replica->map_jobs_out += job->map != NULL ? 1 : 0;
     replica->io.submit(replica->io.context, job);
 }
 

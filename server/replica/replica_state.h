@@ -49,6 +49,7 @@ struct replica {
     struct raft *raft;                /* NULL until the cluster is formed */
     struct map *map;                  /* NULL until the cluster is formed */
     uint32_t jobs_out;                /* disk jobs that are running */
+    uint32_t map_jobs_out;            /* those of them that have the map */
     const struct disk_job *map_write; /* the job that writes the map's file; NULL: none */
     uint64_t shown_digest;            /* the digest of the map after the last whole entry */
 
@@ -71,6 +72,7 @@ struct replica {
     bool awaits_checkpoint;     /* the next command needs the memory that it frees */
     bool is_within_command;     /* ... and only a part of a command: nobody may read the map */
     bool wakes_between_entries; /* requests are looked at again when the entry is applied */
+    bool is_compacting;         /* no snapshot may replace the map: see compaction.c */
     bool is_low_on_space;       /* see disk_space.c */
     bool is_damaged;            /* its disk: see scrub.c, lost_files.c */
     bool log_is_full;           /* the last write of the log found no room */
@@ -88,6 +90,7 @@ struct replica {
     struct channels *channels;
     struct checkpointing *checkpointing;
     struct clocks *clocks;
+    struct compaction *compaction;
     struct formation *formation;
     struct gateway_table *gateways;
     struct history *history;

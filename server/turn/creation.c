@@ -11,6 +11,7 @@
 #include "client.h"
 #include "clocks.h"
 #include "command_cost.h"
+#include "compaction.h"
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"
@@ -242,6 +243,7 @@ struct replica_parts {
     struct notifications notifications;
     struct checkpointing checkpointing;
     struct clocks clocks;
+    struct compaction compaction;
     struct formation formation;
     struct forwarding forwarding;
     struct history history;
@@ -283,6 +285,7 @@ static struct replica *allocate_parts(void)
     replica->notifications = &parts->notifications;
     replica->checkpointing = &parts->checkpointing;
     replica->clocks = &parts->clocks;
+    replica->compaction = &parts->compaction;
     replica->formation = &parts->formation;
     replica->forwarding = &parts->forwarding;
     replica->history = &parts->history;
@@ -398,6 +401,7 @@ void replica_destroy(struct replica *replica)
     persist_destroy(replica);
     snapshot_destroy(replica);
     raft_destroy(replica->raft);
+    map_compaction_destroy(replica->compaction->files);
     map_close(replica->map);
     statistics_deinit(replica->statistics);
     free(replica);

@@ -2,6 +2,7 @@
 #include "finished_jobs.h"
 
 #include "checkpoint.h"
+#include "compaction.h"
 #include "creation.h"
 #include "disk_space.h"
 #include "formation.h"
@@ -44,6 +45,7 @@ void replica_on_disk_job_done(struct replica *replica, struct disk_job *job)
     replica->map_write = replica->map_write == job ? NULL : replica->map_write;
     replica->jobs_out -=
         job->kind == DISK_JOB_LOG_SETTLE || job->kind == DISK_JOB_PAGES ? 0 : 1; /* not counted */
+    replica->map_jobs_out -= job->map != NULL ? 1 : 0;
     switch (job->kind) {
     case DISK_JOB_LOG_WRITE:
         persist_on_written(replica, job);
@@ -81,6 +83,12 @@ void replica_on_disk_job_done(struct replica *replica, struct disk_job *job)
         break;
     case DISK_JOB_MAP_COUNT:
         disk_space_on_counted(replica, job);
+        break;
+    case DISK_JOB_COMPACTION_STEP:
+        compaction_on_step(replica, job);
+        break;
+    case DISK_JOB_COMPACTION_END:
+        compaction_on_ended(replica, job);
         break;
     case DISK_JOB_SPARE_MEMORY:
         break;

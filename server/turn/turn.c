@@ -7,6 +7,7 @@
 #include "client.h"
 #include "clocks.h"
 #include "commit_times.h"
+#include "compaction.h"
 #include "disk_space.h"
 #include "finished_jobs.h"
 #include "formation.h"
@@ -183,6 +184,7 @@ static void take_turn(struct replica *replica)
         }
         persist_submit(replica);
         page_reads_tick(replica);
+        compaction_tick(replica);
         checkpoint_tick(replica);
         disk_space_tick(replica);
         report_tick(replica);
@@ -236,6 +238,7 @@ uint64_t replica_deadline_ms(const struct replica *replica)
         disk_space_deadline_ms(replica), report_deadline_ms(replica),
         vitals_deadline_ms(replica),     scrub_deadline_ms(replica),
         lost_files_deadline_ms(replica), replica->shutting_down ? replica->now_ms + 10 : UINT64_MAX,
+        compaction_deadline_ms(replica),
     };
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         deadline_ms = others[i] < deadline_ms ? others[i] : deadline_ms;

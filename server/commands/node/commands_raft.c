@@ -27,6 +27,9 @@
  *   low_space          yes or no: disk or log are nearly full, what makes the data grow is refused
  *   disk_free_bytes    of the filesystem, for anybody
  *   log_room_bytes, map_room_bytes   can be written without asking the disk for more
+ *   data_bytes, data_file_bytes, data_used_bytes   what is stored; the data file; its pages that are not free
+ *   compaction         of the data file: none, copying, waiting (for its readers), switching, done, failed
+ *   compaction_bytes, compaction_error   what it has copied, of about data_bytes; why it has failed
  *   low_space_nodes    ids of the members that are low on space, as far as this node knows, by commas
  *   digest_differs     the leader: ids of the members whose data is not what the others have, by commas
  *   forgetful          ids of the members whose disk has less than they had confirmed, by commas
@@ -214,6 +217,16 @@ static void write_gateways(const struct status_writer *writer, const struct node
     }
 }
 
+static void write_data_file(const struct status_writer *writer, const struct node_view *node)
+{
+    write_metric(writer, "data_bytes", node, METRIC_DATA_BYTES);
+    write_metric(writer, "data_file_bytes", node, METRIC_MAP_FILE);
+    write_number(writer, "data_used_bytes", node->map_used_bytes);
+    write_text(writer, "compaction", node->compaction);
+    write_number(writer, "compaction_bytes", node->compaction_bytes);
+    write_text(writer, "compaction_error", node->compaction_error);
+}
+
 void command_write_raft_status(struct byte_buffer *text, const struct node_view *node, const char *prefix,
                                const char *line_end)
 {
@@ -255,6 +268,7 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
     write_metric(&writer, "disk_free_bytes", node, METRIC_DISK_FREE);
     write_number(&writer, "log_room_bytes", node->log_room_bytes);
     write_number(&writer, "map_room_bytes", node->map_room_bytes);
+    write_data_file(&writer, node);
     write_members(&writer, "low_space_nodes", node, is_low_on_space);
     write_members(&writer, "digest_differs", node, differs);
     write_members(&writer, "forgetful", node, is_forgetful);
@@ -375,6 +389,22 @@ static void raft_backup(struct command_context *context)
     context->local.wants_backup = true;
 }
 
+/* RAFT COMPACT [CANCEL]: see server/disk/compaction.c. */
+static void raft_compact(struct command_context *context)
+{
+    const bool cancels = context->arguments_count == 3 && is_word(&context->arguments[2], "cancel");
+    if (context->arguments_count > 2 && !cancels) {
+        reply_error(context->reply, "ERR syntax error");
+        return;
+    }
+    const char *obstacle = context->local.compact(context->session.handle, cancels);
+    if (obstacle != NULL) {
+        reply_error_format(context->reply, "ERR %s", obstacle);
+    } else {
+        reply_simple(context->reply, "OK");
+    }
+}
+
 static bool take_count(const struct argument *word, int64_t *number)
 {
     return number_parse_int64(word->bytes, word->size, number) && *number >= 0;
@@ -404,6 +434,8 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
      "Changes where the bus of a member is reached.", "id host:port", NULL},
     {"backup", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_backup,
      "Streams a backup of this node's data: for kvcli backup.", "", NULL},
+    {"compact", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_compact,
+     "Begins to shrink this node's data file: for kvcli compact.", "[CANCEL]", NULL},
     {"help", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
     {"log", -3, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_log,
      "Returns committed log entries: for kvcli archive.", "index [behind-ms]", NULL},

@@ -6,6 +6,7 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "command_rows.h"
+#include "compaction.h"
 #include "copies.h"
 #include "disk_waits.h"
 #include "gateway_command.h"
@@ -22,6 +23,15 @@
 
 #include <stdlib.h>
 #include <string.h>
+
+static const char *compact(void *session, bool cancels)
+{
+    struct replica *replica = ((struct replica_client *)session)->replica;
+    if (cancels) {
+        compaction_cancel(replica);
+    }
+    return cancels ? NULL : compaction_begin(replica);
+}
 
 static void begin_checkpoint(void *session)
 {
@@ -57,6 +67,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     context->session.watched = &client->transaction.watched;
     context->local.copies = disk_waits_count(client, context->command);
     context->local.begin_checkpoint = begin_checkpoint;
+    context->local.compact = compact;
     context->local.release_memory = release_memory;
     const bool is_subcommand = (context->command->flags & COMMAND_LOCAL) == 0; /* MEMORY STATS */
     if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0 || is_subcommand) {

@@ -6,6 +6,7 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
+#include "compaction.h"
 #include "disk_space.h"
 #include "history.h"
 #include "import_row.h"
@@ -267,6 +268,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     view->disk_free_bytes = space.disk_free_bytes;
     view->log_room_bytes = space.room_bytes;
     view->maxmemory_bytes = replica->options.data_bytes_max;
+    compaction_fill_view(replica, view);
     if (replica->map == NULL) {
         return;
     }
@@ -286,6 +288,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     map_get_usage(replica->map, &map_usage);
     view->buffer_bytes = map_usage.buffer_bytes + map_usage.retired_bytes + map_usage.hash_cache_bytes;
     view->map_file_bytes = map_usage.file_bytes;
+    view->map_used_bytes = map_usage.used_bytes;
     disk_space_fill_view(replica, view);
 }
 

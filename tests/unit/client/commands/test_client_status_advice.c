@@ -172,6 +172,18 @@ static void members_that_do_not_find_each_other_say_why(void **state)
     expect_advice(status, lines);
 }
 
+static void only_files_that_are_mostly_free_are_worth_a_compaction(void **state)
+{
+    (void)state;
+    static const uint64_t megabytes[][2] = {{1124, 100}, {3000, 1000}, {60, 1}, {1034, 10}}; /* file, used */
+    struct cluster_status *status = make_status(4);
+    for (size_t i = 0; i < 4; i++) {
+        status->nodes[i].status.data_file_bytes = megabytes[i][0] << 20;
+        status->nodes[i].status.data_used_bytes = megabytes[i][1] << 20;
+    }
+    expect_advice(status, "kvcli compact would free about 2.0 GiB of disk space on nodes 1, 4\n");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -183,6 +195,7 @@ int main(void)
         cmocka_unit_test(without_a_majority_it_says_what_is_missing),
         cmocka_unit_test(what_nodes_warn_of_is_said_and_they_stay_healthy),
         cmocka_unit_test(members_that_do_not_find_each_other_say_why),
+        cmocka_unit_test(only_files_that_are_mostly_free_are_worth_a_compaction),
     };
     return cmocka_run_group_tests_name("client/status_advice", tests, NULL, NULL);
 }

@@ -33,16 +33,15 @@ static void names_and_subcommands_are_completed(void **state)
     assert_completes("g", "get");
     assert_completes("  G", "get");
     assert_completes("s", "set status");
-    assert_completes("c", "clear config");
+    assert_completes("c", "clear compact config");
     assert_completes("b", "backup");
     assert_completes("re", "remove replace");
     assert_completes("config ", "get set");
     assert_completes("CONFIG s", "set");
     assert_completes("help conf", "config");
-    assert_completes(
-        "",
-        "add address backup clear config exit finalize follow get help ping promote quit remove replace set "
-        "status transfer verify");
+    assert_completes("", "add address backup clear compact config exit finalize follow get help ping promote "
+                         "quit remove replace set "
+                         "status transfer verify");
 }
 
 static void arguments_are_not(void **state)

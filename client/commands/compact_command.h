@@ -1,0 +1,16 @@
+/* compact_command.h: `kvcli compact [id]`: has each node make its data file small, one after the other.
+ *
+ * A node does the work by itself after RAFT COMPACT, and tells how far it is in RAFT STATUS. It serves
+ * meanwhile, so a node that fails or is away is no reason to leave out the others.
+ */
+#ifndef COMPACT_COMMAND_H
+#define COMPACT_COMMAND_H
+
+#include "options.h"
+
+#include <stdio.h>
+
+/* Returns an enum exit_code: that of the first node that was not compacted. */
+int compact_command_run(const struct options *options, int cancel_fd, FILE *out, FILE *errors);
+
+#endif
