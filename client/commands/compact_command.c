@@ -130,7 +130,7 @@ static int compact(struct compact_run *run)
         return EXIT_CODE_SERVER_ERROR;
     }
     int exit_code = read_status(run);
-    const uint64_t old_bytes = run->status.data_file_bytes;
+    const uint64_t old_bytes = run->status.data_disk_bytes;
     if (exit_code == EXIT_CODE_OK) {
         exit_code = send_compact(run, NULL, deadline_in(run->options->timeout_ms, run->cancel_fd));
     }
@@ -139,7 +139,7 @@ static int compact(struct compact_run *run)
         char before[PROGRESS_SIZE_BYTES_MAX], after[PROGRESS_SIZE_BYTES_MAX];
         progress_say(&run->progress, "done", "node %" PRIu64 ": the data file went from %s to %s", node->id,
                      progress_format_size(old_bytes, before),
-                     progress_format_size(run->status.data_file_bytes, after));
+                     progress_format_size(run->status.data_disk_bytes, after));
     } else if (exit_code == EXIT_CODE_INTERRUPTED) {
         text_append(&run->problem, "interrupted; ");
         const bool is_told = send_compact(run, "CANCEL", deadline_in(CANCEL_MS, -1)) == EXIT_CODE_OK;
@@ -181,9 +181,10 @@ static int take_turns(struct compact_run *run, uint64_t id)
 {
     int exit_code = EXIT_CODE_OK;
     bool is_found = false;
-    for (size_t i = 0; i < 2 * run->cluster.count && exit_code != EXIT_CODE_INTERRUPTED; i++) {
-        const struct cluster_status_node *node = &run->cluster.nodes[i % run->cluster.count];
-        if (node->is_leader == (i >= run->cluster.count) && (id == 0 || id == node->id || node->id == 0)) {
+    const size_t count = run->cluster.count;
+    for (size_t i = 0; i < 2 * count && exit_code != EXIT_CODE_INTERRUPTED; i++) {
+        const struct cluster_status_node *node = &run->cluster.nodes[i < count ? i : i - count];
+        if (node->is_leader == (i >= count) && (id == 0 || id == node->id || node->id == 0)) {
             const int own_code = take_turn(run, node);
             exit_code = exit_code == EXIT_CODE_OK || own_code == EXIT_CODE_INTERRUPTED ? own_code : exit_code;
             is_found = true;

@@ -229,6 +229,7 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         {"data_bytes", .number = &status->data_bytes},
         {"data_file_bytes", .number = &status->data_file_bytes},
         {"data_used_bytes", .number = &status->data_used_bytes},
+        {"data_disk_bytes", .number = &status->data_disk_bytes},
         {"compaction_bytes", .number = &status->compaction_bytes},
         {"compaction", .word = status->compaction, .word_bytes = sizeof status->compaction},
         {"leader_ready", .yes = &status->leader_ready},

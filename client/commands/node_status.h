@@ -49,7 +49,7 @@ struct node_status {
         preferred_wait_ms; /* a leader only: who is next to lead (0: nobody), and how soon */
     uint64_t commit_index, applied_index, last_index, durable_index, first_index;
     uint64_t key_count, uptime_ms;
-    uint64_t data_bytes, data_file_bytes, data_used_bytes, compaction_bytes;
+    uint64_t data_bytes, data_file_bytes, data_used_bytes, data_disk_bytes, compaction_bytes;
     char compaction[NODE_STATUS_WORD_BYTES_MAX]; /* "none", "copying"...; "": its kvd cannot compact */
     char compaction_error[NODE_STATUS_TEXT_BYTES_MAX];
     uint64_t rules_version;

@@ -1,6 +1,7 @@
 /* status_advice.c: see status_advice.h. */
 #include "status_advice.h"
 
+#include "minimum.h"
 #include "progress.h"
 
 #include <ctype.h>
@@ -92,7 +93,8 @@ static void advise_about_connections(const struct adviser *adviser)
     }
 }
 
-/* Checkpoints keep old pages beside new ones, so a file of up to three times its data would grow again. */
+/* Checkpoints keep old pages beside new ones, so a file of up to three times its data would grow again. So
+ * would the room that is reserved behind its pages. */
 static void advise_about_files(const struct adviser *adviser)
 {
     enum { USUAL_TIMES = 3, GAIN_BYTES_MIN = 64 << 20 };
@@ -103,7 +105,7 @@ static void advise_about_files(const struct adviser *adviser)
         const uint64_t file = node->status.data_file_bytes, used = node->status.data_used_bytes;
         if (node->reachable && file / USUAL_TIMES > used && file - used >= GAIN_BYTES_MIN) {
             add_node(node, names, sizeof names);
-            gain += file - used;
+            gain += max_u64(file, node->status.data_disk_bytes) - used;
         }
     }
     if (gain > 0) {

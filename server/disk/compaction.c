@@ -43,13 +43,6 @@ static const char *find_obstacle(const struct replica *replica)
     return replica->is_low_on_space ? "this node is low on space" : NULL;
 }
 
-static uint64_t file_bytes(const struct replica *replica)
-{
-    struct map_usage usage;
-    map_get_usage(replica->map, &usage);
-    return usage.file_bytes;
-}
-
 static bool is_running(const struct compaction *compaction)
 {
     return compaction->files != NULL;
@@ -74,12 +67,12 @@ const char *compaction_begin(struct replica *replica)
         .files = map_compaction_create(replica->map),
         .index = map_get_meta(replica->map)->applied_index,
         .begun_ms = replica->now_ms,
-        .old_file_bytes = file_bytes(replica),
+        .old_disk_bytes = map_compaction_disk_bytes(replica->map),
     };
     replica->is_compacting = true;
     checkpoint_ask(replica, compaction->index);
-    replica_log(replica, REPLICA_LOG_INFO, "compaction-begun", "file_bytes=%" PRIu64,
-                compaction->old_file_bytes);
+    replica_log(replica, REPLICA_LOG_INFO, "compaction-begun", "disk_bytes=%" PRIu64,
+                compaction->old_disk_bytes);
     return NULL;
 }
 
@@ -187,8 +180,9 @@ void compaction_on_ended(struct replica *replica, const struct disk_job *job)
                     compaction->failure.text);
     } else {
         replica_log(replica, REPLICA_LOG_INFO, "compaction-done",
-                    "old_file_bytes=%" PRIu64 " file_bytes=%" PRIu64 " ms=%" PRIu64,
-                    compaction->old_file_bytes, file_bytes(replica), replica->now_ms - compaction->begun_ms);
+                    "old_disk_bytes=%" PRIu64 " disk_bytes=%" PRIu64 " ms=%" PRIu64,
+                    compaction->old_disk_bytes, map_compaction_disk_bytes(replica->map),
+                    replica->now_ms - compaction->begun_ms);
     }
 }
 
@@ -196,6 +190,7 @@ void compaction_fill_view(const struct replica *replica, struct node_view *view)
 {
     static const char *const names[] = {"none", "copying", "waiting", "switching", "done", "failed"};
     const struct compaction *compaction = replica->compaction;
+    view->map_disk_bytes = replica->map == NULL ? 0 : map_compaction_disk_bytes(replica->map);
     view->compaction = names[compaction->state];
     view->compaction_bytes = compaction->progress.copied_bytes;
     view->compaction_error = compaction->state == COMPACTION_FAILED ? compaction->failure.text : "";

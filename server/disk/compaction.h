@@ -25,7 +25,7 @@ struct compaction {
     uint64_t index;               /* it begins when the map on disk has this entry */
     bool is_out;                  /* a disk job is running ... */
     uint64_t step_ms;             /* ... since then; else when the next step is due */
-    uint64_t begun_ms, old_file_bytes;
+    uint64_t begun_ms, old_disk_bytes;
     struct map_compaction_progress progress;
     struct storage_error failure; /* why it ends, or has ended, without a switch; else "" */
 };

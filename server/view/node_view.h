@@ -275,6 +275,7 @@ struct node_view {
     uint64_t log_room_bytes, map_room_bytes; /* reserved: can be written on a full disk */
     bool checkpoint_running;
     uint64_t map_used_bytes;                   /* of map_file_bytes: the pages that are not free */
+    uint64_t map_disk_bytes;                   /* map_file_bytes, and the room that is reserved behind them */
     const char *compaction, *compaction_error; /* of the data file, as RAFT STATUS tells them */
     uint64_t compaction_bytes;
     uint64_t snapshot_from; /* a snapshot from this node is being loaded or installed; 0: none */

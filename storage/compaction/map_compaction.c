@@ -15,6 +15,7 @@
 
 #include <stdio.h>
 #include <stdlib.h>
+#include <sys/stat.h>
 
 enum { RESERVES_LEFT = 4 }; /* so many times the reserve stay free on the disk, for the log and the map */
 
@@ -30,6 +31,15 @@ struct map_compaction {
     enum storage_status status; /* of the first failure */
     struct storage_error error;
 };
+
+uint64_t map_compaction_disk_bytes(const struct map *map)
+{
+    struct stat information;
+    int file = -1;
+    return mdb_env_get_fd(map->store->environment, &file) == 0 && fstat(file, &information) == 0
+               ? (uint64_t)information.st_size
+               : map->store->reading.file_bytes;
+}
 
 struct map_compaction *map_compaction_create(struct map *map)
 {
@@ -139,11 +149,13 @@ static enum storage_status begin_copy(struct map_compaction *compaction, struct 
     }
     struct map_meta *meta = allocate(sizeof *meta);
     struct map_databases databases;
-    status = map_store_open(&compaction->options, &compaction->copy, meta, &databases, error);
+    struct map_store *copy = NULL;
+    status = map_store_open(&compaction->options, &copy, meta, &databases, error);
     free(meta);
     if (status == STORAGE_OK) {
-        compaction->copy->front = &compaction->front;
-        stored_bytes_take(&compaction->copy->stored, &(struct stored_count){0}); /* not counted */
+        copy->front = &compaction->front;
+        stored_bytes_take(&copy->stored, &(struct stored_count){0}); /* not counted */
+        compaction->copy = copy;
         compaction->map->checkpoint.echo = echo_checkpoint;
         compaction->map->checkpoint.echo_context = compaction;
     }

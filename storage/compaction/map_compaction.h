@@ -26,6 +26,9 @@ struct map_compaction_progress {
     bool is_whole;
 };
 
+/* What the map's file takes on the disk: its pages, and the room that is reserved behind them. */
+uint64_t map_compaction_disk_bytes(const struct map *map);
+
 /* Does not touch the disk, so a checkpoint may be running. One at a time for a map. */
 struct map_compaction *map_compaction_create(struct map *map);
 /* Before the map is closed. Without map_compaction_end() files are left as by a crash. NULL is allowed. */

@@ -48,11 +48,11 @@ def delete_and_compact(cluster: Cluster, count: int, value_bytes: int) -> Compac
     cluster.wait_until_equal()
     assert all(node.command("SAVE", timeout=120) == "OK" for node in cluster.nodes)
     term, old_sizes = leader.status()["term"], [data_file_bytes(node) for node in cluster.nodes]
-    advice = kvcli(cluster.nodes, "status")
+    advice = kvcli(cluster.nodes, "--timeout", "30s", "status")
     assert advice.returncode == OK, advice.stdout
     with WriterLoad([leader.address], clients=2).start() as load:
         begun = time.monotonic()
-        with Started(cluster.nodes, "compact") as command:
+        with Started(cluster.nodes, "--timeout", "30s", "compact") as command:
             code, output, errors = command.end(1800)
         seconds = time.monotonic() - begun
         assert (code, errors) == (OK, "")

@@ -5,7 +5,7 @@ import signal
 from pathlib import Path
 
 import pytest
-from compacting import delete_and_compact
+from compacting import data_file_bytes, delete_and_compact
 from kvcli import INTERRUPTED, NOT_EXECUTED, OK, SERVER_ERROR, USAGE, Started, kvcli
 from kvd_cluster import STEADY, Cluster, Node, wait_until
 from small_disk import SmallDisk, why_not
@@ -33,6 +33,7 @@ def test_a_node_that_is_away_is_named_and_the_others_are_compacted(steady_cluste
     away, other = steady_cluster.followers()
     assert kvcli(steady_cluster.nodes, "compact", other.id).returncode == OK
     assert [node.id for node in steady_cluster.nodes if node.status()["compaction"] == "done"] == [other.id]
+    wait_until(lambda: other.status()["data_disk_bytes"] == data_file_bytes(other), 20, "it tells the size of the new file")
     assert kvcli(steady_cluster.nodes, "compact", "all").returncode == USAGE
     assert "node 9 is no member" in kvcli(steady_cluster.nodes, "compact", 9).stderr
     away.kill9()
@@ -72,7 +73,7 @@ def test_a_disk_without_room_for_the_copy_costs_no_write() -> None:
         with node.connect() as connection:  # each value takes twice its size, so the copy is larger than expected
             assert set(connection.pipeline([("SET", f"key:{number}", "x" * 2100) for number in range(4000)])) == {"OK"}
         assert node.command("SAVE") == "OK"
-        for free_megabytes, has_begun in ((14, True), (8, False)):
+        for free_megabytes, has_begun in ((16, True), (8, False)):
             disk.take(free_megabytes << 20)
             result = kvcli([node], "compact")
             assert result.returncode == SERVER_ERROR and "too little room for a copy" in result.stderr

@@ -27,7 +27,8 @@
  *   low_space          yes or no: disk or log are nearly full, what makes the data grow is refused
  *   disk_free_bytes    of the filesystem, for anybody
  *   log_room_bytes, map_room_bytes   can be written without asking the disk for more
- *   data_bytes, data_file_bytes, data_used_bytes   what is stored; the data file; its pages that are not free
+ *   data_bytes, data_file_bytes, data_used_bytes, data_disk_bytes   what is stored; all pages of the data
+ *                      file; those that are not free; the file with the room that is reserved in it
  *   compaction         of the data file: none, copying, waiting (for its readers), switching, done, failed
  *   compaction_bytes, compaction_error   what it has copied, of about data_bytes; why it has failed
  *   low_space_nodes    ids of the members that are low on space, as far as this node knows, by commas
@@ -222,6 +223,7 @@ static void write_data_file(const struct status_writer *writer, const struct nod
     write_metric(writer, "data_bytes", node, METRIC_DATA_BYTES);
     write_metric(writer, "data_file_bytes", node, METRIC_MAP_FILE);
     write_number(writer, "data_used_bytes", node->map_used_bytes);
+    write_number(writer, "data_disk_bytes", node->map_disk_bytes);
     write_text(writer, "compaction", node->compaction);
     write_number(writer, "compaction_bytes", node->compaction_bytes);
     write_text(writer, "compaction_error", node->compaction_error);

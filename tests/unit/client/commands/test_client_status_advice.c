@@ -175,12 +175,13 @@ static void members_that_do_not_find_each_other_say_why(void **state)
 static void only_files_that_are_mostly_free_are_worth_a_compaction(void **state)
 {
     (void)state;
-    static const uint64_t megabytes[][2] = {{1124, 100}, {3000, 1000}, {60, 1}, {1034, 10}}; /* file, used */
+    static const uint64_t megabytes[][2] = {{1124, 100}, {3000, 1000}, {60, 1}, {522, 10}}; /* file, used */
     struct cluster_status *status = make_status(4);
     for (size_t i = 0; i < 4; i++) {
         status->nodes[i].status.data_file_bytes = megabytes[i][0] << 20;
         status->nodes[i].status.data_used_bytes = megabytes[i][1] << 20;
     }
+    status->nodes[2].status.data_disk_bytes = status->nodes[3].status.data_disk_bytes = UINT64_C(1034) << 20;
     expect_advice(status, "kvcli compact would free about 2.0 GiB of disk space on nodes 1, 4\n");
 }
 

@@ -249,6 +249,7 @@ static const struct {
     {"raft_data_bytes", "kvd_data_bytes", 1},
     {"raft_data_file_bytes", "kvd_data_file_bytes", 1},
     {"raft_data_used_bytes", NULL, 0},
+    {"raft_data_disk_bytes", NULL, 0},
     {"raft_compaction_bytes", NULL, 0},
     {"raft_scrubs_total", "kvd_scrubs_total", 1},
     {"raft_snapshot_from", NULL, 0},
