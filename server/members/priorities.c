@@ -7,9 +7,9 @@
  *   applies entries in time. It is in touch with as many voters as the leader is.
  * - As the leader sees it: it answers heartbeats, has the right data, and its disk gets entries in time.
  *
- * In time: what was committed at one look is there at the next, a quarter of an election timeout later. So
- * clients do not wait long for the new leader to catch up. The handover begins when vitals have just come, so
- * it hardly ever goes to a node that has begun to stop, or stands still.
+ * In time: what was committed at one look is there at the next, a quarter of an election timeout later, or a
+ * second if that is less. So clients do not wait long for the new leader to catch up. The handover begins when
+ * vitals have just come, so it hardly ever goes to a node that has begun to stop, or stands still.
  *
  * The lead can only go to and fro if it falls to a lower priority again and again. Each such fall, and each
  * handover that fails, is a setback for the preferred node, and doubles its delay. Every member counts them
@@ -28,8 +28,9 @@
 
 enum {
     LOOKS_PER_TIMEOUT = 4,
-    SILENCE_MS = 2500, /* members send vitals every second */
-    SETBACKS_MAX = 9,  /* with the default delay of 10 s: 85 minutes */
+    LOOK_MS_MAX = 1000, /* the shortest delay must not pass between two looks */
+    SILENCE_MS = 2500,  /* members send vitals every second */
+    SETBACKS_MAX = 9,   /* with the default delay of 10 s: 85 minutes */
     /* In delays: */
     CHOICE_DELAYS = 60,    /* an operator's choice holds for 10 minutes */
     FORGIVEN_DELAYS = 360, /* a node that has led for an hour has no setbacks any more */
@@ -125,7 +126,8 @@ static void look(struct replica *replica, bool disk_hangs)
         }
     }
     priorities->look_commit = status.commit;
-    priorities->look_ms = replica->now_ms + replica->options.election_timeout_ms / LOOKS_PER_TIMEOUT;
+    const uint64_t interval_ms = replica->options.election_timeout_ms / LOOKS_PER_TIMEOUT;
+    priorities->look_ms = replica->now_ms + (interval_ms < LOOK_MS_MAX ? interval_ms : LOOK_MS_MAX);
 }
 
 /* ---- setbacks ------------------------------------------------------------------------------------ */

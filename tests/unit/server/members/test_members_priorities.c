@@ -352,6 +352,22 @@ static void test_not_while_its_disk_reads_nothing(void **state)
     }
 }
 
+static void test_not_while_its_disk_hangs_however_long_the_election_timeout(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(3, 23);
+    cluster->defaults.leader_priority_delay_ms = DELAY_MS;
+    cluster->defaults.election_timeout_ms = 6 * DELAY_MS;
+    cluster_start_all(cluster);
+    cluster_run(cluster, 8 * DELAY_MS);
+    struct cluster_node *high = prefer(cluster_follower(cluster, 0));
+    cluster_hold_disk(high, DISK_QUEUE_LOG, true);
+    expect_leader_to_stay(cluster, 4 * DELAY_MS);
+    cluster_hold_disk(high, DISK_QUEUE_LOG, false);
+    expect_lead_after_delay(high);
+    cluster_destroy(cluster);
+}
+
 static void test_not_if_its_data_differs(void **state)
 {
     (void)state;
@@ -520,6 +536,7 @@ int main(void)
         cmocka_unit_test(test_not_if_it_is_damaged),
         cmocka_unit_test(test_not_while_its_disk_is_slow),
         cmocka_unit_test(test_not_while_its_disk_reads_nothing),
+        cmocka_unit_test(test_not_while_its_disk_hangs_however_long_the_election_timeout),
         cmocka_unit_test(test_not_if_its_data_differs),
         cmocka_unit_test(test_not_while_it_reaches_only_the_leader),
         cmocka_unit_test(test_not_while_it_keeps_restarting_or_standing_still),
