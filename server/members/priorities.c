@@ -28,9 +28,10 @@
 
 enum {
     LOOKS_PER_TIMEOUT = 4,
-    LOOK_MS_MAX = 1000, /* the shortest delay must not pass between two looks */
-    SILENCE_MS = 2500,  /* members send vitals every second */
-    SETBACKS_MAX = 9,   /* with the default delay of 10 s: 85 minutes */
+    LOOK_MS_MAX = 1000,      /* the shortest delay must not pass between two looks */
+    SILENCE_MS = 2500,       /* members send vitals every second */
+    SUCCESSOR_FIT_MS = 1500, /* time for a look and for vitals */
+    SETBACKS_MAX = 9,        /* with the default delay of 10 s: 85 minutes */
     /* In delays: */
     CHOICE_DELAYS = 60,    /* an operator's choice holds for 10 minutes */
     FORGIVEN_DELAYS = 360, /* a node that has led for an hour has no setbacks any more */
@@ -184,11 +185,17 @@ void priorities_tick(struct replica *replica, bool disk_hangs)
 
 /* ---- who is to lead ------------------------------------------------------------------------------ */
 
-/* For a leader: for how long the peer still has to be fit. Only a leader sees whether it is. */
-static uint64_t wait_ms(const struct replica *replica, const struct peer *peer)
+/* For a leader: only a leader sees whether the peer is fit. */
+static uint64_t fit_since_ms(const struct replica *replica, const struct peer *peer)
 {
     const uint64_t led_since_ms = replica->priorities->led_since_ms, unfit_ms = peer->priority.unfit_ms;
-    return left_ms(replica, unfit_ms > led_since_ms ? unfit_ms : led_since_ms, delay_ms(replica, peer));
+    return unfit_ms > led_since_ms ? unfit_ms : led_since_ms;
+}
+
+/* For how long the peer still has to be fit. */
+static uint64_t wait_ms(const struct replica *replica, const struct peer *peer)
+{
+    return left_ms(replica, fit_since_ms(replica, peer), delay_ms(replica, peer));
 }
 
 /* The turn may not have noticed yet that this node leads. */
@@ -198,19 +205,27 @@ static bool is_known_to_lead(const struct replica *replica)
            replica->priorities->term == raft_get_term(replica->raft);
 }
 
-/* Of the voters above this priority: the highest of those that are ready within `soon_ms`, or else the one
- * that is ready first. NULL: there is none, or this node does not lead. */
-static const struct peer *find_best(const struct replica *replica, uint64_t above, uint64_t soon_ms)
+/* What a voter needs to be considered, and when it counts as ready. */
+struct demands {
+    uint64_t above_priority;
+    uint64_t fit_ms;  /* it has been fit for so long */
+    uint64_t soon_ms; /* its wait ends within this time */
+};
+
+/* The highest of the voters that are ready soon, or else the one that is ready first. NULL: there is none, or
+ * this node does not lead. */
+static const struct peer *find_best(const struct replica *replica, struct demands demands)
 {
     const struct peer *best = NULL;
     uint64_t best_ms = UINT64_MAX;
     for (uint32_t i = 0; i < replica->peers->count && is_known_to_lead(replica); i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (peer->is_self || priority_of(replica, peer) <= above ||
+        if (peer->is_self || priority_of(replica, peer) <= demands.above_priority ||
+            left_ms(replica, fit_since_ms(replica, peer), demands.fit_ms) > 0 ||
             !membership_is_voter(replica, peer->member.node_id)) {
             continue;
         }
-        const uint64_t ms = wait_ms(replica, peer) > soon_ms ? wait_ms(replica, peer) : 0;
+        const uint64_t ms = wait_ms(replica, peer) > demands.soon_ms ? wait_ms(replica, peer) : 0;
         if (best == NULL || ms < best_ms ||
             (ms == best_ms && priority_of(replica, peer) > priority_of(replica, best))) {
             best = peer;
@@ -223,20 +238,20 @@ static const struct peer *find_best(const struct replica *replica, uint64_t abov
 /* A higher one that is nearly ready is waited for: that saves a handover. */
 static const struct peer *find_preferred(const struct replica *replica)
 {
-    return find_best(replica, replica->options.leader_priority,
-                     replica->options.leader_priority_delay_ms / 2);
+    return find_best(replica, (struct demands){.above_priority = replica->options.leader_priority,
+                                               .soon_ms = replica->options.leader_priority_delay_ms / 2});
 }
 
-static bool is_ready(const struct replica *replica, const struct peer *peer)
+/* Nothing has gone wrong since the last look and the last vitals. */
+static bool is_still_fit(const struct peer *peer)
 {
-    return peer != NULL && wait_ms(replica, peer) == 0 && peer->breaks == peer->priority.breaks &&
-           !peer->report.low_space;
+    return peer != NULL && peer->breaks == peer->priority.breaks && !peer->report.low_space;
 }
 
 uint64_t priorities_find_successor(const struct replica *replica)
 {
-    const struct peer *best = find_best(replica, 0, 0);
-    return is_ready(replica, best) ? best->member.node_id : RAFT_NODE_NONE;
+    const struct peer *best = find_best(replica, (struct demands){.fit_ms = SUCCESSOR_FIT_MS});
+    return is_still_fit(best) ? best->member.node_id : RAFT_NODE_NONE;
 }
 
 bool priorities_hand_over_to_successor(struct replica *replica)
@@ -282,8 +297,9 @@ static bool has_work_to_finish(const struct replica *replica)
 void priorities_maybe_hand_over(struct replica *replica, uint64_t node_id)
 {
     const struct peer *best = find_preferred(replica);
-    if (!is_ready(replica, best) || best->member.node_id != node_id || choice_ms(replica) > 0 ||
-        has_work_to_finish(replica) || !replica_transfer_leadership(replica, node_id)) {
+    if (!is_still_fit(best) || wait_ms(replica, best) > 0 || best->member.node_id != node_id ||
+        choice_ms(replica) > 0 || has_work_to_finish(replica) ||
+        !replica_transfer_leadership(replica, node_id)) {
         return;
     }
     replica->priorities->leader = node_id; /* so it is a setback if it does not come to lead */

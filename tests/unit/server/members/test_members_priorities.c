@@ -213,6 +213,37 @@ static void test_a_leader_that_has_to_go_chooses_by_priority(void **state)
     }
 }
 
+/* As in a rolling restart. Another follower has the highest priority, but is down or low on space. */
+static void test_a_leader_that_has_to_go_does_not_wait_for_the_delay(void **state)
+{
+    (void)state;
+    for (uint32_t way = 0; way < 4; way++) {
+        struct cluster *cluster = create(5, 5, 24);
+        struct cluster_node *leader = prefer(cluster_find_leader(cluster));
+        struct cluster_node *near = prefer(cluster_follower(cluster, 3)),
+                            *unfit = cluster_follower(cluster, 2);
+        replica_options(leader->replica)->leader_priority_delay_ms = 10 * DELAY_MS;
+        replica_options(unfit->replica)->leader_priority = 2 * HIGH;
+        cluster_run(cluster, SLACK_MS);
+        if (way % 2 == 0) {
+            cluster_crash(unfit);
+        } else {
+            unfit->room = CLUSTER_DISK_LOW;
+        }
+        crash_and_return(near);
+        expect_leader_to_stay(cluster, DELAY_MS);
+        const uint64_t term = cluster_status(leader).term;
+        if (way / 2 == 0) {
+            replica_begin_shutdown(leader->replica);
+        } else {
+            cluster_tell_leader(cluster, "RAFT TRANSFER", "+OK");
+        }
+        (void)await_lead(near, SECOND_MS);
+        assert_int_equal(cluster_status(near).term, term + 1);
+        cluster_destroy(cluster);
+    }
+}
+
 static void test_requests_in_flight_are_all_answered(void **state)
 {
     (void)state;
@@ -529,6 +560,7 @@ int main(void)
         cmocka_unit_test(test_a_learner_is_preferred_only_when_it_votes),
         cmocka_unit_test(test_an_older_member_is_told_no_priority),
         cmocka_unit_test(test_a_leader_that_has_to_go_chooses_by_priority),
+        cmocka_unit_test(test_a_leader_that_has_to_go_does_not_wait_for_the_delay),
         cmocka_unit_test(test_requests_in_flight_are_all_answered),
         cmocka_unit_test(test_a_long_script_ends_first),
         cmocka_unit_test(test_a_snapshot_ends_first),
