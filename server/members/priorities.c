@@ -73,9 +73,10 @@ static uint8_t count_voters_in_touch(const struct replica *replica)
     return count;
 }
 
-void priorities_fill_own(const struct replica *replica, struct bus_priority *own)
+void priorities_tell_own(struct replica *replica, struct bus_priority *own)
 {
-    const struct priorities *priorities = replica->priorities;
+    struct priorities *priorities = replica->priorities;
+    priorities->told_priority = replica->options.leader_priority;
     *own = (struct bus_priority){
         .priority = (uint32_t)replica->options.leader_priority,
         .fit_ms = has_trouble(replica) ? 0 : replica->now_ms - priorities->unfit_ms,
@@ -296,6 +297,9 @@ static bool has_work_to_finish(const struct replica *replica)
 
 void priorities_maybe_hand_over(struct replica *replica, uint64_t node_id)
 {
+    if (replica->priorities->told_priority != replica->options.leader_priority) {
+        return; /* the others would go by the old priority, and count a setback */
+    }
     const struct peer *best = find_preferred(replica);
     if (!is_still_fit(best) || wait_ms(replica, best) > 0 || best->member.node_id != node_id ||
         choice_ms(replica) > 0 || has_work_to_finish(replica) ||

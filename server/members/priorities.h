@@ -17,13 +17,14 @@ struct priorities {
     uint64_t leader;      /* the last one known, or the one that this node hands over to; 0: none yet */
     uint64_t term, led_since_ms; /* of the last leader known */
     uint64_t chosen_term;        /* as in struct bus_priority */
+    uint64_t told_priority;      /* in the last vitals */
 };
 
 /* In every turn. It needs no turn of its own: heartbeats bring enough of them. `disk_hangs`: reads of the map
  * get no answer. */
 void priorities_tick(struct replica *replica, bool disk_hangs);
-/* What this node says in its vitals. */
-void priorities_fill_own(const struct replica *replica, struct bus_priority *own);
+/* Fills in what this node says in the vitals that it sends now. */
+void priorities_tell_own(struct replica *replica, struct bus_priority *own);
 /* What a member has said in its vitals. */
 void priorities_on_vitals(struct replica *replica, uint64_t node_id, const struct bus_priority *said);
 /* Right after that: hands over to this member, if it is preferred and has waited for long enough. */

@@ -98,7 +98,7 @@ static void tell(struct replica *replica)
 {
     struct bus_message message = {.type = BUS_MESSAGE_VITALS, .vitals = replica->vitals->own};
     struct bus_priority priority;
-    priorities_fill_own(replica, &priority);
+    priorities_tell_own(replica, &priority);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && peer->hello_known &&

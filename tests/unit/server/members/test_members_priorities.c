@@ -524,6 +524,24 @@ static void test_a_burst_of_changes_is_one_setback(void **state)
 
 /* ---- operators ----------------------------------------------------------------------------------- */
 
+static void test_a_leader_that_is_given_a_lower_priority_has_no_setback(void **state)
+{
+    (void)state;
+    struct cluster_node *high = create_with_preferred_leader(25);
+    struct cluster *cluster = high->cluster;
+    struct cluster_node *middle = cluster_follower(cluster, 0);
+    cluster_run(cluster, SECOND_MS + SECOND_MS / 2 - cluster->now_ms % SECOND_MS);
+    crash_and_return(middle); /* so its vitals come half a second after the leader's */
+    replica_options(middle->replica)->leader_priority = MIDDLE;
+    cluster_run(cluster, 2 * DELAY_MS - SECOND_MS / 4);
+    replica_options(high->replica)->leader_priority = 0;
+    (void)await_lead(middle, SLACK_MS);
+    (void)prefer(high);
+    expect_lead_after_delay(high);
+    assert_false(cluster_has_event(middle, "priority-delayed"));
+    cluster_destroy(cluster);
+}
+
 static void test_an_operators_choice_holds_for_a_while(void **state)
 {
     (void)state;
@@ -576,6 +594,7 @@ int main(void)
         cmocka_unit_test(test_each_crash_of_the_preferred_leader_doubles_its_delay),
         cmocka_unit_test(test_each_handover_that_fails_doubles_the_delay),
         cmocka_unit_test(test_a_burst_of_changes_is_one_setback),
+        cmocka_unit_test(test_a_leader_that_is_given_a_lower_priority_has_no_setback),
         cmocka_unit_test(test_an_operators_choice_holds_for_a_while),
         cmocka_unit_test(test_an_operators_choice_ends_when_the_former_leader_is_restarted),
     };
