@@ -8,8 +8,8 @@
  * - As the leader sees it: it answers heartbeats, has the right data, and its disk gets entries in time.
  *
  * In time: what was committed at one look is there at the next, a quarter of an election timeout later, or a
- * second if that is less. So clients do not wait long for the new leader to catch up. The handover begins when
- * vitals have just come, so it hardly ever goes to a node that has begun to stop, or stands still.
+ * second if that is less. So clients do not wait long for the new leader to catch up. The handover begins
+ * when vitals have just come, so it hardly ever goes to a node that has begun to stop, or stands still.
  *
  * The lead can only go to and fro if it falls to a lower priority again and again. Each such fall, and each
  * handover that fails, is a setback for the preferred node, and doubles its delay. Every member counts them

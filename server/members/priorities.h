@@ -32,7 +32,8 @@ void priorities_maybe_hand_over(struct replica *replica, uint64_t node_id);
 /* An operator has made this leader begin a transfer. */
 void priorities_note_transfer(struct replica *replica);
 /* For a leader that has to go: the voter of the highest priority that has been fit for its delay. The lead
- * moves anyway, so one that is fit now is the next best. RAFT_NODE_NONE: there is none with a priority above 0. */
+ * moves anyway, so one that is fit now is the next best.
+ * RAFT_NODE_NONE: there is none with a priority above 0. */
 uint64_t priorities_find_successor(const struct replica *replica);
 /* Begins to hand over to that one. False: there is none, or it cannot take over. */
 bool priorities_hand_over_to_successor(struct replica *replica);

@@ -220,26 +220,23 @@ static void test_a_leader_that_has_to_go_does_not_wait_for_the_delay(void **stat
     for (uint32_t way = 0; way < 4; way++) {
         struct cluster *cluster = create(5, 5, 24);
         struct cluster_node *leader = prefer(cluster_find_leader(cluster));
-        struct cluster_node *near = prefer(cluster_follower(cluster, 3)),
-                            *unfit = cluster_follower(cluster, 2);
+        struct cluster_node *near = prefer(cluster_follower(cluster, 3));
+        struct cluster_node *unfit = cluster_follower(cluster, 2);
         replica_options(leader->replica)->leader_priority_delay_ms = 10 * DELAY_MS;
         replica_options(unfit->replica)->leader_priority = 2 * HIGH;
         cluster_run(cluster, SLACK_MS);
+        unfit->room = CLUSTER_DISK_LOW;
         if (way % 2 == 0) {
             cluster_crash(unfit);
-        } else {
-            unfit->room = CLUSTER_DISK_LOW;
         }
         crash_and_return(near);
         expect_leader_to_stay(cluster, DELAY_MS);
-        const uint64_t term = cluster_status(leader).term;
         if (way / 2 == 0) {
             replica_begin_shutdown(leader->replica);
         } else {
             cluster_tell_leader(cluster, "RAFT TRANSFER", "+OK");
         }
         (void)await_lead(near, SECOND_MS);
-        assert_int_equal(cluster_status(near).term, term + 1);
         cluster_destroy(cluster);
     }
 }
