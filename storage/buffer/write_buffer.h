@@ -67,7 +67,9 @@ struct write_buffer {
     size_t dead_trees;                 /* in a table of nodes: at most so many are marked */
     uint64_t generation;               /* of the newest view; 0: it has none */
     uint32_t views_count;
-    bool is_retired; /* only views still need it */
+    bool is_retired;        /* only views still need it */
+    bool is_uncounted;      /* `stored_growth` lacks some of its changes */
+    uint64_t stored_growth; /* what it adds to the stored bytes of older layers; less is a sum that wraps */
 };
 
 /* Of an entry that was made while the table had views. */

@@ -482,6 +482,7 @@ static void put(struct map *map, struct map_part *part, const struct map_name *n
     const struct hash_cache_key cache_key = map_cache_key(map, part, name);
     const uint64_t content_hash = hash_stored(name, stored);
     struct replaced replaced;
+    map_count_change(map, part, name, stored);
     const bool was_there = find_replaced(map, part, name, cache_key, &replaced);
     if (replaced.has_nodes || stored->has_nodes) {
         change_tree(map, part, name, &replaced, stored); /* it may wait for the disk */
@@ -545,6 +546,7 @@ bool map_put_expiry(struct map *map, unsigned database, const uint8_t *key, size
         return true;
     }
     const uint64_t content_hash = hash_stored(&name, &record.value);
+    map_count_change(map, part, &name, &record.value);
     subtract(map, part, replaced);
     add(map, part, map_cache_key(map, part, &name), &record.value, content_hash);
     struct write_buffer *active = map_active_of(map, part);
@@ -565,6 +567,7 @@ bool map_remove(struct map *map, struct map_part *part, const struct map_name *n
     if (!find_replaced(map, part, name, cache_key, &replaced)) {
         return false;
     }
+    map_count_change(map, part, name, NULL);
     if (replaced.has_nodes) {
         map_kill_tree(map, part, &replaced.root);
     }

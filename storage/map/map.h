@@ -162,6 +162,11 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
 /* Borrowed until that row changes. map_clear() leaves rows alone. */
 struct map_row map_get_row(const struct map *map, enum map_row_kind kind);
 
+/* What the node remembers of the uses of keys. The map only keeps the pointer for commands. May be NULL. */
+struct key_uses;
+void map_set_uses(struct map *map, struct key_uses *uses);
+struct key_uses *map_uses(const struct map *map);
+
 /* ---- keys that are not there ---- */
 
 /* A place among the entries: the end of the last whole one. */
@@ -286,6 +291,13 @@ void map_free_spare_pages(struct map *map);
 
 /* False: the map is of a kvd that did not note how much its keys take. */
 bool map_is_counted(const struct map *map);
+/* While this is on, each write looks up what it replaces, so that map_exact_bytes() knows the answer. */
+void map_set_counting(struct map *map, bool is_on);
+/* What stored_bytes would be if a checkpoint had just written everything. False: counting is off, or has not
+ * been on since the last checkpoint began. */
+bool map_exact_bytes(const struct map *map, uint64_t *bytes);
+/* What a key with this value adds to that; for a long key, about. */
+uint64_t map_key_bytes(const uint8_t *key, size_t key_size, const struct map_value *value);
 /* Counts the keys on about so many more pages. The thread that writes checkpoints. */
 enum storage_status map_count_some(struct map *map, uint64_t pages,
                                    struct storage_error *error) STORAGE_MUST_CHECK;

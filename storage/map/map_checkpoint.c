@@ -213,6 +213,7 @@ struct map_checkpoint *map_freeze(struct map *map)
     assert(!map->checkpoint.is_begun);
     freeze_parts(map);
     note_databases(map);
+    map_keep_counts(map);
     map->frozen_index = map->meta.applied_index;
     map->frozen_bytes = map->bytes_since_freeze;
     map->bytes_since_freeze = 0;
@@ -305,6 +306,8 @@ static void merge_tables(struct write_buffer *newer, const struct write_buffer *
     }
     newer->cleared = older->cleared;
     newer->dead_trees += older->dead_trees;
+    newer->stored_growth += older->stored_growth;
+    newer->is_uncounted |= older->is_uncounted;
     if (older->nodes != NULL) {
         merge_tables(write_buffer_nodes(newer), older->nodes);
     }

@@ -26,6 +26,8 @@ struct map_checkpoint {
     struct map_meta meta;
     struct map_row_share rows[MAP_ROWS_COUNT];
     struct space_need need;
+    uint64_t stored_before[MAP_DATABASES]; /* the bytes of each part in LMDB, before it was written ... */
+    bool was_counted;                      /* ... if they were known */
     bool written;
     bool is_paced;
     struct paced_sync sync;
@@ -69,6 +71,8 @@ struct map {
     size_t buffer_bytes_max;
     uint64_t replay_ms;
     bool paces_syncs;
+    bool counts_changes;
+    struct key_uses *uses;
     uint64_t work_bytes;
     struct pace pace;
     uint64_t generation; /* of a view (write_buffer.h); else MAP_GENERATION_LIVE */
@@ -189,6 +193,11 @@ void map_replace_store(struct map *map, struct map_store *store);
 
 /* Of struct map_usage. */
 uint64_t map_stored_bytes(const struct map *map);
+/* Before a name gets this value, as it is stored. NULL: before it is removed. */
+void map_count_change(struct map *map, struct map_part *part, const struct map_name *name,
+                      const struct map_value *stored);
+/* Before a checkpoint begins, whose thread changes the counts of the store. */
+void map_keep_counts(struct map *map);
 
 /* Nobody reads this table any more. Frees it, or leaves that to map_free_retired_memory(). */
 void map_retire_buffer(struct map *map, struct write_buffer *buffer);

@@ -40,6 +40,16 @@ uint64_t map_digest(const struct map *map)
     return map->meta.digest;
 }
 
+void map_set_uses(struct map *map, struct key_uses *uses)
+{
+    map->uses = uses;
+}
+
+struct key_uses *map_uses(const struct map *map)
+{
+    return map->uses;
+}
+
 static void clear_in_draft(struct map *map, struct map_part *part)
 {
     map_use_part(map, part);

@@ -48,6 +48,7 @@ struct map_view *map_view_open(struct map *map)
     shown->generation = ++map->views.generation;
     shown->store = map->store;
     shown->pace = map->pace;
+    shown->uses = map->uses;
     shown->meta = map->meta;
     shown->nothing = map->nothing;
     shown->node_bytes = map->node_bytes;

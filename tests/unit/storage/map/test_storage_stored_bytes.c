@@ -12,7 +12,7 @@ static uint64_t stored_bytes(const struct map *map)
 }
 
 /* Strings with short and long keys, with and without expiry; trees in two databases; now and then a flush. */
-static void change(struct map *map, uint64_t *chance, int steps)
+static void change_in_memory(struct map *map, uint64_t *chance, int steps)
 {
     static const uint8_t value[VALUE_BYTES_MAX];
     char key[LONG_KEY_BYTES + 1];
@@ -34,6 +34,11 @@ static void change(struct map *map, uint64_t *chance, int steps)
             testing_clear(map);
         }
     }
+}
+
+static void change(struct map *map, uint64_t *chance, int steps)
+{
+    change_in_memory(map, chance, steps);
     testing_checkpoint(map);
 }
 
@@ -127,11 +132,47 @@ static void keys_are_counted_again_if_the_record_is_missing_old_or_damaged(void 
     }
 }
 
+/* With changes in both tables, before and after the frozen one is written or thawed. */
+static void the_exact_size_is_what_the_next_checkpoint_finds(void **state)
+{
+    struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
+    struct storage_error error;
+    uint64_t chance = 2, before, after;
+    change(map, &chance, 300);
+    change_in_memory(map, &chance, 10);
+    map_set_counting(map, true);
+    assert_false(map_exact_bytes(map, &before));
+    testing_checkpoint(map);
+    for (int round = 0; round < 30; round++) {
+        change_in_memory(map, &chance, 150);
+        struct map_checkpoint *checkpoint = map_freeze(map);
+        change_in_memory(map, &chance, 150);
+        testing_begin(map);
+        (void)map_put_expiry(map, 0, (const uint8_t *)"00001", 5, (struct map_version){1, 0},
+                             round % 2 ? 9000 : 0);
+        map_end_entry(map, 1);
+        assert_true(map_exact_bytes(map, &before));
+        if (round % 3 == 0) {
+            assert_true(map_thaw(map, checkpoint));
+        } else {
+            assert_int_equal(map_checkpoint_write(checkpoint, &error), STORAGE_OK);
+            assert_true(map_exact_bytes(map, &after) && after == before);
+            map_checkpoint_finish(map, checkpoint);
+        }
+        assert_true(map_exact_bytes(map, &after) && after == before);
+        const size_t row_bytes = map_get_row(map, MAP_ROW_DATABASES).size; /* a freeze renews it */
+        testing_checkpoint(map);
+        assert_int_equal(stored_bytes(map) - map_get_row(map, MAP_ROW_DATABASES).size, before - row_bytes);
+    }
+    map_close(map);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         testing_in_directory(each_key_counts_with_its_bytes_and_no_longer_than_it_is_there),
         testing_in_directory(the_sum_stays_right_through_changes_and_starts),
+        testing_in_directory(the_exact_size_is_what_the_next_checkpoint_finds),
         testing_in_directory(keys_are_counted_again_if_the_record_is_missing_old_or_damaged),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
