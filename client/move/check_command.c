@@ -133,8 +133,8 @@ static void check_state(struct check *check, const struct shard *shard)
     if (info_number(info, "evicted_keys:") > 0 &&
         info_after(info, "maxmemory_policy:noeviction")[0] == '\0') {
         findings_add(findings, WILL_FAIL, "a server that evicts keys",
-                     "kvd never evicts, so the data would grow. Give cached keys an expiry, or leave the "
-                     "cache in Redis.",
+                     "The data would grow in kvd. Name the caches with CONFIG SET cache-databases, and set "
+                     "maxmemory and maxmemory-policy.",
                      "%s has evicted %lu", name, info_number(info, "evicted_keys:"));
     }
     const long long skew_ms =

@@ -8,6 +8,8 @@
 #include "storage_bytes.h"
 #include "stream_tokens.h"
 
+#include <stdio.h>
+
 static const char *read_within(const struct argument *text, int64_t min, int64_t max, const char *problem,
                                uint64_t *value)
 {
@@ -41,12 +43,47 @@ static void write_number(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t val
     text[number_write_uint64(text, value)] = '\0';
 }
 
+/* Numbers, with commas or blanks between them. */
+static const char *read_caches(const struct argument *text, uint64_t *caches)
+{
+    _Static_assert(CACHE_DATABASES_MAX == 64, "as the error says");
+    *caches = 0;
+    for (size_t begin = 0, end = 0; begin < text->size; begin = ++end) {
+        int64_t database;
+        while (end < text->size && text->bytes[end] != ',' && text->bytes[end] != ' ') {
+            end++;
+        }
+        if (end == begin) {
+            continue;
+        }
+        if (!number_parse_int64(text->bytes + begin, end - begin, &database) || database < 0 ||
+            database >= CACHE_DATABASES_MAX) {
+            return "argument must be a list of databases from 0 to 63, such as 1,2";
+        }
+        *caches |= UINT64_C(1) << database;
+    }
+    return NULL;
+}
+
+static void write_caches(char text[CLUSTER_SETTING_TEXT_BYTES_MAX], uint64_t caches)
+{
+    size_t size = 0;
+    text[0] = '\0';
+    for (unsigned database = 0; database < CACHE_DATABASES_MAX; database++) {
+        if (cache_databases_have(caches, database)) {
+            size += (size_t)snprintf(text + size, CLUSTER_SETTING_TEXT_BYTES_MAX - size, "%s%u",
+                                     size == 0 ? "" : ",", database);
+        }
+    }
+}
+
 const struct cluster_setting_form CLUSTER_SETTING_FORMS[CLUSTER_SETTINGS_COUNT] = {
     [CLUSTER_SETTING_KEY_EVENTS] = {"notify-keyspace-events", key_event_classes_read, key_event_classes_write,
                                     0},
     [CLUSTER_SETTING_STREAM_BLOCK] = {"stream-node-max-entries", read_block, write_number, 100},
     [CLUSTER_SETTING_TOKEN_SECONDS] = {"stream-idmp-duration", read_token_seconds, write_number, 100},
     [CLUSTER_SETTING_TOKENS_MAX] = {"stream-idmp-maxsize", read_tokens_max, write_number, 100},
+    [CLUSTER_SETTING_CACHES] = {"cache-databases", read_caches, write_caches, 0},
 };
 _Static_assert((int)KEY_EVENT_CLASSES_TEXT_BYTES_MAX <= CLUSTER_SETTING_TEXT_BYTES_MAX, "room for each");
 

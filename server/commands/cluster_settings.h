@@ -18,10 +18,19 @@ enum cluster_setting {
     CLUSTER_SETTING_STREAM_BLOCK,
     CLUSTER_SETTING_TOKEN_SECONDS,
     CLUSTER_SETTING_TOKENS_MAX,
+    CLUSTER_SETTING_CACHES, /* a bit for each database whose keys may be evicted */
     CLUSTER_SETTINGS_COUNT,
 };
 
-enum { CLUSTER_SETTING_TEXT_BYTES_MAX = 24 }; /* with the zero byte at its end */
+enum {
+    CACHE_DATABASES_MAX = 64,                                 /* only the first ones can be caches */
+    CLUSTER_SETTING_TEXT_BYTES_MAX = 3 * CACHE_DATABASES_MAX, /* with the zero byte at its end */
+};
+
+static inline bool cache_databases_have(uint64_t caches, unsigned database)
+{
+    return database < CACHE_DATABASES_MAX && (caches >> database & 1) != 0;
+}
 
 struct cluster_setting_form {
     const char *name;

@@ -48,6 +48,7 @@ enum {
     COMMAND_RULES_VERSION_OF_IMPORT = 9,          /* and more forms of RESTORE */
     COMMAND_RULES_VERSION_OF_LARGE_THINGS = 9,    /* values in pieces, uploads, no limits on elements */
     COMMAND_RULES_VERSION_OF_GATEWAYS = 9,
+    COMMAND_RULES_VERSION_OF_EVICTION = 9,
     COMMAND_RULES_VERSION_MIN = 1, /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
@@ -108,6 +109,7 @@ enum command_flag {
     COMMAND_ALLOW_MULTI = 1ULL << 34,      /* may stand in a transaction, though it has COMMAND_ADMIN */
     COMMAND_TAKES_LARGE = 1ULL << 49,      /* its values may be as large as any: see request_sizes.h */
     COMMAND_REPEATS = 1ULL << 50,          /* a write that may answer one element again and again: XCLAIM */
+    COMMAND_TOUCHES = 1ULL << 51,          /* counts as a use of its keys, though it has COMMAND_LOOKS */
     COMMAND_ALLOW_FEED = 1ULL << 48,       /* a write that may name a feed: XACK, XTRIM */
     /* Only told by COMMAND and COMMAND DOCS: */
     COMMAND_NO_MULTI = 1ULL << 35,
@@ -268,6 +270,7 @@ struct command_context {
          * thrown away, and the read waits. */
         bool met_due_key;
         struct reply_stream *stream; /* see large_replies.h; NULL: the reply is kept whole */
+        bool touches_nothing;        /* CLIENT NO-TOUCH */
         bool has_sent;               /* out: a part of its reply has left */
         bool is_ahead_of_map; /* out: it met one that has by log_time_ms, and not by the map's log time */
     } read;
@@ -291,6 +294,7 @@ struct command_context {
         const struct command_subcommand *subcommand; /* out: that was run; NULL: none */
         uint32_t keys_found, keys_missed;            /* out: that were looked up */
         uint32_t keys_expired;                       /* out: that were removed because they are due */
+        uint32_t keys_evicted;                       /* out */
         uint32_t capitals;                           /* in its name as it was sent: see command_spell() */
         const struct command *sent;                  /* by the client; NULL: this command */
         const char *counted_error; /* of a script's command: if the reply is the same, it counts once */
@@ -554,6 +558,8 @@ enum { COMMAND_OPCODE_SETTLE = 915 };
 enum { COMMAND_OPCODE_PIECE = 916, COMMAND_OPCODE_UPLOADED = 917, COMMAND_OPCODE_DROP_UPLOAD = 918 };
 /* Internal: changes the table of gateways (server/gateway/table/gateway_table.h). */
 enum { COMMAND_OPCODE_GATEWAY = 919 };
+/* Internal: removes keys of a cache (keys/evict.h). */
+enum { COMMAND_OPCODE_EVICT = 920 };
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

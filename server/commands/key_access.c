@@ -2,10 +2,12 @@
 #include "key_access.h"
 
 #include "allocate.h"
+#include "command_categories.h"
 #include "command_text.h"
 #include "field_times.h"
 #include "glob.h"
 #include "import_row.h"
+#include "key_uses.h"
 
 #include <assert.h>
 #include <string.h>
@@ -79,6 +81,22 @@ bool key_is_visible(struct command_context *context, const struct map_value *val
     return true;
 }
 
+/* As in Redis, EXISTS, TTL and their like use no key, and TOUCH does even after CLIENT NO-TOUCH. */
+static void note_use(const struct command_context *context, const struct argument *key)
+{
+    struct key_uses *uses = key_uses_of(context->map, context->database);
+    if (uses == NULL) {
+        return;
+    }
+    const struct command *command = context->command;
+    const bool only_looks = (command->flags & (COMMAND_LOOKS | COMMAND_TOUCHES)) == COMMAND_LOOKS;
+    const bool is_touch = (command->flags & COMMAND_TOUCHES) != 0 && command->group == GROUP_GENERIC;
+    if (!only_looks && (is_touch || !context->read.touches_nothing)) {
+        key_uses_note(uses, key_uses_tag(context->map, context->database, key),
+                      (command->flags & COMMAND_WRITE) == 0 || context->trial.is_on);
+    }
+}
+
 static bool find(struct command_context *context, const struct argument *key, bool only_looks,
                  struct map_value *value)
 {
@@ -88,6 +106,7 @@ static bool find(struct command_context *context, const struct argument *key, bo
     *(found ? &context->counts.keys_found : &context->counts.keys_missed) += 1;
     if (found) {
         value->expiry_ms = key_own_expiry(value);
+        note_use(context, key);
     }
     return found;
 }
@@ -180,6 +199,7 @@ static bool tell_if_expired(struct command_context *context, const struct argume
 
 void key_tell_renewal(struct command_context *context, const struct argument *key)
 {
+    note_use(context, key);
     if (key_events_are_on(context)) {
         (void)tell_if_expired(context, key);
         key_event(context, KEY_EVENTS_NEW, "new", key);
@@ -213,6 +233,17 @@ bool key_matches(struct command_context *context, const struct argument *pattern
     return matches;
 }
 
+/* A command that has found the key before has used it already. */
+static void note_store(const struct command_context *context, const struct argument *key)
+{
+    const struct key_uses *uses = key_uses_of(context->map, context->database);
+    if (uses != NULL &&
+        (context->counts.keys_found == 0 ||
+         key_uses_get(uses, key_uses_tag(context->map, context->database, key)).idle_ms > 0)) {
+        note_use(context, key);
+    }
+}
+
 bool key_store_value(struct command_context *context, const struct argument *key, struct map_value value)
 {
     if (is_past(context, value.expiry_ms, context->log_time_ms)) {
@@ -230,6 +261,7 @@ bool key_store_value(struct command_context *context, const struct argument *key
     if (context->refusal != NULL) {
         return false;
     }
+    note_store(context, key);
     if (key_events_are_on(context) &&
         (!tell_if_expired(context, key) || (context->command->flags & COMMAND_RENEWS_KEY) != 0)) {
         key_event(context, KEY_EVENTS_NEW, "new", key);

@@ -18,12 +18,14 @@
  * maxmemory is a limit that users choose, with the rules of Redis. What is stored counts for it, and not the
  * pages: those stay half empty when keys go. Only what a checkpoint has measured counts: changes in memory
  * may replace as much as they add. When they might go beyond it, one follows soon. The keys in the map of an
- * older kvd are counted first, in slices. Until then its pages count.
+ * older kvd are counted first, in slices. Until then its pages count. A cluster with caches knows the size
+ * after each write, and refuses nothing while it can evict (caches.c).
  *
  * This is the only file that decides whether there is room for a command.
  */
 #include "disk_space.h"
 
+#include "caches.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "report.h"
@@ -173,17 +175,24 @@ static bool is_map_short(const struct replica *replica)
            usage->map_bytes / MAP_SHARES;
 }
 
+static uint64_t data_bytes(const struct replica *replica)
+{
+    uint64_t bytes;
+    return map_exact_bytes(replica->map, &bytes) ? bytes : find_usage(replica)->stored_bytes;
+}
+
 bool disk_space_is_over_maxmemory(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;
-    return limit != 0 && replica->map != NULL && find_usage(replica)->stored_bytes > limit;
+    return limit != 0 && replica->map != NULL && data_bytes(replica) > limit && !caches_make_room(replica);
 }
 
 /* The next checkpoint may find the data on the other side of it. */
 static bool may_cross_maxmemory(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;
-    if (limit == 0) {
+    uint64_t exact_bytes;
+    if (limit == 0 || map_exact_bytes(replica->map, &exact_bytes)) {
         return false;
     }
     const struct map_usage *usage = find_usage(replica);
@@ -198,7 +207,7 @@ static void tell_of_maxmemory(struct replica *replica)
         replica->disk_space->was_over_maxmemory = is_over;
         replica_log(replica, is_over ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO,
                     is_over ? "over-maxmemory" : "over-maxmemory-ended", "data_bytes=%llu maxmemory=%llu",
-                    (unsigned long long)find_usage(replica)->stored_bytes,
+                    (unsigned long long)data_bytes(replica),
                     (unsigned long long)replica->options.data_bytes_max);
     }
 }
@@ -213,8 +222,11 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     const uint64_t share = map.map_bytes / MAP_SHARES;
     const uint64_t empty = map.used_bytes > map.stored_bytes ? map.used_bytes - map.stored_bytes : 0;
     view->data_bytes = map.stored_bytes;
+    (void)map_exact_bytes(replica->map, &view->data_bytes);
+    view->has_caches = replica->caches->uses.caches != 0;
     view->data_limit_bytes = share > empty ? share - empty : 1;
-    if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes) {
+    if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes &&
+        !caches_make_room(replica)) {
         view->data_limit_bytes = replica->options.data_bytes_max;
     }
     view->log_limit_bytes = log.map_bytes / LOG_SHARES * LOG_SHARES_SHORT;

@@ -19,6 +19,7 @@ void page_reads_destroy(struct replica *replica)
 {
     struct page_reads *reads = replica->page_reads;
     page_wait_deinit(replica, &reads->of_expiry);
+    page_wait_deinit(replica, &reads->of_eviction);
     assert(TAILQ_EMPTY(&reads->queue) && reads->locks_count == 0);
     replica->jobs_out -= reads->postponed != NULL ? 1 : 0;
     disk_job_destroy(reads->postponed);

@@ -8,6 +8,7 @@
 #include "apply_command.h"
 #include "apply_prefetch.h"
 #include "batch.h"
+#include "caches.h"
 #include "channels.h"
 #include "checkpoint.h"
 #include "command_preload.h"
@@ -207,6 +208,9 @@ static void apply_next_command(struct replica *replica)
     const bool is_cached = application->batch != NULL && application->batch->script_clock_ms != 0;
     if (number % APPLY_PREFETCH_STEP == 0 && !is_cached) {
         apply_prefetch(replica->map, &application->commands, number);
+    }
+    if (call.command->opcode == COMMAND_OPCODE_EVICT) {
+        caches_note_eviction(replica);
     }
     if (call.command->opcode == COMMAND_OPCODE_PURGE) {
         replica->batches->purge_in_flight = false;

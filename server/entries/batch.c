@@ -101,6 +101,7 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->waiters_count = 0;
     batch->commands_count = batch->clients_writes = 0;
     batch->weight = batch->clients_bytes = 0;
+    batch->evicts.keys = batch->evicts.bytes = 0;
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;

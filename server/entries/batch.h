@@ -35,6 +35,10 @@ struct batch {
         uint64_t process_id, next;
         uint32_t count_at, end; /* 0: there is none */
     } origin;
+    struct { /* see eviction.c */
+        uint64_t keys, bytes;
+        uint32_t first_choice;
+    } evicts;
     uint64_t script_clock_ms; /* it holds what scripts wrote, who saw this log time; 0: it does not */
     bool changes_users;       /* one of these did: see users_mark.h */
     bool was_overtaken;       /* scripts went first once; the next ones wait for it */

@@ -15,6 +15,7 @@
  *   STATE      u64 term | u64 index | u64 log time
  *   VITALS     see vitals_codec.c
  *   CHANNELS   see channels_codec.c
+ *   USES       { u32 tag | u8 frequency }*
  *
  * Entries carry no index: they follow log.index one by one, so that a gap cannot be said.
  *
@@ -208,6 +209,9 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
         return;
     case BUS_MESSAGE_CHANNELS:
         channels_codec_encode(out, &message->channels);
+        return;
+    case BUS_MESSAGE_USES:
+        byte_buffer_append(out, message->uses->bytes, message->uses->size);
         return;
     case BUS_MESSAGE_COMMANDS:
         encode_commands(out, message);
@@ -508,6 +512,8 @@ static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message
         return vitals_codec_decode(cursor, &message->vitals);
     case BUS_MESSAGE_CHANNELS:
         return channels_codec_decode(cursor, &message->channels);
+    case BUS_MESSAGE_USES:
+        return take_rest(cursor, &message->uses);
     case BUS_MESSAGE_COMMANDS:
         return decode_commands(cursor, type, &message->commands);
     case BUS_MESSAGE_JOIN_ANSWER:
@@ -579,6 +585,8 @@ void bus_message_deinit(struct bus_message *message)
         raft_payload_unref(message->commands.payload);
     } else if (message->type == BUS_MESSAGE_CHANNELS) {
         raft_payload_unref(message->channels.payload);
+    } else if (message->type == BUS_MESSAGE_USES) {
+        raft_payload_unref(message->uses);
     } else if (message->type == BUS_MESSAGE_SNAPSHOT_BEGIN) {
         raft_payload_unref(message->snapshot_begin.membership);
     }

@@ -78,4 +78,14 @@ static inline void take_state(struct cursor *cursor, struct bus_state *state)
     state->log_time_ms = take_number(cursor, 8);
 }
 
+/* All bytes that are left, in a payload of their own. */
+static inline bool take_rest(struct cursor *cursor, struct raft_payload **payload)
+{
+    const uint32_t size = (uint32_t)cursor->left;
+    *payload = raft_payload_create(size);
+    memcpy((*payload)->bytes, take_bytes(cursor, size), size);
+    (*payload)->size = size;
+    return true;
+}
+
 #endif

@@ -19,7 +19,7 @@ enum {
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
      * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
      * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER. 12: hellos
-     * tell the replica ports */
+     * tell the replica ports; uses of keys */
     BUS_PROTOCOL_VERSION = 12,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
@@ -30,6 +30,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_CHANNELS = 10, /* publish and subscribe, among nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_ORDER = 11,    /* ... in the order of one server */
     BUS_PROTOCOL_VERSION_OF_PRIORITY = 12, /* vitals tell the leader-priority */
+    BUS_PROTOCOL_VERSION_OF_USES = 12,     /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
@@ -66,7 +67,8 @@ enum {
     ROW(BUS_MESSAGE_STATE, 10, BUS_FOR_REPLICA)                                                              \
     ROW(BUS_MESSAGE_COMMANDS, 11, BUS_FOR_REPLICA)                                                           \
     ROW(BUS_MESSAGE_VITALS, 13, BUS_FOR_REPLICA)                                                             \
-    ROW(BUS_MESSAGE_CHANNELS, 14, BUS_FOR_REPLICA)
+    ROW(BUS_MESSAGE_CHANNELS, 14, BUS_FOR_REPLICA)                                                           \
+    ROW(BUS_MESSAGE_USES, 15, BUS_FOR_REPLICA)
 
 enum bus_message_type {
 #define BUS_MESSAGE_NUMBER(type, number, taker) type = number,
@@ -298,6 +300,7 @@ struct bus_message {
         struct bus_vitals vitals;
         struct bus_commands commands;
         struct bus_channels channels;
+        struct raft_payload *uses; /* keys that were read: the news of server/commands/key_uses.h. Owned */
         struct bus_join_answer join_answer;
         struct bus_snapshot_begin snapshot_begin;
         struct bus_snapshot_end snapshot_end;

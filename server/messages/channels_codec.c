@@ -32,11 +32,7 @@ bool channels_codec_decode(struct cursor *cursor, struct bus_channels *channels)
         channels->handed > channels->acknowledged) {
         return false;
     }
-    const uint32_t size = (uint32_t)cursor->left;
-    channels->payload = raft_payload_create(size);
-    memcpy(channels->payload->bytes, take_bytes(cursor, size), size);
-    channels->payload->size = size;
-    return true;
+    return take_rest(cursor, &channels->payload);
 }
 
 void channels_codec_write_record(struct byte_buffer *out, const struct channels_record *record)

@@ -87,6 +87,7 @@ struct replica {
     struct application *application;
     struct backups *backups;
     struct batches *batches;
+    struct caches *caches;
     struct channels *channels;
     struct checkpointing *checkpointing;
     struct clocks *clocks;

@@ -165,6 +165,7 @@ struct replica_options {
     uint64_t checkpoint_idle_ms;   /* ... or after so long without writes */
     uint64_t log_tail_bytes;       /* kept in the log for slow followers, though the map on disk has it */
     uint64_t data_bytes_max;       /* maxmemory; 0: no limit */
+    uint64_t eviction_policy;      /* maxmemory-policy: enum eviction_policy */
     /* Requests and replies of one client in flight, before nothing more is read from it. */
     uint64_t client_pending_bytes_max;
     uint64_t pending_bytes_max; /* ... of all clients */

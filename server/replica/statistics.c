@@ -147,7 +147,10 @@ void statistics_run(struct replica *replica, struct command_context *context,
     struct byte_buffer *out = context->reply->out;
     if (out == NULL) { /* nobody waits for the reply here */
         command_run(context);
-        statistics->counts.keys_expired_total += replica_leads(replica) ? context->counts.keys_expired : 0;
+        if (replica_leads(replica)) {
+            statistics->counts.keys_expired_total += context->counts.keys_expired;
+            statistics->counts.keys_evicted_total += context->counts.keys_evicted;
+        }
         return;
     }
     const struct command *command = context->counts.sent == NULL ? context->command : context->counts.sent;

@@ -70,6 +70,8 @@ static const struct replaced {
      "It holds for the whole cluster, which keeps it: send CONFIG SET notify-keyspace-events once"},
     {"stream-node-max-entries|stream-idmp-duration|stream-idmp-maxsize", "100",
      "It holds for the whole cluster, which keeps it: send CONFIG SET once"},
+    {"cache-databases", "",
+     "It holds for the whole cluster, which keeps it: send CONFIG SET cache-databases once"},
     {"client-output-buffer-limit", "normal 0 0 0|replica *|slave *|pubsub 32mb 8mb 60",
      "client-pending-bytes and pending-bytes limit the replies that clients do not take"},
     {"maxmemory-clients", "0", "pending-bytes, client-memory and pipeline-memory limit what clients take"},

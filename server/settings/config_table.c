@@ -1,5 +1,6 @@
 /* config_table.c: every setting of kvd, one row each. */
 #include "config_internal.h"
+#include "eviction_policy.h"
 #include "minimum.h"
 #include "renamed_settings.h"
 #include "streams.h"
@@ -19,7 +20,6 @@ enum { FIXED = false, LIVE = true }; /* is_changeable */
 
 static const char *const follower_reads_choices[] = {"linearizable", "stale", NULL};
 static const char *const doubt_choices[] = {"lose", "put-back", NULL};
-static const char *const eviction_choices[] = {"noeviction", NULL};
 static const char *const id_words[] = {"auto", NULL}; /* for 0 */
 static const char *const outage_choices[] = {"error", "close", NULL};
 const char *const yes_choices[] = {"no", "yes", NULL};
@@ -309,11 +309,14 @@ const struct setting config_settings[] = {
      "space. The data may fill a third of it."},
     {GROUP_STORAGE, "maxmemory", LIVE, SETTING_BYTES, AT(replica.data_bytes_max), "0", 0, INT64_MAX, NULL,
      "SIZE",
-     "While the stored data is larger than this, commands that may add to it are answered -OOM. It "
-     "limits the data, and not the node's memory. The same on all members. 0: no limit."},
-    {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(eviction), "noeviction", 0, 0,
-     eviction_choices, "noeviction",
-     "No key is ever evicted: for a cache, leave maxmemory at 0 and let keys expire."},
+     "While the stored data is larger than this, keys of caches are evicted. If there are none, commands "
+     "that may add to the data are answered -OOM. It limits the data, and not the node's memory. The same "
+     "on all members. 0: no limit."},
+    {GROUP_STORAGE, "maxmemory-policy", LIVE, SETTING_CHOICE, AT(replica.eviction_policy), "noeviction", 0, 0,
+     EVICTION_POLICY_NAMES, "POLICY",
+     "Which keys are evicted above maxmemory: noeviction, allkeys-lru, allkeys-lfu, allkeys-random, "
+     "volatile-lru, volatile-lfu, volatile-random or volatile-ttl. It applies only to the databases that "
+     "CONFIG SET cache-databases has named. The same on all members."},
 
     {GROUP_FORMS, "hash-max-listpack-entries", LIVE, SETTING_NUMBER, AT(encodings.hash.entries), "512", 0,
      INT64_MAX, NULL, "NUMBER",

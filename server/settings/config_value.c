@@ -212,10 +212,10 @@ static bool set_choice(struct config *config, const struct setting *setting, con
             return true;
         }
     }
-    if (setting->choices[1] == NULL) {
-        (void)snprintf(problem, problem_bytes, "can only be %s. %s", setting->choices[0], setting->help);
-    } else {
-        (void)snprintf(problem, problem_bytes, "is not one of %s", setting->placeholder);
+    size_t size = 0;
+    for (uint64_t i = 0; setting->choices[i] != NULL && size < problem_bytes; i++) {
+        size += (size_t)snprintf(problem + size, problem_bytes - size, "%s%s",
+                                 i == 0 ? "is not one of " : "|", setting->choices[i]);
     }
     return false;
 }

@@ -6,6 +6,7 @@
 #include "apply.h"
 #include "backup.h"
 #include "batch.h"
+#include "caches.h"
 #include "channels.h"
 #include "checkpoint.h"
 #include "client.h"
@@ -239,6 +240,7 @@ struct replica_parts {
     struct application application;
     struct backups backups;
     struct batches batches;
+    struct caches caches;
     struct channels channels;
     struct notifications notifications;
     struct checkpointing checkpointing;
@@ -281,6 +283,7 @@ static struct replica *allocate_parts(void)
     replica->application = &parts->application;
     replica->backups = &parts->backups;
     replica->batches = &parts->batches;
+    replica->caches = &parts->caches;
     replica->channels = &parts->channels;
     replica->notifications = &parts->notifications;
     replica->checkpointing = &parts->checkpointing;
@@ -403,6 +406,7 @@ void replica_destroy(struct replica *replica)
     raft_destroy(replica->raft);
     map_compaction_destroy(replica->compaction->files);
     map_close(replica->map);
+    caches_destroy(replica);
     statistics_deinit(replica->statistics);
     free(replica);
 }

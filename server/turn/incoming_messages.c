@@ -1,4 +1,5 @@
 /* incoming_messages.c: hands each message of another node to its part. */
+#include "caches.h"
 #include "channels.h"
 #include "clocks.h"
 #include "formation.h"
@@ -96,6 +97,9 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         return;
     case BUS_MESSAGE_CHANNELS:
         relay_on_frame(replica, &replica->channels->relay, peer, &message->channels);
+        return;
+    case BUS_MESSAGE_USES:
+        key_uses_take_news(&replica->caches->uses, message->uses->bytes, message->uses->size);
         return;
     case BUS_MESSAGE_HELLO: /* the connection took them: see BUS_MESSAGES */
     case BUS_MESSAGE_REFUSED:

@@ -3,12 +3,14 @@
 #include "access.h"
 #include "apply.h"
 #include "batch.h"
+#include "caches.h"
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
 #include "commit_times.h"
 #include "compaction.h"
 #include "disk_space.h"
+#include "eviction.h"
 #include "finished_jobs.h"
 #include "formation.h"
 #include "forwarding.h"
@@ -51,6 +53,7 @@ void replica_set_time(struct replica *replica, uint64_t now_ms, uint64_t wall_cl
     if (replica->raft != NULL) {
         raft_set_time(replica->raft, now_ms);
         leader_commands_set_clock(replica);
+        caches_follow(replica);
     }
 }
 
@@ -127,6 +130,8 @@ static void work(struct replica *replica)
         snapshot_tick(replica, persist_is_idle(replica));
         sessions_dispatch(replica);
         leader_commands_purge(replica);
+        caches_follow(replica);
+        eviction_propose(replica);
         late_nodes_tick(replica);
         if (!replica->returning_clients->are_awaited) {
             if (batch_has_scripts(replica)) {
@@ -187,6 +192,7 @@ static void take_turn(struct replica *replica)
         compaction_tick(replica);
         checkpoint_tick(replica);
         disk_space_tick(replica);
+        caches_tick(replica);
         report_tick(replica);
         priorities_tick(replica, page_reads_hang(replica));
         vitals_tick(replica, replica->sessions->clients_count);
@@ -238,7 +244,8 @@ uint64_t replica_deadline_ms(const struct replica *replica)
         disk_space_deadline_ms(replica), report_deadline_ms(replica),
         vitals_deadline_ms(replica),     scrub_deadline_ms(replica),
         lost_files_deadline_ms(replica), replica->shutting_down ? replica->now_ms + 10 : UINT64_MAX,
-        compaction_deadline_ms(replica),
+        compaction_deadline_ms(replica), caches_deadline_ms(replica),
+        eviction_deadline_ms(replica),
     };
     for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
         deadline_ms = others[i] < deadline_ms ? others[i] : deadline_ms;

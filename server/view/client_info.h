@@ -70,7 +70,7 @@ struct client_info {
     bool is_monitor;       /* MONITOR: it sees the commands of others */
     struct tracking_options tracking;
     bool asking;
-    bool no_evict, no_touch;                     /* as CLIENT was told; only shown */
+    bool no_evict, no_touch;                     /* as CLIENT was told; the first is only shown */
     uint64_t written_index;                      /* the log entry of its last write; 0: it has none */
     uint32_t channels, patterns, shard_channels; /* to which it has subscribed */
     uint64_t query_bytes;                        /* input from the present request on */

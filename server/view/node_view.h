@@ -137,7 +137,7 @@ struct node_view_counts {
     uint64_t clients_total, clients_refused, input_bytes_total, output_bytes_total;
     uint64_t commands_total, redirects_total, unknown_total, error_replies_total;
     uint64_t items_put_back_total;
-    uint64_t keys_found_total, keys_missed_total, keys_expired_total;
+    uint64_t keys_found_total, keys_missed_total, keys_expired_total, keys_evicted_total;
     uint64_t denied_logins_total, denied_commands_total, denied_keys_total, denied_channels_total;
     uint64_t slow_readers_total; /* that were closed */
 };
@@ -268,6 +268,8 @@ struct node_view {
     uint64_t data_bytes;                        /* what is stored, as of the last checkpoint */
     uint64_t log_limit_bytes, data_limit_bytes; /* beyond them, what makes the data grow is refused */
     uint64_t maxmemory_bytes;                   /* as set */
+    uint64_t eviction_policy;                   /* enum eviction_policy */
+    bool has_caches;                            /* cache-databases names some */
     bool low_space;           /* the disk is nearly full: what makes the data grow is refused */
     uint64_t disk_free_bytes; /* of the filesystem, beyond what this node has reserved */
     const char *damage;       /* what the scrub found on the disk; "": nothing */

@@ -175,12 +175,12 @@ def test_members_with_different_limits_have_the_same_data(cluster):
     cluster.wait_until_equal()
 
 
-def test_who_asks_for_eviction_is_told_that_there_is_none(cluster):
+def test_who_asks_for_eviction_without_a_cache_is_told(cluster):
     set_limit(addresses_of(cluster), 0)
     with connect(cluster.nodes[0]) as connection:
-        assert "No key is ever evicted" in connection.command("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru")
+        assert "no database is a cache" in connection.command("CONFIG", "SET", "maxmemory", "1gb", "maxmemory-policy", "allkeys-lru")
         assert connection.command("CONFIG", "GET", "maxmemory") == [b"maxmemory", b"0"]
         assert (info(connection)["maxmemory_human"], info(connection)["maxmemory_policy"]) == ("0B", "noeviction")
     assert run_kvd("--check-config", "--maxmemory", "1gb", "--maxmemory-policy", "noeviction").returncode == 0
-    result = run_kvd("--check-config", "--maxmemory", "1gb", "--maxmemory-policy", "allkeys-lru")
-    assert result.returncode == EXIT_USAGE and "No key is ever evicted" in result.stderr
+    result = run_kvd("--check-config", "--maxmemory", "1gb", "--maxmemory-policy", "lru")
+    assert result.returncode == EXIT_USAGE and "is not one of noeviction|allkeys-lru|" in result.stderr

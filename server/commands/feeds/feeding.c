@@ -96,15 +96,15 @@ static bool is_for(const struct item *change, const struct feed *feed)
                : change->a.bytes[0] == feed->database && argument_compare(key, feed->key) == 0;
 }
 
-/* Of kvd's own commands, only those that remove what has expired change keys by themselves. */
+/* Of kvd's own commands, only those that evict or remove what has expired change keys by themselves. */
 static struct stream_id append_change(struct open_stream *open, const struct feed *feed,
                                       const struct item *change, const struct command *command,
                                       const struct stream_id *first)
 {
-    const bool is_expiry = (command->flags & COMMAND_INTERNAL) != 0;
+    const bool is_own = (command->flags & COMMAND_INTERNAL) != 0;
     const struct argument key = key_of(change);
     struct feed_entry entry = {
-        .op = "put", .key = &key, .command = is_expiry ? NULL : command->name, .first = first};
+        .op = "put", .key = &key, .command = is_own ? NULL : command->name, .first = first};
     struct map_value value;
     struct argument bytes;
     struct byte_buffer room = {0};
@@ -115,7 +115,7 @@ static struct stream_id append_change(struct open_stream *open, const struct fee
         entry.op = "flush";
         entry.key = NULL;
     } else if (!key_look(open->context, &key, &value)) {
-        entry.op = is_expiry ? "expired" : "del";
+        entry.op = !is_own ? "del" : command->opcode == COMMAND_OPCODE_EVICT ? "evicted" : "expired";
     } else if (feed->has_values && value.type == MAP_VALUE_STRING &&
                string_size(&value) <= FEED_VALUE_BYTES_MAX && key_find(open->context, &key, &value)) {
         bytes = string_join(open->context, &value, &room);

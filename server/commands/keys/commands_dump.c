@@ -6,6 +6,7 @@
 #include "item_limits.h"
 #include "key_access.h"
 #include "key_rows.h"
+#include "key_uses.h"
 #include "large_replies.h"
 #include "map_pages.h"
 #include "minimum.h"
@@ -179,16 +180,18 @@ void command_dump(struct command_context *context)
 
 struct restore_options {
     bool replaces;
-    bool is_absolute; /* the ttl is a time of the wall clock */
+    bool is_absolute;                /* the ttl is a time of the wall clock */
+    int64_t idle_seconds, frequency; /* -1: not given */
 };
 
-/* How old the value is, and how often it was read: kvd does not note that, so they are only checked. */
-static const char *restore_check_usage(const struct argument *number, bool is_idle_time)
+static const char *restore_parse_usage(const struct argument *number, bool is_idle_time,
+                                       struct restore_options *options)
 {
     int64_t count;
     if (!number_parse_int64(number->bytes, number->size, &count)) {
         return ERROR_NOT_AN_INTEGER;
     }
+    *(is_idle_time ? &options->idle_seconds : &options->frequency) = count;
     if (is_idle_time) {
         return count < 0 ? "ERR Invalid IDLETIME value, must be >= 0" : NULL;
     }
@@ -199,7 +202,7 @@ static const char *restore_parse(const struct argument *arguments, uint32_t coun
                                  struct restore_options *options)
 {
     bool has_usage = false;
-    *options = (struct restore_options){0};
+    *options = (struct restore_options){.idle_seconds = -1, .frequency = -1};
     for (uint32_t i = 4; i < count; i++) {
         const bool is_idle_time = command_word_is(&arguments[i], "idletime");
         if (command_word_is(&arguments[i], "replace")) {
@@ -207,7 +210,7 @@ static const char *restore_parse(const struct argument *arguments, uint32_t coun
         } else if (command_word_is(&arguments[i], "absttl")) {
             options->is_absolute = true;
         } else if ((is_idle_time || command_word_is(&arguments[i], "freq")) && i + 1 < count && !has_usage) {
-            const char *error = restore_check_usage(&arguments[++i], is_idle_time);
+            const char *error = restore_parse_usage(&arguments[++i], is_idle_time, options);
             if (error != NULL) {
                 return error;
             }
@@ -484,6 +487,22 @@ static const char *restore_value(struct command_context *context, uint64_t expir
                : restore_error(result);
 }
 
+static void restore_usage(const struct command_context *context, const struct restore_options *options)
+{
+    struct key_uses *uses = key_uses_of(context->map, context->database);
+    if (uses == NULL) {
+        return;
+    }
+    const uint32_t tag = key_uses_tag(context->map, context->database, &context->arguments[1]);
+    struct key_use use = key_uses_get(uses, tag);
+    if (options->idle_seconds >= 0) {
+        use.idle_ms = min_u64((uint64_t)options->idle_seconds, UINT32_MAX) * 1000;
+    } else if (options->frequency >= 0) {
+        use.frequency = (uint8_t)options->frequency;
+    }
+    key_uses_set(uses, tag, use);
+}
+
 void command_restore(struct command_context *context)
 {
     const struct argument *key = &context->arguments[1];
@@ -510,6 +529,7 @@ void command_restore(struct command_context *context)
                   "64 MiB for a member, and a quarter of request-memory for a collection";
     }
     if (error == NULL) {
+        restore_usage(context, &options);
         reply_simple(context->reply, "OK");
     } else {
         reply_error(context->reply, error);

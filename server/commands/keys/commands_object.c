@@ -4,6 +4,7 @@
 #include "item_limits.h"
 #include "key_access.h"
 #include "key_rows.h"
+#include "key_uses.h"
 #include "number_parse.h"
 #include "open_key.h"
 
@@ -101,6 +102,17 @@ static void object_encoding(struct command_context *context)
     }
 }
 
+/* NULL: the database is no cache, or the reply becomes a part of the map, where all nodes must agree. */
+static const struct key_uses *find_uses(const struct command_context *context)
+{
+    return context->write.keeps_reply ? NULL : key_uses_of(context->map, context->database);
+}
+
+static struct key_use find_use(const struct command_context *context, const struct key_uses *uses)
+{
+    return key_uses_get(uses, key_uses_tag(context->map, context->database, &context->arguments[2]));
+}
+
 static void object_refcount(struct command_context *context)
 {
     struct map_value value;
@@ -108,14 +120,24 @@ static void object_refcount(struct command_context *context)
     if (!find_or_null(context, &value)) {
         return;
     }
-    const bool is_shared = is_integer(&value, &number) && number >= 0 && number < SHARED_INTEGERS;
+    const struct key_uses *uses = find_uses(context);
+    const bool has_own_use = uses != NULL && uses->has_limit &&
+                             (eviction_policy_is_lru(uses->policy) || eviction_policy_is_lfu(uses->policy));
+    const bool is_shared =
+        !has_own_use && is_integer(&value, &number) && number >= 0 && number < SHARED_INTEGERS;
     reply_integer(context->reply, is_shared ? INT_MAX : 1);
 }
 
 static void object_freq(struct command_context *context)
 {
+    const struct key_uses *uses = find_uses(context);
     struct map_value value;
-    if (find_or_null(context, &value)) {
+    if (!find_or_null(context, &value)) {
+        return;
+    }
+    if (uses != NULL && eviction_policy_is_lfu(uses->policy)) {
+        reply_integer(context->reply, find_use(context, uses).frequency);
+    } else {
         reply_error(
             context->reply,
             "ERR An LFU maxmemory policy is not selected, access frequency not tracked. Please note that "
@@ -125,20 +147,30 @@ static void object_freq(struct command_context *context)
 
 static void object_idletime(struct command_context *context)
 {
+    const struct key_uses *uses = find_uses(context);
     struct map_value value;
-    if (find_or_null(context, &value)) {
+    if (!find_or_null(context, &value)) {
+        return;
+    }
+    if (uses == NULL) {
         reply_error(context->reply, "ERR idle time not tracked: no key is evicted");
+    } else if (eviction_policy_is_lfu(uses->policy)) {
+        reply_error(context->reply,
+                    "ERR An LFU maxmemory policy is selected, idle time not tracked. Please note that when "
+                    "switching between policies at runtime LRU and LFU data will take some time to adjust.");
+    } else {
+        reply_integer(context->reply, (int64_t)(find_use(context, uses).idle_ms / 1000));
     }
 }
 
 const struct command_subcommand COMMAND_OBJECT_SUBCOMMANDS[] = {
     {"encoding", 3, COMMAND_READ, object_encoding, "Tells in which form Redis would hold the value.", "key",
      "nondeterministic_output"},
-    {"freq", 3, COMMAND_READ, object_freq, "Always an error: kvd does not count how often keys are read.",
+    {"freq", 3, COMMAND_READ, object_freq, "Tells how often a key of a cache is used, under an LFU policy.",
      "key", "nondeterministic_output"},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"idletime", 3, COMMAND_READ, object_idletime, "Always an error: kvd does not note when keys are read.",
-     "key", "nondeterministic_output"},
+    {"idletime", 3, COMMAND_READ, object_idletime,
+     "Tells for how many seconds a key of a cache was not used.", "key", "nondeterministic_output"},
     {"refcount", 3, COMMAND_READ, object_refcount, "Tells how many references Redis would have to the value.",
      "key", "nondeterministic_output"},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},

@@ -139,8 +139,8 @@ COMMAND_ROW(swapdb, 315, command_swapdb, COMMAND_WRITE | COMMAND_FAST | COMMAND_
             .check = command_check_swapdb, .rules = 7, .group = GROUP_SERVER, .since = "4.0.0",
             .complexity = "O(1)", .summary = "Exchanges the keys of two databases.",
             .syntax = "index1 index2")
-COMMAND_ROW(touch, 215, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = -2,
-            KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "3.2.1",
+COMMAND_ROW(touch, 215, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_TOUCHES | COMMAND_FAST,
+            .arity = -2, KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "3.2.1",
             .complexity = "O(N) where N is the number of keys",
             .summary = "Counts how many of the keys exist.", .syntax = "key [key ...]",
             .tips = "request_policy:multi_shard response_policy:agg_sum")

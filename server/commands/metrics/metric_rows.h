@@ -157,6 +157,8 @@ METRIC_ROW(KEYS_MISSED, COUNTER, PLAIN, COUNTED(keys_missed_total), "keys_missed
            "Keys that were read, and were not there")
 METRIC_ROW(KEYS_EXPIRED, COUNTER, PLAIN, COUNTED(keys_expired_total), "keys_expired_total",
            "Keys whose time was over; the leader counts them")
+METRIC_ROW(KEYS_EVICTED, COUNTER, PLAIN, COUNTED(keys_evicted_total), "keys_evicted_total",
+           "Keys of caches that were removed to stay within maxmemory; the leader counts them")
 
 /* ---- disk ---- */
 METRIC_ROW(DISK_FREE, GAUGE, PLAIN, node->disk_free_bytes, "disk_free_bytes",
@@ -170,7 +172,8 @@ METRIC_ROW(LOG_LIMIT, GAUGE, PLAIN, node->log_limit_bytes, "log_limit_bytes",
            "With more in the log, writes that make the data grow are refused")
 METRIC_ROW(LOG_FILE, GAUGE, PLAIN, node->log_file_bytes, "log_file_bytes", "Size of the log's files")
 METRIC_ROW(DATA_BYTES, GAUGE, PLAIN, node->data_bytes, "data_bytes",
-           "Size of the stored data, without the empty parts of its pages, as of the last checkpoint")
+           "Size of the stored data, without the empty parts of its pages; as of the last checkpoint, unless "
+           "there are caches")
 METRIC_ROW(DATA_LIMIT, GAUGE, PLAIN, node->data_limit_bytes, "data_limit_bytes",
            "With more data, writes that make it grow are refused")
 METRIC_ROW(MAP_FILE, GAUGE, PLAIN, node->map_file_bytes, "data_file_bytes", "Size of the data's file")

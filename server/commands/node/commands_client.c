@@ -512,7 +512,7 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
     {"no-evict", 3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_no_evict, "Does nothing: kvd evicts no clients.", "<ON | OFF>", NULL},
     {"no-touch", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_no_touch,
-     "Does nothing: kvd does not note when keys are read.", "<ON | OFF>", NULL},
+     "The reads of this connection do not count as uses of keys in a cache.", "<ON | OFF>", NULL},
     {"pause", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_pause, "Lets the clients of this node wait, or only those that write.", "timeout [WRITE | ALL]",
      NULL},

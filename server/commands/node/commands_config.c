@@ -30,6 +30,7 @@ static const struct {
     {"appendfsync", "always"}, /* an acknowledged write is on the disks of a majority */
     {"appendonly", "yes"},
     {"bind", NULL},
+    {"cache-databases", NULL},
     {"cluster-enabled", NULL},
     {"daemonize", "no"},
     {"databases", "256"},
@@ -243,6 +244,12 @@ static bool check_value(struct command_context *context, const struct argument *
     }
     if (is_in_force(place, &answer, value)) {
         return true;
+    }
+    /* An application that asks for eviction has to learn that it would get -OOM instead. */
+    if (command_word_is(name, "maxmemory-policy") && !command_word_is(value, "noeviction") &&
+        cluster_setting(context->map, CLUSTER_SETTING_CACHES) == 0) {
+        refuse(context, name, "no database is a cache, so no key can be evicted: see cache-databases");
+        return false;
     }
     *is_own = place >= ANSWERS_COUNT || command_word_is(name, "maxclients");
     if (!*is_own) {

@@ -2,12 +2,13 @@
  *
  * The role is that of Redis: the leader is the master, all others are slaves of it. Some checks fail if a
  * field is missing, so those of Redis 7.0 are all there (test_against_redis.py has the exceptions). What kvd
- * has not, as eviction of keys, is 0 or what an idle Redis says. The log stands for the append-only
+ * has not, as eviction of clients, is 0 or what an idle Redis says. The log stands for the append-only
  * file, and a checkpoint for an RDB file.
  *
  * Numbers that are metrics come from their table (metric_rows.h).
  */
 #include "command_text.h"
+#include "eviction_policy.h"
 #include "memory_stats.h"
 #include "metrics.h"
 #include "node_rows.h"
@@ -180,12 +181,13 @@ static void write_scripts_memory(struct byte_buffer *text, const struct node_vie
 
 static void write_memory(struct byte_buffer *text, const struct node_view *node)
 {
-    append_memory(text, node, "used_memory", METRIC_MEMORY);
+    /* Whoever watches a cache compares this with maxmemory. */
+    append_memory(text, node, "used_memory", node->has_caches ? METRIC_DATA_BYTES : METRIC_MEMORY);
     append_memory(text, node, "used_memory_rss", METRIC_MEMORY);
     append_memory(text, node, "used_memory_peak", METRIC_MEMORY_PEAK);
     append_memory(text, node, "total_system_memory", METRIC_MACHINE_MEMORY);
     append_size(text, "maxmemory", (int64_t)node->maxmemory_bytes);
-    command_text_append(text, "maxmemory_policy:noeviction\r\n");
+    command_text_append(text, "maxmemory_policy:%s\r\n", EVICTION_POLICY_NAMES[node->eviction_policy]);
     append(text, node, "data_bytes", METRIC_DATA_BYTES);
     append(text, node, "mem_clients_normal", METRIC_CLIENT_MEMORY);
     append(text, node, "write_buffer_bytes", METRIC_BUFFER);
@@ -270,7 +272,7 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
     append(text, node, "rejected_connections", METRIC_CONNECTIONS_REFUSED);
     append(text, node, "sync_full", METRIC_SNAPSHOTS_SENT);
     append(text, node, "expired_keys", METRIC_KEYS_EXPIRED);
-    command_text_append(text, "evicted_keys:0\r\n");
+    append(text, node, "evicted_keys", METRIC_KEYS_EVICTED);
     append(text, node, "keyspace_hits", METRIC_KEYS_FOUND);
     append(text, node, "keyspace_misses", METRIC_KEYS_MISSED);
     append(text, node, "total_error_replies", METRIC_ERRORS);

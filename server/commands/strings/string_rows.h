@@ -191,8 +191,8 @@ COMMAND_ROW(setrange, 119, command_setrange, COMMAND_WRITE | COMMAND_GROWS | COM
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_setrange,
             .value_bytes = command_setrange_bytes, .rules = 5, .group = GROUP_STRING, .since = "2.2.0",
             .complexity = "O(1)", .summary = "Overwrites a part of a value.", .syntax = "key offset value")
-COMMAND_ROW(strlen, 110, command_strlen, COMMAND_READ | COMMAND_LOOKS | COMMAND_FAST, .arity = 2,
-            ONE_KEY(KEY_RO), .group = GROUP_STRING, .since = "2.2.0", .complexity = "O(1)",
+COMMAND_ROW(strlen, 110, command_strlen, COMMAND_READ | COMMAND_LOOKS | COMMAND_TOUCHES | COMMAND_FAST,
+            .arity = 2, ONE_KEY(KEY_RO), .group = GROUP_STRING, .since = "2.2.0", .complexity = "O(1)",
             .summary = "Tells a value's size in bytes.", .syntax = "key")
 COMMAND_ROW(substr, 120, command_getrange, COMMAND_READ, .arity = 4, ONE_KEY(KEY_RO | KEY_ACCESS),
             .check = command_check_getrange, .group = GROUP_STRING, .since = "1.0.0",

@@ -6,6 +6,7 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
+#include "evict.h"
 #include "item_draw.h"
 #include "upload.h"
 
@@ -50,6 +51,17 @@ static const struct command PURGE = {
     .complexity = "O(N) where N is the number of keys that are removed",
     .summary = "Removes keys that have expired.",
     .syntax = "until",
+};
+
+static const struct command EVICT = {
+    .name = "kvd.evict",
+    .opcode = COMMAND_OPCODE_EVICT,
+    .arity = -3,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_LOOKS | COMMAND_REPLACES | COMMAND_ALLOW_FEED,
+    .run = evict_run,
+    KEYS(EVICT_FIRST_KEY, -1, 1, KEY_RM | KEY_DELETE),
+    .group = GROUP_GENERIC,
+    .rules = COMMAND_RULES_VERSION_OF_EVICTION,
 };
 
 static const struct command CLOCK = {
@@ -263,12 +275,27 @@ static const struct command CLUSTER_CONFIG = {
     .rules_of = cluster_settings_rules,
 };
 
-static const struct command *const INTERNAL[] = {
-    &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
-    &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
-    &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE,
-    &PIECE,           &UPLOADED,  &DROP_UPLOAD,   &GATEWAY};
+static const struct command *const INTERNAL[] = {&PURGE,
+                                                 &CLOCK,
+                                                 &TRANSACTION,
+                                                 &READ_TRANSACTION,
+                                                 &ORIGIN,
+                                                 &EFFECTS,
+                                                 &ADD_SCRIPTS,
+                                                 &REPLACE_SCRIPTS,
+                                                 &LED_TRANSACTION,
+                                                 &ADD_USERS,
+                                                 &REPLACE_USERS,
+                                                 &LED_ACL,
+                                                 &CLUSTER_CONFIG,
+                                                 &POP,
+                                                 &SEED,
+                                                 &SETTLE,
+                                                 &PIECE,
+                                                 &UPLOADED,
+                                                 &DROP_UPLOAD,
+                                                 &GATEWAY,
+                                                 &EVICT};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

@@ -112,6 +112,7 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .session.selection = &run->selection,
         .map = replica->map,
         .read.draws = &run->draws,
+        .read.touches_nothing = client->info.no_touch,
         .write.may_block = client->wait != NULL,
         .write.has_waited = client_is_blocked(client),
         .memory = &run->memory,

@@ -269,6 +269,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     view->log_room_bytes = space.room_bytes;
     view->maxmemory_bytes = replica->options.data_bytes_max;
     compaction_fill_view(replica, view);
+    view->eviction_policy = replica->options.eviction_policy;
     if (replica->map == NULL) {
         return;
     }

@@ -196,7 +196,7 @@ static const struct {
     {"rejected_connections", "kvd_connections_refused_total", 1},
     {"sync_full", "kvd_snapshots_sent_total", 1},
     {"expired_keys", "kvd_keys_expired_total", 1},
-    {"evicted_keys", NULL, 0},
+    {"evicted_keys", "kvd_keys_evicted_total", 1},
     {"keyspace_hits", "kvd_keys_found_total", 1},
     {"keyspace_misses", "kvd_keys_missed_total", 1},
     {"total_error_replies", "kvd_error_replies_total", 1},
@@ -360,6 +360,7 @@ static void fill_with_numbers(struct node_view *node)
         &node->counts.keys_found_total,
         &node->counts.keys_missed_total,
         &node->counts.keys_expired_total,
+        &node->counts.keys_evicted_total,
     };
     for (size_t i = 0; i < sizeof numbers / sizeof numbers[0]; i++) {
         *numbers[i] = next += 1001;

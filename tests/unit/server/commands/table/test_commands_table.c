@@ -263,6 +263,7 @@ static const struct {
     {891, "feed"},
     {331, "gateway"},
     {919, "kvd.gateway"},
+    {920, "kvd.evict"},
     {892, "import"},
     {893, "restore-asking"},
 
@@ -282,7 +283,7 @@ static void opcodes_are_for_ever(void **state)
     (void)state;
     uint32_t count;
     command_table(&count);
-    assert_int_equal(sizeof OPCODES / sizeof OPCODES[0], count + 7); /* seven are internal */
+    assert_int_equal(sizeof OPCODES / sizeof OPCODES[0], count + 8); /* eight are internal */
     for (size_t i = 0; i < sizeof OPCODES / sizeof OPCODES[0]; i++) {
         const struct command *command = command_by_opcode(OPCODES[i].opcode);
         assert_non_null(command);

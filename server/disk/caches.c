@@ -1,0 +1,126 @@
+/* caches.c: what every node does for the databases that are caches, since any node may lead next.
+ *
+ * It has its map count the size of the data with each write. It remembers the uses of keys (key_uses.h), and
+ * tells the other members of the reads that it has served. News that are lost only make a choice worse.
+ *
+ * And it decides for its own clients whether a write above maxmemory is refused: only if eviction cannot make
+ * room. The numbers of keys mostly tell that. But the last keys of a cache may be ones that are never
+ * evicted, or the leader may have other settings. So a node also refuses when entries have come for seconds
+ * without an eviction among them.
+ */
+#include "caches.h"
+
+#include "import_row.h"
+#include "peers.h"
+#include "replica_state.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    NEWS_INTERVAL_MS = 100,
+    STALL_MS = 5000,
+    STALL_ENTRIES = 64, /* time alone also passes while nobody leads */
+    USES_SHARES = 4,    /* of request-memory: one is for the table of uses */
+};
+
+uint64_t caches_keys(const struct replica *replica, unsigned database)
+{
+    const enum eviction_policy policy = (enum eviction_policy)replica->options.eviction_policy;
+    if (policy == EVICT_NOTHING || !cache_databases_have(replica->caches->uses.caches, database)) {
+        return 0;
+    }
+    return eviction_policy_is_volatile(policy) ? map_expiring_keys(replica->map, database)
+                                               : map_keys(replica->map, database);
+}
+
+uint64_t caches_all_keys(const struct replica *replica)
+{
+    uint64_t count = 0;
+    for (uint64_t left = replica->caches->uses.caches; left != 0; left &= left - 1) {
+        count += caches_keys(replica, (unsigned)__builtin_ctzll(left));
+    }
+    return count == 0 || import_row_follows(replica->map) ? 0 : count;
+}
+
+uint64_t caches_excess_bytes(const struct replica *replica)
+{
+    const uint64_t limit = replica->options.data_bytes_max;
+    uint64_t bytes;
+    return limit != 0 && map_exact_bytes(replica->map, &bytes) && bytes > limit ? bytes - limit : 0;
+}
+
+bool caches_make_room(const struct replica *replica)
+{
+    const struct caches *caches = replica->caches;
+    return caches_all_keys(replica) > 0 &&
+           (replica->now_ms - caches->well_ms < STALL_MS ||
+            map_get_meta(replica->map)->applied_index - caches->well_index < STALL_ENTRIES);
+}
+
+void caches_note_eviction(struct replica *replica)
+{
+    replica->caches->well_ms = replica->now_ms;
+    replica->caches->well_index = map_get_meta(replica->map)->applied_index;
+}
+
+void caches_follow(struct replica *replica)
+{
+    struct key_uses *uses = &replica->caches->uses;
+    const uint64_t named = cluster_setting(replica->map, CLUSTER_SETTING_CACHES);
+    if (named == 0 && uses->caches == 0) {
+        return;
+    }
+    const bool is_new = map_uses(replica->map) == NULL; /* also after a snapshot */
+    map_set_counting(replica->map, named != 0);
+    map_set_uses(replica->map, named != 0 ? uses : NULL);
+    if (named == 0) {
+        key_uses_deinit(uses);
+        return;
+    }
+    uses->now_ms = replica->now_ms;
+    uses->caches = named;
+    uses->policy = (enum eviction_policy)replica->options.eviction_policy;
+    uses->has_limit = replica->options.data_bytes_max != 0;
+    uint64_t keys_count = 0;
+    for (uint64_t left = named; left != 0; left &= left - 1) {
+        keys_count += map_keys(replica->map, (unsigned)__builtin_ctzll(left));
+    }
+    key_uses_reserve(uses, keys_count, replica_request_bytes_max(replica) / USES_SHARES);
+    if (is_new || caches_excess_bytes(replica) == 0 || caches_all_keys(replica) == 0) {
+        caches_note_eviction(replica); /* none is missing */
+    }
+}
+
+uint64_t caches_deadline_ms(const struct replica *replica)
+{
+    return byte_buffer_size(&replica->caches->uses.news) > 0 ? replica->caches->news_ms : UINT64_MAX;
+}
+
+void caches_tick(struct replica *replica)
+{
+    struct byte_buffer *news = &replica->caches->uses.news;
+    if (replica->now_ms < caches_deadline_ms(replica)) {
+        return;
+    }
+    const uint32_t size = (uint32_t)byte_buffer_size(news);
+    struct bus_message message = {.type = BUS_MESSAGE_USES, .uses = raft_payload_create(size)};
+    memcpy(message.uses->bytes, byte_buffer_front(news), size);
+    message.uses->size = size;
+    for (uint32_t i = 0; i < replica->peers->count && !replica->stopping; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        if (!peer->is_self && peer->hello_known &&
+            peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_USES) {
+            replica->io.send(replica->io.context, peer->member.node_id, &message);
+        }
+    }
+    raft_payload_unref(message.uses);
+    byte_buffer_consume(news, size);
+    replica->caches->news_ms = replica->now_ms + NEWS_INTERVAL_MS;
+}
+
+void caches_destroy(struct replica *replica)
+{
+    key_uses_deinit(&replica->caches->uses);
+    free(replica->caches->marks);
+}

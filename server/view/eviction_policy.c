@@ -1,0 +1,14 @@
+/* eviction_policy.c: see eviction_policy.h. */
+#include "eviction_policy.h"
+
+const char *const EVICTION_POLICY_NAMES[] = {
+    [EVICT_NOTHING] = "noeviction",
+    [EVICT_ALLKEYS_LRU] = "allkeys-lru",
+    [EVICT_ALLKEYS_LFU] = "allkeys-lfu",
+    [EVICT_ALLKEYS_RANDOM] = "allkeys-random",
+    [EVICT_VOLATILE_LRU] = "volatile-lru",
+    [EVICT_VOLATILE_LFU] = "volatile-lfu",
+    [EVICT_VOLATILE_RANDOM] = "volatile-random",
+    [EVICT_VOLATILE_TTL] = "volatile-ttl",
+    NULL,
+};

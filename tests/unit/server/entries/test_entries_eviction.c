@@ -1,0 +1,119 @@
+/* test_entries_eviction.c: which keys the leader chooses, and how many. */
+#include "replica_cluster.h"
+
+#include "command.h"
+#include "eviction_policy.h"
+
+#include <setjmp.h>
+#include <stdarg.h>
+#include <stdio.h>
+#include <string.h>
+
+#include <cmocka.h>
+
+enum { KEY_BYTES = 1100 }; /* at most, with a value of 1,000 */
+
+static struct cluster *create_cache(bool is_cold)
+{
+    struct cluster *cluster = cluster_create(3, 1);
+    cluster->defaults.eviction_policy = EVICT_ALLKEYS_LRU;
+    cluster->defaults.entries_in_flight_max = 1;
+    cluster->data_is_cold = is_cold;
+    cluster_start_all(cluster);
+    (void)cluster_await_leader(cluster);
+    cluster_run(cluster, 500);
+    cluster_tell_leader(cluster, "CONFIG SET cache-databases 0", "+OK");
+    return cluster;
+}
+
+static void fill(struct cluster_node *leader, int first, int count)
+{
+    struct cluster_client *client = cluster_connect(leader, 0);
+    for (int i = first; i < first + count; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof key, "key%04d", i);
+        cluster_send_set(client, key, 1000);
+    }
+    cluster_run(leader->cluster, 30);
+    assert_int_equal(strlen(cluster_received(client)), (size_t)count * strlen("+OK\r\n"));
+    cluster_disconnect(client);
+}
+
+static void assert_just_within(struct cluster_node *leader)
+{
+    const uint64_t limit = replica_options(leader->replica)->data_bytes_max;
+    uint64_t bytes;
+    assert_true(map_exact_bytes(replica_map(leader->replica), &bytes));
+    assert_in_range(bytes, limit - KEY_BYTES, limit);
+    cluster_assert_equal(leader->cluster);
+}
+
+static void test_keys_on_their_way_are_not_chosen_again(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    fill(leader, 0, 200);
+    const uint64_t before = cluster_last_index(leader);
+    cluster_hold_links_to(cluster, leader->id);
+    replica_options(leader->replica)->data_bytes_max = 30 * KEY_BYTES;
+    (void)cluster_ask(leader, "PING");
+    cluster_run(cluster, 50);
+    cluster_heal(cluster);
+    cluster_run(cluster, 200);
+    assert_int_equal(cluster_last_index(leader), before + 2);
+    assert_just_within(leader);
+    cluster_destroy(cluster);
+}
+
+/* Also where the cursor comes to its end. */
+static void test_a_small_cache_keeps_what_is_in_use(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    replica_options(leader->replica)->data_bytes_max = 17 * KEY_BYTES;
+    fill(leader, 0, 12);
+    for (int i = 12; i < 60; i++) {
+        assert_string_equal(cluster_ask(leader, "TOUCH key0000 key0001 key0002 key0003 key0004 key0005 "
+                                                "key0006 key0007 key0008 key0009 key0010 key0011"),
+                            ":12\r\n");
+        fill(leader, i, 1);
+    }
+    assert_just_within(leader);
+    cluster_destroy(cluster);
+}
+
+static void test_keys_that_are_only_on_the_disk_are_evicted(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(true);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    fill(leader, 0, 300);
+    assert_string_equal(cluster_ask(leader, "SAVE"), "+OK\r\n");
+    replica_options(leader->replica)->data_bytes_max = 100 * KEY_BYTES;
+    cluster_run(cluster, 3000);
+    assert_just_within(leader);
+    cluster_destroy(cluster);
+}
+
+static void test_there_is_no_cache_while_a_member_is_too_old(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_with_rules(3, 1, COMMAND_RULES_VERSION_OF_EVICTION - 1);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    assert_non_null(strstr(cluster_ask(leader, "CONFIG SET cache-databases 0"), "needs rules version 9"));
+    assert_string_equal(cluster_ask(leader, "CONFIG SET cache-databases \"\""), "+OK\r\n");
+    cluster_destroy(cluster);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(test_keys_on_their_way_are_not_chosen_again),
+        cmocka_unit_test(test_a_small_cache_keeps_what_is_in_use),
+        cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
+        cmocka_unit_test(test_there_is_no_cache_while_a_member_is_too_old),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
