@@ -10,6 +10,7 @@
 #include "sim_connection.h"
 #include "sim_consumers.h"
 #include "sim_entries.h"
+#include "sim_eviction.h"
 #include "sim_faults.h"
 #include "sim_feeds.h"
 #include "sim_history.h"
@@ -230,6 +231,7 @@ void sim_destroy(struct sim *sim)
     sim_queues_destroy(sim);
     sim_consumers_destroy(sim);
     sim_feeds_destroy(sim);
+    sim_eviction_destroy(sim);
     sim_imports_destroy(sim);
     sim_large_destroy(sim);
     sim_applications_destroy(sim);
@@ -290,8 +292,8 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
         wait_for_formation(sim);
     }
     sim_client_start_all(sim);
-    if (options->scenario != NULL ||
-        !(sim_imports_start(sim) || sim_large_start(sim) || sim_applications_start(sim))) {
+    if (options->scenario != NULL || !(sim_imports_start(sim) || sim_large_start(sim) ||
+                                       sim_applications_start(sim) || sim_eviction_start(sim))) {
         sim_users_start(sim);
         sim_queues_start(sim);
         sim_consumers_start(sim);

@@ -110,6 +110,7 @@ struct sim {
     struct sim_queues *queues;
     struct sim_queue_requests *queue_requests;
     struct sim_consumers *consumers;       /* NULL: the run has none */
+    struct sim_eviction *eviction;         /* the same */
     struct sim_imports *imports;           /* the same */
     struct sim_large *large;               /* the same */
     struct sim_applications *applications; /* the same */

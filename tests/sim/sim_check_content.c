@@ -114,9 +114,10 @@ void sim_check_content(struct sim_node *node)
     walk.checks_trees = (sim->knobs.collections_percent > 0 || sim->consumers != NULL || sim->feeds != NULL ||
                          sim->large != NULL) &&
                         !map_is_in_entry(map);
-    const uint64_t databases = sim->large != NULL || sim->applications != NULL ? SIM_LARGE_DATABASE + 1
-                               : sim->feeds != NULL                            ? SIM_FEEDS_DATABASES_END
-                                                                               : sim->knobs.databases;
+    const uint64_t databases = sim->large != NULL || sim->applications != NULL || sim->eviction != NULL
+                                   ? SIM_LARGE_DATABASE + 1
+                               : sim->feeds != NULL ? SIM_FEEDS_DATABASES_END
+                                                    : sim->knobs.databases;
     for (; walk.database < databases; walk.database++) {
         uint64_t cursor = 0;
         do {

@@ -8,6 +8,7 @@
 
 #include "command.h"
 #include "sim_applications.h"
+#include "sim_eviction.h"
 #include "sim_imports.h"
 #include "sim_large.h"
 
@@ -403,7 +404,7 @@ static void on_step(void *target, uint64_t number)
     }
     if (!is_last &&
         (sim_client_somebody_lags(sim) || sim_keys_were_asked_enough(sim) || !sim_imports_are_done(sim) ||
-         !sim_large_is_done(sim) || !sim_applications_are_done(sim))) {
+         !sim_large_is_done(sim) || !sim_applications_are_done(sim) || !sim_eviction_is_done(sim))) {
         step_in(client, sim_around(sim, LOG_WAIT_US));
         return;
     }

@@ -85,6 +85,8 @@ SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
 SIM_KNOB(gateway_clients, 0, 3, 12, 70, "clients behind two gateways, while others wait")
 SIM_KNOB(importers, 0, 2, 3, 30, "clients that send the same steps of an import, while others wait")
 SIM_KNOB(large_clients, 0, 2, 4, 50, "clients whose writes are uploaded in pieces; others wait for them")
+SIM_KNOB(cache_fillers, 0, 2, 4, 40, "clients that write more than maxmemory into a cache, while others wait")
+SIM_KNOB(eviction_policy, 7, 1, 7, 800, "of that cache, by enum eviction_policy")
 
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")

@@ -3,6 +3,7 @@
 
 #include "sim_client.h"
 #include "sim_collections.h"
+#include "sim_eviction.h"
 #include "sim_promise.h"
 
 #include "command.h"
@@ -116,6 +117,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->scrub_rate = knobs->scrub_rate;
     options->tracked_keys_max = knobs->tracked_keys;
     options->scrub_pause_ms = knobs->election_timeout_ms;
+    sim_eviction_set_options(sim, options);
 }
 
 struct sim_node *sim_node_at(const struct sim *sim, const struct replica_member *address)

@@ -8,6 +8,7 @@
 #include "sim_check_trees.h"
 #include "sim_client.h"
 #include "sim_consumers.h"
+#include "sim_eviction.h"
 #include "sim_faults.h"
 #include "sim_feeds.h"
 #include "sim_history.h"
@@ -366,6 +367,8 @@ void sim_verdict(struct sim *sim, bool canary)
                "behind a gateway, a job is lost or a request is not answered");
     sim_large_finish(sim);
     wait_until(sim, sim_large_is_done, "no large write and read succeed");
+    sim_eviction_finish(sim);
+    wait_until(sim, sim_eviction_is_done, "a cache does not come within maxmemory");
     sim_imports_finish(sim);
     wait_until(sim, sim_imports_are_done, "no step of the import succeeds");
     sim_run_until(sim, sim->now_us + STEP_US * 10);
