@@ -81,6 +81,11 @@ proc unit::replaceCommands {} {
         }
         # So does this one, though only the tests with a replica do.
         if {$::unit::name eq "pubsubshard" && ![string match *replicaof* $code]} {set options [string map {external:skip ""} $options]}
+        # And this one. Left out are its tests with a replica, and those in which the buffers of clients fill the memory.
+        if {$::unit::name eq "maxmemory" && ![regexp {slaveof|replication_stream|maxmemory-clients} $code]} {
+            set options [string map {{"external:skip"} "" external:skip ""} $options]
+            set code "r config resetstat; $code" ;# they count on a new server
+        }
         uplevel 1 [list ::original_start_server $options $code]
     }
     rename ::tags ::original_tags
@@ -121,8 +126,11 @@ proc unit::replaceCommands {} {
     rename ::redis::__dispatch__ ::redis::original_dispatch
     ::unit::definition ::redis::__dispatch__ {id method args} {
         if {$method eq "debug" && [lindex $args 0] eq "log"} {return ""} ;# sent by the suite itself, before each test
+        # These only keep Redis' own use of memory and time steady.
+        if {$::unit::name eq "maxmemory" && [regexp {^set (latency-tracking|maxmemory-eviction-tenacity) } $args]} {return OK}
         if {!$::unit::inTest && $method eq "hello"} {set ::unit::protocol [lindex $args 0]}
         set status [catch {::redis::original_dispatch $id $method {*}$args} value]
+        if {$::unit::name eq "maxmemory" && $method eq "config" && [lindex $args 1] eq "maxmemory"} {after 300} ;# for a commit
         if {$status == 1 && !$::unit::inTest} {
             ::unit::record between "" "$method [lrange $args 0 2]: $value"
             return ""
