@@ -1,6 +1,6 @@
 /* log_replay.h: applies entries to a map without a log, a cluster or clients: for a restore from an archive.
  *
- * It runs the same code as a node, so the result is the same. All calls block. server/turn/log_replay.c has them.
+ * It runs the same code as a node, so the result is the same. All calls block. See server/turn/log_replay.c.
  */
 #ifndef LOG_REPLAY_H
 #define LOG_REPLAY_H
