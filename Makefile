@@ -4,6 +4,7 @@
 #   make run        a three-node cluster on 127.0.0.1, clients on 7000, 7001, 7002
 #   make install    programs, manual pages and what a service needs, below PREFIX (/usr/local), or DESTDIR and PREFIX
 #   make deb        a Debian package in build/, for the Debian that this machine runs
+#   make image      the container image for amd64 and arm64; IMAGE=registry.example.org/kvd names it, PUSH=1 pushes it
 #   make test       the main tests, in five minutes; `make check` is the same
 #   make test-all   the rest of what CI runs: sanitizers, linters, a browser, containers
 #   make test-package
@@ -74,7 +75,7 @@ DEBUG := $(if $(filter asan tsan fuzz clang,$(V)),-g1,-g)
 CFLAGS := -std=gnu11 -ffp-contract=off $(DEBUG) $(OPTIMISE_$(V)) $(WARNINGS) -D_GNU_SOURCE -pthread
 LDFLAGS = $(OPTIMISE_$(V)) -pthread
 # The server is optimised as a whole. Its objects also have plain code, so the other programs link quickly.
-ifneq ($(filter release-gcc package-gcc,$(V)-$(CC)),)
+ifneq ($(filter release-gcc release-%-gcc package-gcc,$(V)-$(CC)),)
 CFLAGS += -fno-plt $(if $(filter x86_64-%,$(shell $(CC) -dumpmachine 2>/dev/null)),-mstringop-strategy=libcall)
 LTO = $(if $(filter server/% storage/% raft/%,$(filter-out %/http_page.c,$<)),-flto -ffat-lto-objects -frandom-seed=$<)
 LDFLAGS += $(if $(filter $(B)/kvd,$@),-flto=auto,-fno-lto)
@@ -278,6 +279,11 @@ deb:
 	@tests/install-packages package
 	@$(MAKE) --no-print-directory -j2 V=package programs documents
 	@deploy/make-deb "$(RELEASE)" "$(BUILD_NAME)"
+
+IMAGE ?= kvd
+.PHONY: image
+image:
+	@deploy/make-image $(if $(PUSH),--push) "$(IMAGE):$(RELEASE)" "$(BUILD_NAME)"
 
 # ---- unit tests ----------------------------------------------------------------------------------
 

@@ -1,14 +1,24 @@
 # kvd in a container. From the top of the tree:  docker build -f deploy/Dockerfile -t kvd .
+# `make image` builds it for amd64 and arm64.
 #
 # The first stage builds, the second holds the two programs and the libraries that they need at run time. It runs
 # as user kvd (7000:7000), keeps everything in the volume /var/lib/kvd, and stops cleanly on SIGTERM (it hands
 # leadership over first). Settings: environment variables KVD_..., or arguments after the image's name.
 ARG BASE_IMAGE=debian:bookworm-slim
+ARG BUILD_IMAGE=${BASE_IMAGE}
+ARG PLATFORM=${TARGETPLATFORM:-linux}
 
-FROM ${BASE_IMAGE} AS build
-RUN apt-get update \
-    && apt-get install -y --no-install-recommends gcc libc6-dev make libcjson-dev libedit-dev libevent-dev \
-        liblmdb-dev liblua5.1-0-dev libsodium-dev libssl-dev libxxhash-dev \
+# This stage runs on the machine's own architecture, and cross-compiles for another one: an emulated compiler is too slow.
+FROM --platform=${BUILDPLATFORM:-linux} ${BUILD_IMAGE} AS build
+ARG TARGETARCH
+RUN own=$(dpkg --print-architecture) && target=${TARGETARCH:-$own} \
+    && case $target in "$own") tools= ;; amd64) tools=x86_64-linux-gnu- ;; arm64) tools=aarch64-linux-gnu- ;; *) exit 1 ;; esac \
+    && echo "$tools" >/tools-prefix \
+    && dpkg --add-architecture "$target" \
+    && apt-get update \
+    && apt-get install -y --no-install-recommends make "$(echo "gcc-$tools" | tr _ - | sed 's/-$//')" \
+        $(printf "%s:$target " libc6-dev libcjson-dev libedit-dev libevent-dev liblmdb-dev liblua5.1-0-dev libsodium-dev \
+            libssl-dev libxxhash-dev) \
     && rm -rf /var/lib/apt/lists/* /var/cache/apt/*
 WORKDIR /src
 COPY Makefile ./
@@ -17,9 +27,11 @@ COPY storage storage
 COPY server server
 COPY client client
 ARG BUILD_NAME=unknown
-RUN make -j"$(nproc)" BUILD_NAME="${BUILD_NAME}" DEBUG= programs && strip build/kvd build/kvcli
+RUN tools=$(cat /tools-prefix) \
+    && make -j"$(nproc)" CC="${tools}gcc" AR="${tools}gcc-ar" BUILD_NAME="${BUILD_NAME}" DEBUG= programs \
+    && "${tools}strip" build/kvd build/kvcli
 
-FROM ${BASE_IMAGE}
+FROM --platform=${PLATFORM} ${BASE_IMAGE}
 RUN apt-get update \
     && apt-get install -y --no-install-recommends libcjson1 libedit2 libevent-core-2.1-7 libevent-extra-2.1-7 \
         libevent-openssl-2.1-7 libevent-pthreads-2.1-7 liblmdb0 liblua5.1-0 libsodium23 libssl3 libxxhash0 \
