@@ -19,7 +19,9 @@
 #   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
-#                   what the manifest of deploy/kubernetes says, in containers: needs a Docker engine
+#                   what the chart and the manifests say, in containers: needs a Docker engine, and helm or Go 1.26
+#   make test-chart each option of the Helm chart, before Kubernetes' API server: needs Go 1.26
+#   make manifests  writes deploy/kubernetes from the chart
 #   make queues     job queues through failovers, JOBS (10000) each, and asynq's own tests: over an hour; PYTEST="-k RQ"
 #   make stream-suites  the stream tests of go-redis, redis-py and centrifuge, beside Redis 8.0; needs Go 1.26
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
@@ -477,9 +479,24 @@ test-package:
 unit:
 	@tests/run $(if $(filter asan,$(V)),unit-asan,unit)
 
-test-kubernetes:
+CHART_TOOLS ?= $(CURDIR)/build/chart-tools
+HELM ?= $(firstword $(wildcard $(addsuffix /helm,$(subst :, ,$(PATH)))) $(CHART_TOOLS)/helm)
+.PHONY: manifests test-chart
+$(CHART_TOOLS)/helm:
+	@deploy/helm/build-tools $(CHART_TOOLS) helm
+$(CHART_TOOLS)/kinds:
+	@deploy/helm/build-tools $(CHART_TOOLS)
+
+manifests: $(filter $(CHART_TOOLS)/%,$(HELM))
+	@deploy/helm/make-manifests $(HELM) deploy/kubernetes
+
+test-chart: $(CHART_TOOLS)/kinds
+	@tests/install-packages chart
+	@KVD_TEST_CHART_TOOLS=$(CHART_TOOLS) /usr/bin/python3 -B -m pytest -p no:cacheprovider -q --tb=short tests/chart $(PYTEST)
+
+test-kubernetes: $(filter $(CHART_TOOLS)/%,$(HELM))
 	@tests/install-packages
-	@deploy/test-kubernetes
+	@deploy/test-kubernetes $(HELM)
 
 arm64:
 	@tests/arm64

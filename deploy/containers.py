@@ -36,10 +36,11 @@ class Writer(threading.Thread):
     """One client on the host: numbered keys and a counter, following redirects and failovers, noting every outcome.
     A write of unknown outcome is never sent again."""
 
-    def __init__(self, addresses, password=None):
+    def __init__(self, addresses, password=None, tls=None):
         super().__init__(daemon=True)
         self.addresses = list(addresses)
         self.password = password
+        self.tls = tls
         self.stopping = threading.Event()
         self.connection = None
         self.target = None
@@ -65,7 +66,7 @@ class Writer(threading.Thread):
         try:
             if self.connection is None:
                 target = self.target or self.addresses[self.turn % len(self.addresses)]
-                self.connection = Connection(target, timeout=8.0, connect_timeout=1.0)
+                self.connection = Connection(target, timeout=8.0, connect_timeout=1.0, tls=self.tls)
                 if self.password:
                     self.connection.command("AUTH", self.password)
             sent = True

@@ -1,27 +1,40 @@
-# An application with a gateway as its sidecar (Kubernetes 1.29 or later), in the namespace of kvd.yaml.
+# Made from the chart in deploy/helm/kvd by `make manifests`. docs/install-kubernetes.md tells how to use it.
+---
+# An application with a gateway as its sidecar (Kubernetes 1.29 or later), in the namespace of the nodes.
 # The application here only counts. Put yours in its place, and let it connect to 127.0.0.1:6379.
 apiVersion: apps/v1
 kind: Deployment
 metadata:
-  name: counter
+  name: kvd-example
+  labels: {app.kubernetes.io/name: kvd-example}
 spec:
-  selector: {matchLabels: {app.kubernetes.io/name: counter}}
+  selector: {matchLabels: {app.kubernetes.io/name: kvd-example}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: counter}
+      labels: {app.kubernetes.io/name: kvd-example}
     spec:
+      automountServiceAccountToken: false
       enableServiceLinks: false
-      securityContext: {runAsNonRoot: true, runAsUser: 7000, runAsGroup: 7000, seccompProfile: {type: RuntimeDefault}}
+      securityContext:
+        fsGroup: 7000
+        fsGroupChangePolicy: OnRootMismatch
+        runAsGroup: 7000
+        runAsNonRoot: true
+        runAsUser: 7000
+        seccompProfile:
+          type: RuntimeDefault
       initContainers:
         - name: gateway
           restartPolicy: Always # a sidecar: it starts before the application, and stops after it
-          image: kvd
+          image: "kvd:0.4.0"
+          imagePullPolicy: IfNotPresent
+          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
           args: [gateway]
           env:
             - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
             - name: KVD_GATEWAY_NODES
-              value: "kvd-0.kvd.$(POD_NAMESPACE).svc,kvd-1.kvd.$(POD_NAMESPACE).svc,kvd-2.kvd.$(POD_NAMESPACE).svc"
-            - {name: KVD_GATEWAY_PASSWORD, valueFrom: {secretKeyRef: {name: kvd, key: password}}}
+              value: "kvd-0.kvd.$(POD_NAMESPACE).svc:7000,kvd-1.kvd.$(POD_NAMESPACE).svc:7000,kvd-2.kvd.$(POD_NAMESPACE).svc:7000"
+            - {name: KVD_GATEWAY_PASSWORD, valueFrom: {secretKeyRef: {name: "kvd", key: password}}}
             - {name: KVD_GATEWAY_HTTP_LISTEN, value: "0.0.0.0:8001"}
             - {name: KVD_GATEWAY_CLIENT_MEMORY, value: 192MiB}
           startupProbe:
@@ -34,11 +47,14 @@ spec:
           resources:
             requests: {cpu: 100m, memory: 32Mi}
             limits: {memory: 512Mi}
-          securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       containers:
         - name: counter
-          image: kvd
-          command: [sh, -c, "while sleep 1; do kvcli -p 6379 incr counter; done"]
-          env:
-            - {name: KVCLI_AUTH, valueFrom: {secretKeyRef: {name: kvd, key: password}}}
+          image: "kvd:0.4.0"
+          imagePullPolicy: IfNotPresent
           securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
+          command: [sh, -c, "trap exit TERM; while sleep 1; do kvcli -p 6379 incr example:counter; done"]
+          env:
+            - {name: KVCLI_AUTH, valueFrom: {secretKeyRef: {name: "kvd", key: password}}}
+          resources:
+            requests: {cpu: 10m, memory: 16Mi}
+            limits: {memory: 64Mi}

@@ -1,5 +1,7 @@
-# The volume of the pod kvd-0, without a node: for `kvd restore` and `kvd force-new-cluster`, while no pod of the StatefulSet runs.
-# The settings are those of kvd-0 in kvd.yaml. docs/backup.md tells how to use it.
+# Made from the chart in deploy/helm/kvd by `make manifests`. docs/install-kubernetes.md tells how to use it.
+---
+# The volume and the settings of the pod kvd-0, without a node: for `kvd restore` and `kvd force-new-cluster`, while no pod of
+# the StatefulSet runs. docs/backup.md tells how to use it.
 apiVersion: v1
 kind: Pod
 metadata:
@@ -7,17 +9,20 @@ metadata:
 spec:
   automountServiceAccountToken: false
   enableServiceLinks: false
-  terminationGracePeriodSeconds: 1
   securityContext:
-    runAsNonRoot: true
-    runAsUser: 7000
-    runAsGroup: 7000
     fsGroup: 7000
     fsGroupChangePolicy: OnRootMismatch
-    seccompProfile: {type: RuntimeDefault}
+    runAsGroup: 7000
+    runAsNonRoot: true
+    runAsUser: 7000
+    seccompProfile:
+      type: RuntimeDefault
+  terminationGracePeriodSeconds: 1
   containers:
     - name: kvd
-      image: kvd
+      image: "kvd:0.4.0"
+      imagePullPolicy: IfNotPresent
+      securityContext: {allowPrivilegeEscalation: false, readOnlyRootFilesystem: true, capabilities: {drop: [ALL]}}
       command: [sleep, infinity]
       env:
         - {name: POD_NAMESPACE, valueFrom: {fieldRef: {fieldPath: metadata.namespace}}}
@@ -26,12 +31,12 @@ spec:
           value: "1=kvd-0.kvd.$(POD_NAMESPACE).svc:17000,2=kvd-1.kvd.$(POD_NAMESPACE).svc:17000,3=kvd-2.kvd.$(POD_NAMESPACE).svc:17000"
         - {name: KVD_BUS_LISTEN, value: "0.0.0.0:17000@kvd-0.kvd.$(POD_NAMESPACE).svc:17000"}
         - {name: KVD_DATA, value: /var/lib/kvd/node}
-      securityContext:
-        allowPrivilegeEscalation: false
-        readOnlyRootFilesystem: true
-        capabilities: {drop: [ALL]}
       resources:
-        limits: {memory: 2Gi}
+        limits:
+          memory: 2Gi
+        requests:
+          cpu: 500m
+          memory: 1Gi
       volumeMounts:
         - {name: data, mountPath: /var/lib/kvd}
         - {name: tmp, mountPath: /tmp}

@@ -1,0 +1,63 @@
+{{- if .Values.archive.enabled }}
+{{- $archive := .Values.archive }}
+{{- $name := print (include "kvd.name" .) "-archive" -}}
+apiVersion: v1
+kind: PersistentVolumeClaim
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ $name }}}
+  annotations: {helm.sh/resource-policy: keep} # it outlives the release, as the volumes of the nodes do
+spec:
+  {{- include "kvd.claim" $archive.storage | nindent 2 }}
+---
+apiVersion: apps/v1
+kind: Deployment
+metadata:
+  name: {{ $name }}
+  labels: {app.kubernetes.io/name: {{ $name }}}
+spec:
+  replicas: 1
+  strategy: {type: Recreate} # a directory has one writer
+  selector: {matchLabels: {app.kubernetes.io/name: {{ $name }}}}
+  template:
+    metadata:
+      labels: {app.kubernetes.io/name: {{ $name }}}
+    spec:
+      {{- include "kvd.pod" . | nindent 6 }}
+      containers:
+        - name: archive
+          {{- include "kvd.container" . | nindent 10 }}
+          command:
+            - kvcli
+            {{- if ne $archive.user "default" }}
+            - {{ print "--user=" $archive.user | quote }}
+            {{- end }}
+            - archive
+            - /var/lib/kvd/{{ $archive.directory }}
+            - --keep={{ $archive.keep }}
+            - --backup-every={{ $archive.backupEvery }}
+            - --interval={{ $archive.interval }}
+          env:
+            {{- include "kvd.namespaceVariable" . | nindent 12 }}
+            - {name: KVCLI_CLUSTER, value: {{ include "kvd.nodes" . | quote }}}
+            - {name: KVCLI_AUTH, valueFrom: {secretKeyRef: {name: {{ include "kvd.secretOf" (list . "archive") }}, key: password}}}
+            {{- if .Values.tls.secret }}
+            - {name: KVCLI_CACERT, value: /etc/kvd-tls/ca.crt}
+            {{- end }}
+            # `kvd restore` in this pod makes the data of the first node. That node's volume may be in another zone than this one.
+            {{- include "kvd.memberVariables" (list . (print (include "kvd.name" .) "-0")) | nindent 12 }}
+            - {name: KVD_DATA, value: /tmp/node}
+          resources: {{- toYaml $archive.resources | nindent 12 }}
+          volumeMounts:
+            - {name: archive, mountPath: /var/lib/kvd}
+            - {name: tmp, mountPath: /tmp}
+            {{- if .Values.tls.secret }}
+            - {name: tls, mountPath: /etc/kvd-tls, readOnly: true}
+            {{- end }}
+      volumes:
+        - {name: archive, persistentVolumeClaim: {claimName: {{ $name }}}}
+        - {name: tmp, emptyDir: {}}
+        {{- if .Values.tls.secret }}
+        {{- include "kvd.caVolume" . | nindent 8 }}
+        {{- end }}
+{{- end }}

@@ -1,0 +1,96 @@
+# The values of the chart. docs/install-kubernetes.md tells how to use them.
+
+image:
+  repository: kvd
+  tag: "" # empty: the version of the chart
+  pullPolicy: IfNotPresent
+  pullSecrets: [] # names of secrets
+
+# 3 or 5. Before you lower it, remove the members with kvcli.
+replicas: 3
+
+# Your secret with the keys `members`, which members prove to each other, and `password`, of the user `default`.
+# Empty: it has the name of the StatefulSet.
+secret: ""
+
+tls:
+  # Your secret with tls.crt, tls.key and ca.crt. Empty: no TLS.
+  secret: ""
+  # false: the ports without TLS stay open too. A running cluster needs this step between no TLS and only TLS.
+  required: true
+
+# Settings of kvd, such as {maxmemory: 4GiB, queues: "mail,3=celery"}. A change restarts the pods one at a time.
+settings: {}
+
+# Each node's volume. Kubernetes lets no upgrade change these.
+storage:
+  size: 10Gi
+  className: "" # empty: the default class
+
+resources:
+  requests: {cpu: 500m, memory: 1Gi}
+  limits: {memory: 2Gi}
+
+# With `required`, a pod waits until it has a place. `preferred` lets it share one.
+spread:
+  machines: preferred # a machine for each pod
+  zones: preferred # evenly over the zones, of which `required` needs three
+
+# A drain of machines takes one pod at a time.
+disruptionBudget:
+  enabled: true
+
+# The service NAME-plain, for standalone clients.
+service:
+  type: ClusterIP # LoadBalancer or NodePort for clients outside Kubernetes
+  annotations: {}
+
+# Of the nodes' pods.
+podLabels: {}
+podAnnotations: {}
+priorityClassName: ""
+
+# Of all pods.
+nodeSelector: {}
+tolerations: []
+podSecurityContext:
+  runAsNonRoot: true
+  runAsUser: 7000
+  runAsGroup: 7000
+  fsGroup: 7000
+  fsGroupChangePolicy: OnRootMismatch
+  seccompProfile: {type: RuntimeDefault}
+
+# A ServiceMonitor and a PrometheusRule, for the Prometheus operator.
+monitoring:
+  enabled: false
+  alerts: true
+  labels: {} # by which your Prometheus selects them, such as {release: prometheus}
+  interval: 15s
+  user: default # needs +info
+  secret: "" # with that user's `password`. Empty: the secret above
+
+# A pod that keeps backups and the log, for restores to a point in time.
+archive:
+  enabled: false
+  keep: 7d
+  backupEvery: 1d
+  interval: 10s
+  directory: archive # on its volume. A restored cluster needs a new one
+  user: default # needs +raft|status +raft|log +raft|backup +dbsize
+  secret: "" # with that user's `password`. Empty: the secret above
+  storage:
+    size: 100Gi
+    className: ""
+  resources:
+    requests: {cpu: 100m, memory: 256Mi}
+    limits: {memory: 2Gi} # a restore in this pod needs as much as a node
+
+# An application that counts, with a gateway as its sidecar.
+example:
+  enabled: false
+
+# A pod with the volume of one node, which runs no node: for restores. It is for `helm template`, not for an install.
+offline:
+  enabled: false
+  pod: 0
