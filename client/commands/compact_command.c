@@ -170,6 +170,9 @@ static int take_turn(struct compact_run *run, const struct cluster_status_node *
     }
     const int exit_code = compact(run);
     node_connection_close(&run->connection);
+    if (exit_code == EXIT_CODE_UNKNOWN) {
+        text_append(&run->problem, "; stopping here: see kvcli status");
+    }
     if (exit_code != EXIT_CODE_OK) {
         tell_problem(run);
     }
@@ -180,14 +183,15 @@ static int take_turn(struct compact_run *run, const struct cluster_status_node *
 static int take_turns(struct compact_run *run, uint64_t id)
 {
     int exit_code = EXIT_CODE_OK;
-    bool is_found = false;
+    bool is_found = false, goes_on = true;
     const size_t count = run->cluster.count;
-    for (size_t i = 0; i < 2 * count && exit_code != EXIT_CODE_INTERRUPTED; i++) {
+    for (size_t i = 0; i < 2 * count && goes_on; i++) {
         const struct cluster_status_node *node = &run->cluster.nodes[i < count ? i : i - count];
         if (node->is_leader == (i >= count) && (id == 0 || id == node->id || node->id == 0)) {
             const int own_code = take_turn(run, node);
             exit_code = exit_code == EXIT_CODE_OK || own_code == EXIT_CODE_INTERRUPTED ? own_code : exit_code;
             is_found = true;
+            goes_on = own_code != EXIT_CODE_INTERRUPTED && own_code != EXIT_CODE_UNKNOWN;
         }
     }
     if (!is_found) {

@@ -138,6 +138,22 @@ static void echo_checkpoint(void *context, const struct map_store_changes *chang
     note_status(compaction, status == STORAGE_OK ? renew_copy(copy, &compaction->error) : status);
 }
 
+/* Someone may have moved the map's folder to another disk. The rename would fail, and stop the node. */
+static enum storage_status check_filesystem(const struct map_compaction *compaction,
+                                            struct storage_error *error)
+{
+    struct stat old, copy;
+    if (stat(compaction->old->directory, &old) != 0 || stat(compaction->folder, &copy) != 0) {
+        return storage_fail_errno(error, compaction->old->directory, "examine the directory and its copy");
+    }
+    return old.st_dev == copy.st_dev
+               ? STORAGE_OK
+               : storage_fail(
+                     error, STORAGE_FAILED,
+                     "%s is on another filesystem than the data directory, so a copy cannot replace it",
+                     compaction->old->directory);
+}
+
 static enum storage_status begin_copy(struct map_compaction *compaction, struct storage_error *error)
 {
     const uint64_t stored_bytes = atomic_load(&compaction->old->stored.total);
@@ -158,6 +174,7 @@ static enum storage_status begin_copy(struct map_compaction *compaction, struct 
         compaction->copy = copy;
         compaction->map->checkpoint.echo = echo_checkpoint;
         compaction->map->checkpoint.echo_context = compaction;
+        status = check_filesystem(compaction, error);
     }
     return status;
 }

@@ -1,12 +1,13 @@
 """kvcli compact: data files shrink while clients write; a node that is away, a backup in the way, a disk without room."""
 
 import json
+import shutil
 import signal
 from pathlib import Path
 
 import pytest
 from compacting import data_file_bytes, delete_and_compact
-from kvcli import INTERRUPTED, NOT_EXECUTED, OK, SERVER_ERROR, USAGE, Started, kvcli
+from kvcli import INTERRUPTED, NOT_EXECUTED, OK, SERVER_ERROR, UNKNOWN, USAGE, Started, kvcli
 from kvd_cluster import STEADY, Cluster, Node, wait_until
 from small_disk import SmallDisk, why_not
 
@@ -63,6 +64,36 @@ def test_it_waits_for_a_backup_and_can_be_interrupted() -> None:
         assert has_copy(node)
         node.start()
         assert cluster.wait_for_leader().command("STRLEN", "key") == 6000000 and not has_copy(node)
+
+
+def test_the_other_nodes_are_left_alone_when_one_dies_in_its_turn() -> None:
+    with Cluster(settings={**STEADY, "snapshot-rate": "64KiB"}) as cluster:
+        assert cluster.wait_for_leader().command("SET", "key", b"x" * 6000000) == "OK"
+        cluster.wait_until_equal()
+        first = cluster.followers()[0]
+        with first.connect() as backup:
+            backup.send("RAFT", "BACKUP")
+            wait_until(lambda: "backup-begun" in first.log_text(), 20, "the backup begins")
+            with Started(cluster.nodes, "--timeout", "30s", "compact") as command:
+                wait_until(lambda: "waiting for a backup" in command.text(), 20, "the first node has its turn")
+                first.kill9()
+                code, _, errors = command.end()
+        assert [node.status()["compaction"] for node in cluster.running] == ["none", "none"]
+        assert code == UNKNOWN and "stopping here" in errors
+
+
+@pytest.mark.skipif(NO_DISKS is not None, reason=f"full disks: {NO_DISKS}")
+def test_a_map_that_was_moved_to_another_filesystem_is_refused() -> None:
+    with SmallDisk(32) as disk, Cluster(1, SMALL) as cluster:
+        node = cluster.wait_for_leader()
+        node.kill9()
+        folder = Path(node.directory, "map-1")
+        folder.symlink_to(shutil.move(folder, disk.path))
+        node.start()
+        cluster.wait_for_leader()
+        result = kvcli([node], "compact")
+        assert result.returncode == SERVER_ERROR and "on another filesystem" in result.stderr
+        assert node.command("SET", "after", "1") == "OK" and node.command("SAVE") == "OK" and not has_copy(node)
 
 
 @pytest.mark.skipif(NO_DISKS is not None, reason=f"full disks: {NO_DISKS}")
