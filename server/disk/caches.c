@@ -7,10 +7,16 @@
  * room. The numbers of keys mostly tell that. But the last keys of a cache may be ones that are never
  * evicted, or the leader may have other settings. So a node also refuses when entries have come for seconds
  * without an eviction among them.
+ *
+ * Clients can write faster than the leader evicts. So a node holds its clients' writes back while the data is
+ * well above its *floor*: the least size that it had, or maxmemory if that is more. A limit that is lowered
+ * thus stops nobody. If the data does not shrink meanwhile, its size is the new floor: the leader may have a
+ * higher limit.
  */
 #include "caches.h"
 
 #include "import_row.h"
+#include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
 
@@ -20,8 +26,11 @@
 enum {
     NEWS_INTERVAL_MS = 100,
     STALL_MS = 5000,
-    STALL_ENTRIES = 64, /* time alone also passes while nobody leads */
-    USES_SHARES = 4,    /* of request-memory: one is for the table of uses */
+    STALL_ENTRIES = 64,    /* time alone also passes while nobody leads */
+    USES_SHARES = 4,       /* of request-memory: one is for the table of uses */
+    SLACK_BYTES = 1 << 20, /* the data may exceed its floor by this ... */
+    SLACK_SHARES = 16,     /* ... and by one such share of maxmemory */
+    HOLD_LOOK_MS = 1000,
 };
 
 uint64_t caches_keys(const struct replica *replica, unsigned database)
@@ -64,6 +73,41 @@ void caches_note_eviction(struct replica *replica)
     replica->caches->well_index = map_get_meta(replica->map)->applied_index;
 }
 
+static bool should_hold_writes(struct replica *replica)
+{
+    struct caches *caches = replica->caches;
+    const uint64_t limit = replica->options.data_bytes_max;
+    uint64_t bytes;
+    if (limit == 0 || !caches_make_room(replica) || !map_exact_bytes(replica->map, &bytes)) {
+        caches->floor_bytes = 0;
+        return false;
+    }
+    caches->floor_bytes =
+        max_u64(limit, caches->floor_bytes == 0 ? bytes : min_u64(caches->floor_bytes, bytes));
+    if (bytes <= caches->floor_bytes + SLACK_BYTES + limit / SLACK_SHARES) {
+        return false;
+    }
+    if (caches->holds_writes && replica->now_ms < caches->look_ms) {
+        return true;
+    }
+    if (caches->holds_writes && bytes >= caches->looked_bytes) {
+        caches->floor_bytes = bytes;
+        return false;
+    }
+    caches->looked_bytes = caches->holds_writes ? bytes : UINT64_MAX; /* at first more writes arrive */
+    caches->look_ms = replica->now_ms + HOLD_LOOK_MS;
+    return true;
+}
+
+static void decide_on_writes(struct replica *replica)
+{
+    const bool holds = should_hold_writes(replica);
+    if (replica->caches->holds_writes && !holds) {
+        replica_wake(replica, WAKE_LOG_ROOM);
+    }
+    replica->caches->holds_writes = holds;
+}
+
 void caches_follow(struct replica *replica)
 {
     struct key_uses *uses = &replica->caches->uses;
@@ -76,6 +120,7 @@ void caches_follow(struct replica *replica)
     map_set_uses(replica->map, named != 0 ? uses : NULL);
     if (named == 0) {
         key_uses_deinit(uses);
+        decide_on_writes(replica);
         return;
     }
     uses->now_ms = replica->now_ms;
@@ -90,17 +135,24 @@ void caches_follow(struct replica *replica)
     if (is_new || caches_excess_bytes(replica) == 0 || caches_all_keys(replica) == 0) {
         caches_note_eviction(replica); /* none is missing */
     }
+    decide_on_writes(replica);
+}
+
+static uint64_t news_due_ms(const struct caches *caches)
+{
+    return byte_buffer_size(&caches->uses.news) > 0 ? caches->news_ms : UINT64_MAX;
 }
 
 uint64_t caches_deadline_ms(const struct replica *replica)
 {
-    return byte_buffer_size(&replica->caches->uses.news) > 0 ? replica->caches->news_ms : UINT64_MAX;
+    const struct caches *caches = replica->caches;
+    return min_u64(news_due_ms(caches), caches->holds_writes ? caches->look_ms : UINT64_MAX);
 }
 
 void caches_tick(struct replica *replica)
 {
     struct byte_buffer *news = &replica->caches->uses.news;
-    if (replica->now_ms < caches_deadline_ms(replica)) {
+    if (replica->now_ms < news_due_ms(replica->caches)) {
         return;
     }
     const uint32_t size = (uint32_t)byte_buffer_size(news);

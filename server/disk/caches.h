@@ -9,8 +9,11 @@ struct replica;
 
 struct caches {
     struct key_uses uses;
-    uint64_t news_ms;             /* when the next news may leave */
-    uint64_t well_ms, well_index; /* when eviction last had nothing to do, or took keys */
+    uint64_t news_ms;               /* when the next news may leave */
+    uint64_t well_ms, well_index;   /* when eviction last had nothing to do, or took keys */
+    bool holds_writes;              /* those that may add to the data wait for WAKE_LOG_ROOM */
+    uint64_t floor_bytes;           /* 0: not known */
+    uint64_t look_ms, looked_bytes; /* they wait on if the data is smaller than this by then */
     /* Of the leader: see eviction.c. */
     uint64_t cursors[CACHE_DATABASES_MAX];
     uint32_t *marks;

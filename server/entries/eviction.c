@@ -7,8 +7,8 @@
  * What is on its way through the log counts as gone already, and is not chosen again. For that, each choice
  * has a number, which its keys leave in a table of *marks*. A key that shares a mark is passed over, too.
  *
- * Writes never wait for this, and reads do not. The loop does not wait for the disk: a sample ends at the
- * first page that is not in memory, and the next one begins when that is read.
+ * Writes wait for this only when it falls behind (caches.c). The loop does not wait for the disk: a sample
+ * ends at the first page that is not in memory, and the next one begins when that is read.
  */
 #include "eviction.h"
 

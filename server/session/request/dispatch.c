@@ -19,6 +19,7 @@
 #include "backup.h"
 #include "batch.h"
 #include "blocking.h"
+#include "caches.h"
 #include "client.h"
 #include "client_description.h"
 #include "command_cost.h"
@@ -419,6 +420,10 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     if (request->number != request->client->first_slot &&
         !scripting_follows_scripts(replica, request->client, request->number)) {
         return WAIT_ORDER;
+    }
+    if (replica->caches->holds_writes && request->client->kind != CLIENT_REMOTE &&
+        (request->call.command->flags & COMMAND_ONLY_READS) == 0) {
+        return WAIT_ROOM;
     }
     if (!replica_leads(replica)) {
         return forward_script(replica, request);

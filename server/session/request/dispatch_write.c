@@ -3,6 +3,7 @@
 
 #include "admission.h"
 #include "batch.h"
+#include "caches.h"
 #include "client.h"
 #include "disk_space.h"
 #include "forwarding.h"
@@ -58,6 +59,9 @@ enum begin_result dispatch_forward(struct replica *replica, const struct request
 static inline enum begin_result propose(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
+    if (replica->caches->holds_writes && client->kind != CLIENT_INTERNAL && admission_grows(&request->call)) {
+        return WAIT_ROOM;
+    }
     if (!replica_leads(replica)) {
         return dispatch_forward(replica, request);
     }

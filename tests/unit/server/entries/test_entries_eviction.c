@@ -97,6 +97,48 @@ static void test_keys_that_are_only_on_the_disk_are_evicted(void **state)
     cluster_destroy(cluster);
 }
 
+/* Each script adds more keys than may be on their way out. */
+static void test_writes_cannot_outrun_eviction(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create(1, 1);
+    cluster->defaults.eviction_policy = EVICT_ALLKEYS_LRU;
+    cluster->defaults.data_bytes_max = 100 * KEY_BYTES;
+    cluster->disk_ms_max = 20;
+    cluster_start_all(cluster);
+    struct cluster_node *leader = cluster_await_leader(cluster);
+    cluster_tell_leader(cluster, "CONFIG SET cache-databases 0", "+OK");
+    struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    for (int round = 0; round < 4; round++) {
+        char script[96];
+        (void)snprintf(script, sizeof script,
+                       "EVAL \"for i=1,30000 do redis.call('SET','%d:'..i,1) end return 1\" 0", round);
+        cluster_send(client, script);
+        cluster_expect(client, ":1\r\n");
+        assert_in_range(cluster_meta(leader)->key_count, 0, 45000);
+    }
+    cluster_destroy(cluster);
+}
+
+/* As while an operator raises the limit node by node. */
+static void test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    struct cluster_client *writer = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *other = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    replica_options(follower->replica)->data_bytes_max = 100 * KEY_BYTES;
+    fill(leader, 0, 10);
+    fill(leader, 10, 1300);
+    cluster_send(writer, "SET more 1");
+    cluster_send(other, "DEL key0000");
+    cluster_expect_nothing(writer, 500);
+    assert_string_equal(cluster_received(other), ":1\r\n");
+    cluster_expect(writer, "+OK\r\n");
+    cluster_destroy(cluster);
+}
+
 static void test_there_is_no_cache_while_a_member_is_too_old(void **state)
 {
     (void)state;
@@ -113,6 +155,8 @@ int main(void)
         cmocka_unit_test(test_keys_on_their_way_are_not_chosen_again),
         cmocka_unit_test(test_a_small_cache_keeps_what_is_in_use),
         cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
+        cmocka_unit_test(test_writes_cannot_outrun_eviction),
+        cmocka_unit_test(test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit),
         cmocka_unit_test(test_there_is_no_cache_while_a_member_is_too_old),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
