@@ -139,6 +139,20 @@ static void test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit(voi
     cluster_destroy(cluster);
 }
 
+static void test_no_touch_holds_for_a_read_behind_a_write(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(leader, 0);
+    cluster_tell_leader(cluster, "SET k v", "+OK");
+    cluster_run(cluster, 2200);
+    cluster_send_lines(client, (const char *[]){"CLIENT NO-TOUCH ON", "SET other v", "GET k", NULL});
+    cluster_expect(client, "+OK\r\n+OK\r\n$1\r\nv\r\n");
+    assert_string_equal(cluster_ask(leader, "OBJECT IDLETIME k"), ":2\r\n");
+    cluster_destroy(cluster);
+}
+
 static void test_there_is_no_cache_while_a_member_is_too_old(void **state)
 {
     (void)state;
@@ -157,6 +171,7 @@ int main(void)
         cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
         cmocka_unit_test(test_writes_cannot_outrun_eviction),
         cmocka_unit_test(test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit),
+        cmocka_unit_test(test_no_touch_holds_for_a_read_behind_a_write),
         cmocka_unit_test(test_there_is_no_cache_while_a_member_is_too_old),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
