@@ -219,7 +219,8 @@ bool sim_eviction_start(struct sim *sim)
         *filler = (struct filler){
             .caller = {.sim = sim, .random = &all->random, .functions = &functions, .owner = filler},
             .task = FILL,
-            .number = i};
+            .number = i,
+            .offered = UINT64_MAX}; /* it may come to DROP before its first OFFER has left */
         wake_in(filler, 0);
     }
     return true;
