@@ -539,3 +539,26 @@ def test_large_things_begin_when_no_member_is_of_the_last_release():
                 assert client.command("MGET", "old", "large") == [old + b"x", large]
             load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
+
+
+@pytest.mark.seconds(300)
+def test_eviction_begins_when_no_member_is_of_the_last_release():
+    value, names = b"v" * 1000, ["cached:%d" % number for number in range(8000)]
+    with Growing(3, 3, plain=True) as cluster:
+        with start_rolling(cluster, earlier.released(earlier.LAST_RELEASE)) as load:
+
+            def expect_no_cache(upgraded):
+                let_lead(cluster, upgraded)
+                assert "needs rules version 9" in upgraded.command("CONFIG", "SET", "cache-databases", 1)
+
+            load.wait_for_success(0, wait_until)
+            with plain(cluster.leader()) as client:
+                assert client.pipeline([("SELECT", 1), *(("SET", name, value) for name in names)]) == ["OK"] * (len(names) + 1)
+            roll(cluster, load, kvd_binary(), expect_no_cache)
+            wait_until(lambda: cluster.leader().command("CONFIG", "SET", "cache-databases", 1) == "OK", 40, "a cache")
+            with plain(cluster.leader()) as client:
+                assert client.pipeline([("SELECT", 1), ("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "6MiB")]) == ["OK"] * 2
+                wait_until(lambda: client.command("DBSIZE") < len(names) * 0.9, 40, "eviction")
+                assert client.command("CONFIG", "SET", "maxmemory", 0) == "OK"
+            load.wait_for_success(time.monotonic(), wait_until)
+        check_all(cluster, load)
