@@ -157,6 +157,13 @@ def test_settings_reach_kvd_as_they_were_meant(server: ApiServer) -> None:
                           ("KVD_LOG_FORMAT", "text"), ("KVD_QUEUES", "a,3=b")}
 
 
+def test_a_key_without_entries_is_an_empty_map(server: ApiServer, with_all_parts: list[Object]) -> None:
+    """YAML reads `settings:` as null when all lines below it are comments."""
+    empty = {"settings": None, "podLabels": None, "podAnnotations": None, "nodeSelector": None,
+             "monitoring": {"labels": None}, "service": {"annotations": None}}
+    assert render(server, merged(PARTS, empty)) == with_all_parts
+
+
 def test_two_releases_share_no_name_and_no_pod(server: ApiServer, with_all_parts: list[Object]) -> None:
     other = render(server, PARTS, "a" * 48)
     assert server.apply(server.new_namespace(), *other) == []

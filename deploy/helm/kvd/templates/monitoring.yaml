@@ -2,7 +2,7 @@
 {{- $monitoring := .Values.monitoring }}
 {{- $name := include "kvd.name" . }}
 {{- $job := print $name "." .Release.Namespace }}
-{{- $labels := merge (dict) $monitoring.labels (dict "app.kubernetes.io/name" $name) -}}
+{{- $labels := merge (dict) ($monitoring.labels | default dict) (dict "app.kubernetes.io/name" $name) -}}
 # A ServiceMonitor takes even the user's name from a secret.
 apiVersion: v1
 kind: Secret

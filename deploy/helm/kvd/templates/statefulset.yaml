@@ -20,7 +20,7 @@ spec:
   selector: {{ $own }}
   template:
     metadata:
-      labels: {{- merge (dict "app.kubernetes.io/name" $name) .Values.podLabels | toYaml | nindent 8 }}
+      labels: {{- merge (dict "app.kubernetes.io/name" $name) (.Values.podLabels | default dict) | toYaml | nindent 8 }}
       {{- with .Values.podAnnotations }}
       annotations: {{- toYaml . | nindent 8 }}
       {{- end }}
@@ -82,7 +82,7 @@ spec:
             - {name: KVD_DATA, value: /var/lib/kvd/node} # the top of a volume may have a folder lost+found
             - {name: KVD_SECRET_FILE, value: /etc/kvd/members}
             - {name: KVD_REQUIREPASS, valueFrom: {secretKeyRef: {name: {{ $secret }}, key: password}}}
-            {{- range $setting, $value := merge (dict) .Values.settings (dict "log-format" "json") }}
+            {{- range $setting, $value := merge (dict) (.Values.settings | default dict) (dict "log-format" "json") }}
             - {name: KVD_{{ upper $setting | replace "-" "_" }}, value: {{ include "kvd.settingValue" (list $setting $value) | quote }}}
             {{- end }}
             # For kvcli in the pod.
