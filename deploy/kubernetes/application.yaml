@@ -6,12 +6,12 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: kvd-example
-  labels: {app.kubernetes.io/name: kvd-example}
+  labels: {app.kubernetes.io/name: kvd.example}
 spec:
-  selector: {matchLabels: {app.kubernetes.io/name: kvd-example}}
+  selector: {matchLabels: {app.kubernetes.io/name: kvd.example}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: kvd-example}
+      labels: {app.kubernetes.io/name: kvd.example}
     spec:
       automountServiceAccountToken: false
       enableServiceLinks: false

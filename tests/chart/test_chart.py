@@ -173,6 +173,13 @@ def test_two_releases_share_no_name_and_no_pod(server: ApiServer, with_all_parts
         assert "choose a release name" in server.helm("template", release, str(CHART)).stderr
 
 
+@pytest.mark.parametrize("part", ["archive", "example"])
+def test_a_release_that_is_named_like_a_part_does_not_select_its_pod(server: ApiServer, with_all_parts: list[Object], part: str) -> None:
+    selector = one(render(server, {}, part), "StatefulSet")["spec"]["selector"]["matchLabels"]
+    pods = [item["spec"]["template"]["metadata"]["labels"] for item in with_all_parts if item["kind"] == "Deployment"]
+    assert pods and not [labels for labels in pods if selector.items() <= labels.items()]
+
+
 def test_the_plain_manifests_are_those_of_the_chart(tmp_path: Path) -> None:
     subprocess.run([CHART.parent / "make-manifests", TOOLS / "helm", tmp_path], check=True)
     made, kept = ({file.name: file.read_text() for file in folder.iterdir()} for folder in (tmp_path, TREE / "deploy" / "kubernetes"))

@@ -1,6 +1,7 @@
 {{/*
 The name of the StatefulSet, and the start of all other names. Prometheus' job must start with "kvd" too.
 Pods are selected by this name alone, because the selector of a StatefulSet can never change.
+It has no dot, and the labels of the archive and the example have one. So no other release selects their pods.
 */}}
 {{- define "kvd.name" -}}
 {{- $name := hasPrefix "kvd" .Release.Name | ternary .Release.Name (print "kvd-" .Release.Name) -}}

@@ -1,11 +1,12 @@
 {{- if .Values.archive.enabled }}
 {{- $archive := .Values.archive }}
-{{- $name := print (include "kvd.name" .) "-archive" -}}
+{{- $name := print (include "kvd.name" .) "-archive" }}
+{{- $label := print (include "kvd.name" .) ".archive" -}}
 apiVersion: v1
 kind: PersistentVolumeClaim
 metadata:
   name: {{ $name }}
-  labels: {app.kubernetes.io/name: {{ $name }}}
+  labels: {app.kubernetes.io/name: {{ $label }}}
   annotations: {helm.sh/resource-policy: keep} # it outlives the release, as the volumes of the nodes do
 spec:
   {{- include "kvd.claim" $archive.storage | nindent 2 }}
@@ -14,14 +15,14 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  labels: {app.kubernetes.io/name: {{ $name }}}
+  labels: {app.kubernetes.io/name: {{ $label }}}
 spec:
   replicas: 1
   strategy: {type: Recreate} # a directory has one writer
-  selector: {matchLabels: {app.kubernetes.io/name: {{ $name }}}}
+  selector: {matchLabels: {app.kubernetes.io/name: {{ $label }}}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}}
+      labels: {app.kubernetes.io/name: {{ $label }}}
     spec:
       {{- include "kvd.pod" . | nindent 6 }}
       containers:

@@ -1,5 +1,6 @@
 {{- if .Values.example.enabled }}
 {{- $name := print (include "kvd.name" .) "-example" }}
+{{- $label := print (include "kvd.name" .) ".example" }}
 {{- $secret := include "kvd.secret" . | quote -}}
 # An application with a gateway as its sidecar (Kubernetes 1.29 or later), in the namespace of the nodes.
 # The application here only counts. Put yours in its place, and let it connect to 127.0.0.1:6379.
@@ -7,12 +8,12 @@ apiVersion: apps/v1
 kind: Deployment
 metadata:
   name: {{ $name }}
-  labels: {app.kubernetes.io/name: {{ $name }}}
+  labels: {app.kubernetes.io/name: {{ $label }}}
 spec:
-  selector: {matchLabels: {app.kubernetes.io/name: {{ $name }}}}
+  selector: {matchLabels: {app.kubernetes.io/name: {{ $label }}}}
   template:
     metadata:
-      labels: {app.kubernetes.io/name: {{ $name }}}
+      labels: {app.kubernetes.io/name: {{ $label }}}
     spec:
       {{- include "kvd.pod" . | nindent 6 }}
       initContainers:
