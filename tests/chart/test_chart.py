@@ -216,11 +216,21 @@ def test_a_release_is_installed_upgraded_and_removed_and_its_archive_stays(serve
     install = server.helm("install", "kvd", str(CHART), "--namespace", namespace, values=merged(PARTS, {"offline": {"enabled": False}}))
     assert install.returncode == 0 and "create secret generic kvd " in install.stdout, install.stderr
     assert server.apply(namespace, {"apiVersion": "v1", "kind": "Secret", "metadata": {"name": "kvd"}}) == []
-    upgrade = server.helm("upgrade", "kvd", str(CHART), "--namespace", namespace, "--reuse-values", "--set", "replicas=5")
+    upgrade = server.helm("upgrade", "kvd", str(CHART), "--namespace", namespace, "--reset-then-reuse-values", "--set", "replicas=5")
     assert upgrade.returncode == 0 and "create secret" not in upgrade.stdout, upgrade.stderr
     assert server.helm("uninstall", "kvd", "--namespace", namespace).returncode == 0
     assert server.problems("GET", f"/apis/apps/v1/namespaces/{namespace}/statefulsets/kvd") != []
     assert server.problems("GET", f"/api/v1/namespaces/{namespace}/persistentvolumeclaims/kvd-archive") == []
+
+
+def test_an_upgrade_as_in_the_manual_removes_a_setting_and_keeps_the_others(server: ApiServer) -> None:
+    [flag] = set(re.findall(r"^    helm upgrade kvd \S+ (\S+)", (TREE / "docs" / "install-kubernetes.md").read_text(), re.MULTILINE))
+    release = "kvd", str(CHART), "--namespace", server.new_namespace()
+    assert server.helm("install", *release, "--set", "settings.maxmemory=4GiB,settings.timeout=60").returncode == 0
+    upgrade = server.helm("upgrade", *release, flag, "--set", "settings.maxmemory=null", "--output", "json")
+    assert upgrade.returncode == 0, upgrade.stderr
+    manifest = json.loads(upgrade.stdout)["manifest"]
+    assert "KVD_TIMEOUT" in manifest and "KVD_MAXMEMORY" not in manifest
 
 
 def test_a_packaged_chart_has_all_alerts_and_only_for_its_own_job(server: ApiServer, tmp_path: Path) -> None:
