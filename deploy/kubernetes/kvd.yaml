@@ -132,7 +132,7 @@ spec:
       volumes:
         - name: secret
           secret: {secretName: "kvd", defaultMode: 0440, items: [{key: members, path: members}]}
-        - {name: tmp, emptyDir: {}} # for backups on their way out
+        - {name: tmp, emptyDir: {}}
   volumeClaimTemplates:
     - metadata: {name: data}
       spec:

@@ -118,7 +118,7 @@ spec:
       volumes:
         - name: secret
           secret: {secretName: {{ $secret }}, defaultMode: 0440, items: [{key: members, path: members}]}
-        - {name: tmp, emptyDir: {}} # for backups on their way out
+        - {name: tmp, emptyDir: {}}
         {{- if ne $tls "no" }}
         - name: tls
           secret:
