@@ -221,8 +221,7 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
     /* What is empty on the pages takes room in the file, too. */
     const uint64_t share = map.map_bytes / MAP_SHARES;
     const uint64_t empty = map.used_bytes > map.stored_bytes ? map.used_bytes - map.stored_bytes : 0;
-    view->data_bytes = map.stored_bytes;
-    (void)map_exact_bytes(replica->map, &view->data_bytes);
+    view->data_bytes = data_bytes(replica); /* as writes see it: a checkpoint's thread may know more */
     view->has_caches = replica->caches->uses.caches != 0;
     view->data_limit_bytes = share > empty ? share - empty : 1;
     if (replica->options.data_bytes_max != 0 && replica->options.data_bytes_max < view->data_limit_bytes &&
