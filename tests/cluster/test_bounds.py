@@ -35,6 +35,10 @@ def local_cluster(output=subprocess.DEVNULL):
             found += [int(line.split(":")[1]) for line in info.split() if line.startswith("process_id:")]
         return found
 
+    def gateway_answers():
+        with contextlib.suppress(ConnectionLost), Connection("127.0.0.1:%d" % (first + 40), 20) as gateway:
+            return gateway.command("PING") == "PONG"
+
     with tempfile.TemporaryDirectory() as directory:
         environment = {name: value for name, value in os.environ.items() if not name.startswith("KVD_")}
         environment.update(KVD_PROGRAM=chosen_binary(), KVD_DATA_PARENT=directory, KVD_FIRST_PORT=str(first))
@@ -44,8 +48,7 @@ def local_cluster(output=subprocess.DEVNULL):
         try:
             pids = wait_until(all_answer, 40, "three nodes")
             assert len(pids) == 3
-            with Connection("127.0.0.1:%d" % (first + 40), 20) as gateway:
-                wait_until(lambda: gateway.command("PING") == "PONG", 20, "the gateway")
+            wait_until(gateway_answers, 20, "the gateway")
             yield script, pids
         finally:
             script.terminate()
