@@ -109,7 +109,7 @@ static void advise_about_files(const struct adviser *adviser)
         }
     }
     if (gain > 0) {
-        advise(adviser, "kvcli compact would free about %s of disk space on node%s %s",
+        advise(adviser, "kvcli compact would free up to %s of disk space on node%s %s",
                progress_format_size(gain, size), strchr(names, ',') != NULL ? "s" : "", names);
     }
 }

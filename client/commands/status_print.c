@@ -222,13 +222,19 @@ static void table_append_gateways(struct table *table, const struct node_status 
     byte_buffer_deinit(&line);
 }
 
-static void table_append_preferred(struct table *table, const struct node_status *leader)
+static void table_append_preferred(struct table *table, const struct cluster_status *status)
 {
+    const struct node_status *leader = &status->leader->status;
     char wait[CELL_BYTES_MAX];
     struct byte_buffer line = {0};
+    bool is_well = false;
+    for (size_t i = 0; i < status->count; i++) {
+        is_well = is_well || (status->nodes[i].id == leader->preferred_id && !status->nodes[i].troubled);
+    }
     cell_set_uptime(wait, leader->preferred_wait_ms + 999);
     text_append_format(&line,
-                       "node %" PRIu64 " is preferred: it takes over in %s, if it is healthy all that time",
+                       is_well ? "node %" PRIu64 " is preferred: it takes over in %s, if it stays healthy"
+                               : "node %" PRIu64 " is preferred: it takes over %s after it is healthy again",
                        leader->preferred_id, wait);
     table_append_advice(table, text_c_string(&line));
     byte_buffer_deinit(&line);
@@ -290,7 +296,7 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
         table_append_gateways(&table, &status->leader->status);
     }
     if (status->leader != NULL && status->leader->status.preferred_id != 0) {
-        table_append_preferred(&table, &status->leader->status);
+        table_append_preferred(&table, status);
     }
     status_advice_each(status, table_append_advice, &table);
 }

@@ -24,7 +24,7 @@ def test_files_shrink_while_clients_write() -> None:
     with Cluster(settings=SMALL) as cluster:
         leader = cluster.wait_for_leader()
         result = delete_and_compact(cluster, 1500, 60000)
-    assert "kvcli compact would free about" in result.advice
+    assert "kvcli compact would free up to" in result.advice
     assert max(result.sizes) < 2 * result.left_bytes < min(result.old_sizes) / 4
     done = [line for line in result.output.splitlines() if "the data file went from" in line]
     assert len(done) == 3 and done[-1].startswith(f"node {leader.id}: ")

@@ -182,7 +182,7 @@ static void only_files_that_are_mostly_free_are_worth_a_compaction(void **state)
         status->nodes[i].status.data_used_bytes = megabytes[i][1] << 20;
     }
     status->nodes[2].status.data_disk_bytes = status->nodes[3].status.data_disk_bytes = UINT64_C(1034) << 20;
-    expect_advice(status, "kvcli compact would free about 2.0 GiB of disk space on nodes 1, 4\n");
+    expect_advice(status, "kvcli compact would free up to 2.0 GiB of disk space on nodes 1, 4\n");
 }
 
 int main(void)
