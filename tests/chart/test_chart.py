@@ -236,7 +236,7 @@ def test_an_upgrade_as_in_the_manual_removes_a_setting_and_keeps_the_others(serv
 def test_a_packaged_chart_has_all_alerts_and_only_for_its_own_job(server: ApiServer, tmp_path: Path) -> None:
     assert server.helm("package", str(CHART), "--destination", str(tmp_path)).returncode == 0
     objects = load(server.helm("template", "kvd", str(next(tmp_path.iterdir())), values=PARTS).stdout)
-    [group] = one(objects, "PrometheusRule")["spec"]["groups"]
+    [group, _] = one(objects, "PrometheusRule")["spec"]["groups"]
     [source] = yaml.safe_load((TREE / "deploy" / "prometheus" / "alerts.yml").read_text())["groups"]
     alerts = [rule for rule in group["rules"] if "alert" in rule]
     assert [{**rule, "expr": ""} for rule in alerts] == [{**rule, "expr": ""} for rule in source["rules"]]
@@ -246,15 +246,27 @@ def test_a_packaged_chart_has_all_alerts_and_only_for_its_own_job(server: ApiSer
         one(objects, "ServiceMonitor")["spec"]["endpoints"][0]["relabelings"]
 
 
+def expect_alerts(objects: list[Object], folder: Path, series: dict[str, int], minutes: int, firing: list[str]) -> None:
+    (folder / "rules.yml").write_text(yaml.dump(one(objects, "PrometheusRule")["spec"]))
+    (folder / "test.yml").write_text(yaml.dump({"rule_files": ["rules.yml"], "tests": [{
+        "interval": "1m", "input_series": [{"series": name, "values": f"{value}x{minutes}"} for name, value in series.items()],
+        "promql_expr_test": [{"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": f"{minutes}m",
+                              "exp_samples": [{"labels": labels, "value": 1} for labels in firing]}]}]}))
+    subprocess.run(["promtool", "test", "rules", "test.yml"], cwd=folder, stdout=sys.stderr, check=True)
+
+
 def test_a_pod_that_is_no_target_counts_as_down(with_all_parts: list[Object], tmp_path: Path) -> None:
     """kvd-2 is not scheduled. The cluster of another namespace has no leader."""
     series = {f'{metric}{{job="kvd.default",instance="kvd-{pod}"}}': value
               for pod in (0, 1) for metric, value in (("up", 1), ("kvd_failures_tolerated", 0), ("kvd_leader_known", 1))}
     series['kvd_leader_known{job="kvd.other",instance="kvd-0"}'] = 0
-    firing = ['{alertname="KvdNodeDown",instance="kvd-2"}', '{alertname="KvdNoSpareNode"}']
-    (tmp_path / "rules.yml").write_text(yaml.dump(one(with_all_parts, "PrometheusRule")["spec"]))
-    (tmp_path / "test.yml").write_text(yaml.dump({"rule_files": ["rules.yml"], "tests": [{
-        "interval": "1m", "input_series": [{"series": name, "values": f"{value}x30"} for name, value in series.items()],
-        "promql_expr_test": [{"expr": 'count by (alertname, instance) (ALERTS{alertstate="firing"})', "eval_time": "20m",
-                              "exp_samples": [{"labels": labels, "value": 1} for labels in firing]}]}]}))
-    subprocess.run(["promtool", "test", "rules", "test.yml"], cwd=tmp_path, stdout=sys.stderr, check=True)
+    expect_alerts(with_all_parts, tmp_path, series, 20, ['{alertname="KvdNodeDown",instance="kvd-2"}', '{alertname="KvdNoSpareNode"}'])
+
+
+def test_an_archive_that_never_worked_has_an_alert(with_all_parts: list[Object], tmp_path: Path) -> None:
+    series = {f'{metric}{{job="kvd.default",instance="kvd-{pod}"}}': value
+              for pod in (0, 1, 2) for metric, value in (("up", 1), ("kvd_archive_timestamp_seconds", 0))}
+    expect_alerts(with_all_parts, tmp_path, series, 50, [])
+    expect_alerts(with_all_parts, tmp_path, series, 70, ['{alertname="KvdArchiveMissing"}'])
+    series['kvd_archive_timestamp_seconds{job="kvd.default",instance="kvd-1"}'] = 69 * 60
+    expect_alerts(with_all_parts, tmp_path, series, 70, [])

@@ -60,5 +60,17 @@ spec:
         {{- end }}
         {{- toYaml .rules | nindent 8 }}
     {{- end }}
+    {{- if .Values.archive.enabled }}
+    - name: kvd-archive
+      rules:
+        # Nodes know only of an archive that has worked. The chart knows that there should be one.
+        - alert: KvdArchiveMissing
+          expr: max by (job) (max_over_time(kvd_archive_timestamp_seconds{{ $only }}[24h])) == 0
+          for: 1h
+          labels: {severity: warning}
+          annotations:
+            summary: The archive of {{ $job }} has no backup yet, or has not worked for a day
+            description: Look at kubectl logs deploy/{{ $name }}-archive.
+    {{- end }}
 {{- end }}
 {{- end }}
