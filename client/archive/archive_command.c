@@ -122,7 +122,7 @@ static int write_log(struct archive *archive)
     if (archive->log.first != 0) {
         memcpy(archive->log.cluster_id, archive->source.cluster_id, sizeof archive->log.cluster_id);
         status = archive_log_write(&archive->log, archive->directory, &error);
-        archive_log_deinit(&archive->log);
+        archive_log_clear(&archive->log);
     }
     archive->complete_ms = archive->caught_up_ms;
     return status == STORAGE_OK ? EXIT_CODE_OK : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
@@ -228,6 +228,7 @@ int archive_command_run(const struct options *options, int cancel_fd)
     if (exit_code == EXIT_CODE_INTERRUPTED && written == EXIT_CODE_OK) {
         progress_say(&archive.progress, "stopped", "stopped before entry %" PRIu64, archive.next);
     }
+    archive_log_deinit(&archive.log);
     archive_backups_deinit(&archive.backups);
     log_source_deinit(&archive.source);
     storage_close_file(archive.lock);

@@ -14,6 +14,7 @@
 #include <string.h>
 
 enum { ENTRIES_TIMEOUT_MS = 30000, STUCK_MS_MAX = 10000, HEX_DIGITS = 16, SHOWN_BYTES_MAX = 300 };
+enum { BARRIER_MS = 200 };
 
 void log_source_init(struct log_source *source, const struct options *options, int cancel_fd)
 {
@@ -164,15 +165,19 @@ static int check_part(struct log_source *source, const struct endpoint *node, st
 }
 
 /* DBSIZE is linearizable. So a node that is cut off fails, and any other one has applied all that was
- * acknowledged before. */
+ * acknowledged before. It costs the leader a round of heartbeats, so parts in quick succession share one. */
 static int fetch_here(struct log_source *source, uint64_t complete_ms, struct log_part *part)
 {
     static const char *const barrier[] = {"DBSIZE"};
     const struct endpoint node = source->connection.peer;
     char from[24], behind[24];
     const char *const words[] = {"RAFT", "LOG", from, behind};
-    part->asked_ms = deadline_clock_ms();
-    int exit_code = ask(source, &node, barrier, 1, source->options->timeout_ms, &part->answer);
+    int exit_code = EXIT_CODE_OK;
+    if (deadline_clock_ms() - source->barrier_ms >= BARRIER_MS) {
+        source->barrier_ms = deadline_clock_ms();
+        exit_code = ask(source, &node, barrier, 1, source->options->timeout_ms, &part->answer);
+    }
+    part->asked_ms = source->barrier_ms;
     if (exit_code == EXIT_CODE_OK) {
         (void)snprintf(from, sizeof from, "%" PRIu64, part->from);
         (void)snprintf(behind, sizeof behind, "%" PRIu64, deadline_clock_ms() - complete_ms);
@@ -192,6 +197,7 @@ static int fetch_at(struct log_source *source, const struct endpoint *node, uint
         node_access_open(source->options->access, &source->connection, node, &deadline, &denial);
     answer_deinit(&denial);
     source->moved_ms = deadline_clock_ms();
+    source->barrier_ms = 0;
     return result == NODE_CONNECTION_OK ? fetch_here(source, complete_ms, part)
                                         : fail_connection(source, node, result);
 }

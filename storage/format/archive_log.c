@@ -26,8 +26,29 @@ static const char RECORD_NAME[] = "archive_log";
 
 void archive_log_deinit(struct archive_log *log)
 {
-    free(log->bytes);
+    free(log->memory);
     *log = (struct archive_log){0};
+}
+
+void archive_log_clear(struct archive_log *log)
+{
+    if (log->size < log->capacity / 4) {
+        archive_log_deinit(log);
+    }
+    *log = (struct archive_log){.memory = log->memory, .bytes = log->bytes, .capacity = log->capacity};
+}
+
+static void grow(struct archive_log *log, size_t capacity)
+{
+    uint8_t *memory = allocate(capacity + BACKUP_WRITER_BLOCK_BYTES);
+    uint8_t *bytes = memory + (BACKUP_WRITER_BLOCK_BYTES - (uintptr_t)memory % BACKUP_WRITER_BLOCK_BYTES);
+    if (log->bytes != NULL) {
+        memcpy(bytes, log->bytes, log->size);
+    }
+    free(log->memory);
+    log->memory = memory;
+    log->bytes = bytes;
+    log->capacity = capacity;
 }
 
 void archive_log_add(struct archive_log *log, const struct archive_entry *entry)
@@ -39,8 +60,7 @@ void archive_log_add(struct archive_log *log, const struct archive_entry *entry)
     assert(entry->index == (log->last == 0 ? log->first : log->last + 1));
     const size_t size = log->size + ENTRY_HEAD_BYTES + entry->size;
     if (size > log->capacity) {
-        log->capacity = size + size / 2;
-        log->bytes = allocate_resized(log->bytes, log->capacity, 1);
+        grow(log, 2 * size);
     }
     uint8_t *to = log->bytes + log->size;
     storage_put_u64(to, entry->term);
@@ -69,7 +89,7 @@ enum storage_status archive_log_write(struct archive_log *log, const char *direc
     char *path = archive_log_path(directory, log->first, log->last);
     enum storage_status status = backup_writer_create(path, &writer, error);
     if (status == STORAGE_OK) {
-        status = backup_writer_add(writer, log->bytes, log->size, error);
+        status = backup_writer_add_directly(writer, log->bytes, log->size, error);
     }
     if (status == STORAGE_OK) {
         status = backup_writer_finish(writer, error);
@@ -115,7 +135,7 @@ static enum storage_status load(struct archive_log *log, const char *path, struc
         status = fail_as_damaged(path, "its size is impossible", error);
     } else {
         log->size = log->capacity = (size_t)information.st_size;
-        log->bytes = allocate(log->size);
+        log->memory = log->bytes = allocate(log->size);
         status = storage_read_at(file, log->bytes, log->size, 0, path, error);
     }
     storage_close_file(file);

@@ -24,13 +24,15 @@ struct archive_entry {
 struct archive_log {
     uint64_t cluster_id[2];
     uint64_t first, last; /* indexes; 0 while it is empty */
-    uint8_t *bytes;
+    uint8_t *memory, *bytes; /* what was allocated, and the file in it */
     size_t size, capacity;
     size_t offset;      /* of the entry that is read next */
     uint64_t last_read; /* the index before that one */
 };
 
 void archive_log_deinit(struct archive_log *log); /* it is empty then */
+/* Empties it for the next file. Memory that was well used is kept: new pages cost more than filling them. */
+void archive_log_clear(struct archive_log *log);
 
 /* The entry follows the one before it, and is copied. */
 void archive_log_add(struct archive_log *log, const struct archive_entry *entry);

@@ -5,6 +5,7 @@
 #include "storage_error.h"
 #include "storage_file.h"
 
+#include <assert.h>
 #include <errno.h>
 #include <fcntl.h>
 #include <stdio.h>
@@ -13,6 +14,7 @@
 #include <unistd.h>
 
 enum { WRITE_BACK_BYTES = 8 * 1024 * 1024 };
+enum { DIRECT_BYTES = 1024 * 1024 }; /* a node's sync on the same disk waits for one such write at most */
 
 struct backup_writer {
     char *path;
@@ -75,6 +77,26 @@ enum storage_status backup_writer_add(struct backup_writer *writer, const uint8_
         writer->written_back = writer->bytes;
     }
     return status;
+}
+
+enum storage_status backup_writer_add_directly(struct backup_writer *writer, const uint8_t *bytes,
+                                               size_t size, struct storage_error *error)
+{
+    assert(writer->bytes == 0 && (uintptr_t)bytes % BACKUP_WRITER_BLOCK_BYTES == 0);
+    size_t done = 0;
+    const int flags = fcntl(writer->file, F_GETFL);
+    if (flags >= 0 && fcntl(writer->file, F_SETFL, flags | O_DIRECT) == 0) {
+        while (size - done >= DIRECT_BYTES &&
+               pwrite(writer->file, bytes + done, DIRECT_BYTES, (off_t)done) == DIRECT_BYTES) {
+            done += DIRECT_BYTES;
+        }
+        if (fcntl(writer->file, F_SETFL, flags) != 0) {
+            return storage_fail_errno(error, writer->part_path, "write the end of the file");
+        }
+    }
+    /* The end, or all from a write that failed: if it fails again, this reports it. */
+    writer->written_back = writer->bytes = done;
+    return backup_writer_add(writer, bytes + done, size - done, error);
 }
 
 enum storage_status backup_writer_finish(struct backup_writer *writer, struct storage_error *error)

@@ -23,6 +23,7 @@
 #include <stdlib.h>
 
 enum { REPLY_BYTES = 1 << 20, REPLY_ENTRIES_MAX = 8192 }; /* a larger entry comes alone */
+enum { REPLY_HEAD_BYTES = 256, ENTRY_HEAD_BYTES = 64 };   /* about */
 
 /* It belongs to its client. If that is gone first, it ends with its job. */
 struct log_export_read {
@@ -114,6 +115,11 @@ static void write_reply(const struct replica *replica, const struct log_export_r
 {
     char text[40];
     const uint32_t count = read->job == NULL ? 0 : read->job->entries_count;
+    size_t bytes = REPLY_HEAD_BYTES;
+    for (uint32_t i = 0; i < count; i++) {
+        bytes += ENTRY_HEAD_BYTES + raft_entry_bytes(&read->job->entries[i]);
+    }
+    (void)byte_buffer_reserve(reply->out, bytes); /* growing would copy it several times */
     reply_map(reply, 5);
     reply_bulk_text(reply, "cluster_id");
     (void)snprintf(text, sizeof text, "%016" PRIx64 "%016" PRIx64, replica->identity.cluster_id[0],

@@ -75,6 +75,42 @@ static void test_a_file_has_these_bytes_and_gives_its_entries_back(void **state)
     archive_directory_deinit(&files);
 }
 
+/* Whole megabytes bypass the page cache, and the rest does not. */
+static void test_large_and_small_files_follow_each_other(void **state)
+{
+    static const uint64_t counts[] = {700, 600, 1, 300};
+    static uint8_t value[5001];
+    struct archive_log log = {0};
+    struct archive_directory files;
+    struct archive_entry entry;
+    struct storage_error error;
+    uint64_t index = 1;
+    for (size_t i = 0; i < 4; i++) {
+        for (const uint64_t end = index + counts[i]; index < end; index++) {
+            memset(value, (uint8_t)index, sizeof value);
+            entry = (struct archive_entry){.index = index, .size = sizeof value, .bytes = value};
+            archive_log_add(&log, &entry);
+        }
+        assert_int_equal(archive_log_write(&log, *state, &error), STORAGE_OK);
+        archive_log_clear(&log);
+        assert_true((log.capacity == 0) == (counts[i] == 1));
+    }
+    archive_log_deinit(&log);
+
+    assert_int_equal(archive_directory_list(&files, *state, NULL, &error), STORAGE_OK);
+    assert_int_equal(files.logs_count, 4);
+    for (size_t i = 0; i < 4; i++) {
+        assert_int_equal(archive_log_read(&log, &files.logs[i], &error), STORAGE_OK);
+        assert_int_equal(log.last - log.first + 1, counts[i]);
+        while (archive_log_next(&log, &entry)) {
+            memset(value, (uint8_t)entry.index, sizeof value);
+            assert_memory_equal(entry.bytes, value, sizeof value);
+        }
+        archive_log_deinit(&log);
+    }
+    archive_directory_deinit(&files);
+}
+
 static void test_any_change_of_bytes_length_or_name_is_noticed(void **state)
 {
     struct archive_log_name name = {archive_log_path(*state, 7, 8), 7, 8};
@@ -127,6 +163,7 @@ int main(void)
                                         tear_down),
         cmocka_unit_test_setup_teardown(test_any_change_of_bytes_length_or_name_is_noticed, set_up,
                                         tear_down),
+        cmocka_unit_test_setup_teardown(test_large_and_small_files_follow_each_other, set_up, tear_down),
         cmocka_unit_test(test_the_log_is_followed_up_to_a_gap),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
