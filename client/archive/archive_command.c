@@ -122,8 +122,8 @@ static int write_log(struct archive *archive)
     if (archive->log.first != 0) {
         memcpy(archive->log.cluster_id, archive->source.cluster_id, sizeof archive->log.cluster_id);
         status = archive_log_write(&archive->log, archive->directory, &error);
-        archive_log_clear(&archive->log);
     }
+    archive_log_clear(&archive->log);
     archive->complete_ms = archive->caught_up_ms;
     return status == STORAGE_OK ? EXIT_CODE_OK : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
 }

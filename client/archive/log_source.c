@@ -13,13 +13,13 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum { ENTRIES_TIMEOUT_MS = 30000, STUCK_MS_MAX = 10000, HEX_DIGITS = 16, SHOWN_BYTES_MAX = 300 };
-enum { BARRIER_MS = 200 };
+enum { BARRIER_MS = 200, STUCK_MS_MAX = 10000, HEX_DIGITS = 16, SHOWN_BYTES_MAX = 300 };
 
 void log_source_init(struct log_source *source, const struct options *options, int cancel_fd)
 {
     *source = (struct log_source){.options = options, .cancel_fd = cancel_fd, .nodes = options->nodes};
     node_connection_init(&source->connection);
+    source->connection.idle_ms = options->timeout_ms; /* a large entry may take longer as a whole */
 }
 
 void log_source_deinit(struct log_source *source)
@@ -64,9 +64,9 @@ static int fail_answer(struct log_source *source, const struct endpoint *node, c
 }
 
 static int ask(struct log_source *source, const struct endpoint *node, const char *const *words, size_t count,
-               uint64_t timeout_ms, struct answer *answer)
+               struct answer *answer)
 {
-    const struct deadline deadline = deadline_in(timeout_ms, source->cancel_fd);
+    const struct deadline deadline = deadline_in(source->options->timeout_ms, source->cancel_fd);
     answer_deinit(answer);
     const enum node_connection_result result =
         request_ask(&source->connection, words, count, answer, &deadline);
@@ -175,14 +175,14 @@ static int fetch_here(struct log_source *source, uint64_t complete_ms, struct lo
     int exit_code = EXIT_CODE_OK;
     if (deadline_clock_ms() - source->barrier_ms >= BARRIER_MS) {
         source->barrier_ms = deadline_clock_ms();
-        exit_code = ask(source, &node, barrier, 1, source->options->timeout_ms, &part->answer);
+        exit_code = ask(source, &node, barrier, 1, &part->answer);
     }
     part->asked_ms = source->barrier_ms;
     if (exit_code == EXIT_CODE_OK) {
         (void)snprintf(from, sizeof from, "%" PRIu64, part->from);
-        (void)snprintf(behind, sizeof behind, "%" PRIu64, deadline_clock_ms() - complete_ms);
-        exit_code = ask(source, &node, words, complete_ms == 0 ? 3 : 4,
-                        max_u64(ENTRIES_TIMEOUT_MS, source->options->timeout_ms), &part->answer);
+        (void)snprintf(behind, sizeof behind, "%" PRIu64, source->answered_ms - complete_ms);
+        exit_code = ask(source, &node, words, complete_ms == 0 ? 3 : 4, &part->answer);
+        source->answered_ms = deadline_clock_ms();
     }
     return exit_code == EXIT_CODE_OK ? check_part(source, &node, part) : exit_code;
 }

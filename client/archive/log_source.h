@@ -16,6 +16,7 @@ struct log_source {
     struct endpoint_list nodes;
     struct node_connection connection; /* its peer has given the last part */
     uint64_t barrier_ms;               /* that node has applied all that was acknowledged until then */
+    uint64_t answered_ms;              /* when the last answer to RAFT LOG came */
     uint64_t moved_ms;                 /* when that node last had entries, or all that there are */
     bool looks_again;                  /* at the members, before the next part */
     char problem[LOG_SOURCE_PROBLEM_BYTES];

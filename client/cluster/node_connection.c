@@ -320,6 +320,7 @@ enum node_connection_result node_connection_send(struct node_connection *connect
 enum node_connection_result node_connection_receive(struct node_connection *connection, struct answer *answer,
                                                     const struct deadline *deadline)
 {
+    struct deadline until = *deadline;
     assert(connection->fd >= 0);
     for (;;) {
         switch (answer_reader_next(&connection->reader, answer)) {
@@ -343,10 +344,12 @@ enum node_connection_result node_connection_receive(struct node_connection *conn
             return result;
         }
         if (arrived == 0) {
-            enum deadline_result waited = deadline_wait(deadline, connection->fd, POLLIN);
+            enum deadline_result waited = deadline_wait(&until, connection->fd, POLLIN);
             if (waited != DEADLINE_READY) {
                 return node_connection_give_up(connection, waited, "no answer in time");
             }
+        } else if (connection->idle_ms != 0) {
+            until = deadline_in(connection->idle_ms, deadline->cancel_fd);
         }
     }
 }

@@ -38,6 +38,7 @@ struct node_connection {
     struct answer_reader reader;
     bool was_heard;    /* it has sent something */
     bool keeps_pushes; /* set by the owner; it outlasts a close */
+    uint64_t idle_ms;  /* the same; if not 0, each piece of an answer moves its deadline this far ahead */
     char error[320];   /* of the last call that failed, without the peer's name */
 };
 

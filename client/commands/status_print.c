@@ -232,10 +232,12 @@ static void table_append_preferred(struct table *table, const struct cluster_sta
         is_well = is_well || (status->nodes[i].id == leader->preferred_id && !status->nodes[i].troubled);
     }
     cell_set_uptime(wait, leader->preferred_wait_ms + 999);
-    text_append_format(&line,
-                       is_well ? "node %" PRIu64 " is preferred: it takes over in %s, if it stays healthy"
-                               : "node %" PRIu64 " is preferred: it takes over %s after it is healthy again",
-                       leader->preferred_id, wait);
+    text_append_format(&line, "node %" PRIu64 " is preferred", leader->preferred_id);
+    if (is_well) {
+        text_append_format(&line, ": it takes over in %s, if it stays healthy", wait);
+    } else {
+        text_append(&line, ", but it is not healthy");
+    }
     table_append_advice(table, text_c_string(&line));
     byte_buffer_deinit(&line);
 }

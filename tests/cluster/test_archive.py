@@ -15,7 +15,7 @@ from gateways import Gateway
 from growing import Growing
 from http_port import ask, open_http_ports
 from kvcli import DENIED, OK, SERVER_ERROR, USAGE, kvcli
-from kvd_cluster import EXIT_CORRUPT, EXIT_START, EXIT_USAGE, STEADY, Cluster, kvd_binary, wait_until
+from kvd_cluster import EXIT_CORRUPT, EXIT_START, EXIT_USAGE, STEADY, Cluster, kvd_binary, runs_under_sanitizer, wait_until
 from test_expiry import Clock
 from test_snapshot import SHORT_LOG, fill
 from test_upgrade import pretender, restart_with
@@ -236,6 +236,43 @@ def test_one_wrong_clock_or_a_wrong_cluster_removes_nothing(tmp_path):
 def test_a_node_with_a_wrong_clock_does_not_change_when_backups_are_due(tmp_path):
     with Cluster(1, configure=Clock(30 * 86400).configure) as cluster, Archive(cluster.nodes, tmp_path, "--backup-every", "1s") as archive:
         archive.wait_for_backups(2)
+
+
+def test_a_node_that_hangs_is_left_after_the_timeout(tmp_path):
+    with Cluster(settings=STEADY) as cluster:
+        cluster.wait_until_all_follow()
+        with Archive(cluster.nodes, tmp_path, "--interval", "5ms", "--timeout", "2s") as archive:
+            archive.wait_for_backups()
+            followed = re.findall(r"following the log of \S+:(\d+)", archive.text())
+            [node] = [node for node in cluster.nodes if node.client_port == int(followed[-1])]
+            node.pause()
+            wait_until(lambda: archive.text().count("following the log") > len(followed), 20, "another node is followed")
+            node.resume()
+
+
+def test_a_stall_of_the_node_does_not_make_the_archive_look_newer():
+    with Cluster(1, configure=open_http_ports) as cluster, cluster.wait_for_leader().connect() as connection:
+        [node], begun = cluster.nodes, time.time()
+        connection.command("RAFT", "LOG", 1)
+        node.pause()
+        paused = time.time()
+        connection.send("RAFT", "LOG", 1, 0)
+        time.sleep(0.5)
+        node.resume()
+        assert begun - 0.1 < wait_until(lambda: archived_until(node), 20, "the metric") <= paused + 0.1
+
+
+def test_an_idle_archive_gives_its_memory_back(tmp_path):
+    with Cluster(1) as cluster, Archive(cluster.nodes, tmp_path, "--interval", "2s") as archive:
+        def resident_mib():
+            with open("/proc/%d/status" % archive.process.pid) as status:
+                return int(re.search(r"RssAnon:\s+(\d+)", status.read())[1]) >> 10
+
+        archive.wait_for_backups()
+        with cluster.wait_for_leader().connect() as connection:
+            connection.pipeline([("SET", "key", "x" * 100000)] * 500)
+        archive.wait_for_entry(state(cluster.nodes[0])[0])
+        archive.wait_for(lambda: resident_mib() < 30 or runs_under_sanitizer(), "the buffer is freed")
 
 
 def test_an_archive_learns_of_new_members(tmp_path):

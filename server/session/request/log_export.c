@@ -6,6 +6,9 @@
  *   digest          of its data at that entry, 16 hex digits
  *   entries         from `index` on, each [term, type, Unix time in ms or 0, bytes]. They may end early
  *
+ * `behind-ms` is how far the archive's files were behind when it got the previous answer on this connection.
+ * Counted from now, a stall of the node or the network would make the archive look newer than it is.
+ *
  * A node remembers nothing about an archive but the time for its metric, and keeps no entries for it. So one
  * that stops or falls behind never fills a disk.
  */
@@ -30,11 +33,11 @@ struct log_export_read {
     struct disk_job *job; /* NULL: there is nothing to read */
     bool is_done, is_abandoned;
     uint64_t applied_index, digest; /* when the client asked */
-    uint64_t asked_ms;              /* Unix time */
 };
 
 struct client_log_export {
     struct log_export_read *read;
+    uint64_t answered_ms; /* Unix time of the previous answer; 0: none */
 };
 
 static void free_read(struct log_export_read *read)
@@ -60,7 +63,6 @@ static struct log_export_read *begin_read(struct replica *replica, uint64_t firs
     struct log_export_read *read = allocate_zeroed(1, sizeof *read);
     read->applied_index = map_get_meta(replica->map)->applied_index;
     read->digest = replica->shown_digest;
-    read->asked_ms = replica->wall_clock_ms;
     /* Beyond the durable entry, the disk may still have entries that a new leader has replaced. */
     const uint64_t last = min_u64(read->applied_index, raft_get_durable(replica->raft));
     read->is_done = first < raft_first_index(replica->raft) || first > last || replica->stopping;
@@ -151,9 +153,10 @@ void log_export_answer(struct replica_client *client, uint64_t number, int64_t b
     const struct log_export_read *read = client->log_export->read;
     struct byte_buffer bytes = {0};
     struct reply reply = {&bytes, client->info.protocol};
-    if (behind_ms >= 0 && (uint64_t)behind_ms < read->asked_ms) {
-        replica->statistics->archived_ms = read->asked_ms - (uint64_t)behind_ms;
+    if (behind_ms >= 0 && (uint64_t)behind_ms < client->log_export->answered_ms) {
+        replica->statistics->archived_ms = client->log_export->answered_ms - (uint64_t)behind_ms;
     }
+    client->log_export->answered_ms = replica->wall_clock_ms;
     if (read->job != NULL && read->job->status != STORAGE_OK) { /* the scrub will report the damage */
         reply_error(&reply, "ERR this node cannot read its log: ask another one");
     } else {

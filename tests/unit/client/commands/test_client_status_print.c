@@ -110,7 +110,7 @@ static void priorities_are_shown_if_there_are_any(void **state)
     assert_non_null(strstr(text_c_string(&text), "\"role\":null,\"leader_priority\":null,"));
     status->nodes[1].status.preferred_id = 3; /* which is down */
     status_print_table(&text, status, false, 0);
-    assert_non_null(strstr(text_c_string(&text), "\nnode 3 is preferred: it takes over 1m20s after it is"));
+    assert_non_null(strstr(text_c_string(&text), "\nnode 3 is preferred, but it is not healthy\n"));
     byte_buffer_deinit(&text);
     free(status);
 }
