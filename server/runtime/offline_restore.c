@@ -214,6 +214,24 @@ static bool take_moment(int *arguments_count, char **arguments, struct archive_r
     return problem == NULL;
 }
 
+/* The source comes before the settings, or after them. NULL: there is none. */
+static const char *take_source(int *arguments_count, char **arguments)
+{
+    const int last = *arguments_count - 1;
+    int at = 1;
+    if (last > 1 && strncmp(arguments[1], "--", 2) == 0) {
+        const char *before = arguments[last - 1];
+        at = strncmp(before, "--", 2) != 0 || strchr(before, '=') != NULL ? last : 1;
+    }
+    if (at > last || strncmp(arguments[at], "--", 2) == 0) {
+        return NULL;
+    }
+    const char *source = arguments[at];
+    memmove(&arguments[at], &arguments[at + 1], (size_t)(last - at) * sizeof *arguments);
+    *arguments_count = last;
+    return source;
+}
+
 int offline_restore(int arguments_count, char **arguments, char *const *environment)
 {
     static const char help[] =
@@ -225,15 +243,10 @@ int offline_restore(int arguments_count, char **arguments, char *const *environm
     struct config config;
     struct archive_restore archive = {.config = &config};
     int code;
-    const char *source = NULL;
     if (!take_moment(&arguments_count, arguments, &archive)) {
         return REPLICA_EXIT_USAGE;
     }
-    if (arguments_count > 1 && strncmp(arguments[1], "--", 2) != 0) {
-        source = arguments[1];
-        arguments_count--;
-        arguments++;
-    }
+    const char *source = take_source(&arguments_count, arguments);
     if (!offline_read_settings(&config, arguments_count, arguments, environment, help, &code)) {
         return code;
     }
