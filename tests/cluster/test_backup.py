@@ -288,8 +288,8 @@ def test_restore_needs_a_file_and_nothing_else(scratch):
                             (["--data", data, "restore"], '"restore" is not a flag')):
         result = run_kvd(*arguments)
         assert result.returncode == EXIT_USAGE and said in result.stderr, (arguments, result)
-    for settings in (["--data", data, "--id", 1], ["--data", data, "--id=1"]):  # the file may come last
-        result = run_kvd("restore", *settings, os.path.join(scratch, "missing.kvd"))
+    for settings in (["--id", 1], ["--id=1"]):  # the file may come last
+        result = run_kvd("restore", "--data", data + "2", *settings, os.path.join(scratch, "missing.kvd"))
         assert "missing.kvd: cannot open the backup" in result.stderr, result
     for arguments in (["restore", "--help"], ["restore", "a", "--help"]):
         result = run_kvd(*arguments)
