@@ -23,7 +23,7 @@ struct archive_entry {
 /* {0} is an empty one. */
 struct archive_log {
     uint64_t cluster_id[2];
-    uint64_t first, last; /* indexes; 0 while it is empty */
+    uint64_t first, last;    /* indexes; 0 while it is empty */
     uint8_t *memory, *bytes; /* what was allocated, and the file in it */
     size_t size, capacity;
     size_t offset;      /* of the entry that is read next */

@@ -102,7 +102,8 @@ static void priorities_are_shown_if_there_are_any(void **state)
     assert_non_null(strstr(text_c_string(&text), "ROLE      PRIORITY  TERM"));
     assert_non_null(strstr(text_c_string(&text), "follower        20     3"));
     assert_non_null(strstr(text_c_string(&text), "LEADER           0     3"));
-    assert_non_null(strstr(text_c_string(&text), "\nnode 1 is preferred: it takes over in 1m20s, if it stays"));
+    assert_non_null(
+        strstr(text_c_string(&text), "\nnode 1 is preferred: it takes over in 1m20s, if it stays"));
     byte_buffer_consume(&text, byte_buffer_size(&text));
     status_print_json(&text, status);
     assert_non_null(strstr(text_c_string(&text), "\"preferred_id\":1,\"preferred_wait_ms\":79200,"));
