@@ -15,7 +15,7 @@ struct log_source {
     uint64_t cluster_id[2]; /* nodes of other clusters are refused; 0: the first answer sets it */
     struct endpoint_list nodes;
     struct node_connection connection; /* its peer has given the last part */
-    uint64_t barrier_ms;               /* that node has applied all that was acknowledged until then */
+    uint64_t barrier_ms;               /* when the last DBSIZE was sent to it; see fetch_here() */
     uint64_t answered_ms;              /* when the last answer to RAFT LOG came */
     uint64_t moved_ms;                 /* when that node last had entries, or all that there are */
     bool looks_again;                  /* at the members, before the next part */

@@ -38,7 +38,7 @@ struct node_connection {
     struct answer_reader reader;
     bool was_heard;    /* it has sent something */
     bool keeps_pushes; /* set by the owner; it outlasts a close */
-    uint64_t idle_ms;  /* the same; if not 0, each piece of an answer moves its deadline this far ahead */
+    uint64_t idle_ms;  /* set by the owner; if not 0, the timeout starts anew whenever bytes arrive */
     char error[320];   /* of the last call that failed, without the peer's name */
 };
 

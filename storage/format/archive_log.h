@@ -31,7 +31,7 @@ struct archive_log {
 };
 
 void archive_log_deinit(struct archive_log *log); /* it is empty then */
-/* Empties it for the next file. Memory that was well used is kept: new pages cost more than filling them. */
+/* Empties it for the next file. It keeps a buffer that was at least a quarter full: new pages are slow. */
 void archive_log_clear(struct archive_log *log);
 
 /* The entry follows the one before it, and is copied. */

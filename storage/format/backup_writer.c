@@ -94,7 +94,7 @@ enum storage_status backup_writer_add_directly(struct backup_writer *writer, con
             return storage_fail_errno(error, writer->part_path, "write the end of the file");
         }
     }
-    /* The end, or all from a write that failed: if it fails again, this reports it. */
+    /* The rest goes through the page cache. That retries a failed write, and reports its error. */
     writer->written_back = writer->bytes = done;
     return backup_writer_add(writer, bytes + done, size - done, error);
 }

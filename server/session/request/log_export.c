@@ -7,7 +7,7 @@
  *   entries         from `index` on, each [term, type, Unix time in ms or 0, bytes]. They may end early
  *
  * `behind-ms` is how far the archive's files were behind when it got the previous answer on this connection.
- * Counted from now, a stall of the node or the network would make the archive look newer than it is.
+ * So a request that is delayed cannot make the archive look newer than it is.
  *
  * A node remembers nothing about an archive but the time for its metric, and keeps no entries for it. So one
  * that stops or falls behind never fills a disk.
@@ -26,7 +26,7 @@
 #include <stdlib.h>
 
 enum { REPLY_BYTES = 1 << 20, REPLY_ENTRIES_MAX = 8192 }; /* a larger entry comes alone */
-enum { REPLY_HEAD_BYTES = 256, ENTRY_HEAD_BYTES = 64 };   /* about */
+enum { REPLY_HEAD_BYTES = 256, ENTRY_HEAD_BYTES = 64 };   /* estimates, to size the reply */
 
 /* It belongs to its client. If that is gone first, it ends with its job. */
 struct log_export_read {
