@@ -9,7 +9,6 @@
 #include <event2/event.h>
 
 #include <fcntl.h>
-#include <signal.h>
 #include <stdio.h>
 #include <unistd.h>
 
@@ -57,10 +56,6 @@ static enum replica_exit live(struct config *config, bool asks)
     service_manager_tell_ready();
     enum replica_exit code = runtime_run(runtime);
 
-    if (!replica_lives_again(code)) {
-        (void)signal(SIGTERM, SIG_IGN); /* it ends as it is, and with its own code */
-        (void)signal(SIGINT, SIG_IGN);
-    }
     runtime_destroy(runtime);
     return code;
 }

@@ -178,7 +178,8 @@ static void turn(struct runtime *runtime)
     runtime->loop.in_turn = false;
 }
 
-/* Those that the loop hears of: SIGHUP too, or only those that end the node. */
+/* Those that the loop hears of: SIGHUP too, or only those that end the node. They stay blocked for good: a
+ * late one must not change the exit code, and a node that starts again finds those that came meanwhile. */
 static void watch_signals(struct runtime *runtime, bool with_reload)
 {
     sigset_t ours;
@@ -188,7 +189,7 @@ static void watch_signals(struct runtime *runtime, bool with_reload)
     (void)sigaddset(&ours, SIGINT);
     if (with_reload) {
         (void)sigaddset(&ours, SIGHUP);
-        if (pthread_sigmask(SIG_BLOCK, &ours, &runtime->signals_before) != 0) {
+        if (pthread_sigmask(SIG_BLOCK, &ours, NULL) != 0) {
             abort();
         }
     }
@@ -219,11 +220,12 @@ static bool drain_streams(struct runtime *runtime)
 static bool drain_disk_jobs(struct runtime *runtime)
 {
     struct loop *loop = &runtime->loop;
+    const int signal_file = replica_lives_again(runtime->code) ? -1 : runtime->signal_file;
 
     take_disk_jobs(runtime);
     while (disk_workers_jobs_out(runtime->workers) > 0) {
         struct pollfd files[] = {{disk_workers_file(runtime->workers), POLLIN, 0},
-                                 {runtime->signal_file, POLLIN, 0}};
+                                 {signal_file, POLLIN, 0}};
 
         loop_read_clocks(loop);
         if (runtime->at_once || loop->now_ms >= runtime->drain_until_ms) {
@@ -255,6 +257,9 @@ enum replica_exit runtime_run(struct runtime *runtime)
     while (!runtime->stopping) {
         turn(runtime);
     }
+    if (runtime->shutting_down && replica_lives_again(runtime->code)) {
+        runtime->code = REPLICA_EXIT_OK; /* it was told to stop, so it does not start again */
+    }
     watch_signals(runtime, false);
     bus_destroy(runtime->bus); /* no more snapshots come */
     runtime->bus = NULL;
@@ -275,7 +280,6 @@ static bool make_loop(struct runtime *runtime)
     struct loop *loop = &runtime->loop;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    (void)signal(SIGHUP, SIG_IGN); /* when it is not blocked */
     watch_signals(runtime, true);
     loop->log = &runtime->log;
     loop_set_memory();
@@ -499,7 +503,6 @@ void runtime_destroy(struct runtime *runtime)
     }
     if (runtime->signal_file >= 0) {
         (void)close(runtime->signal_file);
-        (void)pthread_sigmask(SIG_SETMASK, &runtime->signals_before, NULL);
     }
     startup_end(&runtime->startup);
     tls_context_unref(runtime->tls);

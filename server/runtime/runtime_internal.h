@@ -24,7 +24,6 @@
 #include "tls_check.h"
 
 #include <event2/event_struct.h>
-#include <signal.h>
 
 struct runtime_memory {
     uint64_t start_bytes;
@@ -54,7 +53,6 @@ struct runtime {
     struct bus *bus;
     struct http_port *http; /* NULL: none is wanted */
     int signal_file;
-    sigset_t signals_before;
     struct event signal_event, disk_event, streams_event, timer;
     bool clients_exist; /* `connections` is made */
     bool shutting_down;

@@ -191,6 +191,16 @@ def test_a_password_file_that_is_gone_is_named_in_the_log(scratch):
         assert path in gateway.log_text() and gateway.command("PING") == "PONG"
 
 
+@pytest.mark.parametrize("number", [signal.SIGTERM, signal.SIGHUP], ids=lambda number: number.name)
+def test_more_signals_while_it_stops_do_not_change_its_exit_code(number):
+    with Cluster(1) as cluster, Gateway(cluster) as gateway:
+        gateway.process.terminate()
+        deadline = time.monotonic() + 30
+        while gateway.process.poll() is None and time.monotonic() < deadline:
+            gateway.process.send_signal(number)
+        assert gateway.process.returncode == 0
+
+
 def test_its_log_says_why_it_cannot_attach_and_it_lends_nobody_its_login(scratch):
     path = os.path.join(scratch, "password")
     with open(path, "wb") as file:

@@ -59,6 +59,22 @@ def test_a_node_that_lost_its_disk_comes_back_under_a_new_id():
         assert cluster.ids() == [5, 6, 3]
 
 
+def test_a_node_that_was_told_to_stop_does_not_start_again():
+    """It hears of the cluster while it stops. At any other time it would start again, to ask for an id."""
+    with Pods(3) as cluster:
+        cluster.start()
+        node, *others = cluster.nodes
+        cluster.lose_disk(node)
+        for other in others:
+            other.pause()
+        node.start()
+        wait_until(lambda: node.status(1.0), 30, "its start")
+        node.terminate()
+        for other in others:
+            other.resume()
+        assert node.wait_exit(10) == 0
+
+
 def test_nodes_that_are_not_among_the_first_get_ids():
     with Pods(5) as cluster:
         cluster.start()

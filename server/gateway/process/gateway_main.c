@@ -179,8 +179,11 @@ static void turn(struct gateway_process *process)
 static void serve(struct gateway_process *process)
 {
     struct event_base *base = process->sockets.loop.base;
+    sigset_t handled;
+    (void)sigemptyset(&handled);
     (void)evtimer_assign(&process->timer, base, on_event, process);
     for (size_t i = 0; i < sizeof SIGNALS / sizeof SIGNALS[0]; i++) {
+        (void)sigaddset(&handled, SIGNALS[i]);
         if (evsignal_assign(&process->signals[i], base, SIGNALS[i], on_event, process) != 0 ||
             event_add(&process->signals[i], NULL) != 0) {
             abort();
@@ -191,6 +194,7 @@ static void serve(struct gateway_process *process)
            process->sockets.loop.now_ms < process->stop_ms) {
         turn(process);
     }
+    (void)pthread_sigmask(SIG_BLOCK, &handled, NULL); /* a late one must not change the exit code */
 }
 
 /* Files for the nodes are always left. There is no core dump, because it would hold the applications'

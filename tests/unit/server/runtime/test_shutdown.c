@@ -2,6 +2,8 @@
 #include "runtime_child.h"
 #include "temp_directory.h"
 
+#include <dlfcn.h>
+#include <lmdb.h>
 #include <setjmp.h>
 #include <signal.h>
 #include <stdarg.h>
@@ -25,6 +27,21 @@ int fdatasync(int file)
         (void)usleep(1000);
     }
     return (int)syscall(SYS_fdatasync, file);
+}
+
+/* If not 0, the node gets this signal whenever it closes a file of LMDB, as it does at its very end. */
+static int late_signal;
+
+/* In the place of LMDB's. */
+void mdb_env_close(MDB_env *env)
+{
+    void (*close_env)(MDB_env *) = NULL;
+
+    *(void **)&close_env = dlsym(RTLD_NEXT, "mdb_env_close");
+    if (late_signal != 0) {
+        (void)kill(getpid(), late_signal);
+    }
+    close_env(env);
 }
 
 static bool has_ended(pid_t pid)
@@ -76,11 +93,27 @@ static void a_second_signal_stops_at_once(void **state)
     temp_directory_remove(child.directory);
 }
 
+static void a_signal_at_the_very_end_does_not_change_the_exit_code(void **state)
+{
+    static const int signals[] = {SIGTERM, SIGINT, SIGHUP};
+
+    (void)state;
+    for (size_t i = 0; i < sizeof signals / sizeof *signals; i++) {
+        struct runtime_child child;
+
+        late_signal = signals[i];
+        runtime_child_start(&child, NULL);
+        late_signal = 0;
+        runtime_child_stop(&child);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_second_signal_ends_a_node_whose_disk_hangs),
         cmocka_unit_test(a_second_signal_stops_at_once),
+        cmocka_unit_test(a_signal_at_the_very_end_does_not_change_the_exit_code),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);
