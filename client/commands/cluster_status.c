@@ -96,11 +96,11 @@ static void status_probe(struct cluster_status_node *nodes, size_t count, const 
     }
 }
 
-static struct cluster_status_node *nodes_find(struct cluster_status_node *nodes, size_t count, uint64_t id)
+const struct cluster_status_node *cluster_status_find(const struct cluster_status *status, uint64_t id)
 {
-    for (size_t i = 0; i < count; i++) {
-        if (nodes[i].id == id && id != 0) {
-            return &nodes[i];
+    for (size_t i = 0; i < status->count; i++) {
+        if (status->nodes[i].id == id && id != 0) {
+            return &status->nodes[i];
         }
     }
     return NULL;
@@ -141,7 +141,7 @@ static void status_take_reachable(struct cluster_status *status, const struct cl
                                   size_t count)
 {
     for (size_t i = 0; i < count; i++) {
-        bool known = nodes_find(status->nodes, status->count, asked[i].id) != NULL;
+        bool known = cluster_status_find(status, asked[i].id) != NULL;
         if (asked[i].reachable && !known && status->count < ENDPOINT_LIST_MAX) {
             status->nodes[status->count++] = asked[i];
         }
@@ -164,7 +164,7 @@ static void status_add_members(struct cluster_status *status, struct cluster_sta
             const struct node_status_member *member = &authority->status.members[i];
             struct cluster_status_node *before = nodes_find_address(asked, asked_count, &member->address);
             bool in_vain = before != NULL && !before->reachable;
-            if (nodes_find(status->nodes, status->count, member->id) == NULL && in_vain == (failed == 1)) {
+            if (cluster_status_find(status, member->id) == NULL && in_vain == (failed == 1)) {
                 missing[count].address = member->address;
                 missing[count].id = member->id;
                 missing[count].answered = in_vain && before->answered;

@@ -68,6 +68,8 @@ struct cluster_status {
  * that answered are added to the list. Then judges. */
 void cluster_status_collect(struct cluster_status *status, struct endpoint_list *nodes,
                             const struct node_access *access, uint64_t timeout_ms);
+/* NULL: no node has this id. */
+const struct cluster_status_node *cluster_status_find(const struct cluster_status *status, uint64_t id);
 /* It leads, as others say, but we are not let in, or do not trust it; NULL: there is no such node. */
 const struct cluster_status_node *cluster_status_closed_leader(const struct cluster_status *status);
 /* It is unreachable for such reasons. */

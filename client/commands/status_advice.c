@@ -48,21 +48,11 @@ static void advise_about_problems(const struct adviser *adviser)
     }
 }
 
-static const struct cluster_status_node *find_node(const struct cluster_status *status, uint64_t id)
-{
-    for (size_t i = 0; i < status->count; i++) {
-        if (status->nodes[i].id == id) {
-            return &status->nodes[i];
-        }
-    }
-    return NULL;
-}
-
 /* What this node says of its connection with that one; "": nothing, or the other one is just away. */
 static const char *problem_between(const struct adviser *adviser, const struct cluster_status_node *node,
                                    uint64_t other_id)
 {
-    const struct cluster_status_node *other = find_node(adviser->status, other_id);
+    const struct cluster_status_node *other = cluster_status_find(adviser->status, other_id);
     const struct node_status_member *member =
         node->reachable ? node_status_find_member(&node->status, other_id) : NULL;
     const bool is_there = other != NULL && other->reachable;

@@ -227,13 +227,10 @@ static void table_append_preferred(struct table *table, const struct cluster_sta
     const struct node_status *leader = &status->leader->status;
     char wait[CELL_BYTES_MAX];
     struct byte_buffer line = {0};
-    bool is_well = false;
-    for (size_t i = 0; i < status->count; i++) {
-        is_well = is_well || (status->nodes[i].id == leader->preferred_id && !status->nodes[i].troubled);
-    }
+    const struct cluster_status_node *preferred = cluster_status_find(status, leader->preferred_id);
     cell_set_uptime(wait, leader->preferred_wait_ms + 999);
     text_append_format(&line, "node %" PRIu64 " is preferred", leader->preferred_id);
-    if (is_well) {
+    if (preferred != NULL && !preferred->troubled) {
         text_append_format(&line, ": it takes over in %s, if it stays healthy", wait);
     } else {
         text_append(&line, ", but it is not healthy");

@@ -17,6 +17,11 @@ enum { HUGE_PAGE_BYTES = 2 * 1024 * 1024 };
 void *allocate_huge(size_t size);
 /* For a block that will be filled soon. Very large ones get this by themselves. */
 void *allocate_advise_huge(void *bytes, size_t capacity);
+/* The first multiple of `alignment` after the start of a block, which was allocated that much larger. */
+static inline uint8_t *allocate_align(uint8_t *block, size_t alignment)
+{
+    return block + (alignment - (uintptr_t)block % alignment);
+}
 /* A copy of the bytes, with a zero byte behind them. */
 void *allocate_copy(const void *bytes, size_t size) __attribute__((returns_nonnull));
 /* A new string, as printf() writes it. */

@@ -224,8 +224,7 @@ static bool drain_disk_jobs(struct runtime *runtime)
 
     take_disk_jobs(runtime);
     while (disk_workers_jobs_out(runtime->workers) > 0) {
-        struct pollfd files[] = {{disk_workers_file(runtime->workers), POLLIN, 0},
-                                 {signal_file, POLLIN, 0}};
+        struct pollfd files[] = {{disk_workers_file(runtime->workers), POLLIN, 0}, {signal_file, POLLIN, 0}};
 
         loop_read_clocks(loop);
         if (runtime->at_once || loop->now_ms >= runtime->drain_until_ms) {

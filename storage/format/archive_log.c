@@ -41,7 +41,7 @@ void archive_log_clear(struct archive_log *log)
 static void grow(struct archive_log *log, size_t capacity)
 {
     uint8_t *memory = allocate(capacity + BACKUP_WRITER_BLOCK_BYTES);
-    uint8_t *bytes = memory + (BACKUP_WRITER_BLOCK_BYTES - (uintptr_t)memory % BACKUP_WRITER_BLOCK_BYTES);
+    uint8_t *bytes = allocate_align(memory, BACKUP_WRITER_BLOCK_BYTES);
     if (log->bytes != NULL) {
         memcpy(bytes, log->bytes, log->size);
     }

@@ -30,7 +30,7 @@ char *journal_file_path(const char *directory, uint32_t number)
 uint8_t *journal_file_make_blocks(size_t bytes, uint8_t **memory)
 {
     *memory = allocate_zeroed(1, bytes + JOURNAL_BLOCK_BYTES);
-    return *memory + (JOURNAL_BLOCK_BYTES - (uintptr_t)*memory % JOURNAL_BLOCK_BYTES);
+    return allocate_align(*memory, JOURNAL_BLOCK_BYTES);
 }
 
 /* ---- making a file ready ---- */

@@ -256,6 +256,15 @@ def run_kvd(*arguments, seconds=60, binary=None):
                           timeout=seconds * PATIENCE)
 
 
+def resident_bytes(process, field="VmRSS"):
+    """`field`: VmHWM is the most that it ever was, RssAnon leaves out mapped files."""
+    with open("/proc/%d/status" % process.pid) as file:
+        for line in file:
+            if line.startswith(field + ":"):
+                return int(line.split()[1]) * 1024
+    raise Failure("no " + field)
+
+
 class Node:
     """One member: its settings stay, its process comes and goes."""
 
@@ -393,12 +402,7 @@ class Node:
         return fields
 
     def resident_bytes(self, field="VmRSS"):
-        """`field`: VmHWM is the most that it ever was."""
-        with open("/proc/%d/status" % self.process.pid) as file:
-            for line in file:
-                if line.startswith(field + ":"):
-                    return int(line.split()[1]) * 1024
-        raise Failure("no " + field)
+        return resident_bytes(self.process, field)
 
     def anonymous_bytes(self):
         """Resident memory without mapped files (LMDB's pages are the kernel's to drop)."""

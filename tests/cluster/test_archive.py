@@ -15,7 +15,7 @@ from gateways import Gateway
 from growing import Growing
 from http_port import ask, open_http_ports
 from kvcli import DENIED, OK, SERVER_ERROR, USAGE, kvcli
-from kvd_cluster import EXIT_CORRUPT, EXIT_START, EXIT_USAGE, STEADY, Cluster, kvd_binary, runs_under_sanitizer, wait_until
+from kvd_cluster import EXIT_CORRUPT, EXIT_START, EXIT_USAGE, STEADY, Cluster, kvd_binary, resident_bytes, runs_under_sanitizer, wait_until
 from test_expiry import Clock
 from test_snapshot import SHORT_LOG, fill
 from test_upgrade import pretender, restart_with
@@ -265,8 +265,7 @@ def test_a_stall_of_the_node_does_not_make_the_archive_look_newer():
 def test_an_idle_archive_gives_its_memory_back(tmp_path):
     with Cluster(1) as cluster, Archive(cluster.nodes, tmp_path, "--interval", "2s") as archive:
         def resident_mib():
-            with open("/proc/%d/status" % archive.process.pid) as status:
-                return int(re.search(r"RssAnon:\s+(\d+)", status.read())[1]) >> 10
+            return resident_bytes(archive.process, "RssAnon") >> 20
 
         archive.wait_for_backups()
         with cluster.wait_for_leader().connect() as connection:

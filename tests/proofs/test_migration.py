@@ -3,7 +3,6 @@
 import contextlib
 import glob
 import os
-import re
 import struct
 import subprocess
 import time
@@ -11,7 +10,7 @@ import time
 import pytest
 
 from kvcli import kvcli
-from kvd_cluster import Cluster, wait_until
+from kvd_cluster import Cluster, Failure, resident_bytes, wait_until
 from moving import FIXTURES, NEWER_REDIS, Move, contents, fill, follow_the_manual, read, run_all, string
 
 globals().update(FIXTURES)
@@ -29,11 +28,12 @@ def big(scratch):
 def import_and_measure(move, path):
     began, started, most = time.monotonic(), move.start("import", path), 0
     while started.process.poll() is None:
-        most = max([most, *map(int, re.findall(rb"RssAnon:\s*(\d+)", read("/proc/%d/status" % started.process.pid)))])
+        with contextlib.suppress(Failure):  # it has just ended
+            most = max(most, resident_bytes(started.process, "RssAnon"))
         time.sleep(0.05)
     seconds = time.monotonic() - began
-    print("\n%d keys and %d MB in %.1f s, with %d MiB" % (move.kvd.command("DBSIZE"), os.path.getsize(path) // MILLION, seconds, most >> 10))
-    assert started.end()[0] == 0 and most < 256 << 10
+    print("\n%d keys and %d MB in %.1f s, with %d MiB" % (move.kvd.command("DBSIZE"), os.path.getsize(path) // MILLION, seconds, most >> 20))
+    assert started.end()[0] == 0 and most < 256 << 20
 
 
 def test_small_keys(big):
