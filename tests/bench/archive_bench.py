@@ -16,6 +16,7 @@ from loads import BenchError, Load, own_load
 from systems import end_on_sigterm, running, wait_until
 
 LOADS = {"SET, 50 clients": Load("set", 50), "SET, 50 clients, pipelines of 16": Load("set", 50, 16)}
+WARM_UP_SECONDS = 2  # before each run, with an archive or without: a new archive first has to touch its buffer
 
 
 @contextlib.contextmanager
@@ -36,6 +37,7 @@ def archiving(kvd: Any, options: argparse.Namespace) -> Iterator[list[int]]:
 def measure(kvd: Any, archive: list[int], load: Load, options: argparse.Namespace) -> list[float]:
     """The rate, and the microseconds that the nodes and the archive take for each request."""
     groups = (kvd.pids(), archive)
+    own_load(options.build, kvd.port(), load, seconds=WARM_UP_SECONDS)
     kvd.settle()
     before = [resources.of_processes(pids).cpu_seconds for pids in groups]
     result = own_load(options.build, kvd.port(), load, seconds=options.seconds)
