@@ -178,8 +178,9 @@ static void turn(struct runtime *runtime)
     runtime->loop.in_turn = false;
 }
 
-/* Those that the loop hears of: SIGHUP too, or only those that end the node. They stay blocked for good: a
- * late one must not change the exit code, and a node that starts again finds those that came meanwhile. */
+/* Those that the loop hears of: SIGHUP too, or only those that end the node. They stay blocked to the end, so
+ * that a late one does not change the exit code. But a node that starts again may take long: these two then
+ * end it at once, as they do during its first start. */
 static void watch_signals(struct runtime *runtime, bool with_reload)
 {
     sigset_t ours;
@@ -192,6 +193,8 @@ static void watch_signals(struct runtime *runtime, bool with_reload)
         if (pthread_sigmask(SIG_BLOCK, &ours, NULL) != 0) {
             abort();
         }
+    } else if (replica_lives_again(runtime->code)) {
+        (void)pthread_sigmask(SIG_UNBLOCK, &ours, NULL);
     }
     runtime->signal_file = signalfd(runtime->signal_file, &ours, SFD_NONBLOCK | SFD_CLOEXEC);
 }
@@ -220,11 +223,11 @@ static bool drain_streams(struct runtime *runtime)
 static bool drain_disk_jobs(struct runtime *runtime)
 {
     struct loop *loop = &runtime->loop;
-    const int signal_file = replica_lives_again(runtime->code) ? -1 : runtime->signal_file;
 
     take_disk_jobs(runtime);
     while (disk_workers_jobs_out(runtime->workers) > 0) {
-        struct pollfd files[] = {{disk_workers_file(runtime->workers), POLLIN, 0}, {signal_file, POLLIN, 0}};
+        struct pollfd files[] = {{disk_workers_file(runtime->workers), POLLIN, 0},
+                                 {runtime->signal_file, POLLIN, 0}};
 
         loop_read_clocks(loop);
         if (runtime->at_once || loop->now_ms >= runtime->drain_until_ms) {

@@ -13,8 +13,8 @@
 struct runtime;
 
 /* Everything is opened and listening when this returns; call before any thread exists (signals are blocked
- * here, for good). NULL: *problem says why. `config` is borrowed; CONFIG SET changes it. `asks`: the node
- * ended with REPLICA_AGAIN_ASKING before. */
+ * here). NULL: *problem says why. `config` is borrowed; CONFIG SET changes it. `asks`: the node ended with
+ * REPLICA_AGAIN_ASKING before. */
 struct runtime *runtime_create(struct config *config, bool asks, struct startup_problem *problem);
 /* Runs until the node stops: SIGTERM or SIGINT (a second one: at once), or by itself. The process' exit code,
  * or that the node is to be made again. */

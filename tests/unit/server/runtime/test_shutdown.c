@@ -8,6 +8,7 @@
 #include <signal.h>
 #include <stdarg.h>
 #include <stdatomic.h>
+#include <stdio.h>
 #include <sys/mman.h>
 #include <sys/syscall.h>
 #include <sys/wait.h>
@@ -108,12 +109,33 @@ static void a_signal_at_the_very_end_does_not_change_the_exit_code(void **state)
     }
 }
 
+/* A start can take long, and nobody reads signals meanwhile. This node starts again when it has its id. */
+static void a_signal_ends_a_node_that_is_about_to_start_again(void **state)
+{
+    struct runtime_child member, joining;
+    char members[40], own[40];
+
+    (void)state;
+    (void)snprintf(members, sizeof members, "1=127.0.0.1:%u", (unsigned)runtime_child_free_port());
+    (void)snprintf(own, sizeof own, "127.0.0.1:%u", (unsigned)runtime_child_free_port());
+    runtime_child_start(&member, (const char *[]){"--id", "1", "--cluster", members, NULL});
+    late_signal = SIGTERM;
+    runtime_child_start(&joining,
+                        (const char *[]){"--id", "auto", "--join", members + 2, "--bus-listen", own, NULL});
+    late_signal = 0;
+    assert_true(has_ended(joining.pid));
+    assert_int_equal(runtime_child_wait(&joining), 128 + SIGTERM);
+    temp_directory_remove(joining.directory);
+    runtime_child_stop(&member);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_second_signal_ends_a_node_whose_disk_hangs),
         cmocka_unit_test(a_second_signal_stops_at_once),
         cmocka_unit_test(a_signal_at_the_very_end_does_not_change_the_exit_code),
+        cmocka_unit_test(a_signal_ends_a_node_that_is_about_to_start_again),
     };
 
     return cmocka_run_group_tests(tests, NULL, NULL);

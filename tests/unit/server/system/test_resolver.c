@@ -3,8 +3,12 @@
 #include "resolver.h"
 
 #include <arpa/inet.h>
+#include <dlfcn.h>
+#include <netdb.h>
 #include <setjmp.h>
+#include <signal.h>
 #include <stdarg.h>
+#include <stdatomic.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -14,6 +18,20 @@ struct outcome {
     int calls;
     struct resolved resolved;
 };
+
+static atomic_bool lookup_blocked_signals; /* the last one */
+
+/* In the place of the C library's. */
+int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **found)
+{
+    int (*look_up)(const char *, const char *, const struct addrinfo *, struct addrinfo **) = NULL;
+    sigset_t blocked;
+
+    *(void **)&look_up = dlsym(RTLD_NEXT, "getaddrinfo");
+    (void)pthread_sigmask(SIG_BLOCK, NULL, &blocked);
+    atomic_store(&lookup_blocked_signals, sigismember(&blocked, SIGTERM) == 1);
+    return look_up(host, service, hints, found);
+}
 
 static void note(void *context, const struct resolved *resolved)
 {
@@ -55,6 +73,21 @@ static void numbers_and_names_are_resolved_later_on_the_loop(void **state)
         resolver_destroy(resolver);
         event_base_free(base);
     }
+}
+
+/* It may outlive the loop, and would then let a late signal end the process. */
+static void the_thread_of_a_lookup_takes_no_signals(void **state)
+{
+    struct event_base *base = event_base_new();
+    struct resolver *resolver = resolver_create(base);
+    struct outcome outcome = {0};
+
+    (void)state;
+    assert_non_null(resolver_start(resolver, "localhost", 1, note, &outcome));
+    wait_for(base, &outcome);
+    assert_true(atomic_load(&lookup_blocked_signals));
+    resolver_destroy(resolver);
+    event_base_free(base);
 }
 
 static void what_is_no_name_is_a_problem(void **state)
@@ -110,6 +143,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(numbers_and_names_are_resolved_later_on_the_loop),
+        cmocka_unit_test(the_thread_of_a_lookup_takes_no_signals),
         cmocka_unit_test(what_is_no_name_is_a_problem),
         cmocka_unit_test(a_cancelled_lookup_does_not_call_back),
         cmocka_unit_test(the_resolver_may_go_while_lookups_run),
