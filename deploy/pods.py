@@ -26,6 +26,11 @@ def docker(*arguments: str) -> str:
     return str(result.stdout.strip())
 
 
+def remove_container(name: str) -> None:
+    """Docker fails if the container ends by itself at that moment, as a removed node does. Then it works a moment later."""
+    wait_for(f"the removal of {name}", 30, lambda: run("docker", "rm", "-fv", name).returncode == 0)
+
+
 @dataclass
 class Pod:
     spec: Object
@@ -55,7 +60,7 @@ class Namespace:
 
     def remove(self) -> None:
         for container in self.container_names():
-            docker("rm", "-fv", container)
+            remove_container(container)
         for volume in docker("volume", "ls", "-q", "--filter", f"name={self.project}-").split():
             docker("volume", "rm", volume)
         docker("network", "rm", self.project)
@@ -155,7 +160,7 @@ class Namespace:
                 docker("stop", "--time", str(max(1, int(deadline - time.monotonic()))), container_name)
                 if docker("inspect", "--format", "{{.State.ExitCode}}", container_name) == "137":
                     raise Failed(f"{name}: {container['name']} did not stop in its time")
-            docker("rm", "-fv", container_name)
+            remove_container(container_name)
         del self.pods[name]
 
     def leave_services(self, name: str, command: list[str]) -> None:
