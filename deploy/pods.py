@@ -27,8 +27,11 @@ def docker(*arguments: str) -> str:
 
 
 def remove_container(name: str) -> None:
-    """Docker fails if the container ends by itself at that moment, as a removed node does. Then it works a moment later."""
-    wait_for(f"the removal of {name}", 30, lambda: run("docker", "rm", "-fv", name).returncode == 0)
+    try:
+        docker("rm", "-fv", name)
+    except Failed:  # Docker cannot remove a container that is just ending by itself
+        time.sleep(2)
+        docker("rm", "-fv", name)
 
 
 @dataclass

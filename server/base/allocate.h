@@ -17,7 +17,7 @@ enum { HUGE_PAGE_BYTES = 2 * 1024 * 1024 };
 void *allocate_huge(size_t size);
 /* For a block that will be filled soon. Very large ones get this by themselves. */
 void *allocate_advise_huge(void *bytes, size_t capacity);
-/* The first multiple of `alignment` after the start of a block, which was allocated that much larger. */
+/* Returns an aligned address in `block`. Allocate the block with `alignment` bytes to spare. */
 static inline uint8_t *allocate_align(uint8_t *block, size_t alignment)
 {
     return block + (alignment - (uintptr_t)block % alignment);

@@ -7,9 +7,9 @@
 #include "allocate.h"
 #include "io_queue.h"
 #include "private_memory.h"
+#include "thread.h"
 
 #include <assert.h>
-#include <signal.h>
 #include <stdlib.h>
 #include <string.h>
 #include <sys/eventfd.h>
@@ -366,7 +366,6 @@ static int watch_wakes(struct event *event, struct event_base *base)
 /* False: the system gives no more. */
 static bool start_thread(struct io_threads *io, struct io_thread *thread)
 {
-    sigset_t all, before;
     struct event_base *base = loop_make_base();
     if (base == NULL) {
         return false;
@@ -374,11 +373,7 @@ static bool start_thread(struct io_threads *io, struct io_thread *thread)
     io_port_init(&thread->port, base, &thread_events, true, thread);
     io_queue_init(&thread->orders, watch_wakes(&thread->orders_event, base));
     io_queue_init(&thread->events, io->file);
-    (void)sigfillset(&all);
-    (void)pthread_sigmask(SIG_SETMASK, &all, &before);
-    const int result = pthread_create(&thread->thread, NULL, work, thread);
-    (void)pthread_sigmask(SIG_SETMASK, &before, NULL);
-    if (result != 0) {
+    if (thread_create_without_signals(&thread->thread, NULL, work, thread) != 0) {
         free_thread(thread);
         return false;
     }

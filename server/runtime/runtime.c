@@ -178,25 +178,39 @@ static void turn(struct runtime *runtime)
     runtime->loop.in_turn = false;
 }
 
-/* Those that the loop hears of: SIGHUP too, or only those that end the node. They stay blocked to the end, so
- * that a late one does not change the exit code. But a node that starts again may take long: these two then
- * end it at once, as they do during its first start. */
-static void watch_signals(struct runtime *runtime, bool with_reload)
+static sigset_t stop_signals(void)
 {
-    sigset_t ours;
+    sigset_t signals;
 
-    (void)sigemptyset(&ours);
-    (void)sigaddset(&ours, SIGTERM);
-    (void)sigaddset(&ours, SIGINT);
-    if (with_reload) {
-        (void)sigaddset(&ours, SIGHUP);
-        if (pthread_sigmask(SIG_BLOCK, &ours, NULL) != 0) {
-            abort();
-        }
-    } else if (replica_lives_again(runtime->code)) {
-        (void)pthread_sigmask(SIG_UNBLOCK, &ours, NULL);
+    (void)sigemptyset(&signals);
+    (void)sigaddset(&signals, SIGTERM);
+    (void)sigaddset(&signals, SIGINT);
+    return signals;
+}
+
+/* The loop reads them from a file. They stay blocked when it ends, so a late one cannot change the exit code.
+ */
+static void watch_signals(struct runtime *runtime)
+{
+    sigset_t signals = stop_signals();
+
+    (void)sigaddset(&signals, SIGHUP);
+    if (pthread_sigmask(SIG_BLOCK, &signals, NULL) != 0) {
+        abort();
     }
-    runtime->signal_file = signalfd(runtime->signal_file, &ours, SFD_NONBLOCK | SFD_CLOEXEC);
+    runtime->signal_file = signalfd(-1, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
+}
+
+/* After the loop, SIGHUP is not read any more. If the node starts again, SIGTERM and SIGINT end it at once,
+ * as in its first start: a start can take long. */
+static void watch_only_stop_signals(struct runtime *runtime)
+{
+    const sigset_t signals = stop_signals();
+
+    if (replica_lives_again(runtime->code)) {
+        (void)pthread_sigmask(SIG_UNBLOCK, &signals, NULL);
+    }
+    runtime->signal_file = signalfd(runtime->signal_file, &signals, SFD_NONBLOCK | SFD_CLOEXEC);
 }
 
 /* Ends the streams: they read the map. False: one does not end. */
@@ -262,7 +276,7 @@ enum replica_exit runtime_run(struct runtime *runtime)
     if (runtime->shutting_down && replica_lives_again(runtime->code)) {
         runtime->code = REPLICA_EXIT_OK; /* it was told to stop, so it does not start again */
     }
-    watch_signals(runtime, false);
+    watch_only_stop_signals(runtime);
     bus_destroy(runtime->bus); /* no more snapshots come */
     runtime->bus = NULL;
     loop_read_clocks(&runtime->loop);
@@ -282,7 +296,7 @@ static bool make_loop(struct runtime *runtime)
     struct loop *loop = &runtime->loop;
 
     (void)signal(SIGPIPE, SIG_IGN);
-    watch_signals(runtime, true);
+    watch_signals(runtime);
     loop->log = &runtime->log;
     loop_set_memory();
     runtime_set_heaps();

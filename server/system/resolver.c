@@ -2,12 +2,12 @@
 #include "resolver.h"
 
 #include "allocate.h"
+#include "thread.h"
 
 #include <errno.h>
 #include <event2/event_struct.h>
 #include <netdb.h>
 #include <pthread.h>
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
@@ -185,15 +185,11 @@ static bool start_thread(struct resolver_lookup *lookup)
 {
     pthread_attr_t attributes;
     pthread_t thread;
-    sigset_t all, before;
 
     check(pthread_attr_init(&attributes));
     check(pthread_attr_setdetachstate(&attributes, PTHREAD_CREATE_DETACHED));
-    (void)sigfillset(&all);
-    check(pthread_sigmask(SIG_SETMASK, &all, &before)); /* signals are for the loop's thread */
-    bool started = pthread_create(&thread, &attributes, look_up, lookup) == 0;
+    bool started = thread_create_without_signals(&thread, &attributes, look_up, lookup) == 0;
 
-    check(pthread_sigmask(SIG_SETMASK, &before, NULL));
     check(pthread_attr_destroy(&attributes));
     return started;
 }

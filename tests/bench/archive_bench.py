@@ -16,7 +16,7 @@ from loads import BenchError, Load, own_load
 from systems import end_on_sigterm, running, wait_until
 
 LOADS = {"SET, 50 clients": Load("set", 50), "SET, 50 clients, pipelines of 16": Load("set", 50, 16)}
-WARM_UP_SECONDS = 2  # before each run, with an archive or without: a new archive first has to touch its buffer
+WARM_UP_SECONDS = 2  # of load before every run, so that the page faults of a new archive are not measured
 
 
 @contextlib.contextmanager

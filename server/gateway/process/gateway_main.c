@@ -194,7 +194,7 @@ static void serve(struct gateway_process *process)
            process->sockets.loop.now_ms < process->stop_ms) {
         turn(process);
     }
-    (void)pthread_sigmask(SIG_BLOCK, &handled, NULL); /* a late one must not change the exit code */
+    (void)pthread_sigmask(SIG_BLOCK, &handled, NULL); /* so late ones cannot change the exit code */
 }
 
 /* Files for the nodes are always left. There is no core dump, because it would hold the applications'

@@ -19,7 +19,7 @@ struct outcome {
     struct resolved resolved;
 };
 
-static atomic_bool lookup_blocked_signals; /* the last one */
+static atomic_bool lookup_blocked_signals; /* in the last lookup */
 
 /* In the place of the C library's. */
 int getaddrinfo(const char *host, const char *service, const struct addrinfo *hints, struct addrinfo **found)
@@ -75,7 +75,7 @@ static void numbers_and_names_are_resolved_later_on_the_loop(void **state)
     }
 }
 
-/* It may outlive the loop, and would then let a late signal end the process. */
+/* Such a thread can outlive the loop. If it took a late signal, that would end the process. */
 static void the_thread_of_a_lookup_takes_no_signals(void **state)
 {
     struct event_base *base = event_base_new();
