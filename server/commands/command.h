@@ -215,6 +215,7 @@ struct command_upload {
     uint64_t memory_bytes_max;       /* request-memory of the node that took the request */
 };
 
+struct replica;
 struct reply_stream;
 struct encoding_settings;
 struct key_events;
@@ -303,7 +304,8 @@ struct command_context {
 
     /* The node whose client gets the reply. */
     struct {
-        void *handle; /* for the functions of this part and those below */
+        struct replica *replica; /* that applies the command */
+        void *handle;            /* its client, for the functions of this part and those below; may be NULL */
         struct client_info *client;
         struct selection *selection; /* out: SELECT and RESET change it */
         struct byte_buffer *watched; /* the connection's keys, as transaction_walk.h writes them */

@@ -176,6 +176,7 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         .memory = &memory,
         .session.replies_alone = answer.replies_alone,
         .session.has_changed_users = answer.has_changed_users,
+        .session.replica = replica,
         .session.handle = answer.session,
         .session.uploaded = answer.uploaded,
         .encodings = replica->options.encodings,

@@ -17,7 +17,7 @@ static void run_publish(struct command_context *context)
     if (context->reply->out != NULL && reply_mark(context->reply) == begin) {
         const struct published message = {command_channel_kind(context->command), context->arguments[1],
                                           context->arguments[2]};
-        reply_integer(context->reply, (int64_t)channels_count_audience(context->session.handle, &message));
+        reply_integer(context->reply, (int64_t)channels_count_audience(context->session.replica, &message));
     }
 }
 
@@ -46,8 +46,7 @@ struct answer apply_marked_answer(struct replica *replica)
     const struct lane_mark *mark = &replica->application->mark;
     return (struct answer){.reply.protocol = mark->protocol == 3 ? 3 : 2,
                            .replies_alone = (mark->flags & LANE_MARK_REPLIES_ALONE) != 0,
-                           .run_inside = run_inside,
-                           .session = replica};
+                           .run_inside = run_inside};
 }
 
 void apply_marked_keep(struct replica *replica, const struct command_context *context,

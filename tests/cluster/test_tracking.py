@@ -1,11 +1,13 @@
 """CLIENT TRACKING with real processes: beside redis-server, between nodes, and without a majority."""
 
+import contextlib
 import random
 import re
 import time
 
 import pytest
 
+from gateways import Gateway
 from kvd_cluster import PATIENCE, STEADY, Cluster, wait_until
 from redis_reference import RedisReference
 from resp import Connection
@@ -111,3 +113,15 @@ def test_a_cache_is_emptied_if_a_key_changes_that_its_user_may_no_longer_read(sh
         for change, told in (("set theirs 1", b""), ("acl setuser cache resetkeys; set mine 1", b">2\r\n$10\r\ninvalidate\r\n_\r\n"), ("set mine 2", b"")):
             exchange(admin, change)
             assert exchange(client, "") == told + b"+PONG\r\n"
+
+
+def test_a_write_through_a_gateway_reaches_the_caches_at_all_nodes(shared):
+    """Only one node has the writer's connection. The others apply its write without a client."""
+    with Gateway(shared) as gateway, connect(gateway.address) as writer, contextlib.ExitStack() as stack:
+        caches = [stack.enter_context(plain(node)) for node in shared.nodes]
+        for write in ("set price 5", "multi; incr price; publish news x; exec", "eval \"return redis.call('del', 'price')\" 0"):
+            for cache in caches:
+                exchange(cache, "client tracking on; get price")
+            assert b"-" not in exchange(writer, write)
+            for cache in caches:
+                assert cache.read_until(b"price\r\n") == b">2\r\n$10\r\ninvalidate\r\n*1\r\n$5\r\nprice\r\n"
