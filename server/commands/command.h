@@ -216,6 +216,7 @@ struct command_upload {
 };
 
 struct replica;
+struct replica_client;
 struct reply_stream;
 struct encoding_settings;
 struct key_events;
@@ -304,8 +305,8 @@ struct command_context {
 
     /* The node whose client gets the reply. */
     struct {
-        struct replica *replica; /* that applies the command */
-        void *handle;            /* its client, for the functions of this part and those below; may be NULL */
+        struct replica *replica;       /* that applies the command */
+        struct replica_client *handle; /* for the functions here and below; NULL: it has no client here */
         struct client_info *client;
         struct selection *selection; /* out: SELECT and RESET change it */
         struct byte_buffer *watched; /* the connection's keys, as transaction_walk.h writes them */
@@ -320,12 +321,13 @@ struct command_context {
 
     /* Commands with COMMAND_LOCAL. */
     struct {
-        const struct node_view *node;                          /* with COMMAND_NEEDS_VIEW */
-        struct command_copies copies;                          /* WAIT, WAITAOF, SAVE */
-        const struct pubsub_functions *pubsub;                 /* NULL: there are no channels here */
-        void (*begin_checkpoint)(void *handle);                /* BGSAVE */
-        const char *(*compact)(void *handle, bool cancels);    /* RAFT COMPACT: NULL, or why not */
-        void (*release_memory)(void *handle);                  /* MEMORY PURGE */
+        const struct node_view *node;                            /* with COMMAND_NEEDS_VIEW */
+        struct command_copies copies;                            /* WAIT, WAITAOF, SAVE */
+        const struct pubsub_functions *pubsub;                   /* NULL: there are no channels here */
+        void (*begin_checkpoint)(struct replica_client *client); /* BGSAVE */
+        const char *(*compact)(struct replica_client *client,
+                               bool cancels);                  /* RAFT COMPACT: NULL, or why not */
+        void (*release_memory)(struct replica_client *client); /* MEMORY PURGE */
         void (*run_tracking)(struct command_context *context); /* CLIENT TRACKING and its like, RESET */
         void (*run_gateway)(struct command_context *context);
         struct command_change change; /* out: to be done instead of a reply, which was not written */

@@ -30,8 +30,8 @@ enum key_change_kind {
 struct key_change {
     enum key_change_kind kind;
     uint8_t database;
-    const struct argument *key; /* NULL for a whole database */
-    void *writer;               /* session.handle of the command; NULL: no client of this node has sent it */
+    const struct argument *key;    /* NULL for a whole database */
+    struct replica_client *writer; /* NULL: no client of this node has sent the command */
 };
 
 enum { FEEDS_MAX = 64 };
@@ -49,8 +49,6 @@ struct fed_request {
     uint64_t has_first_ids;   /* a bit for each feed. Whoever begins a request clears them */
     struct stream_id first_ids[FEEDS_MAX];
 };
-
-struct replica;
 
 struct key_events {
     /* In the middle of a command, so it must not use the map. NULL: nobody listens. */

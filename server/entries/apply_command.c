@@ -177,7 +177,7 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         .session.replies_alone = answer.replies_alone,
         .session.has_changed_users = answer.has_changed_users,
         .session.replica = replica,
-        .session.handle = answer.session,
+        .session.handle = answer.client,
         .session.uploaded = answer.uploaded,
         .encodings = replica->options.encodings,
         .pause.maybe = command_cost_takes_turns(call, apply_turn_work(replica)) ? maybe_pause

@@ -233,7 +233,7 @@ static void write_queues(struct json_text *json, const struct node_view *view)
     struct queue_state state;
     json_text_open(json, "queues", '[');
     for (const char *names = view->queues; queue_names_next(&names, &queue);) {
-        view->read_queue(view->clients, &queue, &state);
+        view->read_queue(view->replica, &queue, &state);
         json_text_open(json, NULL, '{');
         json_text_add_number(json, "database", queue.database);
         json_text_add_bytes(json, "key", queue.key, strlen(queue.key));

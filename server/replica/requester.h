@@ -46,7 +46,7 @@ struct answer {
     bool replies_alone, may_block, has_waited;
     bool *has_changed_users;
     const uint8_t *uploaded;
-    void *session;
+    struct replica_client *client;
 };
 
 /* For each request, one of end_answer(), give_back(), refuse() and leave_unknown() is called, once. */

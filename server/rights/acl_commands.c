@@ -449,23 +449,27 @@ bool acl_commands_changes(const struct argument *arguments, uint32_t count)
     return found < SUBCOMMANDS_COUNT && SUBCOMMANDS[found].changes;
 }
 
+/* command_run() checks the subcommand's name and arity, answers HELP, and comes back for the rest. */
+struct checked_request {
+    struct command_context context; /* first, so that it leads to the request */
+    struct request request;
+};
+
 static void run_subcommand(struct command_context *context)
 {
-    struct request *request = context->session.handle;
-    SUBCOMMANDS[find(&context->arguments[1])].run(request);
+    SUBCOMMANDS[find(&context->arguments[1])].run(&((struct checked_request *)context)->request);
 }
 
 void acl_commands_run(const struct acl_commands *commands, const struct argument *arguments, uint32_t count,
                       struct reply *reply, struct byte_buffer *change)
 {
-    struct request request = {commands, arguments, count, reply, change};
-    struct command_context context = {
-        .command = command_find(arguments[0].bytes, arguments[0].size),
-        .arguments = arguments,
-        .arguments_count = count,
-        .reply = reply,
-        .users.run_acl = run_subcommand,
-        .session.handle = &request,
+    struct checked_request checked = {
+        .context = {.command = command_find(arguments[0].bytes, arguments[0].size),
+                    .arguments = arguments,
+                    .arguments_count = count,
+                    .reply = reply,
+                    .users.run_acl = run_subcommand},
+        .request = {commands, arguments, count, reply, change},
     };
-    command_run(&context);
+    command_run(&checked.context);
 }

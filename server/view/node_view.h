@@ -28,6 +28,7 @@ enum {
 
 struct argument;
 struct command_statistics;
+struct replica;
 struct time_histogram;
 
 /* How a member is, as it said last. */
@@ -234,7 +235,7 @@ struct node_view {
         uint64_t keys, expiring_keys;
     } databases[NODE_VIEW_DATABASES];
     const char *queues; /* the setting; their keys are looked up only for those who ask, with `clients` */
-    void (*read_queue)(void *clients, const struct queue_name *name, struct queue_state *state);
+    void (*read_queue)(struct replica *replica, const struct queue_name *name, struct queue_state *state);
     enum import_state import_state;
     uint32_t rules_version; /* in force */
     uint32_t rules_known;   /* the newest that this node can go by */
@@ -309,17 +310,18 @@ struct node_view {
         uint64_t node_id;
     } gateways[NODE_VIEW_GATEWAYS_MAX]; /* the first ones by name */
     /* Calls visit for every connected client, by id. */
-    void (*for_each_client)(void *clients, void (*visit)(void *context, const struct client_info *client),
-                            void *context);
+    void (*for_each_client)(struct replica *replica,
+                            void (*visit)(void *context, const struct client_info *client), void *context);
     /* Closes a connection, another than the one that asks, at once: no reply leaves any more. */
-    void (*close_client)(void *clients, const struct client_info *client);
-    bool (*unblock_client)(void *clients, uint64_t id, bool with_error); /* false: it does not wait */
-    void (*reset)(void *clients, enum node_view_reset what);
+    void (*close_client)(struct replica *replica, const struct client_info *client);
+    bool (*unblock_client)(struct replica *replica, uint64_t id,
+                           bool with_error); /* false: it does not wait */
+    void (*reset)(struct replica *replica, enum node_view_reset what);
     /* Requests of clients, or only writes, wait for so long; 0: they go on. */
-    void (*pause_clients)(void *clients, uint64_t ms, bool is_for_all);
+    void (*pause_clients)(struct replica *replica, uint64_t ms, bool is_for_all);
     /* There is a user of this name. */
-    bool (*has_user)(void *clients, const struct argument *name);
-    void *clients;
+    bool (*has_user)(struct replica *replica, const struct argument *name);
+    struct replica *replica; /* for these functions */
 };
 
 /* Members by their ids: the first one behind `before`; NULL: there is none. */

@@ -161,7 +161,7 @@ static void client_pause(struct command_context *context)
         reply_error(context->reply, "ERR timeout is negative");
     } else {
         if (ms > 0) { /* none shortens one that is under way */
-            context->local.node->pause_clients(context->local.node->clients, (uint64_t)ms, is_for_all);
+            context->local.node->pause_clients(context->local.node->replica, (uint64_t)ms, is_for_all);
         }
         reply_simple(context->reply, "OK");
     }
@@ -169,7 +169,7 @@ static void client_pause(struct command_context *context)
 
 static void client_unpause(struct command_context *context)
 {
-    context->local.node->pause_clients(context->local.node->clients, 0, false);
+    context->local.node->pause_clients(context->local.node->replica, 0, false);
     reply_simple(context->reply, "OK");
 }
 
@@ -186,7 +186,7 @@ static void client_unblock(struct command_context *context)
     } else if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &id)) {
         reply_error(context->reply, ERROR_NOT_AN_INTEGER);
     } else {
-        reply_integer(context->reply, context->local.node->unblock_client(context->local.node->clients,
+        reply_integer(context->reply, context->local.node->unblock_client(context->local.node->replica,
                                                                           (uint64_t)id, with_error));
     }
 }
@@ -364,7 +364,7 @@ static void client_list(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    context->local.node->for_each_client(context->local.node->clients, list_visit, &listing);
+    context->local.node->for_each_client(context->local.node->replica, list_visit, &listing);
     if (byte_buffer_size(&listing.text) == 0) {
         reply_verbatim_text(context->reply, "", 0);
     } else {
@@ -410,7 +410,7 @@ static void kill_visit(void *killing_pointer, const struct client_info *client)
     if (is_self) {
         killing->context->local.close_client = true; /* after this reply */
     } else {
-        context->local.node->close_client(context->local.node->clients, client);
+        context->local.node->close_client(context->local.node->replica, client);
     }
 }
 
@@ -444,7 +444,7 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
             return false;
         }
     } else if (command_word_is(word, "user")) {
-        if (!killing->context->local.node->has_user(killing->context->local.node->clients, value)) {
+        if (!killing->context->local.node->has_user(killing->context->local.node->replica, value)) {
             reply_error_format(reply, "ERR No such user '%.*s'", value->size > 128 ? 128 : (int)value->size,
                                (const char *)value->bytes);
             return false;
@@ -478,7 +478,7 @@ static void client_kill(struct command_context *context)
             return;
         }
     }
-    context->local.node->for_each_client(context->local.node->clients, kill_visit, &killing);
+    context->local.node->for_each_client(context->local.node->replica, kill_visit, &killing);
     if (!is_old_form) {
         reply_integer(context->reply, (int64_t)killing.count);
     } else if (killing.count > 0) {

@@ -365,7 +365,7 @@ static void config_set(struct command_context *context)
 
 static void config_resetstat(struct command_context *context)
 {
-    context->local.node->reset(context->local.node->clients, NODE_VIEW_RESET_COUNTS);
+    context->local.node->reset(context->local.node->replica, NODE_VIEW_RESET_COUNTS);
     reply_simple(context->reply, "OK");
 }
 

@@ -122,7 +122,7 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
     command_text_append(text, "cluster_connections:%u\r\n", links);
     append(text, node, "maxclients", METRIC_CLIENTS_MAX);
     struct largest_buffers largest = {0};
-    node->for_each_client(node->clients, note_buffers, &largest);
+    node->for_each_client(node->replica, note_buffers, &largest);
     command_text_append(text,
                         "client_recent_max_input_buffer:%llu\r\nclient_recent_max_output_buffer:%llu\r\n",
                         (ull)largest.input, (ull)largest.output);
@@ -134,7 +134,7 @@ static void write_clients(struct byte_buffer *text, const struct node_view *node
                         (ull)node->blocking_keys, (ull)node->blocking_group_keys);
     append(text, node, "pubsub_clients", METRIC_SUBSCRIBERS);
     uint64_t watching = 0;
-    node->for_each_client(node->clients, count_watching, &watching);
+    node->for_each_client(node->replica, count_watching, &watching);
     command_text_append(text, "watching_clients:%llu\r\n", (ull)watching);
     append(text, node, "commands_parked", METRIC_REQUESTS_WAITING);
     append(text, node, "reads_pending", METRIC_READS_PENDING);
@@ -409,7 +409,7 @@ static void write_queues(struct byte_buffer *text, const struct node_view *node)
     struct queue_state state;
     unsigned number = 0;
     for (const char *names = node->queues; queue_names_next(&names, &queue); number++) {
-        node->read_queue(node->clients, &queue, &state);
+        node->read_queue(node->replica, &queue, &state);
         command_text_append(text, "queue%u:db=%u,key=", number, queue.database);
         append_escaped(text, queue.key, strlen(queue.key));
         command_text_append(text, ",length=%llu\r\n", (ull)state.length);

@@ -112,7 +112,7 @@ static void slowlog_len(struct command_context *context)
 
 static void slowlog_reset(struct command_context *context)
 {
-    context->local.node->reset(context->local.node->clients, NODE_VIEW_RESET_SLOW_LOG);
+    context->local.node->reset(context->local.node->replica, NODE_VIEW_RESET_SLOW_LOG);
     reply_simple(context->reply, "OK");
 }
 
@@ -183,7 +183,7 @@ static void latency_reset(struct command_context *context)
     }
     bool had_any = first_event(statistics) < statistics->latency_end;
     if (is_meant) {
-        context->local.node->reset(context->local.node->clients, NODE_VIEW_RESET_LATENCY);
+        context->local.node->reset(context->local.node->replica, NODE_VIEW_RESET_LATENCY);
     }
     reply_integer(context->reply, is_meant && had_any ? 1 : 0);
 }

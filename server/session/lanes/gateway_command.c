@@ -51,8 +51,8 @@ static const char *read_record(const struct replica *replica, const struct argum
 /* Nothing but frames may come or go from then on. */
 static bool can_become_link(const struct replica_client *client)
 {
-    return client->connection != NULL && !client->closing && !client_is_lane(client) &&
-           client->mail == NULL && !client->info.is_monitor && client->first_slot + 1 == client->end_slot;
+    return client->connection != NULL && !client->closing && client->mail == NULL &&
+           !client->info.is_monitor && client->first_slot + 1 == client->end_slot;
 }
 
 static void run_attach(struct replica_client *client, struct command_context *context)

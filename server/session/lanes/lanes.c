@@ -52,12 +52,11 @@ static void wait_in(struct node_lane *lane, struct lane_list *list)
     }
 }
 
-void lanes_mark_ready(void *lane)
+void lanes_mark_ready(struct node_lane *lane)
 {
-    struct node_lane *ready = lane;
-    if (!ready->is_ready) {
-        ready->is_ready = true;
-        TAILQ_INSERT_TAIL(&ready->link->ready, ready, of_ready);
+    if (!lane->is_ready) {
+        lane->is_ready = true;
+        TAILQ_INSERT_TAIL(&lane->link->ready, lane, of_ready);
     }
 }
 
@@ -248,10 +247,11 @@ static bool open_lane(struct gateway_link *link, uint16_t number, struct argumen
         allocate_reserve(link->lanes, &link->lanes_capacity, number + 1u, sizeof(struct node_lane *));
     memset(link->lanes + capacity, 0, (link->lanes_capacity - capacity) * sizeof(struct node_lane *));
     struct node_lane *lane = link->lanes[number] = allocate(sizeof *lane);
-    struct replica_client *client = replica_client_open(replica, &info, lane);
+    struct replica_client *client = replica_client_open(replica, &info, NULL);
     *lane = (struct node_lane){.link = link, .client = client, .credit_bytes = GATEWAY_WINDOW_BYTES};
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     client->lane = (struct client_lane){
+        .own = lane,
         .link = link->client,
         .mark = {.gateway = link->is.id, .generation = link->is.generation, .lane = number}};
     client->transaction.has_watched = body.size > 0;

@@ -36,7 +36,7 @@ struct links {
 bool lanes_take_frame(struct gateway_link *link, struct frame frame);
 void lanes_parse_held(struct links *links);
 /* `lane` is the `connection` of its client. */
-void lanes_mark_ready(void *lane);
+void lanes_mark_ready(struct node_lane *lane);
 /* Moves replies to the link's output. */
 bool lanes_can_flush(const struct gateway_link *link);
 void lanes_flush(struct gateway_link *link);

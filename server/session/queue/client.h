@@ -99,6 +99,7 @@ struct client_wait {
 
 /* Of a client that came through a gateway (server/session/lanes). It stays when the client is closed. */
 struct client_lane {
+    struct node_lane *own;       /* what lanes.c keeps of it */
     struct replica_client *link; /* the gateway's connection; NULL: the client is closed */
     struct lane_mark mark;       /* of its flight */
     uint64_t first_slot;         /* of its flight */
@@ -121,7 +122,7 @@ struct replica_client {
     struct script_origin origin; /* of CLIENT_REMOTE; else zeros */
     struct client_lane lane;     /* zeros: it is none */
     struct gateway_link *link;   /* not NULL: it is a gateway, and sends only frames */
-    void *connection;            /* NULL: it has none. Only an open CLIENT_LOCAL may have one */
+    void *connection;            /* the runtime's; NULL unless it is an open CLIENT_LOCAL with a socket */
 
     /* It is open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
     bool open;        /* it is in the list of all clients */
@@ -218,7 +219,7 @@ struct sessions {
     /* From request/sessions.c: the table, which ends with NULL, and what lower folders call. */
     const struct feature *const *features;
     void (*fill_local_command)(struct replica_client *client, struct command_context *context);
-    void (*lane_ready)(void *lane);
+    void (*lane_ready)(struct node_lane *lane);
     bool (*take_request)(struct replica *replica, struct replica_client *client,
                          const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
@@ -250,6 +251,12 @@ static inline bool client_takes_replies(const struct replica_client *client)
 static inline bool client_is_lane(const struct replica_client *client)
 {
     return client->lane.mark.gateway != 0;
+}
+
+/* By a socket, or by a lane. */
+static inline bool client_is_connected(const struct replica_client *client)
+{
+    return client->connection != NULL || (client->open && client_is_lane(client));
 }
 
 /* A write stands behind it, so it could not be repeated after a failover. */

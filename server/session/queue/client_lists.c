@@ -59,7 +59,7 @@ void clients_announce_ready(struct replica *replica)
         TAILQ_REMOVE(&replica->sessions->ready, client, of_ready);
         client->ready = false;
         if (client_is_lane(client)) {
-            replica->sessions->lane_ready(client->connection);
+            replica->sessions->lane_ready(client->lane.own);
         } else if (client->connection != NULL) {
             replica->io.client_ready(replica->io.context, client, client->connection);
         }

@@ -65,7 +65,7 @@ void client_maybe_spare_error(struct replica *replica, struct replica_client *cl
 {
     const bool is_spared = (replica->options.outage_closes || client_is_lane(client)) &&
                            client->info.is_plain && !client->info.is_administrator &&
-                           client->kind != CLIENT_REMOTE && client->connection != NULL &&
+                           client->kind != CLIENT_REMOTE && client_is_connected(client) &&
                            client_takes_replies(client);
     if (is_spared && (strncmp(error, "CLUSTERDOWN ", strlen("CLUSTERDOWN ")) == 0 ||
                       strncmp(error, "UNKNOWN ", strlen("UNKNOWN ")) == 0)) {

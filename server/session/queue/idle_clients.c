@@ -15,7 +15,7 @@ struct idle_clients {
 static bool is_idle(const struct replica *replica, const struct replica_client *client)
 {
     const struct client_info *info = &client->info;
-    if (client->connection == NULL || client->cut_off || client->first_slot != client->end_slot ||
+    if (!client_is_connected(client) || client->cut_off || client->first_slot != client->end_slot ||
         info->is_monitor || client_info_is_subscriber(info)) {
         return false;
     }

@@ -62,7 +62,7 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .capitals = client_begin_run(client, requester.number),
         .replies_alone = slot->replies_alone,
         .has_changed_users = &client->access->has_changed_users,
-        .session = client,
+        .client = client,
         .uploaded = slot->encoded,
         .may_block = client->wait != NULL,
         .has_waited = client_is_blocked(client),

@@ -24,25 +24,25 @@
 #include <stdlib.h>
 #include <string.h>
 
-static const char *compact(void *session, bool cancels)
+static const char *compact(struct replica_client *client, bool cancels)
 {
-    struct replica *replica = ((struct replica_client *)session)->replica;
+    struct replica *replica = client->replica;
     if (cancels) {
         compaction_cancel(replica);
     }
     return cancels ? NULL : compaction_begin(replica);
 }
 
-static void begin_checkpoint(void *session)
+static void begin_checkpoint(struct replica_client *client)
 {
-    struct replica *replica = ((struct replica_client *)session)->replica;
+    struct replica *replica = client->replica;
     checkpoint_ask(replica, copies_index_now(replica));
 }
 
 /* At most once in a turn: a pipeline of these would hold the loop. */
-static void release_memory(void *session)
+static void release_memory(struct replica_client *client)
 {
-    struct replica *replica = ((struct replica_client *)session)->replica;
+    struct replica *replica = client->replica;
     if (replica->io.release_memory != NULL && replica->statistics->memory_released_ms != replica->now_ms) {
         replica->statistics->memory_released_ms = replica->now_ms;
         replica->io.release_memory(replica->io.context);

@@ -34,12 +34,11 @@
 #include <stdlib.h>
 #include <string.h>
 
-static void visit_clients(void *clients, void (*visit)(void *context, const struct client_info *client),
-                          void *context)
+static void visit_clients(struct replica *replica,
+                          void (*visit)(void *context, const struct client_info *client), void *context)
 {
-    struct replica *replica = clients;
     FOR_EACH_CLIENT (client, replica) {
-        if (client->connection == NULL || client->link != NULL) {
+        if (!client_is_connected(client) || client->link != NULL) {
             continue;
         }
         visit(context, client_describe(client));
@@ -48,17 +47,15 @@ static void visit_clients(void *clients, void (*visit)(void *context, const stru
 
 /* Drops the client's unsent replies and closes its connection. `info` is one that visit_clients() has
  * shown. */
-static void close_client(void *clients, const struct client_info *info)
+static void close_client(struct replica *replica, const struct client_info *info)
 {
-    struct replica *replica = clients;
     struct replica_client *client =
         (struct replica_client *)((uintptr_t)info - offsetof(struct replica_client, info));
     client_cut_off(replica, client);
 }
 
-static bool unblock_client(void *clients, uint64_t id, bool with_error)
+static bool unblock_client(struct replica *replica, uint64_t id, bool with_error)
 {
-    struct replica *replica = clients;
     FOR_EACH_CLIENT (client, replica) {
         if (client->info.id == id) {
             return blocking_unblock(replica, client, with_error);
@@ -67,23 +64,17 @@ static bool unblock_client(void *clients, uint64_t id, bool with_error)
     return false;
 }
 
-static void reset(void *clients, enum node_view_reset what)
-{
-    statistics_reset(clients, what);
-}
-
-static void pause_clients(void *clients, uint64_t ms, bool is_for_all)
+static void pause_clients(struct replica *replica, uint64_t ms, bool is_for_all)
 {
     if (ms == 0) {
-        pause_end(clients);
+        pause_end(replica);
     } else {
-        pause_begin(clients, ms, is_for_all);
+        pause_begin(replica, ms, is_for_all);
     }
 }
 
-static bool has_user(void *clients, const struct argument *name)
+static bool has_user(struct replica *replica, const struct argument *name)
 {
-    const struct replica *replica = clients;
     return user_store_find(&replica->sessions->access->store, name->bytes, name->size) != NULL;
 }
 
@@ -402,13 +393,13 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     view->for_each_client = visit_clients;
     view->close_client = close_client;
     view->unblock_client = unblock_client;
-    view->reset = reset;
+    view->reset = statistics_reset;
     view->pause_clients = pause_clients;
     view->clients_held = replica->sessions->pause->clients_held;
     view->has_user = has_user;
     view->queues = replica->options.queues;
     view->read_queue = view_queues_read;
-    view->clients = replica;
+    view->replica = replica;
     replica->io.fill_view(replica->io.context, view);
     links_fill_view(replica, view);
     raise_memory_peak(replica, view);

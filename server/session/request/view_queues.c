@@ -65,9 +65,8 @@ static void read_key(const struct replica *replica, const struct queue_name *nam
     collection_close(&items);
 }
 
-void view_queues_read(void *clients, const struct queue_name *name, struct queue_state *state)
+void view_queues_read(struct replica *replica, const struct queue_name *name, struct queue_state *state)
 {
-    const struct replica *replica = clients;
     state->type = "none";
     state->length = state->groups_count = 0;
     if (replica->map != NULL) {

@@ -4,7 +4,9 @@
 
 #include "queue_names.h"
 
-/* `clients` is the replica. As this node has it: a key that has expired counts until it is purged. */
-void view_queues_read(void *clients, const struct queue_name *name, struct queue_state *state);
+struct replica;
+
+/* As this node has it: a key that has expired counts until it is purged. */
+void view_queues_read(struct replica *replica, const struct queue_name *name, struct queue_state *state);
 
 #endif

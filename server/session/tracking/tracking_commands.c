@@ -30,7 +30,7 @@ static const char *read_redirect(struct replica *replica, const struct argument 
         return ERROR_NOT_AN_INTEGER;
     }
     FOR_EACH_CLIENT (client, replica) {
-        if (client->connection != NULL && client->info.id == (uint64_t)id) {
+        if (client_is_connected(client) && client->info.id == (uint64_t)id) {
             request->target = client;
             request->options.redirect_id = client->info.id;
             return NULL;

@@ -9,10 +9,10 @@
 
 enum { START_MS = 1000000000 };
 
-static void visit_clients(void *clients, void (*visit)(void *context, const struct client_info *client),
-                          void *context)
+static void visit_clients(struct replica *replica,
+                          void (*visit)(void *context, const struct client_info *client), void *context)
 {
-    const struct commands_testing *testing = clients;
+    const struct commands_testing *testing = (struct commands_testing *)replica;
     visit(context, &testing->client);
     for (uint64_t i = 1; i <= testing->others; i++) {
         struct client_info other = testing->client;
@@ -22,21 +22,21 @@ static void visit_clients(void *clients, void (*visit)(void *context, const stru
     }
 }
 
-static void close_client(void *clients, const struct client_info *client)
+static void close_client(struct replica *replica, const struct client_info *client)
 {
-    struct commands_testing *testing = clients;
+    struct commands_testing *testing = (struct commands_testing *)replica;
     testing->closed_count++;
     testing->closed_id = client->id;
 }
 
-static void reset(void *clients, enum node_view_reset what)
+static void reset(struct replica *replica, enum node_view_reset what)
 {
-    ((struct commands_testing *)clients)->resets |= 1u << what;
+    ((struct commands_testing *)replica)->resets |= 1u << what;
 }
 
-static bool has_user(void *clients, const struct argument *name)
+static bool has_user(struct replica *replica, const struct argument *name)
 {
-    (void)clients;
+    (void)replica;
     return (name->size == 5 && memcmp(name->bytes, "alice", 5) == 0) ||
            (name->size == 7 && memcmp(name->bytes, "default", 7) == 0);
 }
@@ -143,7 +143,7 @@ int commands_testing_setup_with_nodes(void **state, uint32_t node_bytes)
         .transaction_commands = -1,
     };
     commands_testing_fill_node(&testing->node);
-    testing->node.clients = testing;
+    testing->node.replica = (struct replica *)testing;
     testing->node.has_user = has_user;
     testing->node.statistics = &testing->statistics;
     *state = testing;
@@ -170,7 +170,7 @@ int commands_testing_teardown(void **state)
 static enum command_login log_in(struct command_context *context, const struct argument *user,
                                  const struct argument *password)
 {
-    struct commands_testing *testing = context->session.handle;
+    struct commands_testing *testing = (struct commands_testing *)context->session.handle;
     testing->logins++;
     snprintf(testing->user, sizeof testing->user, "%.*s",
              user == NULL ? (int)(password == NULL) : (int)user->size,
@@ -220,7 +220,7 @@ static void run_found(struct commands_testing *testing, const struct command *co
         .session.client = has_map ? NULL : &testing->client,
         .local.node = (command->flags & COMMAND_NEEDS_VIEW) != 0 ? &testing->node : NULL,
         .users.log_in = log_in,
-        .session.handle = testing,
+        .session.handle = (struct replica_client *)testing,
     };
     command_run(&context);
     testing->met_due_key = context.read.met_due_key;
