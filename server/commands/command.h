@@ -23,13 +23,9 @@
 #include <stdint.h>
 
 enum {
-    /* Of the state machine, and of what members have to understand alike; entries carry the one they were
-     * made for (server/members/versions.c). 2: address books remember. 3: nothing here; an earlier kvd may
-     * keep files of its log's journal from then on. 4: cursors of SCAN that fit into a double; durations that
-     * a clock set back does not make longer. 5: the commands and options that name it as what they need
-     * (command_rules_needed()). 6: users. 7: databases beside number 0. 8: collections. 9: each draw of SPOP
-     * is a new one; commands and answers that came with that. */
-    COMMAND_RULES_VERSION = 9,
+    /* Of the state machine, and of what members have to understand alike. Entries carry the version that they
+     * were made for (server/members/versions.c). docs/internals/formats.md says what each one adds. */
+    COMMAND_RULES_VERSION = 10,
     COMMAND_RULES_VERSION_OF_MEMORY = 2,
     COMMAND_RULES_VERSION_OF_SHORT_CURSORS = 4,
     COMMAND_RULES_VERSION_OF_DURATIONS = 4,
@@ -49,7 +45,13 @@ enum {
     COMMAND_RULES_VERSION_OF_LARGE_THINGS = 9,    /* values in pieces, uploads, no limits on elements */
     COMMAND_RULES_VERSION_OF_GATEWAYS = 9,
     COMMAND_RULES_VERSION_OF_EVICTION = 9,
-    COMMAND_RULES_VERSION_MIN = 1, /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
+    COMMAND_RULES_VERSION_OF_SKIPS = 10,
+    COMMAND_RULES_VERSION_OF_TICKET_USERS = 10,  /* a blocking pop names its user */
+    COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10,  /* the row of scripts has those of EVAL apart */
+    COMMAND_RULES_VERSION_OF_SHOWN_CALLS = 10,   /* the leader records a script's calls for MONITOR */
+    COMMAND_RULES_VERSION_OF_LOCAL_REPLIES = 10, /* that nodes keep for a gateway: TIME and its like */
+    COMMAND_RULES_VERSION_MIN = 1,               /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024, /* that needs no upload: see request_sizes.h */
@@ -197,8 +199,9 @@ struct command_items {
 /* What makes the random draws of one log entry differ from each other, and from those of other entries: see
  * types/item_draw.h. */
 struct command_draws {
-    bool are_counted; /* false: the entry draws as before COMMAND_RULES_VERSION_OF_DRAWS */
-    uint64_t seed;    /* the map's digest before the entry, or that of COMMAND_OPCODE_SEED */
+    bool are_counted;       /* false: the entry draws as before COMMAND_RULES_VERSION_OF_DRAWS */
+    bool has_whole_streams; /* the same for COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES */
+    uint64_t seed;          /* the map's digest before the entry, or that of COMMAND_OPCODE_SEED */
     uint64_t of_writes, of_kept_reads;
 };
 
@@ -564,6 +567,8 @@ enum { COMMAND_OPCODE_PIECE = 916, COMMAND_OPCODE_UPLOADED = 917, COMMAND_OPCODE
 enum { COMMAND_OPCODE_GATEWAY = 919 };
 /* Internal: removes keys of a cache (keys/evict.h). */
 enum { COMMAND_OPCODE_EVICT = 920 };
+/* Internal: earlier commands of the log are skipped (server/entries/skips.h). */
+enum { COMMAND_OPCODE_SKIP = 921 };
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

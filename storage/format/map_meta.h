@@ -74,6 +74,7 @@ enum map_row_kind {
     MAP_ROW_FEEDS,     /* rules version 9 */
     MAP_ROW_IMPORT,    /* rules version 9 */
     MAP_ROW_GATEWAYS,  /* rules version 9 */
+    MAP_ROW_SKIPS,     /* rules version 10 */
     MAP_ROWS_COUNT,
 };
 struct map_row {
