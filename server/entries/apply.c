@@ -24,6 +24,7 @@
 #include "rules.h"
 #include "statistics.h"
 #include "transaction_walk.h"
+#include "users_mark.h"
 #include "versions.h"
 #include "waiters.h"
 
@@ -369,6 +370,7 @@ static void apply_entries(void *context)
     struct replica *replica = context;
     uint64_t bytes = 0;
     uint32_t entries = 0;
+    const struct bus_users_mark users = users_mark(replica);
     while (!replica->stopping) {
         const struct raft_entry *entry;
         if (!replica->is_within_entry) {
@@ -377,7 +379,10 @@ static void apply_entries(void *context)
             }
             /* A checkpoint can begin only between two entries, at the end of a turn. */
             bool is_checkpoint_due = entries > 0 && map_is_freeze_due(replica->map);
-            if (bytes >= APPLY_BYTES_PER_TURN || entries >= APPLY_ENTRIES_PER_TURN || is_checkpoint_due) {
+            /* Clients are judged by the new users before the next entry can reach them. */
+            const bool has_other_users = !users_mark_is(users, users_mark(replica));
+            if (bytes >= APPLY_BYTES_PER_TURN || entries >= APPLY_ENTRIES_PER_TURN || is_checkpoint_due ||
+                has_other_users) {
                 replica->application->is_left = true;
                 break;
             }
