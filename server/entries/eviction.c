@@ -91,7 +91,9 @@ static bool may_search(const struct replica *replica)
 static uint64_t wanted_bytes(const struct replica *replica)
 {
     const uint64_t excess = caches_excess_bytes(replica);
-    if (excess == 0 || !may_search(replica)) {
+    /* The clients of other nodes may write during a pause, and need room then. */
+    const bool is_paused = replica->batches->is_paused && !replica->caches->holds_writes;
+    if (excess == 0 || is_paused || !may_search(replica)) {
         return 0;
     }
     const struct on_way on_way = find_on_way(replica);

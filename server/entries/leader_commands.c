@@ -35,7 +35,8 @@ void leader_commands_set_clock(struct replica *replica)
 static bool find_next_expiry(const struct replica *replica, struct page_waiter *waiter, uint64_t *expiry_ms,
                              bool *is_by_wall_clock)
 {
-    if (!replica_leads(replica) || replica->batches->purge_in_flight || import_row_follows(replica->map)) {
+    if (!replica_leads(replica) || replica->batches->purge_in_flight || replica->batches->is_paused ||
+        import_row_follows(replica->map)) {
         return false;
     }
     (void)map_set_waiter(replica->map, waiter);

@@ -159,6 +159,8 @@ static void client_pause(struct command_context *context)
         reply_error(context->reply, "ERR timeout is not an integer or out of range");
     } else if (ms < 0) {
         reply_error(context->reply, "ERR timeout is negative");
+    } else if ((uint64_t)ms + context->local.node->wall_clock_ms > INT64_MAX) {
+        reply_error(context->reply, "ERR timeout is out of range");
     } else {
         if (ms > 0) { /* none shortens one that is under way */
             context->local.node->pause_clients(context->local.node->replica, (uint64_t)ms, is_for_all);

@@ -49,7 +49,7 @@ struct client_info *client_describe(struct replica_client *client)
     info->transaction_commands = transaction->is_open ? (int64_t)transaction->count : -1;
     info->transaction_bytes = byte_buffer_size(&transaction->commands);
     info->watched_keys = transaction_count_watched(&transaction->watched);
-    info->is_blocked = client_is_blocked(client);
+    info->is_blocked = client_is_blocked(client) || client->is_paused;
     info->output_bytes = client_mail_bytes(client) + byte_buffer_size(&client->output);
     info->output_room_bytes = client->output.capacity;
     info->pending_bytes = client->pending_bytes;

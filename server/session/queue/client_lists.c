@@ -9,6 +9,9 @@
 void client_mark_ready(struct replica *replica, struct replica_client *client)
 {
     replica->sessions->has_leavers |= client->wait != NULL && (client->closing || client->has_hung_up);
+    if (client->is_paused && client->has_hung_up) {
+        replica_wake(replica, WAKE_PAUSE);
+    }
     if (client->open && !client->ready) {
         client->ready = true;
         TAILQ_INSERT_TAIL(&replica->sessions->ready, client, of_ready);

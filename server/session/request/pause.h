@@ -13,6 +13,7 @@ struct replica_client;
 struct pause {
     uint64_t until_ms;     /* 0: there is none */
     bool is_for_all;       /* else for writes only */
+    bool is_settling;      /* writes from before it are still on their way */
     uint32_t clients_held; /* whose next request waits for its end */
 };
 

@@ -130,6 +130,52 @@ static void who_goes_meanwhile_is_forgotten(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_paused_leader_removes_no_keys_that_are_due(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    assert_string_equal(cluster_ask(leader, "SET k v PX 1000"), "+OK\r\n");
+    assert_string_equal(cluster_ask(leader, "CLIENT PAUSE 5000 WRITE"), "+OK\r\n");
+    cluster_run(cluster, 2000);
+    assert_string_equal(cluster_ask(leader, "GET k"), "$-1\r\n");
+    assert_string_equal(cluster_ask(leader, "DBSIZE"), ":1\r\n");
+    assert_non_null(strstr(cluster_ask(leader, "INFO stats"), "\r\nexpired_keys:0\r\n"));
+    cluster_run(cluster, 4000);
+    assert_non_null(strstr(cluster_ask(leader, "INFO stats"), "\r\nexpired_keys:1\r\n"));
+    cluster_destroy(cluster);
+}
+
+static void reads_see_the_writes_that_were_on_their_way(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *writer = cluster_connect(leader, 0), *reader = cluster_connect(leader, 0);
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, true);
+    }
+    cluster_send(writer, "SET k v");
+    cluster_expect_nothing(writer, 20);
+    assert_string_equal(cluster_ask(leader, "CLIENT PAUSE 20000 WRITE"), "+OK\r\n");
+    cluster_send(reader, "GET k");
+    cluster_expect_nothing(reader, 200);
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_hold_disk(cluster_node(cluster, id), DISK_QUEUE_LOG, false);
+    }
+    cluster_expect(reader, "$1\r\nv\r\n");
+    cluster_destroy(cluster);
+}
+
+static void a_pause_must_end_before_the_clock_does(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 9);
+    assert_string_equal(cluster_ask(cluster_find_leader(cluster), "CLIENT PAUSE 9223372036854775807"),
+                        "-ERR timeout is out of range\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -139,6 +185,9 @@ int main(void)
         cmocka_unit_test(it_is_about_the_clients_of_one_node),
         cmocka_unit_test(commands_have_all_their_time_after_it),
         cmocka_unit_test(who_goes_meanwhile_is_forgotten),
+        cmocka_unit_test(a_paused_leader_removes_no_keys_that_are_due),
+        cmocka_unit_test(reads_see_the_writes_that_were_on_their_way),
+        cmocka_unit_test(a_pause_must_end_before_the_clock_does),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
