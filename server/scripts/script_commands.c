@@ -156,7 +156,7 @@ bool script_commands_only_reads(const struct script_commands *commands, const st
     if (runner->variant == SCRIPT_BY_FUNCTION) {
         const struct script_store_function *function =
             script_store_find_function(commands->store, what->bytes, what->size);
-        return function == NULL ||
+        return function != NULL &&
                (function->library->functions[function->position].flags & SCRIPT_NO_WRITES) != 0;
     }
     if (runner->variant == SCRIPT_BY_TEXT) {
@@ -167,7 +167,7 @@ bool script_commands_only_reads(const struct script_commands *commands, const st
     if (script != NULL) {
         return (script->flags & SCRIPT_NO_WRITES) != 0;
     }
-    return text == NULL || text_only_reads(&(struct argument){.bytes = text->bytes, .size = text->size});
+    return text != NULL && text_only_reads(&(struct argument){.bytes = text->bytes, .size = text->size});
 }
 
 /* ---- SCRIPT and FUNCTION ---- */

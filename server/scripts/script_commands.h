@@ -35,7 +35,8 @@ struct script_request {
 
 /* EVAL, EVALSHA, EVAL_RO, EVALSHA_RO, FCALL, FCALL_RO. */
 void script_commands_run(const struct script_commands *commands, const struct script_request *request);
-/* Whether such a command writes nothing, by its name or the script's own flags. */
+/* Whether such a command writes nothing, by its name or the script's own flags. A script that is not known
+ * here may write: the leader may know it. */
 bool script_commands_only_reads(const struct script_commands *commands, const struct script_request *request);
 
 /* SCRIPT and FUNCTION. Appends to `change` what script_store_apply() is to do on all nodes; nothing:

@@ -236,7 +236,7 @@ void flights_advance(struct gateway_lane *lane)
         send_some(lane);
     }
     maybe_tell_of_input(lane);
-    if (lane->has_left && !lane->has_hung_up && flight_blocks(flight)) {
+    if (lane->has_left && !lane->has_hung_up && flight_is_on(flight)) {
         lane->has_hung_up = true;
         send_bytes(lane, FRAME_HANG_UP, NULL, 0);
     }
