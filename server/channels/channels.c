@@ -186,6 +186,14 @@ struct channels_sent channels_announce_entry(struct replica *replica, const stru
     return (struct channels_sent){receivers, relay_announce_entry(replica, &channels->relay)};
 }
 
+uint64_t channels_announce_users(struct replica *replica)
+{
+    struct relay *relay = &replica->channels->relay;
+    relay->has_users = true;
+    relay->message_index = map_get_meta(replica->map)->applied_index + replica->is_within_entry;
+    return relay_announce_entry(replica, relay);
+}
+
 void channels_follow_log(struct replica *replica)
 {
     struct channels *channels = replica->channels;
@@ -235,7 +243,7 @@ bool channels_next_handout(struct replica *replica, struct handout *handout)
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
 /* A node that cannot reach the leader never gets the entry that it waits for. After a while it closes its
- * subscribers, so that publishers can go on. */
+ * subscribers, so that publishers can go on. If that entry may have changed users, new subscribers wait for it. */
 static void look_at_held_messages(struct replica *replica)
 {
     struct channels *channels = replica->channels;
@@ -250,6 +258,7 @@ static void look_at_held_messages(struct replica *replica)
         channels->relay.missed_of = replica->last_leader_known;
         channels->relay.old_index = channels->delivery.awaited_index; /* new subscribers must not get them */
         delivery_stop_waiting(&channels->delivery);
+        channels->delivery.awaited_index = channels->relay.has_users ? channels->relay.old_index : 0;
     }
 }
 

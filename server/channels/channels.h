@@ -80,6 +80,9 @@ struct channels_sent channels_publish(struct replica *replica, struct channels_s
                                       const struct published *message);
 /* At the publisher's node, for a message that all nodes take from the entry that is being applied. */
 struct channels_sent channels_announce_entry(struct replica *replica, const struct published *message);
+/* This node has applied a change of users. Members hand out no further message before they have, too. Returns
+ * the gate of whoever has made it. */
+uint64_t channels_announce_users(struct replica *replica);
 /* Its receivers; nothing is sent. */
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
 /* A message of the entry that is being applied, to the subscribers of this node. */

@@ -13,7 +13,8 @@
  *
  * A publisher is answered in the same way, when the members that its message went to have acknowledged it. So
  * no later message overtakes it. For a message in the log, all members get an AFTER with the entry's index.
- * Otherwise one that applies it late would hand it to somebody who has subscribed after the answer.
+ * Otherwise one that applies it late would hand it to somebody who has subscribed after the answer. A change
+ * of users is announced in the same way, so no later message reaches a subscriber who has lost his rights.
  *
  * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
  * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
@@ -358,12 +359,16 @@ static void take_missed(const struct replica *replica, struct relay *relay,
                      replica->now_ms - age_ms);
 }
 
-/* A node that has just started may be far behind, and nobody here waits for those messages. */
+/* A node that has just started may be far behind, and nobody here waits for those messages. But it must not judge its subscribers by old users. */
 static void take_after(struct relay *relay, uint64_t index)
 {
     const bool has_begun = relay->confirmed != 0 || relay->delivery->added != 0;
-    uint64_t *known = !has_begun ? &relay->old_index : &relay->delivery->awaited_index;
-    *known = index > *known ? index : *known;
+    if (!has_begun) {
+        relay->old_index = max_u64(relay->old_index, index);
+    }
+    if (has_begun || relay->has_users) {
+        relay->delivery->awaited_index = max_u64(relay->delivery->awaited_index, index);
+    }
 }
 
 static void take_record(const struct replica *replica, struct relay *relay, struct relay_link *link,

@@ -59,9 +59,10 @@ struct relay {
     struct recent_channels recent;
     uint64_t changes;       /* since the start: of this node's subscriptions, and each of its messages */
     uint64_t published;     /* the last of them that was a message for the bus; 0: none was */
-    uint64_t message_index; /* the last entry with a message that this node has applied */
-    uint64_t old_index;     /* the messages of entries up to this one are older than all subscriptions here */
-    uint64_t confirmed;     /* all members that are awaited know the changes up to this one */
+    uint64_t message_index; /* the last entry with a message or new users that this node has applied */
+    bool has_users;     /* they were ever changed, so any entry that is missing here may take rights away */
+    uint64_t old_index; /* the messages of entries up to this one are older than all subscriptions here */
+    uint64_t confirmed; /* all members that are awaited know the changes up to this one */
     /* Any subscriber may have missed messages. Whoever dismisses them sets it back, before any further
      * message is handed out. */
     bool has_gap;
@@ -75,7 +76,7 @@ void relay_tell_interest(struct replica *replica, struct relay *relay, const str
  * its answer; 0: none. */
 uint64_t relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
                        relay_members to);
-/* A client of this node has a message in the entry `message_index`. */
+/* A client of this node has a message in the entry `message_index`, or users have changed there. */
 uint64_t relay_announce_entry(struct replica *replica, struct relay *relay);
 /* False: publishers should wait. */
 bool relay_has_room(const struct relay *relay);

@@ -3,6 +3,7 @@
 
 #include "storage_bytes.h"
 
+#include <assert.h>
 #include <string.h>
 
 static bool is_once_alone(const struct command_call *call)
@@ -23,6 +24,29 @@ bool pop_ticket_is_needed_inside(const struct command_call *call)
     return is_needed;
 }
 
+/* Returns the size of the ticket. */
+static size_t write_login(uint8_t *ticket, struct ticket_login login)
+{
+    if (login.kind == TICKET_LOGIN_UNKNOWN) {
+        return POP_TICKET_BYTES;
+    }
+    assert(login.name.size <= POP_TICKET_NAME_BYTES_MAX);
+    ticket[POP_TICKET_BYTES] = (uint8_t)login.kind;
+    if (login.name.size > 0) {
+        memcpy(ticket + POP_TICKET_BYTES + 1, login.name.bytes, login.name.size);
+    }
+    return POP_TICKET_BYTES + 1 + login.name.size;
+}
+
+struct ticket_login pop_ticket_login(struct argument ticket)
+{
+    if (ticket.size <= POP_TICKET_BYTES || ticket.bytes[POP_TICKET_BYTES] > TICKET_LOGIN_USER) {
+        return (struct ticket_login){.kind = TICKET_LOGIN_UNKNOWN};
+    }
+    return (struct ticket_login){(enum ticket_login_kind)ticket.bytes[POP_TICKET_BYTES],
+                                 {ticket.bytes + POP_TICKET_BYTES + 1, ticket.size - POP_TICKET_BYTES - 1}};
+}
+
 void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const struct ticket_news *news,
                       const struct command_call *call, const uint8_t *encoded)
 {
@@ -36,7 +60,8 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
     storage_put_u64(pop->ticket + 34, news->node_id);
     pop->arguments[0] = command_name_argument(command);
     pop->arguments[1] =
-        (struct argument){.bytes = pop->ticket, .size = news->is_v8 ? POP_TICKET_V8_BYTES : POP_TICKET_BYTES};
+        (struct argument){.bytes = pop->ticket,
+                          .size = news->is_v8 ? POP_TICKET_V8_BYTES : write_login(pop->ticket, news->login)};
     pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND,
                                       call == NULL ? 0 : call->database};
     if (call != NULL && transaction_is(call->command)) {
@@ -84,7 +109,7 @@ const char *pop_ticket_read(struct pop_content *content, const struct command_ca
                                     .walk = transaction_begin_walk(call->arguments, call->count)};
     const struct command_call *inner = &content->walk.call;
     const size_t size = call->count < TRANSACTION_FIRST_COMMAND ? 0 : call->arguments[1].size;
-    if (size != POP_TICKET_BYTES && size != POP_TICKET_V8_BYTES) {
+    if (size < POP_TICKET_BYTES && size != POP_TICKET_V8_BYTES) {
         return NO_COMMAND;
     }
     const uint8_t *ticket = call->arguments[1].bytes;

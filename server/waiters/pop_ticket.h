@@ -1,7 +1,8 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
  * The ticket's size tells its form. Numbers are little-endian:
- * - from rules version 9 on: u64 process id | u64 number | u64 led_term | u64 confirmed | u8 puts_back |
+ * - from rules version 10 on: that of version 9 | u8 kind of login | the user's name;
+ * - under version 9, and for the administrator: u64 process id | u64 number | u64 led_term | u64 confirmed | u8 puts_back |
  *   u8 protocol | u64 node id;
  * - under version 8: u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 puts_back. Without a
  *   command, its client waits no more. With the number 0, it only settles pops of its process (doubts.h).
@@ -16,11 +17,21 @@
 #include "stream_read.h"
 #include "transaction_walk.h"
 
-enum { POP_TICKET_BYTES = 42, POP_TICKET_V8_BYTES = 33 };
+enum { POP_TICKET_BYTES = 42, POP_TICKET_V8_BYTES = 33, POP_TICKET_NAME_BYTES_MAX = 510 };
 
 /* Names one blocking command in the whole cluster. */
 struct ticket {
     uint64_t process_id, number;
+};
+
+/* As whom its client is logged in. So the leader can tell when it may not wait any more. */
+struct ticket_login {
+    enum ticket_login_kind { /* on-disk numbers */
+                             TICKET_LOGIN_UNKNOWN,
+                             TICKET_LOGIN_NONE, /* it is the default user only while he needs no password */
+                             TICKET_LOGIN_USER,
+    } kind;
+    struct argument name; /* of TICKET_LOGIN_USER; borrowed */
 };
 
 /* What a ticket tells beside its name. */
@@ -30,8 +41,9 @@ struct ticket_news {
     /* From version 9 on: */
     uint8_t protocol; /* of its client */
     uint64_t node_id;
-    uint64_t led_term;  /* its process leads in this term; 0: it does not */
-    uint64_t confirmed; /* the number of an earlier ticket whose reply has left; 0: none */
+    uint64_t led_term;         /* its process leads in this term; 0: it does not */
+    uint64_t confirmed;        /* the number of an earlier ticket whose reply has left; 0: none */
+    struct ticket_login login; /* only to write it: see pop_ticket_login() */
     /* Under version 8: */
     uint64_t left_ms;        /* that its client may still wait */
     uint64_t answered_index; /* the replies of its process have left, up to this entry */
@@ -41,7 +53,7 @@ struct ticket_news {
 struct ticketed_pop {
     struct command_call call;
     struct argument arguments[TRANSACTION_FIRST_COMMAND + 2];
-    uint8_t ticket[POP_TICKET_BYTES];
+    uint8_t ticket[POP_TICKET_BYTES + 1 + POP_TICKET_NAME_BYTES_MAX];
 };
 
 /* What is in one. It borrows the bytes of its arguments. */
@@ -86,6 +98,8 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
 /* NULL: it has a sound command. Otherwise an error, and only the ticket is known. Either way
  * pop_ticket_end() follows. */
 const char *pop_ticket_read(struct pop_content *content, const struct command_call *call);
+/* `ticket`: the first argument of a pop. */
+struct ticket_login pop_ticket_login(struct argument ticket);
 /* Fills in `pop` and `read` from the blocking command itself. NULL, or the error. */
 const char *pop_content_read_command(struct pop_content *content, const struct command_call *call);
 void pop_ticket_end(struct pop_content *content);

@@ -187,6 +187,7 @@ static void pass_on(const struct settling *settling, struct pop_waiter *waiter)
         for (uint32_t i = 0; i < waiter->member.places_count; i++) { /* its other keys may have items */
             ready_keys_add(&waiters->ready, waiter->member.places[i].line);
         }
+        waiters->note_ticket(waiters->listener, content.ticket);
     }
     pop_ticket_end(&content);
     hand_over_serve(waiters, settling->context, settling->term);

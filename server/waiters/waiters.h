@@ -60,7 +60,7 @@ struct waiters {
     uint64_t recoveries;            /* how often a process has stopped being late */
     bool has_changed;               /* since the row was written */
     uint64_t look_ms;               /* when the leader has looked at the processes last */
-    /* A waiter was claimed, or may be gone. It must not use the map, nor change the table. */
+    /* A waiter was claimed, waits again, or may be gone. It must not use the map, nor change the table. */
     void (*note_ticket)(struct replica *listener, struct ticket ticket);
     bool asks_again; /* within that call: it is gone because its reply would be too large */
     struct replica *listener;

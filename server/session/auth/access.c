@@ -12,6 +12,7 @@
 #include "access.h"
 
 #include "batch.h"
+#include "channels.h"
 #include "checkpoint.h"
 #include "forwarding.h"
 #include "replica.h"
@@ -244,6 +245,32 @@ bool access_may_read(const struct replica_client *client, const struct argument 
     return !client->access->is_limited || (user != NULL && rights_check_reading(user, key));
 }
 
+struct ticket_login access_login(const struct replica_client *client)
+{
+    _Static_assert((int)USER_NAME_BYTES_MAX <= (int)POP_TICKET_NAME_BYTES_MAX, "every name fits");
+    const struct user_account *account = client->access->account;
+    if (account == NULL || !client->access->has_logged_in) {
+        return (struct ticket_login){.kind = account == NULL ? TICKET_LOGIN_UNKNOWN : TICKET_LOGIN_NONE};
+    }
+    return (struct ticket_login){TICKET_LOGIN_USER, {(const uint8_t *)account->name, account->name_size}};
+}
+
+struct user_account *access_find_login(const struct access *access, struct ticket_login login)
+{
+    if (login.kind == TICKET_LOGIN_NONE && access_is_open(access)) {
+        return user_store_find(&access->store, USER_DEFAULT_NAME, strlen(USER_DEFAULT_NAME));
+    }
+    return login.kind == TICKET_LOGIN_USER
+               ? user_store_find(&access->store, login.name.bytes, login.name.size)
+               : NULL;
+}
+
+bool access_allows_account(struct user_account *account, const struct command_call *call)
+{
+    struct rights_denial denial;
+    return may_run(user_account_rights(account), call->command, call->arguments, call->count, &denial);
+}
+
 bool access_judge(struct replica_client *client, uint64_t number, const struct argument *arguments,
                   uint32_t count)
 {
@@ -302,7 +329,11 @@ void access_follow(struct replica *replica)
          * is not to let in everybody meanwhile. */
         replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
     }
+    const uint64_t gate = channels_announce_users(replica);
     FOR_EACH_CLIENT (client, replica) {
+        if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
+            client_hold_replies(replica, client, gate);
+        }
         access_look(client);
         judge_monitor(client);
         const bool is_elsewhere = client->kind == CLIENT_REMOTE; /* its own node closes it */
@@ -313,6 +344,7 @@ void access_follow(struct replica *replica)
     }
     batch_judge_anew(replica);
     forwarding_judge_anew(replica);
+    CALL_FEATURES(note_users, replica);
     replica_wake(replica, WAKE_USERS);
 }
 

@@ -5,6 +5,7 @@
 #include "acl_log.h"
 #include "bus_message.h"
 #include "client.h"
+#include "pop_ticket.h"
 #include "rights_check.h"
 #include "user_store.h"
 
@@ -58,6 +59,12 @@ bool access_judge(struct replica_client *client, uint64_t number, const struct a
 bool access_allows(const struct replica_client *client, const struct command *command,
                    const struct argument *arguments, uint32_t count);
 bool access_may_read(const struct replica_client *client, const struct argument *key);
+/* For the ticket of a blocking pop. It is valid while the client stays who it is. */
+struct ticket_login access_login(const struct replica_client *client);
+/* The user of a client with this login, at any node. NULL: it has none any more, or the login is unknown. */
+struct user_account *access_find_login(const struct access *access, struct ticket_login login);
+/* The account is held. */
+bool access_allows_account(struct user_account *account, const struct command_call *call);
 
 /* For ACL LOG, which gets to know the client and the time here. */
 void access_log(struct replica_client *client, struct acl_log_event event);

@@ -111,7 +111,8 @@ static bool can_apply_pops(const struct replica *replica)
 }
 
 enum blocking_step blocking_begin(struct replica *replica, struct replica_client *client,
-                                  const struct command_call *call, struct ticketed_pop *pop)
+                                  struct ticket_login login, const struct command_call *call,
+                                  struct ticketed_pop *pop)
 {
     if (blocked_is_gone(client)) {
         blocked_disconnect(client);
@@ -121,10 +122,7 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         return BLOCKING_IS_OVER;
     }
     struct blocked *blocked = blocked_of(client);
-    if (tickets_is_in_line(blocked)) { /* its ACL was checked again */
-        blocked->wait.is_asleep = true;
-        return BLOCKING_SLEEPS;
-    }
+    assert(!tickets_is_in_line(blocked));
     if (client_is_blocked(client) && blocked_time_is_over(blocked)) { /* its pop was lost, or held up */
         blocked_time_out(client);
         return BLOCKING_IS_OVER;
@@ -140,6 +138,9 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
     const uint64_t number = rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS
                                 ? tickets_draw(blocked, &news)
                                 : turns_draw(blocked, &news);
+    if (rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TICKET_USERS) {
+        news.login = login;
+    }
     pop_ticket_write(pop, (struct ticket){replica->process_id, number}, &news, call,
                      client_slot(client, client->first_slot)->encoded);
     return BLOCKING_POPS;
@@ -275,9 +276,8 @@ static void look_at_all(struct replica *replica, bool sheds, bool has_other_user
                                 "blocking command");
         } else if (blocked_is_misplaced(blocked)) {
             blocked_look_at(blocked, replica->now_ms);
-        } else if (has_other_users &&
-                   (blocked->only_reads || (tickets_is_in_line(blocked) && !tickets_has_offer(blocked)))) {
-            blocked_wake(blocked);
+        } else if (has_other_users && blocked->only_reads) {
+            blocked_wake(blocked); /* it is judged again */
         }
     }
 }

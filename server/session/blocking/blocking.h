@@ -15,13 +15,13 @@ enum blocking_step {
     BLOCKING_IS_OVER,
     BLOCKING_POPS,  /* `pop` is to be sent */
     BLOCKING_READS, /* it is to run as a read */
-    BLOCKING_SLEEPS,
     BLOCKING_AWAITS_CLUSTER,
 };
 
 /* The client's first request is one that may wait (pop_ticket_is_needed()). */
 enum blocking_step blocking_begin(struct replica *replica, struct replica_client *client,
-                                  const struct command_call *call, struct ticketed_pop *pop);
+                                  struct ticket_login login, const struct command_call *call,
+                                  struct ticketed_pop *pop);
 /* For disk_waits.h: the client's first request comes again after `ms`. Its time-out (0: none) counts from the
  * first call. False: that is over, or the client is gone. */
 bool blocking_sleep(struct replica *replica, struct replica_client *client, uint64_t timeout_ms, uint64_t ms);

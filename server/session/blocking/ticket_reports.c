@@ -142,6 +142,11 @@ static uint64_t sequence_to_report(const struct replica *replica)
     return max_u64(last == NULL ? 0 : last->taken, waiters_are_late(own) ? own->late : 0);
 }
 
+uint64_t ticket_reports_claimed(const struct replica *replica)
+{
+    return replica->sessions->ticket_reports->seen;
+}
+
 static bool awaits_log(const struct replica *replica)
 {
     const struct ticket_reports *reports = replica->sessions->ticket_reports;

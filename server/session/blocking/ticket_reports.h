@@ -15,6 +15,8 @@ struct own_ticket {
     struct hash_link link;   /* its hash is the ticket's number */
     struct blocked *blocked; /* NULL: its request is over */
     bool is_in_line;         /* its pop was applied, and has found nothing */
+    bool is_revoked;         /* its user has lost the right to it, ... */
+    uint64_t allowed_until;  /* ... so it gets only what was taken for it up to this sequence */
     enum ticket_fate fate;
     uint64_t reply_end;       /* its reply has left when its client's sent_bytes have come so far */
     struct own_tickets *list; /* that it is on; NULL: none */
@@ -33,6 +35,8 @@ void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket,
 void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size);
 /* The number of a ticket that the next pop can confirm; 0: none. */
 uint64_t ticket_reports_take_confirmed(struct replica *replica);
+/* The sequence up to which this node's reports have claimed its offers. */
+uint64_t ticket_reports_claimed(const struct replica *replica);
 /* A node that stops should wait for them. */
 bool ticket_reports_are_due(const struct replica *replica);
 

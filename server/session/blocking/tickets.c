@@ -4,6 +4,7 @@
 #include "clocks.h"
 #include "group_delivery.h"
 #include "map_pages.h"
+#include "minimum.h"
 #include "patience.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -98,6 +99,28 @@ static void leave_line(struct blocked *blocked)
     }
 }
 
+static bool has_lost_right(const struct own_ticket *ticket, const struct pop_waiter *waiter)
+{
+    return ticket->is_revoked && (waiter->state == POP_WAITING || waiter->taken > ticket->allowed_until);
+}
+
+static void withdraw(struct blocked *blocked)
+{
+    ticket_reports_set_fate(blocked->client->replica, take_ticket(blocked), TICKET_WITHDRAWN);
+    leave_line(blocked);
+}
+
+void tickets_revoke(struct blocked *blocked, uint64_t sequence)
+{
+    struct own_ticket *ticket = blocked->ticket;
+    const struct pop_waiter *waiter = ticket_reports_waiter(blocked->client->replica, ticket);
+    ticket->allowed_until = ticket->is_revoked ? min_u64(ticket->allowed_until, sequence) : sequence;
+    ticket->is_revoked = true;
+    if (waiter != NULL && !blocked_is_gone(blocked->client) && has_lost_right(ticket, waiter)) {
+        withdraw(blocked);
+    }
+}
+
 static void follow_in_line(struct blocked *blocked, const struct pop_waiter *waiter)
 {
     struct replica_client *client = blocked->client;
@@ -108,6 +131,8 @@ static void follow_in_line(struct blocked *blocked, const struct pop_waiter *wai
         leave_line(blocked);
     } else if (blocked_is_gone(client)) {
         blocked_disconnect(client);
+    } else if (has_lost_right(blocked->ticket, waiter)) {
+        withdraw(blocked);
     } else if (waiter->state == POP_CLAIMED) {
         statistics_note_reply(client->replica, client_slot(client, client->first_slot)->command,
                               &waiter->reply);

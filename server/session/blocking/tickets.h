@@ -18,6 +18,9 @@ void tickets_follow(struct replica *replica, struct ticket name);
 void tickets_on_due(struct blocked *blocked);
 /* It will take no reply for its ticket, if it has one. */
 void tickets_abandon(struct blocked *blocked);
+/* Of one that is in line: its user has lost the right to it. It still gets what was taken for it up to this
+ * sequence of the table. Otherwise it leaves its lines, and its request begins again. */
+void tickets_revoke(struct blocked *blocked, uint64_t sequence);
 
 bool tickets_is_in_line(const struct blocked *blocked);
 /* Items were taken for it, and the claim is on its way. */

@@ -221,6 +221,13 @@ static bool waits_for_earlier_messages(struct replica *replica, struct replica_c
     return *awaited != 0;
 }
 
+/* An entry that is on its way here may take their rights. They would see what is published meanwhile. */
+static bool may_have_old_monitors(const struct replica *replica)
+{
+    const struct channels *channels = replica->channels;
+    return replica->has_monitors && channels->delivery.awaited_index > channels->relay.old_index;
+}
+
 bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command)
 {
     const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
@@ -235,7 +242,8 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     }
     const bool listens = subscribes || client_info_is_subscriber(&client->info);
     if ((may_publish && waits_for_relayed(client, command)) ||
-        (listens && !client->info.is_sentinel && waits_for_entry(replica, client))) {
+        (((listens && !client->info.is_sentinel) || (may_publish && may_have_old_monitors(replica))) &&
+         waits_for_entry(replica, client))) {
         return true;
     }
     const bool waits = (may_publish && !channels_have_room(replica)) ||

@@ -42,6 +42,7 @@
     ROW(blocking) /* after all that end connections */                                                       \
     ROW(blocked_reads)                                                                                       \
     ROW(turns)                                                                                               \
+    ROW(lost_rights) /* before tickets follow a snapshot */                                                  \
     ROW(tickets)                                                                                             \
     ROW(ticket_reports)
 
@@ -69,6 +70,10 @@ struct feature {
     void (*note_change)(struct replica *replica, const struct key_change *change);
     void (*end_entry)(struct replica *replica);
     void (*note_snapshot)(struct replica *replica); /* any key may have changed */
+    /* Users have changed, and no later entry is applied yet (access_follow()). */
+    void (*note_users)(struct replica *replica);
+    /* Asserts what must hold between two turns. It may take long: only tests and the simulator call it. */
+    void (*check)(const struct replica *replica);
 };
 /* Calls the function of this name, of each feature that has one, with the replica and the other arguments. */
 #define CALL_FEATURES(function, replica, ...)                                                                \

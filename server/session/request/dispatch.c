@@ -288,14 +288,15 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
         return WAIT_ORDER;
     }
     dispatch_keep(client_slot(client, request->number), request);
-    const enum blocking_step step = blocking_begin(replica, client, &request->call, &pop);
+    const enum blocking_step step =
+        blocking_begin(replica, client, access_login(client), &request->call, &pop);
     if (step == BLOCKING_READS) {
         return begin_read(replica, request);
     }
     if (step == BLOCKING_POPS) {
         return begin_write(replica, &(struct request){client, request->number, pop.call});
     }
-    return step == BLOCKING_IS_OVER ? BEGUN : step == BLOCKING_SLEEPS ? WAIT_ORDER : WAIT_LEADER;
+    return step == BLOCKING_IS_OVER ? BEGUN : WAIT_LEADER;
 }
 
 static enum begin_result await_read_index(struct replica *replica, const struct request *request)

@@ -196,4 +196,5 @@ void sessions_check(const struct replica *replica)
     }
     assert(count == replica->sessions->clients_count && output_bytes == replica->sessions->output_bytes);
     assert(gathered_bytes == replica->sessions->gathered_bytes);
+    CALL_FEATURES(check, replica);
 }

@@ -51,9 +51,13 @@ static void make_bob(struct cluster *cluster, const char *rules)
     cluster_tell_leader(cluster, line, OK);
 }
 
+/* The reply would wait for the follower that does not hear of it. */
 static void remove_bob(struct cluster *cluster)
 {
-    cluster_tell_leader(cluster, "ACL DELUSER bob", ":1\r\n");
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    cluster_send(cluster_connect(leader, 0), "ACL DELUSER bob");
+    cluster_run(cluster, 10);
+    assert_string_equal(cluster_ask(leader, "ACL GETUSER bob"), NIL);
 }
 
 static void await_end(struct cluster *cluster, const struct cluster_client *client)

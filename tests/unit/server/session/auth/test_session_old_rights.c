@@ -121,7 +121,7 @@ static void test_a_door_that_was_opened_is_open_at_each_node(void **state)
     assert_string_equal(cluster_ask(behind.follower, "GET a"), NO_LOGIN);
     behind.link->held = true;
     struct cluster_client *owner =
-        cluster_connect(cluster_find_leader(behind.cluster), CLUSTER_ADMIN_LISTENER);
+        cluster_connect(cluster_follower(behind.cluster, 1), CLUSTER_ADMIN_LISTENER);
     cluster_send(owner, "ACL SETUSER default on nopass");
     cluster_expect(owner, OK);
     behind.bob = cluster_connect(behind.follower, CLUSTER_PLAIN_LISTENER);
