@@ -109,6 +109,19 @@ bool client_output_is_full(const struct replica *replica, const struct replica_c
            (replica->sessions->output_bytes >= limit_together && !client->info.is_administrator);
 }
 
+/* Only the replies of MULTI and of the commands that it has queued. They tell nothing by themselves. */
+static bool only_acknowledges(const struct byte_buffer *output)
+{
+    static const char OK[] = "+OK\r\n", QUEUED[] = "+QUEUED\r\n";
+    const uint8_t *bytes = byte_buffer_front(output);
+    const size_t size = byte_buffer_size(output);
+    size_t at = size > strlen(OK) && memcmp(bytes, OK, strlen(OK)) == 0 ? strlen(OK) : 0;
+    while (size - at >= strlen(QUEUED) && memcmp(bytes + at, QUEUED, strlen(QUEUED)) == 0) {
+        at += strlen(QUEUED);
+    }
+    return at == size;
+}
+
 bool replica_client_output_waits(const struct replica_client *client)
 {
     enum { BYTES_MAX = 1024 }; /* more is worth sending */
@@ -117,7 +130,8 @@ bool replica_client_output_waits(const struct replica_client *client)
         return false;
     }
     const struct slot *slot = client_slot(client, client->first_slot);
-    return slot->state == SLOT_PROPOSED && slot->command != NULL && transaction_is(slot->command);
+    return slot->state == SLOT_PROPOSED && slot->command != NULL && transaction_is(slot->command) &&
+           only_acknowledges(&client->output);
 }
 
 uint64_t replica_client_takes_nothing_ms(const struct replica *replica, const struct replica_client *client)
