@@ -26,7 +26,7 @@ bool hand_over_admit(struct waiters *waiters, struct command_context *context,
         waiters->note_ticket(waiters->listener, confirmed);
     }
     context->reply->protocol = content->news.protocol;
-    if (waiters->bytes >= WAITERS_BYTES_MAX) {
+    if (waiters->bytes >= waiters->bytes_max) {
         reply_error(
             context->reply,
             "OOM blocking commands and their unsent replies take 512 MiB in this cluster: try again later");
@@ -47,6 +47,7 @@ static void claim_oldest_offer(struct waiters *waiters, struct pop_process *proc
     if (offered == NULL || waiters_are_late(process)) {
         return;
     }
+    assert(offered->state == POP_OFFERED);
     struct pop_content content;
     waiters_read(offered, &content);
     if (!content.is_once) {
@@ -237,11 +238,12 @@ static bool takes_too_much(const struct command_context *context, const struct p
 static bool serve_one(struct waiters *waiters, const struct command_context *context,
                       struct pop_waiter *waiter, uint64_t term)
 {
+    assert(waiter->state == POP_WAITING);
     const struct ticket ticket = waiter->member.ticket;
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
-    bool is_too_large = waiters->bytes >= WAITERS_BYTES_MAX || takes_too_much(context, &content);
+    bool is_too_large = waiters->bytes >= waiters->bytes_max || takes_too_much(context, &content);
     enum pop_state state = is_too_large ? POP_WAITING : run_pop(context, &content, &reply, &is_too_large);
     if (is_too_large) {
         byte_buffer_deinit(&reply);
@@ -284,6 +286,7 @@ void hand_over_serve(struct waiters *waiters, const struct command_context *cont
 static bool serve_on_draft(const struct command_context *context, struct pop_waiter *waiter,
                            struct hand_over_draft *draft, uint64_t *items_left)
 {
+    assert(waiter->state == POP_WAITING && waiter->draft != draft->number);
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
@@ -308,7 +311,7 @@ bool hand_over_on_draft(struct waiters *waiters, const struct command_context *c
         struct line_walk walk = {.ready = ready, .draft = draft->number};
         while (is_exact && (waiter = find_next(waiters, context, &walk)) != NULL) {
             is_exact = draft->bytes < MAP_VALUE_BYTES_MAX &&
-                       waiters->bytes + draft->bytes < WAITERS_BYTES_MAX &&
+                       waiters->bytes + draft->bytes < waiters->bytes_max &&
                        serve_on_draft(context, waiter, draft, &items_left);
         }
     }

@@ -121,12 +121,13 @@ static void keep_answer(struct settling *settling, const struct pop_waiter *wait
 
 static void claim(struct settling *settling, struct pop_waiter *waiter)
 {
+    assert(waiter->state == POP_OFFERED && waiter->process->seen >= waiter->taken);
     struct waiters *waiters = settling->waiters;
     struct pop_content content;
     struct byte_buffer answer = {0};
     waiters_read(waiter, &content);
     if (content.is_once &&
-        waiters->bytes >= WAITERS_BYTES_MAX) { /* the answer may be larger than the offer */
+        waiters->bytes >= waiters->bytes_max) { /* the answer may be larger than the offer */
         maybe_put_back(settling, waiter, TICKET_OPEN);
         waiters_remove(waiters, waiter);
     } else if (content.is_once) {
@@ -179,6 +180,7 @@ static void apply_report(struct settling *settling, const struct argument *repor
 /* The waiter returns to its places. */
 static void pass_on(const struct settling *settling, struct pop_waiter *waiter)
 {
+    assert(waiter->state == POP_OFFERED && !waiter->is_flushed);
     struct waiters *waiters = settling->waiters;
     struct pop_content content;
     waiters_read(waiter, &content);

@@ -10,6 +10,7 @@ void waiters_init(struct waiters *waiters, uint64_t seed)
 {
     waiting_lines_init(&waiters->lines, seed);
     TAILQ_INIT(&waiters->processes);
+    waiters->bytes_max = WAITERS_BYTES_MAX;
 }
 
 struct pop_waiter *waiters_find(const struct waiters *waiters, struct ticket ticket)
@@ -42,6 +43,7 @@ void waiters_read(const struct pop_waiter *waiter, struct pop_content *content)
 
 struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, uint64_t node_id)
 {
+    assert(waiters_find_process(waiters, id) == NULL);
     struct pop_process *process = allocate(sizeof *process);
     *process = (struct pop_process){.id = id, .node_id = node_id, .seen = waiters->sequence};
     TAILQ_INIT(&process->offers);
@@ -49,7 +51,7 @@ struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, ui
     return process;
 }
 
-static uint64_t bytes_of(const struct pop_waiter *waiter)
+uint64_t waiters_bytes_of(const struct pop_waiter *waiter)
 {
     return WAITER_HEAD_BYTES + command_codec_whole_size(waiter->encoded) + byte_buffer_size(&waiter->reply);
 }
@@ -69,7 +71,7 @@ static void add_offer(struct pop_process *process, struct pop_waiter *waiter)
 
 static void enter_state(struct waiters *waiters, struct pop_waiter *waiter)
 {
-    waiters->bytes += bytes_of(waiter);
+    waiters->bytes += waiters_bytes_of(waiter);
     waiter->process->counts[waiter->state]++;
     waiter->process->in_doubt_count += waiter->is_in_doubt;
     if (waiter->state == POP_OFFERED) {
@@ -79,8 +81,10 @@ static void enter_state(struct waiters *waiters, struct pop_waiter *waiter)
 
 static void leave_state(struct waiters *waiters, struct pop_waiter *waiter)
 {
+    assert(waiters->bytes >= waiters_bytes_of(waiter) && waiter->process->counts[waiter->state] > 0);
+    assert(waiter->process->in_doubt_count >= waiter->is_in_doubt);
     waiters->has_changed = true;
-    waiters->bytes -= bytes_of(waiter);
+    waiters->bytes -= waiters_bytes_of(waiter);
     waiter->process->counts[waiter->state]--;
     waiter->process->in_doubt_count -= waiter->is_in_doubt;
     if (waiter->state == POP_OFFERED) {
@@ -110,6 +114,8 @@ struct pop_waiter *waiters_add(struct waiters *waiters, const struct command_cal
 void waiters_set_state(struct waiters *waiters, struct pop_waiter *waiter, const struct pop_content *content,
                        enum pop_state state, struct byte_buffer *reply)
 {
+    assert(waiter->state != POP_CLAIMED); /* its reply may have left: it can only be removed */
+    assert(state != POP_OFFERED || waiter->state == POP_WAITING);
     leave_state(waiters, waiter);
     if (state == POP_WAITING) {
         byte_buffer_deinit(&waiter->reply);
@@ -141,6 +147,7 @@ void waiters_note_flush(struct waiters *waiters, uint8_t first, uint8_t last)
 static void maybe_remove_process(struct waiters *waiters, struct pop_process *process)
 {
     if (process->counts[POP_WAITING] + process->counts[POP_OFFERED] + process->counts[POP_CLAIMED] == 0) {
+        assert(TAILQ_EMPTY(&process->offers) && process->in_doubt_count == 0);
         TAILQ_REMOVE(&waiters->processes, process, of_all);
         free(process);
     }
@@ -165,6 +172,7 @@ void waiters_clear(struct waiters *waiters)
         next = TAILQ_NEXT(process, of_all);
         maybe_remove_process(waiters, process); /* of a row that was read in part */
     }
+    assert(waiters->bytes == 0 && TAILQ_EMPTY(&waiters->processes) && !waiters_are_in_line(waiters));
     ready_keys_deinit(&waiters->ready);
     waiters->sequence = 0;
 }

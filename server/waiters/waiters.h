@@ -20,14 +20,17 @@ enum pop_state {
     POP_STATES,
 };
 
+/* waiters_check() asserts what the comments say. */
 struct pop_waiter {
-    struct line_member member; /* first. Its `order` is the table's sequence when it came */
+    /* First. Its `order` is the table's sequence when it came. It has places exactly in POP_WAITING. */
+    struct line_member member;
     struct pop_process *process;
-    enum pop_state state;
-    uint64_t taken;           /* the table's sequence when it got its reply */
-    struct byte_buffer reply; /* in its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is claimed */
-    bool is_in_doubt;         /* it is claimed, and its items go back if its node fails */
-    bool is_flushed;          /* its database was flushed since it got its items: they never go back */
+    enum pop_state state; /* an offer may wait again; POP_CLAIMED is final */
+    uint64_t taken;       /* the table's sequence when it got its reply; at least its `order` */
+    /* Empty exactly in POP_WAITING. In its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is claimed. */
+    struct byte_buffer reply;
+    bool is_in_doubt; /* it is claimed, and its items go back if its node fails */
+    bool is_flushed;  /* its database was flushed since it got its items: they never go back */
     TAILQ_ENTRY(pop_waiter) of_offers;
     uint64_t draft;    /* not replicated: it was served on this draft (hand_over.h) */
     uint8_t encoded[]; /* its COMMAND_OPCODE_POP */
@@ -38,8 +41,8 @@ struct pop_process {
     uint64_t id, node_id;
     uint64_t seen; /* it has claimed its offers up to this sequence */
     uint64_t late; /* until it has seen this sequence, the waiters of others go first */
-    uint32_t counts[POP_STATES], in_doubt_count;
-    TAILQ_HEAD(pop_offers, pop_waiter) offers; /* the oldest first */
+    uint32_t counts[POP_STATES], in_doubt_count; /* of its waiters */
+    TAILQ_HEAD(pop_offers, pop_waiter) offers;   /* those in POP_OFFERED, by `taken` */
     TAILQ_ENTRY(pop_process) of_all;
     /* Not replicated: what the leader notes (late_nodes.c). */
     struct process_watch {
@@ -52,8 +55,9 @@ struct pop_process {
 struct waiters {
     struct waiting_lines lines;
     TAILQ_HEAD(, pop_process) processes;
-    uint64_t sequence;              /* counts what happens to waiters */
+    uint64_t sequence;              /* counts what happens to waiters; none in the table is higher */
     uint64_t bytes;                 /* of the waiters, as the row has them */
+    uint64_t bytes_max;             /* WAITERS_BYTES_MAX; tests lower it */
     struct gateway_table *gateways; /* keeps the claimed replies of marked pops */
                                     /* Not replicated: */
     struct ready_keys ready;        /* empty between two commands */
@@ -79,6 +83,11 @@ enum { WAITER_HEAD_BYTES = 21 }; /* in the row */
 void waiters_init(struct waiters *waiters, uint64_t seed);
 /* Frees all, and tells nobody. The table is empty then. */
 void waiters_clear(struct waiters *waiters);
+
+/* Asserts what this file says. It looks at each waiter, so it is for tests and the simulator. */
+void waiters_check(const struct waiters *waiters);
+/* In the row. */
+uint64_t waiters_bytes_of(const struct pop_waiter *waiter);
 
 /* Both: NULL if there is none. */
 struct pop_waiter *waiters_find(const struct waiters *waiters, struct ticket ticket);

@@ -97,6 +97,7 @@ void waiting_lines_leave(struct waiting_lines *lines, struct line_member *member
         TAILQ_REMOVE(&line->places, &member->places[i], of_line);
         lines->streams_count -= member->places[i].type == MAP_VALUE_STREAM && --line->streams_count == 0;
         if (TAILQ_EMPTY(&line->places)) {
+            assert(line->streams_count == 0 && line->skipped == NULL);
             hash_chains_remove(&lines->by_key, &line->link);
             free(line);
         }
@@ -134,7 +135,48 @@ void waiting_lines_add(struct waiting_lines *lines, struct line_member *member)
 
 void waiting_lines_remove(struct waiting_lines *lines, struct line_member *member)
 {
+    assert(waiting_lines_find(lines, member->ticket) == member);
     waiting_lines_leave(lines, member);
     hash_chains_remove(&lines->by_ticket, &member->link);
     TAILQ_REMOVE(&lines->all, member, of_all);
+}
+
+/* ---- checks ---- */
+
+static void check_line(const struct waiting_lines *lines, const struct waiting_line *line,
+                       struct lines_tally *tally)
+{
+    uint64_t order = 0, streams_count = 0;
+    assert(waiting_lines_of_key(lines, line->database, &line->key) == line);
+    assert(line->skipped == NULL || line->skipped->line == line);
+    for (const struct waiting_place *place = TAILQ_FIRST(&line->places); place != NULL;
+         place = TAILQ_NEXT(place, of_line)) {
+        assert(place->line == line && place->member->order >= order);
+        order = place->member->order;
+        streams_count += place->type == MAP_VALUE_STREAM;
+        tally->places_in_lines++;
+    }
+    assert(streams_count == line->streams_count);
+    tally->lines_count++;
+    tally->streams_count += streams_count > 0;
+}
+
+void waiting_lines_check_member(const struct waiting_lines *lines, const struct line_member *member,
+                                struct lines_tally *tally)
+{
+    assert((member->places == NULL) == (member->places_count == 0));
+    tally->places_of_members += member->places_count;
+    for (uint32_t i = 0; i < member->places_count; i++) {
+        const struct waiting_place *place = &member->places[i];
+        assert(place->member == member);
+        if (TAILQ_FIRST(&place->line->places) == place) {
+            check_line(lines, place->line, tally);
+        }
+    }
+}
+
+void waiting_lines_check_tally(const struct waiting_lines *lines, const struct lines_tally *tally)
+{
+    assert(tally->lines_count == lines->by_key.count && tally->streams_count == lines->streams_count);
+    assert(tally->places_of_members == tally->places_in_lines);
 }

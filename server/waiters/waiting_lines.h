@@ -22,7 +22,7 @@ struct waiting_line {
     uint8_t database;
     TAILQ_HEAD(waiting_places, waiting_place) places;
     uint32_t streams_count; /* of these places wait for a stream */
-    /* Its owner may note how far a search can skip, and for how long that holds. NULL: not at all. */
+    /* Its owner may note up to which of its places a search can skip, and for how long that holds. NULL: not at all. */
     struct waiting_place *skipped;
     uint64_t skipped_version;
     struct hash_link link;
@@ -61,5 +61,14 @@ void waiting_lines_leave(struct waiting_lines *lines, struct line_member *member
 /* NULL: nobody waits for this key. */
 struct waiting_line *waiting_lines_of_key(const struct waiting_lines *lines, uint8_t database,
                                           const struct argument *key);
+
+/* For tests and the simulator: the first is called for each member, with one tally, and then the second. */
+struct lines_tally {
+    uint64_t lines_count, streams_count;
+    uint64_t places_of_members, places_in_lines;
+};
+void waiting_lines_check_member(const struct waiting_lines *lines, const struct line_member *member,
+                                struct lines_tally *tally);
+void waiting_lines_check_tally(const struct waiting_lines *lines, const struct lines_tally *tally);
 
 #endif

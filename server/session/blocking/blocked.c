@@ -36,6 +36,7 @@ void blocked_wake(struct blocked *blocked)
 {
     struct replica *replica = blocked->client->replica;
     if (blocked->wait.is_asleep) {
+        assert(!blocked_has_pop_in_flight(blocked));
         blocked->wait.is_asleep = false;
         client_give_new_time(replica, blocked->client);
         client_mark_parked(replica, blocked->client);
@@ -46,6 +47,7 @@ void blocked_wake(struct blocked *blocked)
 void blocked_fall_asleep(struct blocked *blocked)
 {
     struct replica *replica = blocked->client->replica;
+    assert(!blocked->wait.is_asleep && blocked->wait.kind != WAITS_FOR_DISKS);
     client_requeue_slot(replica, blocked->client, blocked->client->first_slot, NULL);
     blocked->wait.kind = WAITS_FOR_ITEMS;
     blocked->wait.is_asleep = true;
@@ -55,6 +57,7 @@ void blocked_fall_asleep(struct blocked *blocked)
 
 void blocked_answer(struct replica_client *client, const struct byte_buffer *reply)
 {
+    assert(client->wait != NULL);
     struct byte_buffer *out = client_reply_target(client, client->first_slot);
     if (out != NULL) {
         byte_buffer_append(out, byte_buffer_front(reply), byte_buffer_size(reply));

@@ -8,13 +8,14 @@
 #include "client.h"
 #include "timers.h"
 
+/* blocking.c asserts what the comments say. */
 struct blocked {
     struct client_wait wait; /* first: the client's pointer to it leads here */
     struct replica_client *client;
-    struct timer timer;
-    uint64_t ends_ms; /* its timeout; UINT64_MAX: none */
+    struct timer timer; /* set while it sleeps, unless it has no timeout */
+    uint64_t ends_ms;   /* its timeout; UINT64_MAX: none */
     enum { BLOCKED_GOES_ON, BLOCKED_ENDS_WITH_NIL, BLOCKED_ENDS_WITH_ERROR } unblocking;
-    bool only_reads;           /* XREAD: see blocked_reads.h */
+    bool only_reads;           /* XREAD: see blocked_reads.h. It has no ticket */
     bool awaits_idle;          /* XREADGROUP CLAIM: time alone may give it entries */
     bool was_dropped;          /* from its lines, so it may have missed an item */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */
@@ -24,7 +25,7 @@ struct blocked {
 
 struct blocking {
     struct timers timers;
-    uint64_t count;       /* of blocked clients */
+    uint64_t count;       /* of clients with a `wait` */
     uint64_t last_number; /* of this process' tickets */
     uint64_t shed_ms;     /* when it may be looked again who holds too much memory */
     bool leads;           /* this node, when it was looked last */

@@ -16,7 +16,7 @@ struct blocked_reads {
 struct client_blocked_reads {
     struct line_member member; /* first. It has no ticket */
     struct blocked *blocked;
-    bool is_ready;
+    bool is_ready; /* it is in the list `ready`, and in no line */
     TAILQ_ENTRY(client_blocked_reads) of_ready;
 };
 
@@ -39,6 +39,7 @@ void blocked_reads_begin(struct blocked *blocked)
 void blocked_reads_end(struct blocked *blocked)
 {
     if (blocked->only_reads) {
+        assert(blocked->client->replica->key_listeners_count > 0);
         leave(blocked->client->replica->sessions->blocked_reads, blocked->client->blocked_reads);
         blocked->client->replica->key_listeners_count--;
     }
@@ -89,6 +90,7 @@ struct replica_client *blocked_reads_take_ready(struct replica *replica)
         struct replica_client *client = reader->blocked->client;
         leave(reads, reader);
         if (reader->blocked->wait.is_asleep) { /* otherwise it has begun anew */
+            assert(!blocked_has_pop_in_flight(reader->blocked));
             reader->blocked->wait.is_asleep = false;
             client_give_new_time(replica, client);
             client_slot(client, client->first_slot)->state = SLOT_READING;
@@ -141,10 +143,27 @@ static void start(struct replica *replica)
     TAILQ_INIT(&replica->sessions->blocked_reads->ready);
 }
 
+static void check(const struct replica *replica)
+{
+    const struct blocked_reads *reads = replica->sessions->blocked_reads;
+    struct lines_tally tally = {0};
+    FOR_EACH_CLIENT (client, replica) {
+        const struct client_blocked_reads *reader = client->blocked_reads;
+        const bool reads_now = client->wait != NULL && blocked_of(client)->only_reads;
+        const int places = reader->is_ready + (reader->member.places != NULL);
+        assert(places <= reads_now);
+        assert(!reads_now || !client->wait->is_asleep || places == 1); /* the next entry wakes it */
+        waiting_lines_check_member(&reads->lines, &reader->member, &tally);
+    }
+    waiting_lines_check_tally(&reads->lines, &tally);
+    assert(TAILQ_EMPTY(&reads->ready) || replica->has_ready_readers);
+}
+
 const struct feature blocked_reads_feature = {
     .node_bytes = sizeof(struct blocked_reads),
     .client_bytes = sizeof(struct client_blocked_reads),
     .start = start,
     .note_change = note_change,
     .note_snapshot = make_all_ready,
+    .check = check,
 };

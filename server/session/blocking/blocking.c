@@ -34,6 +34,7 @@ static void end_wait(struct replica *replica, struct replica_client *client)
 {
     struct blocked *blocked = blocked_of(client);
     if (blocked != NULL) {
+        assert(replica->sessions->blocking->count > 0);
         tickets_abandon(blocked);
         turns_leave(blocked);
         blocked_reads_end(blocked);
@@ -67,6 +68,7 @@ bool blocking_unblock(struct replica *replica, struct replica_client *client, bo
 static struct blocked *begin_wait(struct replica *replica, struct replica_client *client, uint64_t timeout_ms)
 {
     struct blocked *blocked = &client->blocking->blocked;
+    assert(client->wait == NULL && blocked->ticket == NULL);
     const uint64_t left_ms = timeout_ms - min_u64(timeout_ms, client->lane.waited_ms);
     *blocked = (struct blocked){
         .wait = {.begun_ms = replica->now_ms, .end = end_wait},
@@ -153,6 +155,7 @@ bool blocking_sleep(struct replica *replica, struct replica_client *client, uint
     }
     struct blocked *blocked =
         client->wait != NULL ? blocked_of(client) : begin_wait(replica, client, timeout_ms);
+    assert(blocked->wait.kind != WAITS_FOR_ITEMS && blocked->ticket == NULL);
     blocked->wait.kind = WAITS_FOR_DISKS;
     blocked->wait.is_asleep = true;
     blocked_look_at(blocked, min_u64(replica->now_ms + ms, blocked->ends_ms));
@@ -318,6 +321,25 @@ static uint64_t deadline_ms(const struct replica *replica)
     return timers_next_ms(&replica->sessions->blocking->timers);
 }
 
+static void check(const struct replica *replica)
+{
+    uint64_t count = 0;
+    FOR_EACH_CLIENT (client, replica) {
+        const struct blocked *blocked = blocked_of(client);
+        if (blocked != NULL) {
+            assert(blocked == &client->blocking->blocked && blocked->client == client);
+            assert(blocked->wait.kind == WAITS_FOR_DISKS || replica_client_asks_for_items(client));
+            assert(blocked->ticket == NULL ||
+                   (!blocked->only_reads && blocked->wait.kind != WAITS_FOR_DISKS));
+            /* Its timeout is not forgotten. */
+            assert(!blocked->wait.is_asleep || blocked->ends_ms == UINT64_MAX || blocked->timer.place != 0 ||
+                   blocked_is_gone(client));
+            count++;
+        }
+    }
+    assert(count == replica->sessions->blocking->count);
+}
+
 const struct feature blocking_feature = {
     .node_bytes = sizeof(struct blocking),
     .client_bytes = sizeof(struct client_blocking),
@@ -325,4 +347,5 @@ const struct feature blocking_feature = {
     .tick = tick,
     .end_turn = tick, /* for connections that end */
     .deadline_ms = deadline_ms,
+    .check = check,
 };

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "batch.h"
+#include "blocked.h"
 #include "membership.h"
 #include "minimum.h"
 #include "peers.h"
@@ -32,7 +33,7 @@ struct ticket_reports {
 };
 
 struct client_ticket_reports {
-    struct own_tickets unsent; /* their replies are in its output */
+    struct own_tickets unsent; /* TICKET_OPEN: their replies are in its output */
 };
 
 static void move_to(struct own_ticket *ticket, struct own_tickets *list)
@@ -64,6 +65,7 @@ struct own_ticket *ticket_reports_find(const struct replica *replica, uint64_t n
 
 void ticket_reports_remove(struct replica *replica, struct own_ticket *ticket)
 {
+    assert(ticket->blocked == NULL);
     move_to(ticket, NULL);
     hash_chains_remove(&replica->sessions->ticket_reports->by_number, &ticket->link);
     free(ticket);
@@ -77,6 +79,8 @@ const struct pop_waiter *ticket_reports_waiter(const struct replica *replica, co
 void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket, enum ticket_fate fate)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
+    assert(ticket->fate == TICKET_OPEN || ticket->fate == TICKET_CANCELLED);
+    assert(fate != TICKET_OPEN && (fate == TICKET_CANCELLED) == (ticket->blocked != NULL));
     ticket->fate = fate;
     if (fate != TICKET_CONFIRMED) {
         move_to(ticket, &reports->ended);
@@ -95,6 +99,7 @@ void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket,
 
 void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size)
 {
+    assert(ticket->blocked == NULL);
     ticket->fate = TICKET_OPEN;
     ticket->reply_end =
         client->sent_bytes + client_mail_bytes(client) + byte_buffer_size(&client->output) + reply_size;
@@ -346,6 +351,37 @@ static void destroy(struct replica *replica)
     assert(reports->by_number.count == 0);
 }
 
+/* `fates`: a bit for each that belongs there. Returns how many of them have no request. */
+static uint64_t check_list(const struct replica *replica, const struct own_tickets *list, unsigned fates)
+{
+    uint64_t count = 0;
+    for (const struct own_ticket *ticket = TAILQ_FIRST(list); ticket != NULL;
+         ticket = TAILQ_NEXT(ticket, of_list)) {
+        assert(ticket->list == list && (fates >> ticket->fate & 1) != 0);
+        assert(ticket_reports_find(replica, ticket->link.hash) == ticket);
+        assert((ticket->blocked != NULL) == (ticket->fate == TICKET_CANCELLED));
+        count += ticket->blocked == NULL;
+    }
+    return count;
+}
+
+/* No ticket is forgotten: it has a request, or is on a list. */
+static void check(const struct replica *replica)
+{
+    const struct ticket_reports *reports = replica->sessions->ticket_reports;
+    const unsigned ended = 1u << TICKET_CANCELLED | 1u << TICKET_ABANDONED | 1u << TICKET_WITHDRAWN;
+    uint64_t count = check_list(replica, &reports->ended, ended) +
+                     check_list(replica, &reports->ended_on_way, ended) +
+                     check_list(replica, &reports->confirmed, 1u << TICKET_CONFIRMED) +
+                     check_list(replica, &reports->confirmed_on_way, 1u << TICKET_CONFIRMED);
+    FOR_EACH_CLIENT (client, replica) {
+        assert(TAILQ_EMPTY(&client->ticket_reports->unsent) || client->tells_of_sent);
+        count += check_list(replica, &client->ticket_reports->unsent, 1u << TICKET_OPEN);
+        count += client->wait != NULL && blocked_of(client)->ticket != NULL;
+    }
+    assert(count == reports->by_number.count);
+}
+
 const struct feature ticket_reports_feature = {
     .node_bytes = sizeof(struct ticket_reports),
     .client_bytes = sizeof(struct client_ticket_reports),
@@ -356,4 +392,5 @@ const struct feature ticket_reports_feature = {
     .note_sent = note_sent,
     .tick = tick,
     .deadline_ms = deadline_ms,
+    .check = check,
 };

@@ -11,13 +11,15 @@
 
 TAILQ_HEAD(own_tickets, own_ticket);
 
+/* Each waiter of this process in the table has one. tickets.c and ticket_reports.c assert what the comments say. */
 struct own_ticket {
     struct hash_link link;   /* its hash is the ticket's number */
-    struct blocked *blocked; /* NULL: its request is over */
-    bool is_in_line;         /* its pop was applied, and has found nothing */
-    bool is_revoked;         /* its user has lost the right to it, ... */
-    uint64_t allowed_until;  /* ... so it gets only what was taken for it up to this sequence */
-    enum ticket_fate fate;
+    struct blocked *blocked; /* NULL: its request is over, and it is on a list */
+    /* With `blocked`: its pop was applied, and has found nothing. Its client sleeps. The table has it, and not as claimed. */
+    bool is_in_line;
+    bool is_revoked;          /* its user has lost the right to it, ... */
+    uint64_t allowed_until;   /* ... so it gets only what was taken for it up to this sequence */
+    enum ticket_fate fate;    /* with `blocked`: TICKET_OPEN or TICKET_CANCELLED. The others are final */
     uint64_t reply_end;       /* its reply has left when its client's sent_bytes have come so far */
     struct own_tickets *list; /* that it is on; NULL: none */
     TAILQ_ENTRY(own_ticket) of_list;

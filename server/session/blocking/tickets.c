@@ -19,6 +19,7 @@ uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
         blocked->ticket = ticket_reports_add(replica, ++replica->sessions->blocking->last_number);
         blocked->ticket->blocked = blocked;
     }
+    assert(!blocked->ticket->is_in_line && blocked->ticket->fate == TICKET_OPEN);
     blocked->wait.was_sent = false; /* an earlier try is in no log */
     *news = (struct ticket_news){
         .puts_back = replica->options.puts_doubts_back != 0 && !client_is_lane(blocked->client),
@@ -45,6 +46,7 @@ bool tickets_has_offer(const struct blocked *blocked)
 static struct own_ticket *take_ticket(struct blocked *blocked)
 {
     struct own_ticket *ticket = blocked->ticket;
+    assert(ticket->blocked == blocked);
     blocked->ticket = NULL;
     ticket->blocked = NULL;
     return ticket;
@@ -91,6 +93,7 @@ void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply)
 /* It has no ticket any more. If it has time left, it asks again or is redirected. */
 static void leave_line(struct blocked *blocked)
 {
+    assert(blocked->ticket == NULL && blocked->wait.is_asleep);
     if (blocked_time_is_over(blocked)) {
         blocked_time_out(blocked->client);
     } else {
@@ -181,6 +184,7 @@ void tickets_on_due(struct blocked *blocked)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
+    assert(tickets_is_in_line(blocked));
     const bool is_cancelled = blocked->ticket->fate == TICKET_CANCELLED;
     /* A gateway could change its node before the log has the withdrawal, and an item would be lost. */
     const bool may_skip_log = !client_is_lane(client);
@@ -223,4 +227,38 @@ static void start(struct replica *replica)
     replica->waiters->listener = replica;
 }
 
-const struct feature tickets_feature = {.start = start, .note_snapshot = note_snapshot};
+static void check_ticket(const struct replica *replica, const struct blocked *blocked)
+{
+    const struct own_ticket *ticket = blocked->ticket;
+    assert(ticket->blocked == blocked && ticket_reports_find(replica, ticket->link.hash) == ticket);
+    assert(ticket->fate == (ticket->list == NULL ? TICKET_OPEN : TICKET_CANCELLED));
+    assert(ticket->is_in_line || (ticket->fate == TICKET_OPEN && !ticket->is_revoked));
+    assert(ticket->is_in_line == blocked->wait.is_asleep);
+    if (ticket->is_in_line && !replica->is_within_command) {
+        const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
+        assert(waiter != NULL && waiter->state != POP_CLAIMED);
+        assert(!has_lost_right(ticket, waiter) || blocked_is_gone(blocked->client));
+    }
+}
+
+/* The table and this node's tickets agree, unless a command is paused. */
+static void tickets_check(const struct replica *replica)
+{
+    waiters_check(replica->waiters);
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->wait != NULL && blocked_of(client)->ticket != NULL) {
+            check_ticket(replica, blocked_of(client));
+        }
+    }
+    if (!replica->is_within_command) {
+        assert(!ready_keys_are_left(&replica->waiters->ready));
+        FOR_EACH_WAITER (waiter, replica->waiters) {
+            const struct ticket name = waiter->member.ticket;
+            assert(name.process_id != replica->process_id ||
+                   ticket_reports_find(replica, name.number) != NULL);
+        }
+    }
+}
+
+const struct feature tickets_feature = {
+    .start = start, .note_snapshot = note_snapshot, .check = tickets_check};

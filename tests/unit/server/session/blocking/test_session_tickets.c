@@ -227,13 +227,13 @@ static void a_full_table_refuses_pops_and_keeps_the_items(void **state)
     struct cluster *cluster = create(state, 20);
     struct cluster_client *client = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
     for (uint64_t id = 1; id <= 3; id++) {
-        cluster_node(cluster, id)->replica->waiters->bytes += WAITERS_BYTES_MAX;
+        cluster_node(cluster, id)->replica->waiters->bytes_max = 0;
     }
     pipeline(cluster, LINES("RPUSH q x"), ":1\r\n");
     cluster_expect_prefix(client, "-OOM blocking commands");
     cluster_run(cluster, 50);
     for (uint64_t id = 1; id <= 3; id++) {
-        cluster_node(cluster, id)->replica->waiters->bytes -= WAITERS_BYTES_MAX;
+        cluster_node(cluster, id)->replica->waiters->bytes_max = WAITERS_BYTES_MAX;
     }
     end_with(cluster, "x");
 }
