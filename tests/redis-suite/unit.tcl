@@ -1,23 +1,25 @@
 # unit.tcl: runs one file of Redis' own tests against a server that is running. `check` calls it, and says how.
 #
-#   tclsh unit.tcl HOST PORT UNIT RESULTS [TEST TO LEAVE OUT...]       in a checkout of Redis 7.0.15
+#   tclsh unit.tcl PORTS UNIT RESULTS [TEST TO LEAVE OUT...]       in a checkout of Redis 7.0.15
 #
+# PORTS is a list of ports on loopback: the server's, and perhaps its leader's, which gets some of its settings too.
 # The server's data is deleted. Nothing in the checkout is changed: what has to behave differently is replaced in memory,
 # after the suite's own helpers were loaded.
 #
 # An error in a test is one failed test, and the rest of the file goes on, on a new connection. What fails between tests is
-# noted, counts as nothing, and the rest goes on too. RESULTS gets a line for each event: begun, passed, failed,
-# ignored or between, a tab, the test's name, a tab, a message; and "end" when the file is done.
+# noted, counts as nothing, and the rest goes on too. RESULTS gets a line for each event, with tabs between its fields:
+# the milliseconds so far; begun, passed, failed, ignored or between; the test's name; a message. The last event is "end".
 
 namespace eval unit {
     variable inTest 0 outcome "" message ""
-    variable replySeconds 30
+    variable replySeconds 30 began [clock milliseconds]
     variable protocol 2 ;# chosen between tests
 }
 
 proc unit::record {kind {name ""} {message ""}} {
     set blanks {"\n" " " "\r" " " "\t" " "}
-    puts $::unit::results "$kind\t[string map $blanks $name]\t[string map $blanks [string range $message 0 1000]]"
+    set ms [expr {[clock milliseconds] - $::unit::began}]
+    puts $::unit::results "$ms\t$kind\t[string map $blanks $name]\t[string map $blanks [string range $message 0 1000]]"
     flush $::unit::results
 }
 
@@ -69,6 +71,15 @@ proc unit::awaitReply {channel} {
     if {$::unit::ready eq "late"} {error "no reply within $::unit::replySeconds s"}
 }
 
+# Each node has its own settings, and the leader's decide what is evicted, what a script may write, and when it is busy.
+proc unit::setAtOtherNodes {words} {
+    foreach port $::unit::otherPorts {
+        set client [redis 127.0.0.1 $port]
+        catch {::redis::original_dispatch [regsub {\D+} $client ""] config {*}$words}
+        $client close
+    }
+}
+
 # In place of the suite's own commands. `unit::definition` is Tcl's proc.
 proc unit::replaceCommands {} {
     rename ::start_server ::original_start_server
@@ -79,8 +90,10 @@ proc unit::replaceCommands {} {
             set options [string map {external:skip ""} $options]
             set code "::unit::connectAgain; $code" ;# for who is there when a password is set needs none
         }
-        # So does this one, though only the tests with a replica do.
-        if {$::unit::name eq "pubsubshard" && ![string match *replicaof* $code]} {set options [string map {external:skip ""} $options]}
+        # So do these, though only the tests with a replica need another one.
+        if {$::unit::name in {pubsubshard info limits} && ![string match *replicaof* $code]} {
+            set options [string map {{"external:skip"} "" external:skip ""} $options]
+        }
         # And this one. Left out are its tests with a replica, and those in which the buffers of clients fill the memory.
         if {$::unit::name eq "maxmemory" && ![regexp {slaveof|replication_stream|maxmemory-clients} $code]} {
             set options [string map {{"external:skip"} "" external:skip ""} $options]
@@ -130,7 +143,9 @@ proc unit::replaceCommands {} {
         if {$::unit::name eq "maxmemory" && [regexp {^set (latency-tracking|maxmemory-eviction-tenacity) } $args]} {return OK}
         if {!$::unit::inTest && $method eq "hello"} {set ::unit::protocol [lindex $args 0]}
         set status [catch {::redis::original_dispatch $id $method {*}$args} value]
-        if {$::unit::name eq "maxmemory" && $method eq "config" && [lindex $args 1] eq "maxmemory"} {after 300} ;# for a commit
+        set request [expr {$method in {config client} ? [string tolower "$method [lrange $args 0 1]"] : ""}]
+        if {$status == 0 && [regexp {^config set (maxmemory|lua-time-limit|busy-reply-threshold)} $request]} {::unit::setAtOtherNodes $args}
+        if {"$::unit::name: $request" in {"maxmemory: config set maxmemory" "pause: client unpause"}} {after 300} ;# for a commit
         if {$status == 1 && !$::unit::inTest} {
             ::unit::record between "" "$method [lrange $args 0 2]: $value"
             return ""
@@ -151,11 +166,12 @@ proc unit::run {} {
     exit 0
 }
 
-set skipped [lassign $argv host port unit::name results]
+set skipped [lassign $argv ports unit::name results]
+set unit::otherPorts [lassign $ports port]
 set unit::hasUsers [expr {$unit::name in {acl acl-v2 auth}}]
 set unit::results [open $results w]
 fconfigure $unit::results -encoding utf-8
-set argv [list --host $host --port $port --ignore-digest --durable \
+set argv [list --host 127.0.0.1 --port $port --ignore-digest --durable \
     --tags "-needs:debug -needs:repl" --client 0]
 foreach name $skipped {lappend argv --skiptest $name}
 set argc [llength $argv]
