@@ -28,7 +28,9 @@ struct command_context command_call_caused_by(const struct command_context *caus
         .map = cause->map,
         .log_time_ms = cause->log_time_ms,
         .clock_ms = cause->clock_ms,
-        .write = {.version = cause->write.version, .events = cause->write.events},
+        .write = {.version = cause->write.version,
+                  .draws = cause->write.draws,
+                  .events = cause->write.events},
         .pause = cause->pause,
     };
 }

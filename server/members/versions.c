@@ -14,7 +14,7 @@
  * they wait for an entry that needs them, and may be agreed but not in force for a long time. So whatever an
  * older member would refuse or do differently must say so: also a read within a transaction, and what travels
  * to the leader. A new cluster has no way back to keep open, and takes the newest rules at once: afterwards
- * it could not while a member is away. Rules that change what an old command does (those of SPOP) are needed
+ * it could not while a member is away. Rules that change what an old command does (SPOP, XREADGROUP, XTRIM) are needed
  * by no command: applications would close the way back without doing anything new. SWAPDB 0 0 asks for them.
  *
  * Commands. What older members do not know must not get into the log before: the command table says what a
@@ -104,12 +104,14 @@ uint32_t versions_of_entry(const struct replica *replica, const struct entry_rul
 }
 
 /* Scripts draw before their entry has its rules. So the rules before the entry decide, unless it is the first
- * one that may have sets. */
+ * one that may have sets. For streams they always decide. */
 struct command_draws versions_begin_draws(const struct replica *replica, uint32_t rules_of_entry)
 {
     const uint32_t in_force = rules_in_force(replica);
     const uint32_t rules = in_force < COMMAND_RULES_VERSION_OF_COLLECTIONS ? rules_of_entry : in_force;
     return (struct command_draws){.are_counted = rules >= COMMAND_RULES_VERSION_OF_DRAWS,
+                                  .has_whole_streams =
+                                      in_force >= COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES,
                                   .seed = map_digest(replica->map)};
 }
 

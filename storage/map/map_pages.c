@@ -10,6 +10,13 @@ struct page_waiter *map_set_waiter(struct map *map, struct page_waiter *waiter)
     return before;
 }
 
+void map_make_waiter_quick(struct map *map)
+{
+    if (map->store->checks.waiter != NULL) {
+        map->store->checks.waiter->is_quick = true;
+    }
+}
+
 bool map_is_cold(const struct map *map)
 {
     return page_checks_are_cold(&map->store->checks);

@@ -28,6 +28,8 @@
 
 /* Returns the one before it. NULL: lookups block. */
 struct page_waiter *map_set_waiter(struct map *map, struct page_waiter *waiter);
+/* From now on its waiter gives up if the work takes long: see `is_quick`. */
+void map_make_waiter_quick(struct map *map);
 
 /* Pages were missing a moment ago. */
 bool map_is_cold(const struct map *map);

@@ -152,7 +152,7 @@ static uint64_t cost_of_pop(const struct guess *guess, const struct command_call
     struct blocking_pop pop;
     uint64_t most = 0;
     if (call->command->group == GROUP_STREAM) {
-        return 0; /* it ends its reply by itself */
+        return 0; /* it has a fixed limit: delivery_limit.h */
     }
     if (blocking_pop_read(&pop, call->command, call->arguments, call->count) != NULL || pop.count <= 1) {
         return 0;
@@ -249,7 +249,7 @@ static uint64_t cost_of_kept_reply(const struct guess *guess, const struct comma
     return cost_of_keys(guess, call) + guess->moved + (may_repeat ? COMMAND_REPLY_BYTES_MAX : 0);
 }
 
-/* XREADGROUP and XAUTOCLAIM count nothing ahead. What they deliver would be lost with the reply. */
+/* What XREADGROUP and XAUTOCLAIM deliver would be lost with the reply. */
 static void add_deliveries(struct guess *guess, const struct command_call *call)
 {
     if (guess->has_reply_limit && call->command->cost == COST_DELIVERY) {

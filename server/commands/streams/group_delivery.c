@@ -88,7 +88,8 @@ static void deliver_again(struct delivery *delivery, const struct stream_pending
     }
 }
 
-/* It chooses first, because with CLAIM 0 an entry that it has just delivered is idle again. */
+/* It chooses first, because with CLAIM 0 an entry that it has just delivered is idle again. Of the pending
+ * entries whose entries are gone, it sets only so many aside at a time. */
 static void deliver_idle(struct delivery *delivery)
 {
     struct stream *stream = &delivery->open->it;
@@ -96,13 +97,18 @@ static void deliver_idle(struct delivery *delivery)
     struct stream_range range = stream_idle_pendings(stream, &delivery->group, idle_ms, delivery->now_ms);
     struct byte_buffer chosen = {0};
     struct stream_pending pending;
-    range.count = min_u64(range.count, STREAM_BUDGET.entries);
+    if (!stream_work_is_whole(delivery->open->context)) {
+        range.count = min_u64(range.count, STREAM_BUDGET.entries);
+    }
     for (uint64_t i = 0, found = 0;
          i < range.count && found < delivery->read->count && wants_more(delivery) &&
          stream_idle_pending_at(stream, range.first + i, &pending);
          i++) {
-        byte_buffer_append(&chosen, &pending, sizeof pending);
-        found += stream_find_entry(stream, pending.id, &(struct stream_entry){0});
+        const bool is_there = stream_find_entry(stream, pending.id, &(struct stream_entry){0});
+        if (is_there || i - found < STREAM_BUDGET.entries) {
+            byte_buffer_append(&chosen, &pending, sizeof pending);
+        }
+        found += is_there;
     }
     for (size_t at = 0; at < byte_buffer_size(&chosen) && wants_more(delivery); at += sizeof pending) {
         memcpy(&pending, byte_buffer_front(&chosen) + at, sizeof pending);

@@ -102,6 +102,13 @@ bool open_stream_see_consumer(struct open_stream *open, const struct stream_grou
     return is_new;
 }
 
+bool stream_work_is_whole(const struct command_context *context)
+{
+    return context->write.draws != NULL
+               ? context->write.draws->has_whole_streams
+               : map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES;
+}
+
 uint64_t stream_now_ms(struct command_context *context)
 {
     context->read.met_due_key |= context->clock_ms == UINT64_MAX; /* only the log knows the time */

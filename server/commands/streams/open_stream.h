@@ -30,9 +30,9 @@ void open_stream_end(struct open_stream *open);
 /* Each kind is heard by those who hear the one before it, and by more. */
 enum stream_change {
     STREAM_TOUCHED,         /* by nobody: a consumer was seen, or a duplicate was counted */
-    STREAM_PENDING_CHANGED, /* by caches and feeds */
+    STREAM_PENDING_CHANGED, /* by feeds */
     STREAM_GROUPS_CHANGED,  /* by blocked clients, who may have a reply now */
-    STREAM_ENTRIES_CHANGED, /* by WATCH */
+    STREAM_ENTRIES_CHANGED, /* by WATCH and by caches */
 };
 /* `event` may be NULL. */
 void open_stream_save(struct open_stream *open, enum stream_change change, const char *event);
@@ -50,6 +50,9 @@ bool open_stream_find_group(struct open_stream *open, struct argument name, enum
 /* Finds or adds a consumer, which is seen now. The caller puts it. True: it is new. */
 bool open_stream_see_consumer(struct open_stream *open, const struct stream_group *group,
                               struct argument name, struct stream_consumer *consumer);
+
+/* False: older rules hold, by which reads and trims may end early without saying so. */
+bool stream_work_is_whole(const struct command_context *context);
 
 /* Log time. */
 uint64_t stream_now_ms(struct command_context *context);

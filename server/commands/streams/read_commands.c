@@ -1,8 +1,9 @@
 /* read_commands.c: runs XREAD and XREADGROUP. See stream_read.h. */
 #include "allocate.h"
+#include "delivery_limit.h"
 #include "group_delivery.h"
 #include "item_limits.h"
-#include "request_memory.h"
+#include "map_pages.h"
 #include "stream_rows.h"
 #include "stream_words.h"
 
@@ -12,6 +13,12 @@
     "ERR The " id " ID is meaningless in the context of XREADGROUP: you want to read the history of this "   \
     "consumer by specifying a proper ID, or use the > ID to get new messages. The " id " ID would just "     \
     "return an empty result set."
+
+/* Every node makes a reply that ONCE keeps, so that one follows the rules. */
+static bool is_sent_whole(const struct command_context *context, const struct stream_read *read)
+{
+    return !read->has_group && (!context->write.keeps_reply || stream_work_is_whole(context));
+}
 
 /* ---- where it reads: all keys are checked before anything changes ---- */
 
@@ -55,8 +62,9 @@ static bool find_position_of_group(struct open_stream *open, const struct stream
     return open_stream_has_room(open) && items_may_read(open->context, read->consumer.size);
 }
 
+/* *found_count: the keys in which XREAD finds entries. */
 static bool check_key(struct command_context *context, const struct stream_read *read, uint32_t i,
-                      struct stream_id *id)
+                      struct stream_id *id, size_t *found_count)
 {
     OPEN_STREAM(open);
     const bool is_open = open_stream_begin(&open, context, &read->keys[i]);
@@ -69,12 +77,50 @@ static bool check_key(struct command_context *context, const struct stream_read 
         return stream_refuse(context, is_open ? "NOGROUP the stream key no longer exists"
                                               : ERROR_WRONG_TYPE ": the stream key no longer exists");
     }
-    return is_open && items_may_look_up(context, 1) &&
-           (read->has_group ? find_position_of_group(&open, read, &read->ids[i], id)
-                            : find_position(&open, &read->ids[i], id));
+    if (!is_open || !items_may_look_up(context, 1)) {
+        return false;
+    }
+    if (read->has_group) {
+        return find_position_of_group(&open, read, &read->ids[i], id);
+    }
+    const bool has_position = find_position(&open, &read->ids[i], id);
+    *found_count +=
+        has_position && is_sent_whole(context, read) && stream_entries_behind(&open.it, *id).count > 0;
+    return has_position;
 }
 
-/* ---- reading ---- */
+/* ---- XREAD: its reply leaves while it is written ---- */
+
+static void send_key(struct command_context *context, const struct stream_read *read, uint32_t i,
+                     struct stream_id id)
+{
+    OPEN_STREAM(open);
+    if (!open_stream_begin(&open, context, &read->keys[i])) {
+        context->refusal = NULL; /* see check_key() */
+        return;
+    }
+    const struct stream_range range = stream_entries_behind(&open.it, id);
+    if (range.count > 0) {
+        reply_keyed_pair(context->reply);
+        reply_bulk(context->reply, read->keys[i].bytes, read->keys[i].size);
+        stream_reply_range(&open, range, read->count, false);
+    }
+}
+
+static void send_keys(struct command_context *context, const struct stream_read *read,
+                      const struct stream_id *ids, size_t found_count)
+{
+    if (context->write.may_block && !context->write.keeps_reply) {
+        map_make_waiter_quick(
+            context->map); /* it will not block, so it may move to a view as other reads do */
+    }
+    reply_keyed(context->reply, found_count);
+    for (uint32_t i = 0; i < read->keys_count && context->refusal == NULL; i++) {
+        send_key(context, read, i, ids[i]);
+    }
+}
+
+/* ---- XREADGROUP, and an XREAD that ONCE keeps by older rules: they count while they write ---- */
 
 static uint64_t reply_entries(struct open_stream *open, const struct stream_read *read, struct stream_id id,
                               struct stream_budget *budget)
@@ -118,6 +164,29 @@ static bool reply_key(struct command_context *context, const struct stream_read 
     return true;
 }
 
+/* Older rules have a budget. Once that is used up, each further key gets one entry out of a reserve. Returns
+ * how many keys the reply has. */
+static size_t reply_keys(struct command_context *context, const struct stream_read *read,
+                         const struct stream_id *ids)
+{
+    struct stream_budget budget =
+        stream_work_is_whole(context) ? (struct stream_budget){UINT64_MAX, UINT64_MAX} : STREAM_BUDGET;
+    const size_t begin = reply_mark(context->reply);
+    uint64_t reserve_bytes = budget.bytes / 4 + 1;
+    size_t count = 0;
+    for (uint32_t i = 0; i < read->keys_count && reserve_bytes > 0 && context->refusal == NULL; i++) {
+        struct stream_budget one = {1, reserve_bytes};
+        count += reply_key(context, read, i, ids[i], stream_budget_is_left(&budget) ? &budget : &one);
+        reserve_bytes = one.bytes;
+    }
+    if (count > 0) {
+        reply_insert(context->reply, begin, reply_keyed, count);
+    }
+    return count;
+}
+
+/* ---- both ---- */
+
 static void write_next_command(struct command_context *context, const struct stream_read *read,
                                const struct stream_id *ids)
 {
@@ -134,29 +203,21 @@ static void write_next_command(struct command_context *context, const struct str
     free(arguments);
 }
 
-/* Once the budget is used up, each further key gets one entry out of a reserve. Else a long stream would
- * starve those behind it, or hide their pending entries. */
-static void reply_keys(struct command_context *context, const struct stream_read *read,
-                       const struct stream_id *ids)
+static void answer(struct command_context *context, const struct stream_read *read,
+                   const struct stream_id *ids, size_t found_count)
 {
-    struct stream_budget budget = STREAM_BUDGET;
-    if (!read->has_group && !context->write.keeps_reply) { /* its reply is no part of the map */
-        budget.bytes = min_u64(budget.bytes, request_memory_left(context) / 2 + 1);
+    if (read->has_group && stream_work_is_whole(context) && !delivery_limit_check(context, read, ids)) {
+        return;
     }
-    const size_t begin = reply_mark(context->reply);
-    uint64_t reserve_bytes = budget.bytes / 4 + 1;
-    size_t count = 0;
-    for (uint32_t i = 0; i < read->keys_count && reserve_bytes > 0 && context->refusal == NULL; i++) {
-        struct stream_budget one = {1, reserve_bytes};
-        count += reply_key(context, read, i, ids[i], stream_budget_is_left(&budget) ? &budget : &one);
-        reserve_bytes = one.bytes;
+    if (!is_sent_whole(context, read)) {
+        found_count = reply_keys(context, read, ids);
+    } else if (found_count > 0) {
+        send_keys(context, read, ids, found_count);
     }
-    context->write.blocks = count == 0 && context->write.may_block;
-    if (count > 0) {
-        reply_insert(context->reply, begin, reply_keyed, count);
-    } else if (context->write.blocks && !read->has_group && context->reply->out != NULL) {
+    context->write.blocks = found_count == 0 && context->write.may_block;
+    if (context->write.blocks && !read->has_group && context->reply->out != NULL) {
         write_next_command(context, read, ids);
-    } else {
+    } else if (found_count == 0) {
         reply_null_array(context->reply);
     }
 }
@@ -171,11 +232,12 @@ void command_xread(struct command_context *context)
     }
     struct stream_id *ids = allocate(read.keys_count * sizeof *ids);
     uint32_t checked = 0;
-    while (checked < read.keys_count && check_key(context, &read, checked, &ids[checked])) {
+    size_t found_count = 0;
+    while (checked < read.keys_count && check_key(context, &read, checked, &ids[checked], &found_count)) {
         checked++;
     }
     if (checked == read.keys_count) {
-        reply_keys(context, &read, ids);
+        answer(context, &read, ids, found_count);
     }
     free(ids);
 }

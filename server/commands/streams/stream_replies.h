@@ -4,11 +4,11 @@
 
 #include "open_stream.h"
 
-/* XREAD, XREADGROUP and XAUTOCLAIM are never refused for their size: they end their reply, and the client
- * asks again. This is what a reply may still take. All nodes count it alike. */
+/* What a reply may still take. All nodes count it alike. */
 struct stream_budget {
     uint64_t entries, bytes;
 };
+/* XAUTOCLAIM ends there, and its cursor says so. Under older rules XREADGROUP does, and XREAD under ONCE. */
 #define STREAM_BUDGET ((struct stream_budget){50000, 32 << 20})
 
 static inline bool stream_budget_is_left(const struct stream_budget *budget)

@@ -58,28 +58,57 @@ bool stream_trim_check(struct command_context *context, const struct stream_trim
 
 /* ---- how many go ---- */
 
-/* Redis removes whole blocks of entries. This rule comes close to that, and does not depend on leaves. With
- * DELREF or ACKED, Redis removes single entries. */
-static uint64_t approximate(const struct open_stream *open, const struct stream_trim *trim, uint64_t due,
+/* True: the entries from one index to another, both included, are too large to share a block of Redis. */
+static bool overfill_block(struct stream *stream, uint64_t first, uint64_t last)
+{
+    enum { BLOCK_BYTES = 4096 }; /* stream-node-max-bytes */
+    const uint64_t end = min_u64(last + 1, stream->head.length);
+    struct collection_walk walk;
+    struct stream_entry entry;
+    uint64_t bytes = 0;
+    if (first >= end) {
+        return false;
+    }
+    collection_walk_begin(&walk, stream->items, stream_entries(stream).first + first, false);
+    collection_walk_expect(&walk, end - first);
+    for (uint64_t i = first; i < end && bytes < BLOCK_BYTES && stream_walk_next(&walk, &entry); i++) {
+        bytes += entry.fields.size;
+    }
+    return bytes >= BLOCK_BYTES;
+}
+
+/* How many of the `due` oldest entries make whole steps. */
+static uint64_t count_in_steps(const struct stream_head *head, const struct stream_trim *trim, uint64_t block,
+                               uint64_t due)
+{
+    enum { STEPS_PER_LENGTH = 4 };
+    const uint64_t step = trim->kind == TRIM_BY_ID || trim->has_limit
+                              ? block
+                              : min_u64(max_u64(trim->length_max / STEPS_PER_LENGTH, 1), block);
+    const uint64_t begun = (head->added_count - head->length) % step; /* gone of the first one */
+    return max_u64((begun + due) / step * step, begun) - begun;
+}
+
+/* Redis removes whole blocks, which end at a number of entries or of bytes. This rule comes close to that, and
+ * does not depend on leaves. With DELREF or ACKED, Redis removes single entries. */
+static uint64_t approximate(struct open_stream *open, const struct stream_trim *trim, uint64_t due,
                             uint64_t added_count)
 {
-    enum { BLOCKS_MAX = 100, STEPS_PER_LENGTH = 4 };
+    enum { BLOCKS_MAX = 100 };
     const uint64_t block = cluster_setting_stream_block(open->context->map);
     const uint64_t limit = !trim->has_limit   ? BLOCKS_MAX * block
                            : trim->limit == 0 ? UINT64_MAX
                                               : trim->limit;
-    if (trim->references > REFERENCES_KEEP || (due == open->it.head.length + added_count && due <= limit)) {
-        return min_u64(due, limit);
+    const uint64_t most = min_u64(due, limit);
+    if (trim->references > REFERENCES_KEEP || most == open->it.head.length + added_count) {
+        return most;
     }
-    if (open->it.head.added_count + added_count <= block) {
-        return 0;
-    }
-    const uint64_t step = trim->kind == TRIM_BY_ID || trim->has_limit
-                              ? block
-                              : min_u64(max_u64(trim->length_max / STEPS_PER_LENGTH, 1), block);
-    const uint64_t begun =
-        (open->it.head.added_count - open->it.head.length) % step; /* gone of the first one */
-    return max_u64((begun + min_u64(due, limit)) / step * step, begun) - begun;
+    const uint64_t count = open->it.head.added_count + added_count <= block
+                               ? 0
+                               : count_in_steps(&open->it.head, trim, block, most);
+    return count < most && stream_work_is_whole(open->context) && overfill_block(&open->it, count, most)
+               ? most
+               : count;
 }
 
 /* As if `added` were there already. */
@@ -139,7 +168,7 @@ static uint64_t count_candidates(struct open_stream *open, const struct stream_t
 }
 
 /* Finds up to `due` entries that no group needs, as runs of indexes. Returns how many they are. It leaps
- * over long runs of pending entries. Only an exact XTRIM is refused for its lookups: others give up early. */
+ * over long runs of pending entries. Under older rules, all but an exact XTRIM give up early. */
 static uint64_t find_acked(struct open_stream *open, const struct stream_trim *trim, uint64_t due,
                            struct byte_buffer *runs)
 {
@@ -147,7 +176,8 @@ static uint64_t find_acked(struct open_stream *open, const struct stream_trim *t
     struct stream *stream = &open->it;
     const uint64_t end = stream_references_may_look(open, 1) ? count_candidates(open, trim) : 0;
     const uint64_t groups_count = stream_groups(stream).count;
-    const bool may_give_up = trim->is_approximate || open->context->command->opcode != OPCODE_xtrim;
+    const bool may_give_up = !stream_work_is_whole(open->context) &&
+                             (trim->is_approximate || open->context->command->opcode != OPCODE_xtrim);
     const uint64_t lookups_max = may_give_up ? LOOKUPS_MAX : UINT64_MAX;
     uint64_t count = 0, bytes = 0;
     for (uint64_t index = 0, lookups = 0;

@@ -175,6 +175,7 @@ static void prepare_run(struct long_read *read, const struct command_context *qu
         .log_time_ms = quick->log_time_ms,
         .clock_ms = quick->clock_ms,
         .encodings = quick->encodings,
+        .write.has_waited = quick->write.has_waited,
         .read = {.draws = &run->draws, .stream = &read->stream},
         .trial.is_on = (call.command->flags & COMMAND_WRITE) != 0,
         .counts.capitals = quick->counts.capitals,
@@ -195,7 +196,12 @@ void long_reads_begin(struct replica_client *client, uint64_t number, const stru
         client_maybe_free(replica, client);
         return;
     }
-    monitors_tell(replica, client, &call);
+    if (!quick->write.has_waited) {
+        monitors_tell(replica, client, &call);
+    }
+    if (quick->write.may_block && client->wait != NULL) { /* XREAD BLOCK has found its entries */
+        client->wait->end(replica, client);
+    }
     struct long_read *read = add(client, number);
     open_view(replica, read);
     prepare_run(read, quick);

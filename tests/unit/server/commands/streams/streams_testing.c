@@ -4,22 +4,27 @@
 #include "allocate.h"
 #include "stream_id.h"
 
-static int set_rules(struct commands_testing *testing)
+static int streams_set_rules(struct commands_testing *testing, uint32_t rules)
 {
     map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
-    map_set_rules_version(testing->map, COMMAND_RULES_VERSION_OF_STREAMS);
+    map_set_rules_version(testing->map, rules);
     map_end_entry(testing->map, 100);
     return 0;
 }
 
 int streams_testing_setup(void **state)
 {
-    return commands_testing_setup(state) || set_rules(*state);
+    return commands_testing_setup(state) || streams_set_rules(*state, COMMAND_RULES_VERSION);
+}
+
+int streams_testing_setup_old(void **state)
+{
+    return commands_testing_setup(state) || streams_set_rules(*state, COMMAND_RULES_VERSION_OF_STREAMS);
 }
 
 int streams_testing_setup_tiny(void **state)
 {
-    return commands_testing_setup_with_nodes(state, 64) || set_rules(*state);
+    return commands_testing_setup_with_nodes(state, 64) || streams_set_rules(*state, COMMAND_RULES_VERSION);
 }
 
 void streams_fill(struct commands_testing *testing, uint64_t first, uint64_t last, size_t value_bytes)

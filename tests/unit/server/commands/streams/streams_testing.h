@@ -4,12 +4,16 @@
 
 #include "reply_words.h"
 
-/* With the rules of streams. The second has nodes so small that a few entries are a high tree. */
+/* With the newest rules. The second has nodes so small that a few entries are a high tree. */
 int streams_testing_setup(void **state);
 int streams_testing_setup_tiny(void **state);
+/* With the first rules that had streams. */
+int streams_testing_setup_old(void **state);
 
 #define streams_test(name)                                                                                   \
     cmocka_unit_test_setup_teardown(name, streams_testing_setup, commands_testing_teardown)
+#define streams_test_old(name)                                                                               \
+    cmocka_unit_test_setup_teardown(name, streams_testing_setup_old, commands_testing_teardown)
 #define streams_test_twice(name)                                                                             \
     streams_test(name),                                                                                      \
         cmocka_unit_test_setup_teardown(name, streams_testing_setup_tiny, commands_testing_teardown)

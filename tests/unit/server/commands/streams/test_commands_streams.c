@@ -79,6 +79,24 @@ static void a_tilde_trims_in_steps(void **state)
     expect_words(*state, "XTRIM s MAXLEN ~ 0", "22");
 }
 
+static void a_tilde_leaves_no_more_bytes_than_a_block_of_redis_has(void **state)
+{
+    streams_fill(*state, 1, 20, 1000);
+    streams_fill(*state, 21, 40, 1);
+    expect_words(*state, "XTRIM s MINID ~ 4", "0");
+    expect_words(*state, "XTRIM s MINID ~ 5", "4");
+    expect_words(*state, "XTRIM s MAXLEN ~ 1 LIMIT 6", "6");
+    expect_words(*state, "XADD s MAXLEN ~ 20 41 f v", "41-0");
+    expect_words(*state, "XLEN s", "20");
+    expect_words(*state, "XTRIM s MINID ~ 40", "0");
+}
+
+static void by_older_rules_a_tilde_counts_only_entries(void **state)
+{
+    streams_fill(*state, 1, 20, 5000);
+    expect_words(*state, "XTRIM s MINID ~ 20", "0");
+}
+
 static void with_delref_or_acked_a_tilde_has_no_steps(void **state)
 {
     streams_fill_pending(*state, 9);
@@ -259,12 +277,15 @@ static long entries_in(struct commands_testing *testing, const char *line)
     return strtol(reply + strlen(HEAD), NULL, 10);
 }
 
-static void a_reply_ends_at_50000_entries(void **state)
+static void by_older_rules_a_reply_in_the_log_ends_at_50000_entries(void **state)
 {
     struct commands_testing *testing = *state;
     streams_fill(testing, 1, 50003, 1);
+    assert_int_equal(entries_in(testing, "XREAD COUNT 60000 STREAMS s 0"), 50003);
+    testing->keeps_reply = true;
     assert_int_equal(entries_in(testing, "XREAD COUNT 60000 STREAMS s 0"), 50000);
     expect_among_words(testing, "XREAD STREAMS s s s 0 0 7", " 50000-0 f v s 1-0 f v s 8-0 f v");
+    testing->keeps_reply = false;
     expect_words(testing, "XGROUP CREATE s g 0", "+OK");
     testing->nobody_listens = true;
     expect(testing, "XREADGROUP GROUP g c NOACK STREAMS s >", "");
@@ -274,10 +295,10 @@ static void a_reply_ends_at_50000_entries(void **state)
     expect_words(testing, "XTRIM s MAXLEN ~ 0 LIMIT 0", "40003");
 }
 
-static void a_reply_ends_at_32_mib_or_is_refused_at_64(void **state)
+static void by_older_rules_a_delivery_ends_at_32_mib_and_others_are_refused_at_64(void **state)
 {
     streams_fill(*state, 1, 34, 1 << 20);
-    assert_int_equal(entries_in(*state, "XREAD STREAMS s 0"), 32);
+    assert_int_equal(entries_in(*state, "XREAD STREAMS s 0"), 34);
     expect_words(*state, "XGROUP CREATE s g 0", "+OK");
     assert_int_equal(entries_in(*state, "XREADGROUP GROUP g c STREAMS s >"), 32);
     assert_int_equal(entries_in(*state, "XREADGROUP GROUP g c STREAMS s >"), 2);
@@ -287,6 +308,67 @@ static void a_reply_ends_at_32_mib_or_is_refused_at_64(void **state)
     expect_refusal(*state, "XCLAIM s g new 0" TEN TEN TEN TEN TEN TEN TEN " LASTID 99", "more than 64 MiB");
     ((struct commands_testing *)*state)->keeps_reply = true;
     expect_refusal(*state, "DUMP s", "too large for DUMP");
+}
+
+#define TOO_LARGE "250000 entries or 32 MiB"
+
+static void a_group_delivers_250000_entries_or_none(void **state)
+{
+    struct commands_testing *testing = *state;
+    streams_fill(testing, 1, 250001, 1);
+    expect_words(testing, "XGROUP CREATE s g 0", "+OK");
+    expect_refusal(testing, "XREADGROUP GROUP g c STREAMS s >", TOO_LARGE);
+    assert_int_equal(entries_in(testing, "XREADGROUP GROUP g c COUNT 250000 NOACK STREAMS s >"), 250000);
+    testing->keeps_reply = true;
+    assert_int_equal(entries_in(testing, "XREAD STREAMS s 0"), 250001);
+}
+
+static void a_group_delivers_32_mib_and_one_entry_or_nothing(void **state)
+{
+    streams_fill(*state, 1, 34, 1 << 20);
+    expect_words(*state, "XGROUP CREATE s g 0", "+OK");
+    expect_refusal(*state, "XREADGROUP GROUP g c COUNT 33 STREAMS s >", TOO_LARGE);
+    expect_refusal(*state, "XREADGROUP GROUP g c COUNT 17 STREAMS s s > 0", TOO_LARGE);
+    assert_int_equal(entries_in(*state, "XREADGROUP GROUP g c COUNT 32 STREAMS s >"), 32);
+    expect_refusal(*state, "XREADGROUP GROUP g d CLAIM 0 STREAMS s >", TOO_LARGE);
+    assert_int_equal(entries_in(*state, "XREADGROUP GROUP g c STREAMS s >"), 2);
+    expect_refusal(*state, "XREADGROUP GROUP g c STREAMS s 0", TOO_LARGE);
+    assert_int_equal(entries_in(*state, "XREADGROUP GROUP g c STREAMS s 2"), 32);
+    ((struct commands_testing *)*state)->keeps_reply = true;
+    expect_refusal(*state, "XREAD STREAMS s s 0 0", "more than 64 MiB");
+}
+
+static void claim_finds_an_entry_behind_any_number_of_deleted_ones(void **state)
+{
+    streams_fill_pending(*state, 50002);
+    expect_words(*state, "XTRIM s MAXLEN 1", "50001");
+    expect_words(*state, "XREADGROUP GROUP g d CLAIM 0 STREAMS s >", "s 50002-0 f v 0 1");
+}
+
+/* Two groups need the first 12,000 entries in turns, so there is no run to leap over. */
+static uint64_t trim_behind_scattered_pending_entries(struct commands_testing *testing)
+{
+    streams_fill_pending(testing, 12001);
+    expect_words(testing, "XGROUP CREATE s h 0", "+OK");
+    (void)commands_run(testing, "XREADGROUP GROUP h c COUNT 12001 STREAMS s >");
+    for (int i = 1; i <= 12001; i++) {
+        char line[40];
+        snprintf(line, sizeof line, "XACK s %s %d", i % 2 == 0 ? "g" : "h", i);
+        expect_words(testing, line, "1");
+    }
+    expect_words(testing, "XACK s g 12001", "1");
+    expect_words(testing, "XADD s ACKED MAXLEN 0 20000 f v", "20000-0");
+    return 12002 - strtoull(reply_words(testing, "XLEN s"), NULL, 10);
+}
+
+static void acked_does_not_give_up(void **state)
+{
+    assert_int_equal(trim_behind_scattered_pending_entries(*state), 1);
+}
+
+static void by_older_rules_acked_gives_up(void **state)
+{
+    assert_int_equal(trim_behind_scattered_pending_entries(*state), 0);
 }
 
 static void many_groups_refuse_no_removal(void **state)
@@ -318,8 +400,6 @@ static void acked_finds_entries_behind_any_number_of_pending_ones(void **state)
     expect_words(*state, "XTRIM s MAXLEN ~ 0 ACKED", "4");
 }
 
-/* As in a transaction that has nearly reached its limit. */
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -338,8 +418,15 @@ int main(void)
         streams_test_twice(xidmprecord_gives_a_token_to_an_entry_of_any_age),
         streams_test_twice(wrong_arguments_change_nothing),
         streams_test_twice(ids_follow_the_wall_clock_and_idle_times_do_not),
-        streams_test(a_reply_ends_at_50000_entries),
-        streams_test(a_reply_ends_at_32_mib_or_is_refused_at_64),
+        streams_test_twice(a_tilde_leaves_no_more_bytes_than_a_block_of_redis_has),
+        streams_test_old(by_older_rules_a_tilde_counts_only_entries),
+        streams_test_old(by_older_rules_a_reply_in_the_log_ends_at_50000_entries),
+        streams_test_old(by_older_rules_a_delivery_ends_at_32_mib_and_others_are_refused_at_64),
+        streams_test(a_group_delivers_250000_entries_or_none),
+        streams_test(a_group_delivers_32_mib_and_one_entry_or_nothing),
+        streams_test(claim_finds_an_entry_behind_any_number_of_deleted_ones),
+        streams_test(acked_does_not_give_up),
+        streams_test_old(by_older_rules_acked_gives_up),
         streams_test(many_groups_refuse_no_removal),
         streams_test(acked_finds_entries_behind_any_number_of_pending_ones),
     };

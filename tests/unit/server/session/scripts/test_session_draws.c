@@ -207,6 +207,22 @@ static void test_the_script_that_brings_the_first_set_draws_as_its_entry_does(vo
     cluster_destroy(cluster);
 }
 
+#define ADD_AND_TRIM                                                                                         \
+    "EVAL \"for i = 1, 9 do redis.call('XADD', 'x', '*', 'f', string.rep('v', 5000)) end "                   \
+    "return redis.call('XTRIM', 'x', 'MAXLEN', '~', 2)\" 0"
+
+static void test_the_script_that_raises_the_rules_trims_as_its_entry_does(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_upgraded(BEFORE, 3);
+    cluster_tell_leader(cluster, ADD_AND_TRIM, ":0\r");
+    assert_int_equal(cluster_meta(cluster_find_leader(cluster))->rules_version, NEWEST);
+    cluster_tell_leader(cluster, "XLEN x", ":9\r");
+    cluster_tell_leader(cluster, ADD_AND_TRIM, ":16\r");
+    cluster_tell_leader(cluster, "XLEN x", ":2\r");
+    cluster_destroy(cluster);
+}
+
 static bool is_heard_again(struct cluster *cluster, void *follower)
 {
     const uint64_t id = ((const struct cluster_node *)follower)->id;
@@ -244,6 +260,7 @@ int main(void)
         cmocka_unit_test(test_a_long_script_is_told_what_its_entry_takes_although_another_one_comes_before),
         cmocka_unit_test(test_the_old_draws_stay_until_all_know_the_new_ones_and_these_are_asked_for),
         cmocka_unit_test(test_the_script_that_brings_the_first_set_draws_as_its_entry_does),
+        cmocka_unit_test(test_the_script_that_raises_the_rules_trims_as_its_entry_does),
         cmocka_unit_test(test_a_script_runs_again_if_the_last_member_comes_while_it_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
