@@ -13,7 +13,8 @@ from kvd_cluster import PATIENCE, REPOSITORY
 
 FIRST_RELEASE = "146d653"
 SECOND_RELEASE = "05271df"
-LAST_RELEASE = "c43f43a2"
+THIRD_RELEASE = "c43f43a2"
+LAST_RELEASE = "bc410ea1"
 
 
 def git(*arguments):

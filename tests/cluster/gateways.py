@@ -23,7 +23,7 @@ class Gateway(Node):
                          **settings}
 
     def arguments(self, overrides=None):
-        return [kvd_binary(), "gateway", *("--%s=%s" % (name.replace("_", "-"), value) for name, value in self.settings.items() if value)]
+        return [self.binary or kvd_binary(), "gateway", *("--%s=%s" % (name.replace("_", "-"), value) for name, value in self.settings.items() if value)]
 
     def __enter__(self):
         self.start()

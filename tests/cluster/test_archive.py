@@ -336,7 +336,7 @@ def test_an_archive_goes_on_through_upgrades_and_the_next_release_restores_it(tm
     directory = tmp_path / "archive"
     with Growing(3, 3) as cluster:
         for node in cluster.nodes:
-            node.binary = earlier.released(earlier.LAST_RELEASE)
+            node.binary = earlier.released(earlier.THIRD_RELEASE)
         cluster.start()
         refused = kvcli(cluster.nodes, "archive", directory)
         assert refused.returncode == SERVER_ERROR and "upgrade it" in refused.stderr, refused

@@ -135,7 +135,7 @@ def test_an_older_member_is_left_out_until_it_is_upgraded():
 
 def test_messages_of_scripts_arrive_once_through_an_upgrade_and_its_end():
     """They go over the bus until the upgrade is finalized, and by the log from then on."""
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.THIRD_RELEASE)
     script = "return redis.call('PUBLISH', 'c', redis.call('INCR', 'n'))"
     is_over, errors = threading.Event(), []
 

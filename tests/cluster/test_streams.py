@@ -51,7 +51,7 @@ HARMLESS = ("XLEN s", "XREAD BLOCK 10 STREAMS s $", "CONFIG SET stream-node-max-
 @pytest.mark.seconds(300)
 def test_a_downgrade_is_possible_until_a_stream_is_written():
     """Under the load of a job queue."""
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.THIRD_RELEASE)
     with Growing(3, 3, {"command-timeout": "10s", "checkpoint-idle": "200ms"}, plain=True) as cluster:
         first, second, third = cluster.nodes
         for node in cluster.nodes:

@@ -350,7 +350,7 @@ class DrawingLoad(PlainLoad):
 
 
 def answers_kept(node):
-    """Those that have changed since the last release. ONCE makes them a part of the data."""
+    """Those that have changed since the third release. ONCE makes them a part of the data."""
     reads = [("HSCAN", "kept", 0, "NOVALUES"), ("HSCAN", "kept", 0, "MATCH", "x" * 2000), ("LCS", "kept", "kept"), ("MEMORY", "HELP")]
     with plain(node) as client:
         client.pipeline([("DEL", "token"), ("HSET", "kept", "field", "value")])
@@ -358,9 +358,9 @@ def answers_kept(node):
 
 
 @pytest.mark.seconds(300)
-def test_members_are_upgraded_from_the_last_release_and_draw_as_it_does_until_the_new_rules_are_asked_for(capsys):
+def test_members_are_upgraded_from_the_third_release_and_draw_as_it_does_until_the_new_rules_are_asked_for(capsys):
     """SPOP leaves the way back open. Members of both versions take the same members, whichever leads."""
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.THIRD_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
         with start_rolling(cluster, released) as load:
             load.wait_for_success(0, wait_until)
@@ -515,10 +515,10 @@ def test_there_are_users_as_soon_as_no_member_is_of_the_first_release():
 
 
 @pytest.mark.seconds(400)
-def test_large_things_begin_when_no_member_is_of_the_last_release():
+def test_large_things_begin_when_no_member_is_of_the_third_release():
     old, large = os.urandom(3 << 20), os.urandom(20 << 20)
     with Growing(3, 3) as cluster:
-        with start_rolling(cluster, earlier.released(earlier.LAST_RELEASE)) as load:
+        with start_rolling(cluster, earlier.released(earlier.THIRD_RELEASE)) as load:
 
             def expect_old_limits(upgraded):
                 let_lead(cluster, upgraded)
@@ -542,10 +542,10 @@ def test_large_things_begin_when_no_member_is_of_the_last_release():
 
 
 @pytest.mark.seconds(300)
-def test_eviction_begins_when_no_member_is_of_the_last_release():
+def test_eviction_begins_when_no_member_is_of_the_third_release():
     value, names = b"v" * 1000, ["cached:%d" % number for number in range(8000)]
     with Growing(3, 3, plain=True) as cluster:
-        with start_rolling(cluster, earlier.released(earlier.LAST_RELEASE)) as load:
+        with start_rolling(cluster, earlier.released(earlier.THIRD_RELEASE)) as load:
 
             def expect_no_cache(upgraded):
                 let_lead(cluster, upgraded)

@@ -74,7 +74,7 @@ class Jobs:
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("in_doubt", ["lose", "put-back"])
 def test_a_rolling_upgrade_loses_no_job(in_doubt):
-    released = earlier.released(earlier.LAST_RELEASE)
+    released = earlier.released(earlier.THIRD_RELEASE)
     with Growing(3, 3, {"pops-in-doubt": in_doubt, "command-timeout": "10s"}, plain=True) as cluster:
         for node in cluster.nodes:
             node.binary = released
