@@ -36,7 +36,7 @@ static bool speaks_for_itself(const struct replica *replica, const struct peer *
 static void on_commands(struct replica *replica, uint64_t peer, const struct bus_commands *commands)
 {
     if (replica->raft != NULL && !replica->stopping) {
-        remote_scripts_on_wait(replica, peer, commands->term);
+        remote_scripts_on_wait(replica, peer, commands);
         forwarding_on_commands(replica, commands);
         settling_on_commands(replica, commands);
     }

@@ -13,7 +13,12 @@
 #include "transaction_walk.h"
 
 struct remote_scripts {
-    uint32_t count; /* of their clients */
+    uint32_t count;        /* of their clients */
+    enum script_busy told; /* to the other nodes */
+    struct {
+        enum script_busy busy;
+        uint64_t term, until_ms;
+    } heard; /* from the leader, who repeats it. So it ends also if a message is lost */
 };
 
 struct replica_client *remote_scripts_open(struct replica *replica, struct script_origin origin,
@@ -33,8 +38,8 @@ struct replica_client *remote_scripts_open(struct replica *replica, struct scrip
     return client;
 }
 
-/* A message of commands to who does not lead has no other meaning, and says nothing to older versions. What
- * is in it does not matter, but there must be something. */
+/* A message of commands to who does not lead has no other meaning, and says nothing to older versions. Its
+ * `first` is an enum script_busy. Its commands do not matter, but there must be one. */
 void remote_scripts_tell_of_wait(struct replica *replica)
 {
     enum { BUS_VERSION_OF_COMMANDS = 6 };
@@ -47,6 +52,7 @@ void remote_scripts_tell_of_wait(struct replica *replica)
     const struct bus_message message = {.type = BUS_MESSAGE_COMMANDS,
                                         .commands = {.process_id = replica->process_id,
                                                      .term = raft_get_term(replica->raft),
+                                                     .first = replica->sessions->remote_scripts->told,
                                                      .payload = payload}};
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
@@ -57,11 +63,32 @@ void remote_scripts_tell_of_wait(struct replica *replica)
     raft_payload_unref(payload);
 }
 
-void remote_scripts_on_wait(struct replica *replica, uint64_t node_id, uint64_t term)
+void remote_scripts_tell_of_busy(struct replica *replica, enum script_busy busy)
 {
-    if (raft_leader(replica->raft) == node_id && raft_get_term(replica->raft) == term) {
-        patience_restart_all(replica);
+    if (replica->sessions->remote_scripts->told != busy) {
+        replica->sessions->remote_scripts->told = busy;
+        remote_scripts_tell_of_wait(replica);
     }
+}
+
+void remote_scripts_on_wait(struct replica *replica, uint64_t node_id, const struct bus_commands *message)
+{
+    struct remote_scripts *remote = replica->sessions->remote_scripts;
+    if (raft_leader(replica->raft) == node_id && raft_get_term(replica->raft) == message->term) {
+        patience_restart_all(replica);
+        remote->heard.busy =
+            message->first <= SCRIPT_BUSY_WITH_FUNCTION ? (enum script_busy)message->first : SCRIPT_NOT_BUSY;
+        remote->heard.term = message->term;
+        remote->heard.until_ms = replica->now_ms + replica->options.command_timeout_ms;
+    }
+}
+
+enum script_busy remote_scripts_busy_leader(const struct replica *replica)
+{
+    const struct remote_scripts *remote = replica->sessions->remote_scripts;
+    return replica->now_ms < remote->heard.until_ms && remote->heard.term == raft_get_term(replica->raft)
+               ? remote->heard.busy
+               : SCRIPT_NOT_BUSY;
 }
 
 static void end(struct replica *replica, bool all)

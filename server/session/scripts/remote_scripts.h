@@ -4,9 +4,11 @@
 
 #include "command.h"
 #include "requester.h"
+#include "scripting.h"
 
 #include <stdint.h>
 
+struct bus_commands;
 struct replica;
 
 /* The client that is to send `call`. */
@@ -16,7 +18,11 @@ struct replica_client *remote_scripts_open(struct replica *replica, struct scrip
 void remote_scripts_forget(struct replica *replica);
 /* A script takes long on this leader. Other nodes hear that what they have sent is not lost, but waits. */
 void remote_scripts_tell_of_wait(struct replica *replica);
+/* They hear at once when this changes. */
+void remote_scripts_tell_of_busy(struct replica *replica, enum script_busy busy);
 /* This node was told so, by that node. */
-void remote_scripts_on_wait(struct replica *replica, uint64_t node_id, uint64_t term);
+void remote_scripts_on_wait(struct replica *replica, uint64_t node_id, const struct bus_commands *message);
+/* What the leader has told last, unless that is too long ago. */
+enum script_busy remote_scripts_busy_leader(const struct replica *replica);
 
 #endif

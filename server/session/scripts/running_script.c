@@ -2,12 +2,14 @@
  * that the node is busy.
  *
  * kvd needs no -BUSY: reads go on beside a script, and its time is limited. busy-reply-threshold is for those
- * who prefer an error to a wait, as Redis gives it. It holds for requests that arrive at the node where the
- * script runs. The administrator's socket is always served, and so are Sentinel's clients.
+ * who prefer an error to a wait, as Redis gives it. It holds for requests that arrive at the leader, and for
+ * the plain clients of the nodes that have it set too: the leader tells them (remote_scripts.c). The
+ * administrator's socket is always served, and so are Sentinel's clients.
  */
 #include "scripting.h"
 #include "scripting_internal.h"
 
+#include "remote_scripts.h"
 #include "replica_state.h"
 
 #include "command_rows.h"
@@ -57,30 +59,55 @@ void running_script_answer(struct scripting *scripting, const struct argument *s
                                 scripting->replica->now_ms - running->begun_ms, reply);
 }
 
-static bool is_allowed(const struct running_script *running, const struct command *command,
-                       const struct argument *arguments, uint32_t count)
+enum script_busy running_script_find_busy(const struct replica *replica)
+{
+    const struct scripting *scripting = replica->sessions->scripting;
+    const struct running_script *running = &scripting->running;
+    const uint64_t threshold_ms = replica->options.busy_reply_ms;
+    if (running->count == 0 || scripting->job.is_killed || threshold_ms == 0 ||
+        replica->now_ms - running->begun_ms < threshold_ms) {
+        return SCRIPT_NOT_BUSY;
+    }
+    return is_function(running) ? SCRIPT_BUSY_WITH_FUNCTION : SCRIPT_BUSY_WITH_EVAL;
+}
+
+/* The client whose script it is waits for it, with all that it sends behind. */
+static enum script_busy find_busy_for(const struct replica_client *client)
+{
+    const struct replica *replica = client->replica;
+    if (client->info.is_administrator || client->info.is_sentinel) {
+        return SCRIPT_NOT_BUSY;
+    }
+    if (replica->sessions->scripting->running.count > 0) {
+        return client == replica->sessions->scripting->client ? SCRIPT_NOT_BUSY
+                                                              : running_script_find_busy(replica);
+    }
+    const bool may_be_its_own = client->scripting->script_travels && client->proposed_count > 0;
+    return client->info.is_plain && !client->info.expects_replica && !may_be_its_own
+               ? remote_scripts_busy_leader(replica)
+               : SCRIPT_NOT_BUSY;
+}
+
+static bool is_allowed(enum script_busy busy, const struct command *command, const struct argument *arguments,
+                       uint32_t count)
 {
     const struct command_subcommand *subcommand = find_subcommand(command, arguments, count);
     if (subcommand == NULL) {
         return (command->flags & (COMMAND_ALLOW_BUSY | COMMAND_NO_AUTH)) != 0;
     }
-    const bool kills_other_kind =
-        strcmp(subcommand->name, "kill") == 0 && (command->opcode == OPCODE_function) != is_function(running);
+    const bool kills_other_kind = strcmp(subcommand->name, "kill") == 0 &&
+                                  (command->opcode == OPCODE_function) != (busy == SCRIPT_BUSY_WITH_FUNCTION);
     return (subcommand->flags & COMMAND_ALLOW_BUSY) != 0 && !kills_other_kind;
 }
 
 const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
                                       const struct argument *arguments, uint32_t count)
 {
-    const struct replica *replica = client->replica;
-    const struct scripting *scripting = replica->sessions->scripting;
-    const struct running_script *running = &scripting->running;
-    const bool is_busy = running->count > 0 && !scripting->job.is_killed &&
-                         replica->now_ms - running->begun_ms >= replica->options.busy_reply_ms;
-    if (!is_busy || client == scripting->client || client->info.is_administrator ||
-        client->info.is_sentinel || is_allowed(running, command, arguments, count)) {
+    const enum script_busy busy = find_busy_for(client);
+    if (busy == SCRIPT_NOT_BUSY || is_allowed(busy, command, arguments, count)) {
         return NULL;
     }
-    return is_function(running) ? "BUSY Redis is busy running a script. You can only call FUNCTION KILL."
-                                : "BUSY Redis is busy running a script. You can only call SCRIPT KILL.";
+    return busy == SCRIPT_BUSY_WITH_FUNCTION
+               ? "BUSY Redis is busy running a script. You can only call FUNCTION KILL."
+               : "BUSY Redis is busy running a script. You can only call SCRIPT KILL.";
 }

@@ -169,12 +169,11 @@ void scripting_go_on(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
     maybe_give_time(replica);
-    if (!scripting->job.is_paused) {
-        return;
-    }
-    if (!replica_leads(replica) || raft_get_term(replica->raft) != scripting->job.term) {
+    if (scripting->job.is_paused &&
+        (!replica_leads(replica) || raft_get_term(replica->raft) != scripting->job.term)) {
         scripting_abandon(replica);
     } else if (scripting_can_go_on(replica)) { /* what earlier scripts did is applied, in parts, too */
         run_part(scripting, false);
     }
+    remote_scripts_tell_of_busy(replica, running_script_find_busy(replica));
 }

@@ -50,6 +50,8 @@ bool scripting_is_busy(const struct replica *replica);
 bool scripting_can_go_on(const struct replica *replica);
 /* Frees the draft when the entry of its round has left. */
 void scripting_maybe_end_round(struct replica *replica);
+/* What runs beyond busy-reply-threshold. The numbers travel between nodes. */
+enum script_busy { SCRIPT_NOT_BUSY = 0, SCRIPT_BUSY_WITH_EVAL = 1, SCRIPT_BUSY_WITH_FUNCTION = 2 };
 /* The error for a request that arrives now, if a script is beyond busy-reply-threshold (not 0); or NULL. */
 const char *scripting_refuses_as_busy(const struct replica_client *client, const struct command *command,
                                       const struct argument *arguments, uint32_t count);

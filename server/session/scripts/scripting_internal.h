@@ -168,6 +168,8 @@ void script_rounds_leave(struct replica *replica, bool is_proposed);
 
 /* ---- running_script.c ---- */
 
+/* On this node. */
+enum script_busy running_script_find_busy(const struct replica *replica);
 /* The request is about the job, and does not wait for its end: SCRIPT KILL, FUNCTION KILL, FUNCTION STATS. */
 bool running_script_is_asked_for(struct replica *replica, const struct slot *slot);
 /* Carries out such a request, while the job is paused. */
