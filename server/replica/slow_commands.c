@@ -128,6 +128,22 @@ void slow_commands_note(const struct replica *replica, struct command_statistics
     }
 }
 
+void slow_commands_note_served(const struct replica *replica, struct command_statistics *commands,
+                               const struct client_info *client, const uint8_t *encoded, uint32_t capitals)
+{
+    struct argument_list arguments = {0};
+    struct command_call call;
+    if (replica->options.slow_command_us == 0 &&
+        command_call_read(encoded, command_codec_whole_size(encoded), &arguments, &call) > 0) {
+        const struct command_context context = {.command = call.command,
+                                                .arguments = call.arguments,
+                                                .arguments_count = call.count,
+                                                .counts.capitals = capitals};
+        keep(replica, &commands->slow_log, &context, client, 0);
+    }
+    argument_list_deinit(&arguments);
+}
+
 bool slow_commands_want_quick_ones(const struct replica *replica)
 {
     const struct replica_options *options = &replica->options;

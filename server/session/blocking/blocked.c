@@ -71,7 +71,11 @@ void blocked_time_out(struct replica_client *client)
 {
     const uint64_t number = client->first_slot;
     if (blocked_of(client)->unblocking == BLOCKED_ENDS_WITH_ERROR) {
-        client_answer_error(client->replica, client, number, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        struct byte_buffer error = {0};
+        reply_error(&(struct reply){&error, 2}, "UNBLOCKED client unblocked via CLIENT UNBLOCK");
+        statistics_note_reply(client->replica, client_slot(client, number)->command, &error);
+        blocked_answer(client, &error);
+        byte_buffer_deinit(&error);
         return;
     }
     struct reply reply = {client_reply_target(client, number), client->info.protocol};

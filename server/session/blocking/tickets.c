@@ -7,6 +7,7 @@
 #include "minimum.h"
 #include "patience.h"
 #include "replica_state.h"
+#include "slow_commands.h"
 #include "statistics.h"
 #include "ticket_reports.h"
 
@@ -137,8 +138,10 @@ static void follow_in_line(struct blocked *blocked, const struct pop_waiter *wai
     } else if (has_lost_right(blocked->ticket, waiter)) {
         withdraw(blocked);
     } else if (waiter->state == POP_CLAIMED) {
-        statistics_note_reply(client->replica, client_slot(client, client->first_slot)->command,
-                              &waiter->reply);
+        const struct slot *slot = client_slot(client, client->first_slot);
+        statistics_note_reply(client->replica, slot->command, &waiter->reply);
+        slow_commands_note_served(client->replica, &client->replica->statistics->commands, &client->info,
+                                  slot->encoded, slot->capitals);
         deliver(blocked, &waiter->reply);
     }
 }

@@ -302,6 +302,33 @@ static void test_a_client_that_is_killed_gets_nothing_more(void **state)
     cluster_destroy(cluster);
 }
 
+static void test_a_blocked_command_counts_as_run_however_it_ends(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 20);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *worker = cluster_connect(node, 0);
+    char line[64];
+    replica_options(node->replica)->slow_command_us = 0;
+    replica_options(node->replica)->slow_commands_max = 8;
+    cluster_send(worker, "BLPOP jobs 0");
+    cluster_run(cluster, 100);
+    assert_string_equal(cluster_ask(node, "RPUSH jobs a"), ":1\r\n");
+    cluster_expect(worker, "*2\r\n$4\r\njobs\r\n$1\r\na\r\n");
+    assert_non_null(
+        strstr(cluster_ask(node, "SLOWLOG GET 1"), "*3\r\n$5\r\nBLPOP\r\n$4\r\njobs\r\n$1\r\n0\r\n"));
+    cluster_send(worker, "CLIENT ID");
+    cluster_send(worker, "BLPOP jobs 0");
+    cluster_run(cluster, 100);
+    const char *id = cluster_received(worker) + 1;
+    snprintf(line, sizeof line, "CLIENT UNBLOCK %.*s ERROR", (int)strcspn(id, "\r"), id);
+    assert_string_equal(cluster_ask(node, line), ":1\r\n");
+    cluster_run(cluster, 100);
+    expect_line(node, "cmdstat_blpop:calls=2,usec=0,usec_per_call=0.00,rejected_calls=0,failed_calls=1");
+    expect_line(node, "errorstat_UNBLOCKED:count=1");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -318,6 +345,7 @@ int main(void)
         cmocka_unit_test(test_resetstat_counts_anew),
         cmocka_unit_test(test_the_rate_is_that_of_the_last_second_and_a_half),
         cmocka_unit_test(test_a_client_that_is_killed_gets_nothing_more),
+        cmocka_unit_test(test_a_blocked_command_counts_as_run_however_it_ends),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
