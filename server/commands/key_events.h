@@ -32,6 +32,7 @@ struct key_change {
     uint8_t database;
     const struct argument *key;    /* NULL for a whole database */
     struct replica_client *writer; /* NULL: no client of this node has sent the command */
+    bool keeps_version; /* WATCH and caches do not see it: the entries of its stream are the same */
 };
 
 enum { FEEDS_MAX = 64 };
@@ -72,17 +73,22 @@ struct key_event {
     bool is_by_key, is_by_name; /* its channels */
 };
 
-static inline void key_changed(struct command_context *context, enum key_change_kind kind, uint8_t database,
-                               const struct argument *key)
+static inline void key_tell_change(struct command_context *context, struct key_change change)
 {
     const struct key_events *events = context->write.events;
     if (events != NULL && events->note_change != NULL) {
-        events->note_change(events->listener,
-                            &(struct key_change){kind, database, key, context->session.handle});
+        change.writer = context->session.handle;
+        events->note_change(events->listener, &change);
     }
     if (events != NULL && events->feeds != NULL) {
-        events->feeds->note_change(context, &(struct key_change){kind, database, key, NULL});
+        events->feeds->note_change(context, &change);
     }
+}
+
+static inline void key_changed(struct command_context *context, enum key_change_kind kind, uint8_t database,
+                               const struct argument *key)
+{
+    key_tell_change(context, (struct key_change){.kind = kind, .database = database, .key = key});
 }
 
 /* True: a PUBLISH reaches subscribers by the log. */

@@ -66,6 +66,38 @@ def test_replies_and_invalidations_are_those_of_redis(shared, scratch, role):
     assert invalidations > 30
 
 
+FILL = ("flushall; set s 10; set e 1 ex 1000; rpush l a b; sadd t a b; sadd t2 a; zadd z 1 a 2 b; hset h f 1; pfadd p a; pfcount p; geoadd g 1 1 a; "
+        "xadd x 1 f v; xadd x 2 f v; xadd x 3 f v; xgroup create x g 0; xreadgroup group g c count 2 streams x >")
+# Most of them leave the value as it is.
+WRITES = [line.strip() for line in re.split(r"[|\n]", """\
+    xack x g 1 | xreadgroup group g c streams x > | xreadgroup group g d streams x 0 | xclaim x g d 0 1 | xautoclaim x g d 0 0 | xsetid x 9
+    xgroup create x h 0 | xgroup create n g 0 mkstream | xgroup setid x g 0 | xgroup destroy x g | xgroup createconsumer x g d
+    xgroup delconsumer x g c | xdel x 1 | xdel x 9 | xtrim x maxlen 9 | xtrim x maxlen 1 | xadd n nomkstream 1 f v | xadd x 4 f v
+    set s 10 | set s 1 nx | set n 1 xx | setnx s 1 | msetnx s 1 n 1 | append s "" | append n "" | setrange s 0 "" | setrange s 0 1 | setrange n 0 ""
+    incrby s 0 | incrbyfloat s 0 | getset s 10 | getex s | getex s persist | getex e persist | getex s ex 100 | getdel n | setbit s 0 0 | setbit s 99 0
+    bitfield s set u8 0 49 | bitfield s incrby u8 0 0 | bitfield s get u8 0 | bitfield s overflow fail incrby u2 0 9 | bitop and n n2 | bitop and s s
+    pfadd p a | pfadd p | pfadd n | pfmerge p | pfmerge p p | del n | unlink n | persist s | persist e
+    expire s 100 xx | expire e 9 gt | expire n 9 | expire s -1 | rename s s | renamenx s e | copy s e | copy s e replace | move s 1 | move n 1
+    lpop l 0 | lpushx n a | lset l 0 a | lrem l 0 n | ltrim l 0 -1 | ltrim n 0 1 | linsert l before n a | lmove l l left left | rpoplpush n l
+    lmpop 2 n l left | blpop n l 0 | sort l alpha store l | sort n store n2 | sort n store s | sadd t a | srem t n | spop t 0 | smove t t a | smove t t2 a
+    smove t t2 n | sinterstore n t n2 | sunionstore t t | sdiffstore s n | zadd z 1 a | zadd z xx 1 n | zadd n xx 1 a | zadd z gt 0 a | zincrby z 0 a
+    zrem z n | zpopmin z 0 | zremrangebyscore z 8 9 | zremrangebyrank z 8 9 | zunionstore z 1 z | zinterstore n 1 n2 | zrangestore n z 8 9
+    zrangestore s z 8 9 | zmpop 1 z min | hset h f 1 | hsetnx h f 2 | hdel h n | hincrby h f 0 | hincrbyfloat h f 0 | geoadd g 1 1 a
+    geosearchstore n g fromlonlat 9 9 byradius 1 m | georadius g 9 9 1 m store s | lpush s a""")]
+
+
+def test_a_write_ends_the_tracking_of_the_same_keys_as_in_redis(shared, scratch):
+    """NOLOOP hides that, so a client that did not expect it would keep an old value for good."""
+    def told(connection, write):
+        exchange(connection, FILL + "; client tracking on; exists s e l t t2 z h p g x n n2")
+        return sorted(re.findall(rb"invalidate\r\n\*1\r\n\$\d\r\n(\w+)", exchange(connection, write) + exchange(connection, "client tracking off")))
+
+    with RedisReference(scratch) as reference, connect(reference.address) as theirs, plain(shared.wait_for_leader()) as ours:
+        keys = {write: (told(ours, write), told(theirs, write)) for write in WRITES}
+    assert keys["xdel x 1"] == ([b"x"], [b"x"])
+    assert {write: both for write, both in keys.items() if both[0] != both[1]} == {}
+
+
 def test_redirect_cannot_name_a_client_of_another_node(shared):
     with plain(shared.nodes[0]) as here, plain(shared.nodes[1]) as there:
         ids = [one.command("CLIENT", "ID") for one in (here, there)]

@@ -137,7 +137,7 @@ static void invalidate_key(struct replica *replica, const struct argument *key,
 
 static void note_change(struct replica *replica, const struct key_change *change)
 {
-    if (replica->sessions->tracking->clients_count == 0) {
+    if (replica->sessions->tracking->clients_count == 0 || change->keeps_version) {
         return;
     }
     if (change->writer != NULL) {

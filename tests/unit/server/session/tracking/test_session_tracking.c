@@ -147,10 +147,9 @@ static void a_read_of_a_stream_is_tracked_after_its_wait(void **node)
     expect_after(client, "SET a 1", INVALID("a"));
     expect_after(client, "XADD s 1-1 f v",
                  INVALID("s") "%1\r\n" TEXT("s") "*1\r\n*2\r\n$3\r\n1-1\r\n*2\r\n" TEXT("f") TEXT("v"));
-    expect_after(client, "XGROUP CREATE s g 0", INVALID("s"));
-    cluster_send(client, "XINFO GROUPS s");
-    cluster_expect_prefix(client, "*1");
-    expect_after(client, "XREADGROUP GROUP g c STREAMS s >", INVALID("s"));
+    expect_after(client, "XGROUP CREATE s g 0", "");
+    expect_after(client, "XREADGROUP GROUP g c STREAMS s >", "");
+    expect_after(client, "XDEL s 1-1", INVALID("s"));
 }
 
 static void broadcasts_name_only_keys_that_the_user_may_read(void **node)
