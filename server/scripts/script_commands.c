@@ -30,7 +30,8 @@ static const struct command *find_runner(const struct script_request *request)
     return runner;
 }
 
-struct script_text *script_find_text(const struct script_commands *commands, const struct argument *sha1)
+const struct script_text *script_find_text(const struct script_commands *commands,
+                                           const struct argument *sha1)
 {
     char lower[SHA1_HEX_BYTES];
     if (sha1->size != sizeof lower) {
@@ -39,7 +40,7 @@ struct script_text *script_find_text(const struct script_commands *commands, con
     for (size_t i = 0; i < sizeof lower; i++) {
         lower[i] = (char)tolower(sha1->bytes[i]);
     }
-    return script_texts_find(&commands->store->texts, lower);
+    return script_store_find_text(commands->store, lower);
 }
 
 /* By a SHA-1: the engine may have it, or the store its text. NULL: the error was answered. */
@@ -47,9 +48,9 @@ static const struct script *find_by_sha1(const struct script_commands *commands,
                                          struct reply *reply)
 {
     const struct script *script = script_engine_find(commands->engine, sha1);
-    struct script_text *text = script_find_text(commands, sha1);
+    const struct script_text *text = script_find_text(commands, sha1);
     if (text != NULL) {
-        script_texts_note_use(&commands->store->texts, text);
+        (void)script_store_use_text(commands->store, text->sha1);
     }
     if (script == NULL && text != NULL) {
         const struct argument argument = {.bytes = text->bytes, .size = text->size};
@@ -57,6 +58,19 @@ static const struct script *find_by_sha1(const struct script_commands *commands,
     }
     if (script == NULL) {
         reply_error(reply, ERROR_NO_SCRIPT);
+    }
+    return script;
+}
+
+/* NULL: the error was answered. */
+static const struct script *find_by_text(const struct script_commands *commands, const struct argument *text,
+                                         struct reply *reply)
+{
+    const struct script *script = script_engine_compile(commands->engine, text, commands->host, reply);
+    struct script_texts *unkept = commands->unkept;
+    if (script != NULL && script_store_use_text(commands->store, script->sha1) == NULL && unkept != NULL &&
+        unkept->bytes + script_texts_bytes_of(text->size) <= SCRIPT_STORE_SENT_BYTES_MAX) {
+        script_texts_add(unkept, script->sha1, text);
     }
     return script;
 }
@@ -118,10 +132,9 @@ static void run_script(const struct script_commands *commands, const struct scri
     if (!read_run(commands, request, runner, &run)) {
         return;
     }
-    const struct script *script =
-        runner->variant == SCRIPT_BY_SHA1
-            ? find_by_sha1(commands, what, request->reply)
-            : script_engine_compile(commands->engine, what, commands->host, request->reply);
+    const struct script *script = runner->variant == SCRIPT_BY_SHA1
+                                      ? find_by_sha1(commands, what, request->reply)
+                                      : find_by_text(commands, what, request->reply);
     if (script != NULL) {
         script_engine_run(commands->engine, script, &run, request->reply);
     }

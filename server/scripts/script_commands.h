@@ -20,6 +20,8 @@
 struct script_commands {
     struct script_engine *engine;
     struct script_store *store; /* only which texts were used last changes */
+    /* Gets the texts of EVAL that the store lacks, up to SCRIPT_STORE_SENT_BYTES_MAX; NULL: nobody does. */
+    struct script_texts *unkept;
     const struct script_host *host;
     const char *growth_refusal; /* why nothing may be added to the store; NULL: it may */
     uint64_t seed;              /* of math.random() in this run */

@@ -30,7 +30,8 @@ bool script_check_flush(const struct script_request *request, const char *error)
  * not used for the longest time go if need be: the change says so. */
 bool script_make_room(const struct script_commands *commands, uint32_t libraries, size_t bytes,
                       struct byte_buffer *change, struct reply *reply);
-/* What SCRIPT LOAD keeps under this SHA-1, in any case; NULL: nothing. */
-struct script_text *script_find_text(const struct script_commands *commands, const struct argument *sha1);
+/* What the store keeps under this SHA-1, in any case; NULL: nothing. */
+const struct script_text *script_find_text(const struct script_commands *commands,
+                                           const struct argument *sha1);
 
 #endif

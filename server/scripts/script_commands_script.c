@@ -11,14 +11,11 @@ static void script_load(const struct script_commands *commands, const struct scr
     if (script == NULL) {
         return;
     }
-    const struct argument sha1 = {.bytes = (const uint8_t *)script->sha1, .size = SHA1_HEX_BYTES};
-    struct script_text *known = script_find_text(commands, &sha1);
-    if (known != NULL) {
-        script_texts_note_use(&commands->store->texts, known);
-    } else if (script_make_room(commands, 0, text->size + SCRIPT_STORE_ITEM_BYTES, change, request->reply)) {
+    if (script_texts_use(&commands->store->texts, script->sha1) == NULL) {
+        if (!script_make_room(commands, 0, script_texts_bytes_of(text->size), change, request->reply)) {
+            return;
+        }
         script_change_add_text(change, text->bytes, text->size);
-    } else {
-        return;
     }
     reply_bulk(request->reply, script->sha1, SHA1_HEX_BYTES);
 }

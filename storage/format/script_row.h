@@ -9,6 +9,10 @@
  * |                | takes the place of the library of that name                                        |
  * | REMOVE_LIBRARY | name                                                                               |
  * | CLEAR_LIBRARIES |                                                                                   |
+ * | ADD_SENT_TEXT  | the text of an EVAL; since rules version 10                                        |
+ * | REMOVE_SENT_TEXT | its SHA-1 in hexadecimal, lower case; since rules version 10                     |
+ *
+ * A text is loaded or sent, never both: ADD_TEXT makes a sent one a loaded one. CLEAR_TEXTS clears both kinds.
  */
 #ifndef SCRIPT_ROW_H
 #define SCRIPT_ROW_H
@@ -19,6 +23,8 @@ enum script_change_step {
     SCRIPT_CHANGE_PUT_LIBRARY = 3,
     SCRIPT_CHANGE_REMOVE_LIBRARY = 4,
     SCRIPT_CHANGE_CLEAR_LIBRARIES = 5,
+    SCRIPT_CHANGE_ADD_SENT_TEXT = 6,
+    SCRIPT_CHANGE_REMOVE_SENT_TEXT = 7,
 };
 
 #endif

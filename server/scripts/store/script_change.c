@@ -23,6 +23,18 @@ void script_change_add_text(struct byte_buffer *change, const void *text, size_t
     add_step(change, SCRIPT_CHANGE_ADD_TEXT, &argument, 1);
 }
 
+void script_change_add_sent_text(struct byte_buffer *change, const void *text, size_t size)
+{
+    struct argument argument = {.bytes = text, .size = size};
+    add_step(change, SCRIPT_CHANGE_ADD_SENT_TEXT, &argument, 1);
+}
+
+void script_change_remove_sent_text(struct byte_buffer *change, const char sha1[SHA1_HEX_BYTES])
+{
+    struct argument argument = {.bytes = (const uint8_t *)sha1, .size = SHA1_HEX_BYTES};
+    add_step(change, SCRIPT_CHANGE_REMOVE_SENT_TEXT, &argument, 1);
+}
+
 void script_change_clear_texts(struct byte_buffer *change, uint64_t clears)
 {
     uint8_t bytes[sizeof clears];

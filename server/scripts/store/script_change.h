@@ -6,12 +6,15 @@
 #include "function_library.h"
 #include "resp_parser.h"
 #include "script_row.h"
+#include "sha1.h"
 
 /* Among a function's flags: it has a description, be it an empty one. */
 #define SCRIPT_CHANGE_HAS_DESCRIPTION (UINT32_C(1) << 31)
 
 /* Each appends a step. */
 void script_change_add_text(struct byte_buffer *change, const void *text, size_t size);
+void script_change_add_sent_text(struct byte_buffer *change, const void *text, size_t size);
+void script_change_remove_sent_text(struct byte_buffer *change, const char sha1[SHA1_HEX_BYTES]);
 void script_change_clear_texts(struct byte_buffer *change, uint64_t clears);
 void script_change_put_library(struct byte_buffer *change, const struct function_library *library);
 void script_change_remove_library(struct byte_buffer *change, const char *name);

@@ -16,6 +16,7 @@ enum {
     SCRIPT_STORE_BYTES_MAX = 16 * 1024 * 1024,
     SCRIPT_STORE_ITEM_BYTES = 200,
     SCRIPT_STORE_LIBRARIES_MAX = 1000,
+    SCRIPT_STORE_SENT_BYTES_MAX = 4 * 1024 * 1024, /* beside these: the texts of EVAL, counted likewise */
 };
 
 #endif

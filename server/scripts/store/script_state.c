@@ -8,7 +8,9 @@
 
 enum { SPARE_BYTES = 64 * 1024 }; /* of a row that is never replaced, however small the state */
 
-_Static_assert(2 * (SCRIPT_STORE_BYTES_MAX + SPARE_BYTES) + COMMAND_REQUEST_BYTES_MAX < MAP_ROW_BYTES_MAX,
+_Static_assert(2 * (SCRIPT_STORE_BYTES_MAX + SCRIPT_STORE_SENT_BYTES_MAX + SPARE_BYTES) +
+                       COMMAND_REQUEST_BYTES_MAX <
+                   MAP_ROW_BYTES_MAX,
                "a row that is not replaced yet, and one more change");
 
 void script_state_init(struct script_state *state)
@@ -68,7 +70,7 @@ struct script_state_entry script_state_change(struct script_state *state, const 
         (state->ahead_replaces ? 0 : state->size) + byte_buffer_size(&state->ahead) + change_size;
     const bool is_change = script_store_apply(&state->store, byte_buffer_front(change), change_size);
     assert(is_change);
-    const bool replaces = row_size > 2 * (state->store.bytes + SPARE_BYTES);
+    const bool replaces = row_size > 2 * (state->store.bytes + state->store.sent.bytes + SPARE_BYTES);
     if (replaces) {
         drop_ahead(state);
         state->ahead_replaces = true;

@@ -15,6 +15,7 @@ void script_store_init(struct script_store *store)
 {
     *store = (struct script_store){0};
     script_texts_init(&store->texts);
+    script_texts_init(&store->sent);
 }
 
 size_t script_store_library_bytes(const struct function_library *library)
@@ -32,13 +33,26 @@ static void clear_texts(struct script_store *store)
 {
     store->bytes -= store->texts.bytes;
     script_texts_clear(&store->texts);
+    script_texts_clear(&store->sent);
 }
 
 static void add_text(struct script_store *store, const struct argument *text)
 {
+    char sha1[SHA1_HEX_BYTES];
+    sha1_hex(text->bytes, text->size, sha1);
+    script_texts_remove(&store->sent, sha1);
     store->bytes -= store->texts.bytes;
-    script_texts_add(&store->texts, text);
+    script_texts_add(&store->texts, sha1, text);
     store->bytes += store->texts.bytes;
+}
+
+static void add_sent_text(struct script_store *store, const struct argument *text)
+{
+    char sha1[SHA1_HEX_BYTES];
+    sha1_hex(text->bytes, text->size, sha1);
+    if (script_texts_find(&store->texts, sha1) == NULL) {
+        script_texts_add(&store->sent, sha1, text);
+    }
 }
 
 static int compare_functions(const void *a, const void *b)
@@ -95,6 +109,18 @@ void script_store_deinit(struct script_store *store)
 }
 
 /* ---- looking things up ---- */
+
+const struct script_text *script_store_find_text(const struct script_store *store, const char *sha1)
+{
+    const struct script_text *loaded = script_texts_find(&store->texts, sha1);
+    return loaded != NULL ? loaded : script_texts_find(&store->sent, sha1);
+}
+
+const struct script_text *script_store_use_text(struct script_store *store, const char *sha1)
+{
+    const struct script_text *loaded = script_texts_use(&store->texts, sha1);
+    return loaded != NULL ? loaded : script_texts_use(&store->sent, sha1);
+}
 
 /* libraries_count: it is not there. */
 static uint32_t library_position(const struct script_store *store, const void *name, size_t size)
@@ -167,8 +193,11 @@ static void put_library(struct script_store *store, struct function_library *lib
 static bool apply_step(struct script_store *store, uint16_t step, const struct argument *arguments,
                        uint32_t count)
 {
-    static const uint32_t ARGUMENTS[] = {
-        [SCRIPT_CHANGE_ADD_TEXT] = 1, [SCRIPT_CHANGE_CLEAR_TEXTS] = 1, [SCRIPT_CHANGE_REMOVE_LIBRARY] = 1};
+    static const uint32_t ARGUMENTS[] = {[SCRIPT_CHANGE_ADD_TEXT] = 1,
+                                         [SCRIPT_CHANGE_CLEAR_TEXTS] = 1,
+                                         [SCRIPT_CHANGE_REMOVE_LIBRARY] = 1,
+                                         [SCRIPT_CHANGE_ADD_SENT_TEXT] = 1,
+                                         [SCRIPT_CHANGE_REMOVE_SENT_TEXT] = 1};
     if (step == SCRIPT_CHANGE_PUT_LIBRARY) {
         struct function_library *library = script_change_read_library(arguments, count);
         bool is_library = library != NULL;
@@ -179,8 +208,8 @@ static bool apply_step(struct script_store *store, uint16_t step, const struct a
         }
         return is_library;
     }
-    if (step < SCRIPT_CHANGE_ADD_TEXT || step > SCRIPT_CHANGE_CLEAR_LIBRARIES ||
-        count != (step < sizeof ARGUMENTS / sizeof ARGUMENTS[0] ? ARGUMENTS[step] : 0) ||
+    if (step < SCRIPT_CHANGE_ADD_TEXT || step > SCRIPT_CHANGE_REMOVE_SENT_TEXT || count != ARGUMENTS[step] ||
+        (step == SCRIPT_CHANGE_REMOVE_SENT_TEXT && arguments[0].size != SHA1_HEX_BYTES) ||
         (step == SCRIPT_CHANGE_CLEAR_TEXTS && arguments[0].size != sizeof store->clears)) {
         return false;
     }
@@ -189,6 +218,10 @@ static bool apply_step(struct script_store *store, uint16_t step, const struct a
     }
     if (step == SCRIPT_CHANGE_ADD_TEXT) {
         add_text(store, &arguments[0]);
+    } else if (step == SCRIPT_CHANGE_ADD_SENT_TEXT) {
+        add_sent_text(store, &arguments[0]);
+    } else if (step == SCRIPT_CHANGE_REMOVE_SENT_TEXT) {
+        script_texts_remove(&store->sent, (const char *)arguments[0].bytes);
     } else if (step == SCRIPT_CHANGE_REMOVE_LIBRARY) {
         remove_library(store, arguments[0].bytes, arguments[0].size);
     } else if (step == SCRIPT_CHANGE_CLEAR_TEXTS) {
@@ -238,11 +271,20 @@ static void write_texts(const struct script_text *text, struct byte_buffer *to)
     }
 }
 
+static void write_sent_texts(const struct script_texts *sent, struct byte_buffer *to)
+{
+    for (const struct script_text *text = TAILQ_FIRST(&sent->by_use); text != NULL;
+         text = TAILQ_NEXT(text, by_use)) {
+        script_change_add_sent_text(to, text->bytes, text->size);
+    }
+}
+
 void script_store_write(const struct script_store *store, struct byte_buffer *to)
 {
     script_change_clear_texts(to, store->clears);
     script_change_clear_libraries(to);
     write_texts(TAILQ_FIRST(&store->texts.by_use), to);
+    write_sent_texts(&store->sent, to);
     for (uint32_t i = 0; i < store->libraries_count; i++) {
         script_change_put_library(to, store->libraries[i]);
     }
@@ -252,11 +294,25 @@ void script_store_write_forgetting(const struct script_store *store, size_t byte
 {
     const struct script_text *first = NULL, *next = TAILQ_LAST(&store->texts.by_use, script_text_list);
     size_t bytes = 0;
-    while (next != NULL && bytes + next->size + SCRIPT_STORE_ITEM_BYTES <= bytes_max) {
-        bytes += next->size + SCRIPT_STORE_ITEM_BYTES;
+    while (next != NULL && bytes + script_texts_bytes_of(next->size) <= bytes_max) {
+        bytes += script_texts_bytes_of(next->size);
         first = next;
         next = TAILQ_PREV(next, script_text_list, by_use);
     }
     script_change_clear_texts(to, store->clears); /* as it is: engines may keep what they have compiled */
     write_texts(first, to);
+    write_sent_texts(&store->sent, to);
+}
+
+void script_store_write_sent(const struct script_store *store, const struct script_texts *sent,
+                             struct byte_buffer *to)
+{
+    assert(sent->bytes <= SCRIPT_STORE_SENT_BYTES_MAX);
+    size_t bytes = store->sent.bytes + sent->bytes;
+    for (const struct script_text *old = TAILQ_FIRST(&store->sent.by_use);
+         bytes > SCRIPT_STORE_SENT_BYTES_MAX; old = TAILQ_NEXT(old, by_use)) {
+        script_change_remove_sent_text(to, old->sha1);
+        bytes -= script_texts_bytes_of(old->size);
+    }
+    write_sent_texts(sent, to);
 }

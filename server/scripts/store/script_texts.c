@@ -7,6 +7,11 @@
 #include <stdlib.h>
 #include <string.h>
 
+size_t script_texts_bytes_of(size_t size)
+{
+    return size + SCRIPT_STORE_ITEM_BYTES;
+}
+
 void script_texts_init(struct script_texts *texts)
 {
     *texts = (struct script_texts){.by_use = TAILQ_HEAD_INITIALIZER(texts->by_use)};
@@ -34,27 +39,39 @@ struct script_text *script_texts_find(const struct script_texts *texts, const ch
     return NULL;
 }
 
-void script_texts_note_use(struct script_texts *texts, struct script_text *text)
+struct script_text *script_texts_use(struct script_texts *texts, const char *sha1)
 {
-    TAILQ_REMOVE(&texts->by_use, text, by_use);
-    TAILQ_INSERT_TAIL(&texts->by_use, text, by_use);
+    struct script_text *text = script_texts_find(texts, sha1);
+    if (text != NULL) {
+        TAILQ_REMOVE(&texts->by_use, text, by_use);
+        TAILQ_INSERT_TAIL(&texts->by_use, text, by_use);
+    }
+    return text;
 }
 
-void script_texts_add(struct script_texts *texts, const struct argument *text)
+void script_texts_add(struct script_texts *texts, const char *sha1, const struct argument *text)
 {
-    char sha1[SHA1_HEX_BYTES];
-    sha1_hex(text->bytes, text->size, sha1);
-    struct script_text *known = script_texts_find(texts, sha1);
-    if (known != NULL) {
-        script_texts_note_use(texts, known);
+    if (script_texts_use(texts, sha1) != NULL) {
         return;
     }
     struct script_text *added = allocate(sizeof *added + text->size);
-    memcpy(added->sha1, sha1, sizeof sha1);
+    memcpy(added->sha1, sha1, sizeof added->sha1);
     added->size = text->size;
     memcpy(added->bytes, text->bytes, text->size);
     hash_chains_add(&texts->table, &added->link, sha1_hash(sha1));
     TAILQ_INSERT_TAIL(&texts->by_use, added, by_use);
     texts->count++;
-    texts->bytes += text->size + SCRIPT_STORE_ITEM_BYTES;
+    texts->bytes += script_texts_bytes_of(text->size);
+}
+
+void script_texts_remove(struct script_texts *texts, const char *sha1)
+{
+    struct script_text *text = script_texts_find(texts, sha1);
+    if (text != NULL) {
+        hash_chains_remove(&texts->table, &text->link);
+        TAILQ_REMOVE(&texts->by_use, text, by_use);
+        texts->count--;
+        texts->bytes -= script_texts_bytes_of(text->size);
+        free(text);
+    }
 }

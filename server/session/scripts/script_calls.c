@@ -278,7 +278,7 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     scripting->excess = NULL;
     request_memory_init(&scripting->memory, replica_request_bytes_max(replica), 0);
     scripting->memory.draft_before = map_draft_bytes(replica->map);
-    scripting->is_over_maxmemory = scripting->changes_users = false;
+    scripting->is_over_maxmemory = scripting->changes_users = scripting->changes_scripts = false;
     script_output_clear(&scripting->writes);
 }
 

@@ -197,9 +197,10 @@ void scripting_end_job(struct scripting *scripting)
     if (scripting->was_stopped) {
         script_output_clear(&scripting->writes);
     }
+    const bool keeps_texts = sent_scripts_are_due(scripting);
     /* Another node hears of it by the log. What depends on a draft is told when that is committed. */
     const bool is_proposed = !job->is_lost && (job->is_exec || job->saw_draft || is_for_other ||
-                                               client_must_log(client, job->number) ||
+                                               keeps_texts || client_must_log(client, job->number) ||
                                                (scripting->has_written && !scripting->was_stopped));
     script_rounds_leave(replica, is_proposed);
     client->scripting->scripts_write = is_proposed && scripting->has_written;
@@ -212,6 +213,9 @@ void scripting_end_job(struct scripting *scripting)
             job->is_exec ? &scripting->transaction : &scripting->writes);
         if (scripting->changes_users) {
             batch_note_users_change(replica);
+        }
+        if (keeps_texts) {
+            sent_scripts_propose(scripting);
         }
     } else if (job->is_lost) {
         give_back_request(replica, client, job->number);

@@ -34,6 +34,7 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
     const struct script_commands commands = {
         .engine = scripting->engine,
         .store = &scripting->state.store,
+        .unkept = sent_scripts_unkept(scripting),
         .host = &host,
         .growth_refusal = refuse_growth(scripting->replica, &arguments[0]),
         .seed = script_run_next_seed(scripting),
@@ -52,6 +53,7 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
     if (byte_buffer_size(&change) > 0) {
         const struct script_state_entry entry = script_state_change(&scripting->state, &change);
         script_calls_keep(scripting, &entry);
+        scripting->changes_scripts = true;
     }
     byte_buffer_deinit(&change);
 }

@@ -4,8 +4,8 @@
  * The log gets what a script did: the writes that it called, as one transaction, with its reply. So nothing
  * but the leader has to run Lua, and whatever a script does, it is done once.
  *
- * A script that only read is answered at once, like a read, unless it saw a draft: what it saw is not
- * committed.
+ * A script that only read is answered at once, like a read, unless it saw a draft, which is not committed, or
+ * its text is new to the cluster (sent_scripts.c).
  */
 #include "scripting.h"
 #include "scripting_internal.h"
@@ -30,6 +30,7 @@ static void start(struct replica *replica)
     scripting->engine = script_engine_create();
     scripting->fiber = fiber_create();
     script_state_init(&scripting->state);
+    script_texts_init(&scripting->unkept.texts);
 }
 
 static void destroy(struct replica *replica)
@@ -38,6 +39,7 @@ static void destroy(struct replica *replica)
     fiber_destroy(scripting->fiber);
     script_engine_destroy(scripting->engine);
     script_state_deinit(&scripting->state);
+    script_texts_clear(&scripting->unkept.texts);
     users_ahead_forget(&scripting->users_ahead);
     byte_buffer_deinit(&scripting->writes.commands);
     byte_buffer_deinit(&scripting->transaction.commands);
@@ -80,10 +82,10 @@ bool scripting_only_reads(struct replica *replica, const struct argument *argume
 void scripting_fill_view(struct replica *replica, struct node_view *view)
 {
     const struct script_store *store = newest_scripts(replica);
-    view->scripts_count = store->texts.count;
+    view->scripts_count = store->texts.count + store->sent.count;
     view->functions_count = store->functions_count;
     view->libraries_count = store->libraries_count;
-    view->scripts_bytes = store->texts.bytes;
+    view->scripts_bytes = store->texts.bytes + store->sent.bytes;
     view->functions_bytes = store->bytes - store->texts.bytes;
 }
 

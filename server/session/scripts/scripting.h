@@ -19,7 +19,7 @@ struct client_scripting {
     uint64_t round, round_end; /* its requests up to before `round_end` are in this round of scripts */
 };
 
-/* How much SCRIPT LOAD and FUNCTION LOAD keep. */
+/* How much SCRIPT LOAD, EVAL and FUNCTION LOAD keep. */
 void scripting_fill_view(struct replica *replica, struct node_view *view);
 /* EVAL and its like: by the command's name, or by the script's own flags, it writes nothing. */
 bool scripting_only_reads(struct replica *replica, const struct argument *arguments, uint32_t count);

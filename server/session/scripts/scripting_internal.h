@@ -80,7 +80,11 @@ struct scripting {
     struct script_job job;
     struct running_script running;
     uint64_t seeds_count;      /* that scripts have had for their random numbers */
-    struct script_state state; /* what SCRIPT LOAD and FUNCTION LOAD keep */
+    struct script_state state; /* what SCRIPT LOAD, EVAL and FUNCTION LOAD keep */
+    struct {
+        struct script_texts texts; /* of EVAL, which `state` lacks: see sent_scripts.c */
+        uint64_t clears;           /* of the store, when they came */
+    } unkept;
     struct {
         uint64_t number;                /* 1, 2, 3, ... */
         uint64_t index_before;          /* the end of the log when it began */
@@ -110,7 +114,7 @@ struct scripting {
     struct request_memory memory;
     bool is_over_maxmemory; /* and so a script was refused before it ran */
     uint32_t script_flags;  /* of the one that runs */
-    bool changes_users;
+    bool changes_users, changes_scripts;
     char output_error[COMMAND_ERROR_BYTES_MAX];
     char call_error[64]; /* the last one that a command answered */
     bool is_step;        /* of an import; its position is not in the draft */
@@ -142,6 +146,15 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
 /* The same, of a transaction: it is counted. */
 void scripting_run_inside(struct scripting *scripting, const struct transaction_walk *walk,
                           struct reply *reply);
+
+/* ---- sent_scripts.c ---- */
+
+/* Where a script that begins now leaves its text. */
+struct script_texts *sent_scripts_unkept(struct scripting *scripting);
+/* At the end of a job: whether there are texts for the log. If so, the job has to be proposed. */
+bool sent_scripts_are_due(struct scripting *scripting);
+/* Puts them behind the job's command, into the same entry. */
+void sent_scripts_propose(struct scripting *scripting);
 
 /* ---- script_turns.c ---- */
 
