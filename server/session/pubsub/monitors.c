@@ -4,7 +4,7 @@
  *
  * Shown is what runs on this node for its clients, when it runs. So what is refused, or sent to the leader,
  * is not shown, and a transaction is shown whole, when it is carried out. A script runs on the leader: there
- * it is shown with what it calls, and on the node of its client by itself.
+ * it is shown with what it calls. The node of its client learns these calls from the log (shown_calls.c).
  *
  * Commands for administrators are not shown, and passwords are left out.
  *
@@ -99,9 +99,9 @@ static void send_line(struct replica *replica, struct replica_client *monitor, c
     client_limit_output(replica, monitor);
 }
 
-/* `name`: as it was sent. */
-static void tell(struct replica *replica, const char *who, const struct argument *name,
-                 const struct command_call *call)
+/* Appends its line without the time, or nothing if it is not shown. `name`: as it was sent. */
+static void write_text(struct byte_buffer *text, const char *who, const struct argument *name,
+                       const struct command_call *call)
 {
     const struct command *command = call->command;
     const struct argument *arguments = call->arguments;
@@ -114,30 +114,50 @@ static void tell(struct replica *replica, const char *who, const struct argument
     }
     struct selection selection = {.database = call->database};
     (void)command_selects(call, &selection); /* told after it */
-    struct byte_buffer line = {0};
-    const uint64_t now_us = replica->io.wall_clock_us(replica->io.context);
-    command_text_append(&line, "+%llu.%06llu [%u %s]", (unsigned long long)now_us / 1000000,
-                        (unsigned long long)now_us % 1000000, (unsigned)selection.database, who);
+    command_text_append(text, "[%u %s]", (unsigned)selection.database, who);
     const struct argument hidden = argument_of_text(COMMAND_SECRET_SHOWN);
     for (uint32_t i = 0; i < count; i++) {
         const bool is_hidden = command_argument_is_secret(command, arguments, i);
-        byte_buffer_append(&line, " ", 1);
-        if (byte_buffer_size(&line) + arguments[i].size > 2 * (size_t)COMMAND_REQUEST_BYTES_MAX) {
-            command_text_append(&line, "\"(%u more arguments)\"", count - i);
+        byte_buffer_append(text, " ", 1);
+        if (byte_buffer_size(text) + arguments[i].size > 2 * (size_t)COMMAND_REQUEST_BYTES_MAX) {
+            command_text_append(text, "\"(%u more arguments)\"", count - i);
             break;
         }
-        append_quoted(&line, i == 0 ? name : is_hidden ? &hidden : &arguments[i]);
+        append_quoted(text, i == 0 ? name : is_hidden ? &hidden : &arguments[i]);
     }
-    byte_buffer_append(&line, "\r\n", 2);
+    byte_buffer_append(text, "\r\n", 2);
+}
+
+static void begin_line(struct replica *replica, struct byte_buffer *line)
+{
+    const uint64_t now_us = replica->io.wall_clock_us(replica->io.context);
+    command_text_append(line, "+%llu.%06llu ", (unsigned long long)now_us / 1000000,
+                        (unsigned long long)now_us % 1000000);
+}
+
+static void send_to_all(struct replica *replica, const struct byte_buffer *line)
+{
     for (struct client_monitors *listed = LIST_FIRST(&replica->sessions->monitors->listed), *next;
          listed != NULL; listed = next) {
         struct replica_client *monitor = listed->client;
         next = LIST_NEXT(listed, of_listed);
         if (monitor->info.is_monitor) {
-            send_line(replica, monitor, &line);
+            send_line(replica, monitor, line);
         } else { /* it may not any more */
             leave(replica, monitor);
         }
+    }
+}
+
+static void tell(struct replica *replica, const char *who, const struct argument *name,
+                 const struct command_call *call)
+{
+    struct byte_buffer line = {0};
+    begin_line(replica, &line);
+    const size_t time_size = byte_buffer_size(&line);
+    write_text(&line, who, name, call);
+    if (byte_buffer_size(&line) > time_size) {
+        send_to_all(replica, &line);
     }
     byte_buffer_deinit(&line);
 }
@@ -169,27 +189,73 @@ static bool ends_transaction(const struct command *command)
     return transaction_is(command) || command->opcode == OPCODE_exec || command->opcode == OPCODE_discard;
 }
 
+void monitors_write_call(struct byte_buffer *texts, const struct command_call *call)
+{
+    write_text(texts, "lua", &call->arguments[0], call);
+}
+
+/* `done`: a command in the log. If it is what a script did, its last command may have the script's calls. */
+static void tell_recorded_calls(struct replica *replica, const struct command_call *done)
+{
+    struct argument texts = {0};
+    if (done->command->opcode != COMMAND_OPCODE_EFFECTS) {
+        return;
+    }
+    FOR_EACH_COMMAND (walk, done) {
+        if (walk.call.command->opcode == OPCODE_echo && walk.call.count == 2) {
+            texts = walk.call.arguments[1];
+        }
+    }
+    for (const uint8_t *end; texts.size > 0 && (end = memchr(texts.bytes, '\n', texts.size)) != NULL;) {
+        const size_t size = (size_t)(end - texts.bytes) + 1;
+        struct byte_buffer line = {0};
+        begin_line(replica, &line);
+        byte_buffer_append(&line, texts.bytes, size);
+        send_to_all(replica, &line);
+        byte_buffer_deinit(&line);
+        texts = (struct argument){texts.bytes + size, texts.size - size};
+    }
+}
+
+/* Returns the database at its end. */
+static uint8_t tell_inside(struct replica *replica, const struct replica_client *client,
+                           const struct command_call *sent, const struct command_call *done)
+{
+    struct selection selection = {.database = sent->database};
+    struct transaction_walk walk = transaction_begin_walk(sent->arguments, sent->count);
+    FOR_EACH_COMMAND (of_done, done) {
+        if (transaction_walk_next(&walk)) {
+            tell_of_client(replica, client, &walk.call);
+            tell_recorded_calls(replica, &of_done.call);
+            (void)command_selects(&walk.call, &selection);
+        }
+    }
+    transaction_end_walk(&walk);
+    return selection.database;
+}
+
+/* `done`: what has come of it. Of a transaction that the leader has not carried out, it has no commands. */
+static void tell_request(struct replica *replica, const struct replica_client *client,
+                         const struct command_call *sent, const struct command_call *done)
+{
+    struct command_call last = *sent;
+    if (ends_transaction(sent->command)) {
+        monitors_tell_word(replica, client, sent->database, "multi");
+    }
+    if (transaction_is(sent->command)) {
+        last.count = 1; /* EXEC itself */
+        last.database = tell_inside(replica, client, sent, done);
+    }
+    tell_of_client(replica, client, &last);
+    tell_recorded_calls(replica, done);
+}
+
 void monitors_tell(struct replica *replica, const struct replica_client *client,
                    const struct command_call *call)
 {
-    if (!replica->has_monitors) {
-        return;
+    if (replica->has_monitors) {
+        tell_request(replica, client, call, call);
     }
-    struct command_call last = *call;
-    if (ends_transaction(call->command)) {
-        monitors_tell_word(replica, client, call->database, "multi");
-    }
-    if (transaction_is(call->command)) {
-        struct selection selection = {.database = call->database};
-        struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
-        while (transaction_walk_next(&walk)) {
-            tell_of_client(replica, client, &walk.call);
-            (void)command_selects(&walk.call, &selection);
-        }
-        last.count = 1; /* EXEC itself */
-        last.database = selection.database;
-    }
-    tell_of_client(replica, client, &last);
 }
 
 void monitors_tell_call(struct replica *replica, const struct command_call *call)
@@ -210,7 +276,7 @@ void monitors_on_run(struct replica *replica, struct requester requester, const 
         monitors_tell(replica, requester.client, call);
     } else if (!is_own || slot->is_uploaded) { /* what was sent is told, and not what came of it */
         const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
-        monitors_tell(replica, requester.client,
-                      &(struct command_call){slot->command, sent->items, sent->count, call->database});
+        const struct command_call whole = {slot->command, sent->items, sent->count, call->database};
+        tell_request(replica, requester.client, &whole, slot->is_uploaded ? &whole : call);
     }
 }

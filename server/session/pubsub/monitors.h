@@ -2,6 +2,7 @@
 #ifndef MONITORS_H
 #define MONITORS_H
 
+#include "byte_buffer.h"
 #include "command_call.h"
 #include "requester.h"
 
@@ -13,6 +14,9 @@ struct replica_client;
 
 /* It may have become a monitor, or is none any more. */
 void monitors_follow(struct replica *replica, struct replica_client *client);
+
+/* Appends the line of a script's call, without the time, for the monitors of another node. */
+void monitors_write_call(struct byte_buffer *texts, const struct command_call *call);
 
 /* Those below do nothing unless somebody monitors. */
 

@@ -23,8 +23,9 @@ enum {
     FLAG_OTHER_DATABASE = 1,
     FLAG_ADMINISTRATOR = 2,
     FLAG_LOGGED_IN = 4,
-    FLAG_TRACKED = 8, /* see script_reads.h */
-    ACCOUNT_AT = 2,   /* behind protocol and flags */
+    FLAG_TRACKED = 8,    /* see script_reads.h */
+    FLAG_MONITORED = 16, /* see shown_calls.c */
+    ACCOUNT_AT = 2,      /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
     ADDRESS_AT,
 };
@@ -37,15 +38,18 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     const struct user_account *account = client->access->account;
     const bool is_tracked =
         script_reads_are_wanted(client, request) && script_reads_are_known_to_leader(client->replica);
+    const bool is_monitored =
+        client->replica->has_monitors && script_reads_are_known_to_leader(client->replica);
     byte_buffer_append(to, client->info.protocol == 3 ? "3" : "2", 1);
-    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS && !is_tracked) {
+    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS && !is_tracked && !is_monitored) {
         byte_buffer_append(to, OTHER_DATABASE, other_database ? strlen(OTHER_DATABASE) : 0);
         return;
     }
     const bool is_administrator = access_is_administrator(client);
     const uint8_t flags =
         (uint8_t)((other_database ? FLAG_OTHER_DATABASE : 0) | (is_administrator ? FLAG_ADMINISTRATOR : 0) |
-                  (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0));
+                  (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0) |
+                  (is_monitored ? FLAG_MONITORED : 0));
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
     const uint8_t address_size = (uint8_t)strlen(client->info.address);
@@ -94,6 +98,7 @@ static struct user_account *find_account(const struct replica *replica, struct a
 void client_description_take(struct argument description, struct replica_client *client)
 {
     const uint8_t flags = tells_user(description) ? description.bytes[1] : 0;
+    client->scripting->is_monitored_elsewhere = (flags & FLAG_MONITORED) != 0;
     client->info.protocol = description.size > 0 && description.bytes[0] == '3' ? 3 : 2;
     client->info.selection.was_refused =
         tells_user(description) ? (flags & FLAG_OTHER_DATABASE) != 0 : description.size > 1;

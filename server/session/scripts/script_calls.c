@@ -216,6 +216,7 @@ static void run_call(void *context, const struct script_call *asked)
     if (!scripting->job.was_counted) {
         monitors_tell_call(scripting->replica, &call);
     }
+    shown_calls_note(scripting, &call);
     /* What has failed at a limit might succeed in the log, if its entry raises the rules. */
     if ((command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0 && !run.write.met_limit) {
         if (command->run == command_del && call.count == 2 && !was_refused) {

@@ -67,7 +67,8 @@ static uint64_t find_bytes_max(const struct replica *replica)
 const char *script_output_refuse(struct scripting *scripting, size_t bytes, const char *before,
                                  const char *behind)
 {
-    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN || bytes <= find_bytes_max(scripting->replica)) {
+    const size_t shown_bytes = scripting->job.shown_bytes;
+    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN || bytes <= find_bytes_max(scripting->replica) + shown_bytes) {
         return NULL;
     }
     (void)snprintf(scripting->output_error, sizeof scripting->output_error, "ERR %s %u MiB%s", before,

@@ -47,6 +47,7 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
         scripting->running = (struct running_script){command, arguments, count, scripting->replica->now_ms};
         script_commands_run(&commands, &request);
         scripting->running.count = 0;
+        shown_calls_record(scripting);
         return;
     }
     script_commands_manage(&commands, &request, &change);

@@ -155,6 +155,7 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
         .command = slot->command,
         .was_counted = slot->was_counted,
         .is_unconfirmed = slot->is_unconfirmed,
+        .shows_calls = client->scripting->is_monitored_elsewhere,
         .saw_draft = script_rounds_enter(replica),
         .reply = {.out = &job->answer, .protocol = client->info.protocol},
     };

@@ -58,6 +58,9 @@ struct script_job {
     uint64_t term;      /* in which this node leads */
     bool records_reads; /* see script_reads.h */
     size_t read_records_bytes;
+    bool shows_calls;         /* to the monitors of another node: see shown_calls.c */
+    struct byte_buffer shown; /* the lines of the script that runs */
+    size_t shown_bytes;       /* of those that are in the output */
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;
     bool is_paused;
@@ -155,6 +158,13 @@ struct script_texts *sent_scripts_unkept(struct scripting *scripting);
 bool sent_scripts_are_due(struct scripting *scripting);
 /* Puts them behind the job's command, into the same entry. */
 void sent_scripts_propose(struct scripting *scripting);
+
+/* ---- shown_calls.c ---- */
+
+/* The script that runs has made this call. */
+void shown_calls_note(struct scripting *scripting, const struct command_call *call);
+/* It has ended: its lines join its writes. */
+void shown_calls_record(struct scripting *scripting);
 
 /* ---- script_turns.c ---- */
 

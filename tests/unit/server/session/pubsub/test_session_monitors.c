@@ -110,16 +110,48 @@ static void each_node_shows_its_own_clients_and_the_leader_all_scripts(void **st
     cluster_send(client, "EVAL \"redis.call('del',KEYS[1])\" 1 k");
 #define SCRIPT WHO "\"EVAL\" \"redis.call('del',KEYS[1])\" \"1\" \"k\"\n"
 #define CALL   "lua] \"del\" \"k\"\n"
-    assert_string_equal(seen(cluster, there), SCRIPT);
+    assert_string_equal(seen(cluster, there), SCRIPT CALL);
     /* How the name was sent does not travel. */
 #define SCRIPT_OF_OTHER WHO "\"eval\" \"redis.call('del',KEYS[1])\" \"1\" \"k\"\n"
     assert_string_equal(seen(cluster, at_leader), SCRIPT_OF_OTHER CALL);
     cluster_send_lines(client, (const char *const[]){"MULTI", "GET k",
                                                      "EVAL \"redis.call('del',KEYS[1])\" 1 k", "EXEC", NULL});
     assert_string_equal(seen(cluster, there),
-                        WHO "\"MULTI\"\n" WHO "\"GET\" \"k\"\n" SCRIPT WHO "\"EXEC\"\n");
+                        WHO "\"MULTI\"\n" WHO "\"GET\" \"k\"\n" SCRIPT CALL WHO "\"EXEC\"\n");
     assert_string_equal(seen(cluster, at_leader),
                         WHO "\"multi\"\n" WHO "\"get\" \"k\"\n" SCRIPT_OF_OTHER CALL WHO "\"exec\"\n");
+    cluster_destroy(cluster);
+}
+
+static void a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *there = monitor(follower);
+    cluster_send(client, "EVAL \"redis.call('Get','a') redis.call('del','a') redis.call('del','b')\" 0");
+    assert_string_equal(strchr(seen(cluster, there), '\n'),
+                        "\nlua] \"Get\" \"a\"\nlua] \"del\" \"a\"\nlua] \"del\" \"b\"\n");
+    cluster_send_lines(client, (const char *const[]){"WATCH k", "SET k v", NULL});
+    (void)seen(cluster, there);
+    cluster_send_lines(client, (const char *const[]){"MULTI", "DEL k", "EXEC", NULL});
+    assert_string_equal(seen(cluster, there), WHO "\"MULTI\"\n" WHO "\"EXEC\"\n");
+    cluster_destroy(cluster);
+}
+
+static void the_calls_that_travel_to_a_follower_are_limited(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *there = monitor(follower);
+    cluster_send(client, "EVAL \"for i = 1, 3000 do redis.call('echo', ('x'):rep(1000)) end return 7\" 0");
+    cluster_expect(client, ":7\r\n");
+    cluster_run(cluster, 200);
+    assert_in_range(strlen(cluster_received(there)), 1000 * 1000, 1100 * 1000);
+    assert_string_equal(strstr(cluster_received(there), "\"(more calls)\""), "\"(more calls)\"\r\n");
     cluster_destroy(cluster);
 }
 
@@ -201,6 +233,8 @@ int main(void)
         cmocka_unit_test(a_transaction_is_shown_whole),
         cmocka_unit_test(a_script_is_shown_before_what_it_calls),
         cmocka_unit_test(each_node_shows_its_own_clients_and_the_leader_all_scripts),
+        cmocka_unit_test(a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run),
+        cmocka_unit_test(the_calls_that_travel_to_a_follower_are_limited),
         cmocka_unit_test(passwords_are_left_out),
         cmocka_unit_test(who_may_not_monitor_any_more_sees_nothing),
         cmocka_unit_test(reset_ends_it),

@@ -1,0 +1,48 @@
+/* shown_calls.c: how MONITOR at another node learns what a script has called.
+ *
+ * That node says with the request that it has monitors. Then the leader leaves their lines in an ECHO behind
+ * the script's writes. Only the client's node looks at it (monitors.c). The lines count for none of the
+ * script's limits, so they have their own.
+ */
+#include "scripting.h"
+#include "scripting_internal.h"
+
+#include "command_rows.h"
+#include "command_text.h"
+#include "monitors.h"
+#include "versions.h"
+
+enum { SHOWN_BYTES_MAX = 1024 * 1024 }; /* of one job */
+
+void shown_calls_note(struct scripting *scripting, const struct command_call *call)
+{
+    struct script_job *job = &scripting->job;
+    if (!job->shows_calls) {
+        return;
+    }
+    const size_t before = byte_buffer_size(&job->shown);
+    const bool may_fit = command_call_size(call) <= SHOWN_BYTES_MAX;
+    if (may_fit) {
+        monitors_write_call(&job->shown, call);
+    }
+    if (!may_fit || job->shown_bytes + byte_buffer_size(&job->shown) > SHOWN_BYTES_MAX) {
+        job->shown.end = job->shown.start + before;
+        command_text_append(&job->shown, "[%u lua] \"(more calls)\"\r\n", (unsigned)call->database);
+        job->shows_calls = false;
+    }
+}
+
+void shown_calls_record(struct scripting *scripting)
+{
+    struct script_job *job = &scripting->job;
+    /* Older members have no room in an entry beyond the script's limit. */
+    if (byte_buffer_size(&job->shown) > 0 &&
+        versions_agreed(scripting->replica) >= COMMAND_RULES_VERSION_OF_LARGE_THINGS) {
+        const struct command *echo = command_by_opcode(OPCODE_echo);
+        const struct argument arguments[] = {command_name_argument(echo), argument_of_buffer(&job->shown)};
+        const size_t before = script_output_size(&scripting->writes);
+        script_output_add(&scripting->writes, &(struct command_call){echo, arguments, 2, 0});
+        job->shown_bytes += script_output_size(&scripting->writes) - before;
+    }
+    byte_buffer_deinit(&job->shown);
+}
