@@ -21,6 +21,17 @@ static void run_publish(struct command_context *context)
     }
 }
 
+/* By this node's clock, as at the client's node. Without a clock the log is replayed for no client. */
+static void run_time(struct command_context *context)
+{
+    const struct replica_io *io = &context->session.replica->io;
+    const uint64_t now_us = io->wall_clock_us == NULL ? 0 : io->wall_clock_us(io->context);
+    reply_array(context->reply, 2);
+    reply_unsigned_text(context->reply, now_us / 1000000);
+    reply_unsigned_text(context->reply, now_us % 1000000);
+}
+
+/* A gateway asks its next node for the commands that get the error (request_needs_its_node()). */
 static void run_inside(struct command_context *context)
 {
     const struct command_call call = command_call_of(context);
@@ -32,6 +43,8 @@ static void run_inside(struct command_context *context)
     } else if (!command_is_local(call.command, call.arguments, call.count) || opcode == OPCODE_ping ||
                opcode == OPCODE_echo) {
         command_run(context);
+    } else if (opcode == OPCODE_time) {
+        run_time(context);
     } else if (opcode == OPCODE_unwatch || command_selects(&call, &(struct selection){0})) {
         reply_simple(context->reply, "OK");
     } else {

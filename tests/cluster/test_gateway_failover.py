@@ -117,6 +117,41 @@ def test_lost_replies_come_from_the_table(lossy):
         assert [subscriber.read_reply()[2] for _ in range(3)] == [b"1", b"2", b"3"]
 
 
+def lose_replies(proxy, leader, connection, requests):
+    """They set n. The node that has their connection fails, so that the replies are those that another node has kept."""
+    proxy.loses_replies = True
+    send_all(connection, requests)
+    wait_until(lambda: leader.command("GET", "n"), 10, "the writes")
+    with frozen(proxy.node):
+        proxy.cut()
+        return [connection.read_reply() for _ in requests]
+
+
+@pytest.mark.parametrize("protocol", [2, 3])
+def test_local_commands_in_a_transaction_are_answered(steady, protocol):
+    leader = steady.wait_for_leader()
+    leader.command("FLUSHALL")
+    with lossy_gateway(steady, steady.followers()[0]) as (gateway, proxy), gateway.connect() as connection:
+        connection.pipeline([("HELLO", protocol), ("WATCH", "n")])
+        own_id, begun = connection.command("CLIENT", "ID"), time.time()
+        inside = [("INCR", "n"), ("TIME",), ("CLIENT", "SETNAME", "me"), ("CLIENT", "ID"), ("EVAL", ADD, 1, "m"), ("INFO", "server"),
+                  ("SELECT", 2), ("PUBSUB", "NUMPAT"), ("INCR", "n"), ("SELECT", 100000), ("ACL", "WHOAMI"), ("WAIT", 0, 0), ("ECHO", "e")]
+        replies = lose_replies(proxy, leader, connection, [("MULTI",), *inside, ("EXEC",), ("INCR", "n"), ("CLIENT", "GETNAME")])
+        n, now, named, client_id, m, info, selected, patterns, other_n, refused, user, copies, echo = replies[-3]
+        assert [n, named, client_id, m, selected, patterns, other_n, user, echo] == [1, "OK", own_id, 1, "OK", 0, 1, b"default", b"e"]
+        assert begun <= int(now[0]) + int(now[1]) / 1e6 <= time.time()
+        assert "redis_version" in str(info) and "out of range" in str(refused) and copies >= 0
+        assert replies[-2:] == [2, b"me"] and leader.command("MGET", "{n}", "n") == [None, b"1"]
+
+
+def test_a_transaction_with_hello_gets_the_reply_that_was_kept(steady):
+    leader = steady.wait_for_leader()
+    leader.command("FLUSHALL")
+    with lossy_gateway(steady, steady.followers()[0]) as (gateway, proxy), gateway.connect() as connection:
+        n, hello, now = lose_replies(proxy, leader, connection, [("MULTI",), ("INCR", "n"), ("HELLO", 2), ("TIME",), ("EXEC",)])[-1]
+        assert n == 1 and isinstance(hello, ErrorReply) and len(now) == 2
+
+
 def test_requests_that_arrive_late_do_nothing(lossy):
     gateway, proxy, leader = lossy
     with gateway.connect() as one, gateway.connect() as other:

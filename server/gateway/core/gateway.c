@@ -196,8 +196,8 @@ static void drop_largest(struct gateway *gateway)
     assert(largest != NULL);
     gateway->io.log(gateway->io.context, true, "client-dropped", NULL,
                     "client-memory is full, and it took the most");
-    byte_buffer_deinit(&largest->output);
     lane_drop(largest);
+    byte_buffer_deinit(&largest->output);
     lane_count_memory(largest);
 }
 

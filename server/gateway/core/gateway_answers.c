@@ -32,7 +32,7 @@ static void drop_whole(struct gateway_lane *lane)
 
 void answers_pass_rest(struct gateway_lane *lane)
 {
-    if (!flight_restores(&lane->flight)) {
+    if (!flight_restores(&lane->flight) && !locals_are_asked(lane)) {
         pass_whole(lane);
     }
 }
@@ -192,6 +192,8 @@ static bool take_note(struct gateway_lane *lane, struct argument note)
         pass_whole(lane);
     } else if (flight_restores(&lane->flight)) {
         end_restoring_request(lane);
+    } else if (locals_are_asked(lane) && !locals_complete(lane)) {
+        lane_drop(lane);
     } else {
         end_request(lane);
     }

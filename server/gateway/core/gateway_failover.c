@@ -77,12 +77,12 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
     }
     while (frame_take_kept(&body, &place, &reply)) {
         while (number == flight->head.number && flight->stage == FLIGHT_HAS_LEFT &&
-               place < flight->head.count && flight->answered_count <= place) {
+               place < flight->head.count && flight->answered_count <= place && !locals_are_asked(lane)) {
             lane->gateway->numbers.recovered_total++;
             if (flight->answered_count < place) {
                 answer_or_fail(lane, (flight_next_traits(flight) & REQUEST_IS_EXEC) != 0 ? REPLY_ABORTED
                                                                                          : REPLY_REFUSED);
-            } else {
+            } else if (!locals_begin(lane, reply)) {
                 answers_give(lane, reply.size > 0 ? reply : argument_of_text(REPLY_DROPPED));
             }
         }
@@ -93,6 +93,10 @@ bool failover_take_kept(struct gateway_lane *lane, struct argument body)
 /* Later requests must not run in a state that they do not expect, as in another database. */
 static void fail_request(struct gateway_lane *lane)
 {
+    if (locals_are_asked(lane)) {
+        lane_drop(lane);
+        return;
+    }
     const unsigned traits = flight_next_traits(&lane->flight);
     const bool is_in_doubt =
         lane->flight.stage == FLIGHT_HAS_LEFT && (traits & (REQUEST_WRITES | REQUEST_PUBLISHES)) != 0;

@@ -3,7 +3,7 @@
  * After a failover, a request is either found in the log or sent again. It can be sent again only if no
  * write behind it has run. So whatever stands before a write in its flight must go through the log. A
  * request that cannot is followed by no write. Nothing follows one that blocks or changes the state of its
- * connection.
+ * connection, or an EXEC that may have to be completed at the next node (gateway_locals.c).
  */
 #include "allocate.h"
 #include "gateway_internal.h"
@@ -92,7 +92,7 @@ static void gather(struct gateway_lane *lane)
             return;
         }
         add(flight, request);
-        if ((request.traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE)) != 0) {
+        if ((request.traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0) {
             return;
         }
         /* Reads before the first write are a flight of their own, which needs no commit. */

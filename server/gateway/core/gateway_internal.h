@@ -67,6 +67,10 @@ struct gateway_lane {
     struct byte_buffer prepared; /* the last requests, if they have REQUEST_PREPARES */
     uint32_t prepared_count;
 
+    /* Its first request is an EXEC that has run, and that is being completed: see gateway_locals.c. */
+    struct byte_buffer kept_exec; /* the reply that the cluster has kept; empty: it is not so */
+    struct byte_buffer is_asked;  /* a bool for each of its commands: it is sent again */
+
     size_t counted_bytes;
     struct lanes *list; /* `due` or `sending`; NULL: neither */
     TAILQ_ENTRY(gateway_lane) of_list, of_all;
@@ -207,6 +211,17 @@ bool answers_take(struct gateway_lane *lane, struct argument data);
 void answers_give(struct gateway_lane *lane, struct argument reply);
 /* Passes on the whole messages that have come, before the lane ends. */
 void answers_pass_rest(struct gateway_lane *lane);
+
+/* ---- gateway_locals.c ---- */
+
+/* The cluster has kept this reply for the first request. True: the next node has to complete it. */
+bool locals_begin(struct gateway_lane *lane, struct argument kept);
+static inline bool locals_are_asked(const struct gateway_lane *lane)
+{
+    return byte_buffer_size(&lane->kept_exec) > 0;
+}
+/* That node has answered. Makes the whole reply of the lane's whole bytes. False: they do not fit. */
+bool locals_complete(struct gateway_lane *lane);
 
 /* ---- gateway_failover.c ---- */
 

@@ -125,6 +125,9 @@ void lane_drop_flight(struct gateway_lane *lane)
 
 void lane_end(struct gateway_lane *lane)
 {
+    byte_buffer_move(&lane->output, &lane->kept_exec); /* as it is, for nobody will complete it */
+    byte_buffer_deinit(&lane->kept_exec);
+    byte_buffer_deinit(&lane->is_asked);
     lane->is_over = true;
     lane->whole_bytes = 0;
     lane->state = (struct lane_state){0};
@@ -146,8 +149,9 @@ void lane_drop(struct gateway_lane *lane)
 
 void lane_count_memory(struct gateway_lane *lane)
 {
-    struct byte_buffer *const buffers[] = {&lane->input,       &lane->restore, &lane->replies, &lane->output,
-                                           &lane->state_bytes, &lane->login,   &lane->prepared};
+    struct byte_buffer *const buffers[] = {&lane->input,    &lane->restore,     &lane->replies,
+                                           &lane->output,   &lane->state_bytes, &lane->login,
+                                           &lane->prepared, &lane->kept_exec,   &lane->is_asked};
     const bool is_idle = !flight_is_on(&lane->flight);
     if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
         free(lane->flight.requests);

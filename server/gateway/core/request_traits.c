@@ -2,6 +2,7 @@
 #include "request_traits.h"
 
 #include "command_text.h"
+#include "commands_databases.h"
 #include "key_rows.h"
 #include "node_rows.h"
 #include "once.h"
@@ -93,6 +94,19 @@ static unsigned traits_alone(const struct command_call *call)
                                           : waits;
 }
 
+bool request_needs_its_node(const struct command_call *call)
+{
+    const struct command *command = call->command;
+    if (command == NULL || !command_arity_fits(command->arity, call->count) ||
+        !command_is_local(command, call->arguments, call->count)) {
+        return false;
+    }
+    const uint16_t opcode = command->opcode;
+    return (command->flags & COMMAND_PUBLISHES) == 0 && opcode != OPCODE_ping && opcode != OPCODE_echo &&
+           opcode != OPCODE_time && opcode != OPCODE_unwatch &&
+           !command_selects(call, &(struct selection){0});
+}
+
 static unsigned traits_inside(struct request_mode *mode, const struct command_call *call)
 {
     const unsigned own = traits_alone(call), of_exec = mode->of_exec;
@@ -109,6 +123,7 @@ static unsigned traits_inside(struct request_mode *mode, const struct command_ca
     mode->of_exec |=
         (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)REQUEST_BLOCKS
                                                : own & (REQUEST_CHANGES_STATE | REQUEST_PUBLISHES));
+    mode->of_exec |= request_needs_its_node(call) ? REQUEST_HAS_LOCALS : 0;
     return REQUEST_PREPARES | REQUEST_IS_QUEUED;
 }
 

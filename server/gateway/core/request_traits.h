@@ -16,6 +16,7 @@ enum request_trait {
     REQUEST_IS_NOT_REPEATED = 1 << 8, /* it administers one node */
     REQUEST_IS_IGNORED = 1 << 9,      /* its error does not abort the transaction */
     REQUEST_PUBLISHES = 1 << 10,
+    REQUEST_HAS_LOCALS = 1 << 11, /* an EXEC with a command of which request_needs_its_node() is true */
 };
 
 /* What earlier requests mean for the next one. */
@@ -24,6 +25,9 @@ struct request_mode {
     bool skips_reply;
 };
 
+/* Inside a transaction, only the node that has the connection can answer it. The others are answered by all
+ * nodes (server/entries/apply_marked.c). */
+bool request_needs_its_node(const struct command_call *call);
 /* Bits of enum request_trait. `call->command` is NULL if it is unknown. */
 uint16_t request_traits_find(struct request_mode *mode, const struct command_call *call);
 /* Parses the whole request at the front of `bytes`, and moves behind it. It is valid until the parser's
