@@ -8,17 +8,25 @@ import time
 
 import pytest
 
+import earlier
+from gateways import Gateway, stopped
 from growing import Growing
-from kvd_cluster import STEADY, Cluster, free_ports, release_ports, wait_until
+from kvd_cluster import STEADY, Cluster, free_ports, kvd_binary, release_ports, wait_until
 from redis_reference import RedisReference
 from resp import Connection, ErrorReply, encode_command
 from seeds import seeded_random
 from test_backup import Restored, backup
 from test_snapshot import SHORT_LOG, fill
+from test_upgrade import plain, rules
 
 SCRIPT = "return {KEYS[1], redis.call('GET', KEYS[1])}"
 LIBRARY = """#!lua name=counters
 redis.register_function('add', function(keys, args) return redis.call('INCRBY', keys[1], args[1]) end)"""
+SENT = "return 'sent'"
+
+
+def sha1_of(text):
+    return hashlib.sha1(text.encode()).hexdigest()
 
 
 class Loaded:
@@ -41,12 +49,14 @@ class Loaded:
     def load(self, at):
         self.sha1 = self.ask(at, "SCRIPT", "LOAD", SCRIPT)
         assert self.ask(at, "FUNCTION", "LOAD", LIBRARY) == b"counters"
+        assert self.ask(at, "EVAL_RO", SENT, 0) == b"sent"
 
     def check(self):
         for node in self.cluster.running:
             self.sum += 5
             assert self.ask(node, "FCALL", "add", 1, "sum", 5) == self.sum
             assert self.ask(node, "EVALSHA", self.sha1, 1, "sum") == [b"sum", b"%d" % self.sum]
+            assert self.ask(node, "EVALSHA", sha1_of(SENT), 0) == b"sent"
 
 
 @pytest.mark.seconds(100)
@@ -88,6 +98,74 @@ def test_what_was_loaded_is_there_whatever_becomes_of_the_nodes(scratch):
         restored.start()
         loaded.check()
     release_ports(ports)
+
+
+def let_lead(cluster, node):
+    def leads():
+        leader = cluster.wait_for_leader()
+        if leader is not node:
+            leader.command("RAFT", "TRANSFER", node.id)
+        return leader is node
+    wait_until(leads, 40, "node %d to lead" % node.id)
+
+
+class Sender:
+    """As ioredis does, it sends a script's text once for its connection."""
+
+    def __init__(self, connection, key):
+        self.connection, self.text, self.count = connection, "return redis.call('INCR', '%s')" % key, 0
+        self.run()
+
+    def run(self):
+        call = ("EVALSHA", sha1_of(self.text), 0) if self.count else ("EVAL", self.text, 0)
+        self.count += 1
+        assert self.connection.pipeline([("MULTI",), call, ("EXEC",)])[-1] == [self.count]
+
+
+def test_a_script_that_was_sent_is_known_while_its_connection_lives():
+    with Cluster(3, plain=True) as cluster, Gateway(cluster) as gateway:
+        old, followers = cluster.wait_for_leader(), cluster.followers()
+        old.command("SET", "k", "v")
+        with plain(old) as at_leader, plain(followers[0]) as at_follower, gateway.connect() as behind:
+            senders = [Sender(connection, key) for connection, key in zip((at_leader, at_follower, behind), "abc")]
+            let_lead(cluster, followers[1])
+            for sender in senders:
+                sender.run()
+            gateway.node().kill9()
+            senders[-1].run()
+            assert behind.pipeline([("SCRIPT", "FLUSH"), ("SCRIPT", "EXISTS", sha1_of(senders[-1].text))]) == ["OK", [0]]
+
+
+def test_members_of_the_last_release_learn_sent_scripts_and_pass_on_calls_for_monitors():
+    released = earlier.released("bc410ea1")
+    with Cluster(3, start=False, plain=True) as cluster:
+        for node in cluster.nodes:
+            node.binary = released
+        cluster.start()
+        cluster.wait_until_all_follow()
+        cluster.wait_for_leader().command("SET", "k", "v")
+        new, watched, old = cluster.nodes
+        for node in (new, watched):
+            with stopped(node):
+                node.binary = kvd_binary()
+            cluster.wait_until_all_follow()
+        let_lead(cluster, new)
+        with plain(watched) as connection, plain(watched) as monitor:
+            monitor.command("MONITOR")
+            sender = Sender(connection, "a")
+            assert [monitor.read_reply() for _ in range(4)][2].endswith('[0 lua] "INCR" "a"')
+            let_lead(cluster, old)
+            sender.run()
+        cluster.wait_until_equal()
+        assert rules(cluster) == [9, 9, 9]
+
+
+def test_a_monitor_behind_a_gateway_sees_the_calls_of_scripts():
+    with Cluster(3) as cluster, Gateway(cluster) as gateway, gateway.connect() as monitor, gateway.connect() as connection:
+        let_lead(cluster, next(node for node in cluster.nodes if node is not gateway.node()))
+        monitor.command("MONITOR")
+        connection.command("EVAL", "redis.call('get', 'k')", 0)
+        assert [monitor.read_reply() for _ in range(2)][1].endswith('[0 lua] "get" "k"')
 
 
 def library(name, *functions, flags=""):
