@@ -47,11 +47,9 @@ enum {
     COMMAND_RULES_VERSION_OF_EVICTION = 9,
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
-    COMMAND_RULES_VERSION_OF_TICKET_USERS = 10,  /* a blocking pop names its user */
-    COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10,  /* the row of scripts has those of EVAL apart */
-    COMMAND_RULES_VERSION_OF_SHOWN_CALLS = 10,   /* the leader records a script's calls for MONITOR */
-    COMMAND_RULES_VERSION_OF_LOCAL_REPLIES = 10, /* that nodes keep for a gateway: TIME and its like */
-    COMMAND_RULES_VERSION_MIN = 1,               /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_TICKET_USERS = 10, /* a blocking pop names its user */
+    COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10, /* the row of scripts has those of EVAL apart */
+    COMMAND_RULES_VERSION_MIN = 1,              /* the oldest that this kvd can go by */
     COMMAND_KEY_BYTES_MAX = MAP_KEY_BYTES_MAX,
     COMMAND_ARGUMENTS_MAX = 1024 * 1024,
     COMMAND_REQUEST_BYTES_MAX = 16 * 1024 * 1024, /* that needs no upload: see request_sizes.h */
