@@ -236,6 +236,12 @@ $(B)/kvd-newer: $(B)/objects/server/runtime/main.o $(PRETENDING:%=$(B)/objects/n
 	$(call say,LD,$@)
 	$(Q)$(link) $(SERVER_LINK)
 
+# A server with a bug, for tests of the way out of it (tests/cluster/planted_crash.c).
+$(B)/objects/tests/cluster/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/commands))
+$(B)/kvd-crashing: $(B)/objects/server/runtime/main.o $(B)/objects/tests/cluster/planted_crash.o $(SERVER_LIBRARIES)
+	$(call say,LD,$@)
+	$(Q)$(link) -Wl,--wrap=command_run $(SERVER_LINK)
+
 # ---- what people ask for -------------------------------------------------------------------------
 
 # Installs what is missing first (Debian; elsewhere it says what to install).

@@ -425,6 +425,9 @@ enum raft_next_committed {
  * valid until the next call that is given a raft. */
 enum raft_next_committed raft_next_committed(struct raft *raft, const struct raft_entry **entry)
     __attribute__((warn_unused_result));
+/* The same, but the entry stays the next one. */
+enum raft_next_committed raft_peek_committed(struct raft *raft, const struct raft_entry **entry)
+    __attribute__((warn_unused_result));
 
 /* How far one follower is (leader only). */
 struct raft_peer_status {

@@ -39,7 +39,7 @@ static const struct raft_entry *find_read_entry(const struct raft_apply *apply, 
     return i < apply->entries_count ? &apply->entries[i] : NULL;
 }
 
-enum raft_next_committed raft_next_committed(struct raft *raft, const struct raft_entry **entry)
+enum raft_next_committed raft_peek_committed(struct raft *raft, const struct raft_entry **entry)
 {
     struct raft_log *log = &raft->log;
     raft_assert(log->handed <= log->commit);
@@ -60,9 +60,15 @@ enum raft_next_committed raft_next_committed(struct raft *raft, const struct raf
         return RAFT_NEXT_NOT_HELD;
     }
     raft_assert(found->id.index == next && raft_log_holds(log, found->id));
-    log->handed = next;
     *entry = found;
     return RAFT_NEXT_ENTRY;
+}
+
+enum raft_next_committed raft_next_committed(struct raft *raft, const struct raft_entry **entry)
+{
+    const enum raft_next_committed next = raft_peek_committed(raft, entry);
+    raft->log.handed += next == RAFT_NEXT_ENTRY ? 1 : 0;
+    return next;
 }
 
 void raft_apply_on_log_read(struct raft *raft, const struct raft_entry *entries, uint32_t entries_count)

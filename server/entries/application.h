@@ -33,7 +33,9 @@ struct application {
     uint32_t next_waiter, next_command;
     uint64_t log_time_ms;
     struct command_draws draws;
-    struct lane_mark mark; /* of the command that runs */
+    const struct command *running; /* of the entry, also while it pauses; NULL: none */
+    bool is_skipped;               /* it gets an error instead: see skips.h */
+    struct lane_mark mark;         /* of the command that runs */
     struct { /* of the last kvd.origin, if it is this process: commands that its clients wait for */
         uint64_t next;
         uint32_t left;

@@ -22,6 +22,7 @@
 #include "replica_state.h"
 #include "report.h"
 #include "rules.h"
+#include "skips.h"
 #include "statistics.h"
 #include "transaction_walk.h"
 #include "users_mark.h"
@@ -170,11 +171,15 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
         stop_on_bad_entry(replica, entry, is_newer ? REPLICA_EXIT_START : REPLICA_EXIT_CORRUPT, problem);
         return false;
     }
+    if (!skips_check_entry(replica, &application->commands)) {
+        return false;
+    }
     const uint64_t log_time_ms = log_time_of(replica, header);
     checkpoint_note_commands(replica, log_time_ms);
     application->draws = versions_begin_draws(replica, header->rules_version);
     map_begin_entry(replica->map, entry->id.index, entry->id.term, log_time_ms);
     raise_rules(replica, entry, header->rules_version);
+    skips_begin_entry(replica, &application->commands, entry->id.index);
     notifications_begin_entry(replica, entry->id, &application->events);
     application->events.listener = replica;
     feeding_follow(&application->events, replica->map);
@@ -197,6 +202,18 @@ static void note_origin(struct replica *replica, const struct argument *argument
         memcpy(&count, argument->bytes + sizeof numbers, sizeof count);
         replica->application->own.next = le64toh(numbers[1]);
         replica->application->own.left = le64toh(numbers[0]) == replica->process_id ? le32toh(count) : 0;
+    }
+}
+
+/* For whoever tells of a crash. NULL: no command runs now. */
+static void note_running(const struct replica *replica, const struct command *command)
+{
+    const struct application *application = replica->application;
+    if (replica->options.running != NULL) {
+        *replica->options.running =
+            command == NULL ? (struct running_command){0}
+                            : (struct running_command){application->entry.id.index,
+                                                       application->next_command - 1, command->opcode};
     }
 }
 
@@ -235,8 +252,16 @@ static void apply_next_command(struct replica *replica)
             replica->requesters->refuse(replica, requester);
         }
     } else if (!own.is_read) {
+        application->running = call.command;
+        note_running(replica, application->running);
+        application->is_skipped =
+            replica->skips->are_in_force &&
+            skips_cover(replica, (struct skip_place){application->entry.id.index, number}, &call);
         apply_command(replica, &call, requester, number,
                       (call.command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0);
+        application->running = NULL;
+        application->is_skipped = false;
+        note_running(replica, NULL);
     } else if (requester.client != NULL) {
         run_read(replica, requester, own.encoded);
     }
@@ -386,7 +411,8 @@ static void apply_entries(void *context)
                 replica->application->is_left = true;
                 break;
             }
-            if (raft_next_committed(replica->raft, &entry) != RAFT_NEXT_ENTRY) {
+            if ((replica->options.skipped_commands != NULL && skips_wait(replica)) ||
+                raft_next_committed(replica->raft, &entry) != RAFT_NEXT_ENTRY) {
                 break;
             }
             bytes += raft_entry_bytes(entry);
@@ -419,10 +445,12 @@ bool apply_committed(struct replica *replica)
     }
     application->work_end = find_work_end(replica);
     application->parts_count++;
+    note_running(replica, application->running);
     application->is_paused = application->is_paused
                                  ? !fiber_go_on(application->fiber)
                                  : !fiber_begin(application->fiber, apply_entries, replica);
     if (application->is_paused) {
+        note_running(replica, NULL);
         application->is_left = page_wait_is_over(replica, wait);
     }
     return application->has_applied;

@@ -7,6 +7,7 @@
 #include "command_cost.h"
 #include "replica_state.h"
 #include "request_memory.h"
+#include "skips.h"
 #include "statistics.h"
 #include "transaction_walk.h"
 #include "waiters.h"
@@ -44,7 +45,7 @@ static void end_request(struct replica *replica, struct requester requester,
         replica->requesters->give_back(replica, requester, NULL);
         return;
     }
-    if (replica->has_monitors || replica->key_listeners_count > 0) {
+    if ((replica->has_monitors || replica->key_listeners_count > 0) && !replica->application->is_skipped) {
         const struct command_call call = command_call_of(context);
         replica->requesters->was_run(replica, requester, &call, replica->application->batch != NULL);
     }
@@ -59,7 +60,9 @@ static void end_request(struct replica *replica, struct requester requester,
 static void run_counted(struct replica *replica, struct command_context *context,
                         const struct client_info *info, bool is_counted)
 {
-    if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
+    if (replica->application->is_skipped) {
+        reply_error(context->reply, SKIPS_ERROR);
+    } else if ((context->command->flags & COMMAND_LOCAL) != 0 && context->session.run_inside != NULL) {
         context->session.run_inside(context); /* a PUBLISH that rides in the entry */
     } else if (is_counted) {
         statistics_run(replica, context, info);
@@ -85,7 +88,9 @@ static void run_on_map(struct replica *replica, struct command_context *context,
         run_counted(replica, context, info, is_counted);
     }
     context->pause.maybe = maybe_pause_late;
-    apply_waiters_end_command(replica, context, pop, application->entry.id.term);
+    if (!application->is_skipped || pop != NULL) { /* a skipped pop still has a ticket to settle */
+        apply_waiters_end_command(replica, context, pop, application->entry.id.term);
+    }
     if (application->mark.gateway != 0) {
         apply_marked_keep(replica, context, pop);
     }

@@ -15,6 +15,8 @@ enum storage_status log_replay_create(struct map *map, struct log_replay **repla
                                       struct storage_error *error) STORAGE_MUST_CHECK;
 void log_replay_destroy(struct log_replay *replay); /* NULL is allowed */
 
+/* Shows it entries before they are applied: a later one may say that a command is to be skipped. */
+void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry *entry);
 /* The entry follows the map's last one. STORAGE_INCOMPATIBLE: it needs a newer kvd. STORAGE_CORRUPT: it
  * makes no sense, or the digest after it is not the cluster's. After an error only destroying is allowed. */
 enum storage_status log_replay_apply(struct log_replay *replay, const struct archive_entry *entry,

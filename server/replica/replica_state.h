@@ -116,6 +116,7 @@ struct replica {
     struct returning_clients *returning_clients;
     struct senders *senders;
     struct sessions *sessions;
+    struct skips *skips;
     struct snapshots *snapshots;
     struct statistics *statistics;
     struct node_view_story *story;

@@ -107,6 +107,13 @@ struct replica_io {
     void (*map_replaced)(void *context);
 };
 
+/* The command of the log that is being applied. An index of 0: none is. */
+struct running_command {
+    uint64_t index;
+    uint32_t number; /* within the entry */
+    uint16_t opcode;
+};
+
 /* A row of config_table.c may name any uint64_t here. Of a choice, it gets the number: 0 or 1. */
 struct replica_options {
     uint64_t node_id;
@@ -144,6 +151,9 @@ struct replica_options {
 
     const struct encoding_settings *encodings; /* stays the caller's; NULL: the defaults */
     const char *queues;                        /* stays the caller's; queue_names.h */
+    const char *skipped_commands;              /* stays the caller's; skip_rule.h. NULL: none */
+    struct running_command
+        *running; /* the replica keeps it up to date, for a crash to be told. May be NULL */
 
     uint32_t election_timeout_ms;
     uint32_t heartbeat_interval_ms;

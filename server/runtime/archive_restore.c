@@ -124,6 +124,9 @@ void archive_restore_deinit(struct archive_restore *restore)
 
 /* ---- the replay ---------------------------------------------------------------------------------- */
 
+/* A decision to skip a command follows it after the entries that were in flight, and one for each election. */
+enum { READ_AHEAD_ENTRIES = 100000 };
+
 struct replay_run {
     struct archive_restore *restore;
     struct log_replay *replay;
@@ -184,13 +187,32 @@ static enum storage_status apply_file(struct replay_run *run, const struct archi
     return status;
 }
 
+/* A file that cannot be read is reported when its turn comes. */
+static void read_ahead(const struct replay_run *run, const struct archive_log_name *name)
+{
+    struct archive_log log = {0};
+    struct storage_error ignored;
+    if (archive_log_read(&log, name, &ignored) == STORAGE_OK) {
+        for (struct archive_entry entry; archive_log_next(&log, &entry);) {
+            log_replay_read_ahead(run->replay, &entry);
+        }
+    }
+    archive_log_deinit(&log);
+}
+
 static enum storage_status apply_files(struct replay_run *run, struct storage_error *error)
 {
     const struct archive_restore *restore = run->restore;
     enum storage_status status = STORAGE_OK;
     uint32_t at, end;
     (void)archive_directory_follow(&restore->files, run->next - 1, &at, &end);
-    for (; status == STORAGE_OK && at < end && !run->is_reached && run->next < restore->before_index; at++) {
+    for (uint32_t ahead = at;
+         status == STORAGE_OK && at < end && !run->is_reached && run->next < restore->before_index; at++) {
+        for (; ahead < end &&
+               restore->files.logs[ahead].first <= restore->files.logs[at].last + READ_AHEAD_ENTRIES;
+             ahead++) {
+            read_ahead(run, &restore->files.logs[ahead]);
+        }
         status = apply_file(run, &restore->files.logs[at], error);
     }
     return status == STORAGE_OK ? log_replay_save(run->replay, error) : status;

@@ -1,11 +1,11 @@
 /* fatal_signals.c: see fatal_signals.h.
  *
  * The handlers call nothing but what may be called in one, and dladdr(), which waits for nobody who would not
- * go on. They run on the stack of the thread that failed:
- * it has room, unless it overflowed; then the process ends without a word, as it would without them.
+ * go on. The main thread has a stack for them, because its own may have overflowed.
  */
 #include "fatal_signals.h"
 
+#include "crash_note.h"
 #include "replica.h"
 
 #include <dlfcn.h>
@@ -33,8 +33,9 @@ struct explained {
 };
 
 static const struct explained explained[] = {
-    {SIGSEGV, "kvd: memory that is not there was used (SIGSEGV): a file of the data that was altered is the "
-              "usual cause, a bug of kvd the other. " AGAIN},
+    {SIGSEGV,
+     "kvd: memory that is not there was used (SIGSEGV): a bug of kvd, or somebody sent the signal.\n"},
+    {SIGBUS, "kvd: ended by SIGBUS: a bug of kvd, faulty memory, or somebody sent the signal.\n"},
     {SIGABRT, "kvd: ended by SIGABRT: what it said before is the cause; if nothing, it got no memory, or "
               "somebody sent the signal.\n"},
     {SIGSYS, "kvd: a system call was forbidden (SIGSYS): see the filter under which it runs, as "
@@ -59,13 +60,6 @@ static void say(const char *line)
     ssize_t written = write(STDERR_FILENO, line, strlen(line));
 
     (void)written;
-}
-
-static void on_file_lost(int number)
-{
-    (void)number;
-    say(FILE_LOST);
-    _exit(REPLICA_EXIT_CORRUPT);
 }
 
 /* LMDB follows the numbers on its pages without a doubt. */
@@ -93,11 +87,16 @@ static void on_fatal(int number, siginfo_t *info, void *context)
     for (size_t i = 0; i < sizeof explained / sizeof *explained; i++) {
         line = explained[i].number == number ? explained[i].line : line;
     }
-    if (number == SIGSEGV && is_in_lmdb(context)) {
+    if (number == SIGBUS && info->si_code == BUS_ADRERR) {
+        say(FILE_LOST);
+        _exit(REPLICA_EXIT_CORRUPT);
+    }
+    if (number == SIGSEGV && info->si_code > 0 && is_in_lmdb(context)) { /* above 0: nobody has sent it */
         say(PAGES_DAMAGED);
         _exit(REPLICA_EXIT_CORRUPT);
     }
     say(line);
+    crash_note_on_signal();
     if (info->si_code == SI_USER && getpid() == 1) {
         _exit(128 + number); /* as a shell reports it */
     }
@@ -116,15 +115,27 @@ static void handle(int number, struct sigaction action)
     }
 }
 
+/* A sanitizer has one already. */
+static void provide_stack(void)
+{
+    static char bytes[64 * 1024];
+    stack_t before;
+
+    if (sigaltstack(NULL, &before) == 0 && (before.ss_flags & SS_DISABLE) != 0) {
+        (void)sigaltstack(&(stack_t){.ss_sp = bytes, .ss_size = sizeof bytes}, NULL);
+    }
+}
+
 void fatal_signals_explain(void)
 {
-    const struct sigaction ignored = {.sa_handler = SIG_IGN}, lost = {.sa_handler = on_file_lost};
-    const struct sigaction fatal = {.sa_sigaction = on_fatal, .sa_flags = (int)(SA_SIGINFO | SA_RESETHAND)};
+    const struct sigaction ignored = {.sa_handler = SIG_IGN};
+    const struct sigaction fatal = {.sa_sigaction = on_fatal,
+                                    .sa_flags = (int)(SA_SIGINFO | SA_RESETHAND | SA_ONSTACK)};
 
+    provide_stack();
     handle(SIGUSR1, ignored);
     handle(SIGUSR2, ignored);
     handle(SIGXFSZ, ignored);
-    handle(SIGBUS, lost);
     for (size_t i = 0; i < sizeof explained / sizeof *explained; i++) {
         handle(explained[i].number, fatal);
     }

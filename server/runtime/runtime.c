@@ -147,6 +147,14 @@ static void pause_for_clients(void)
     (void)nanosleep(&pause, NULL);
 }
 
+static void choose_crash_note(struct runtime *runtime)
+{
+    const struct map *map = replica_map(runtime->loop.replica);
+
+    replica_options(runtime->loop.replica)->running =
+        crash_note_place(&runtime->crash_note, map == NULL ? 0 : map_get_meta(map)->applied_index);
+}
+
 static void turn(struct runtime *runtime)
 {
     bool busy = replica_is_busy(runtime->loop.replica) || connections_have_work(&runtime->connections) ||
@@ -161,6 +169,7 @@ static void turn(struct runtime *runtime)
     }
     loop_begin_turn(&runtime->loop);
     connections_resume(&runtime->connections);
+    choose_crash_note(runtime);
     replica_end_turn(runtime->loop.replica);
     runtime_follow_plain_clients(runtime);
     runtime_stay_open_to_administrator(runtime);
@@ -472,6 +481,7 @@ struct runtime *runtime_create(struct config *config, bool asks, struct startup_
         runtime_destroy(runtime);
         return NULL;
     }
+    crash_note_open(&runtime->crash_note, config->data, runtime->startup.log, &runtime->log);
     enum storage_status status = make_replica(runtime, &error);
 
     if (status != STORAGE_OK) {
@@ -520,6 +530,7 @@ void runtime_destroy(struct runtime *runtime)
     if (runtime->signal_file >= 0) {
         (void)close(runtime->signal_file);
     }
+    crash_note_close(&runtime->crash_note);
     startup_end(&runtime->startup);
     tls_context_unref(runtime->tls);
     free(runtime);

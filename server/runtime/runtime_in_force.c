@@ -8,6 +8,7 @@ void runtime_fill_changeable(const struct config *config, struct replica_options
     config_fill_replica(config, options);
     options->encodings = &config->encodings;
     options->queues = config->queues;
+    options->skipped_commands = config->skip_command[0] == '\0' ? NULL : config->skip_command;
     options->latency_event_us = config->latency_event_ms * 1000;
     options->idle_timeout_ms = config->idle_timeout_s * 1000;
     (void)snprintf(options->default_password, sizeof options->default_password, "%s",

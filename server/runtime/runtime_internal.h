@@ -16,6 +16,7 @@
 
 #include "bus.h"
 #include "connection.h"
+#include "crash_note.h"
 #include "disk_worker.h"
 #include "http_port.h"
 #include "listener.h"
@@ -41,6 +42,7 @@ struct runtime {
     uint64_t warnings_read_ms;
     struct config_facts warnings_know;
     struct log log;
+    struct crash_note crash_note;
     struct loop loop;
     struct resolver *resolver;
     struct disk_workers *workers;

@@ -92,6 +92,7 @@ struct config {
     char *requirepass;       /* "#" and the hash of the password; "": there is none */
     uint64_t latency_event_ms, idle_timeout_s;
     char *queues;
+    char *skip_command;
     struct encoding_settings encodings;
     uint64_t list_listpack_size, list_compress_depth; /* only told again */
     uint64_t log_level;                               /* enum replica_log_level */

@@ -2,6 +2,7 @@
  * each other. */
 #include "config_internal.h"
 #include "queue_names.h"
+#include "skip_rule.h"
 
 #include <errno.h>
 #include <inttypes.h>
@@ -251,9 +252,18 @@ static void check_queues(const struct config *config, struct config_errors *erro
     }
 }
 
+static void check_skips(const struct config *config, struct config_errors *errors)
+{
+    char problem[CONFIG_TEXT_BYTES_MAX];
+    if (!skip_rule_check_list(config->skip_command, problem, sizeof problem)) {
+        config_complain(config, errors, "skip-command", "%s", problem);
+    }
+}
+
 void config_check_values(const struct config *config, struct config_errors *errors)
 {
     check_queues(config, errors);
+    check_skips(config, errors);
     check_timing(config, errors);
     check_sizes(config, errors);
 }

@@ -299,6 +299,11 @@ const struct setting config_settings[] = {
      "SIZE", "How much of the log and the data is reread each second, to find corruption. 0: none."},
     {GROUP_STORAGE, "scrub-pause", FIXED, SETTING_DURATION, AT(replica.scrub_pause_ms), "10m", 10,
      7 * 24 * 60 * MINUTE, NULL, "TIME", "The pause before each pass of that scrub."},
+    {GROUP_STORAGE, "skip-command", FIXED, SETTING_LIST, AT(skip_command), "", 0, 0, NULL,
+     "ENTRY.NUMBER:WHAT,...",
+     "For a command of the log that crashes every node: the cluster skips it. Copy the value from the log "
+     "line "
+     "died-at-command, and give it to all nodes."},
     {GROUP_STORAGE, "log-map-size", FIXED, SETTING_SIZE, AT(log_map_bytes), "64GiB", 16 * MIB, 16 * TIB, NULL,
      "SIZE",
      "The most that the log may grow to. It takes address space, not disk space. At least four times "

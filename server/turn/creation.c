@@ -41,6 +41,7 @@
 #include "senders.h"
 #include "sessions.h"
 #include "shutdown.h"
+#include "skips.h"
 #include "snapshot.h"
 #include "statistics.h"
 #include "versions.h"
@@ -268,6 +269,7 @@ struct replica_parts {
     struct senders senders;
     struct sessions sessions;
     struct shutdown shutdown;
+    struct skips skips;
     struct snapshots snapshots;
     struct statistics statistics;
     struct node_view_story story;
@@ -311,6 +313,7 @@ static struct replica *allocate_parts(void)
     replica->senders = &parts->senders;
     replica->sessions = &parts->sessions;
     replica->shutdown = &parts->shutdown;
+    replica->skips = &parts->skips;
     replica->snapshots = &parts->snapshots;
     replica->statistics = &parts->statistics;
     replica->story = &parts->story;
@@ -393,6 +396,7 @@ void replica_destroy(struct replica *replica)
     locked_read_abandon(replica);
     sessions_close(replica);
     apply_destroy(replica);
+    skips_deinit(replica->skips);
     batches_destroy(replica);
     forwarding_destroy(replica);
     sessions_destroy(replica);

@@ -7,6 +7,7 @@
 #include "gateway_row.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "skips.h"
 #include "storage_error.h"
 #include "versions.h"
 #include "waiters_row.h"
@@ -78,6 +79,13 @@ enum storage_status log_replay_save(struct log_replay *replay, struct storage_er
         map_checkpoint_finish(replica->map, checkpoint);
     }
     return status;
+}
+
+void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry *entry)
+{
+    if (entry->type == RAFT_ENTRY_COMMANDS) {
+        skips_note_entry(replay->replica, entry->bytes, entry->size);
+    }
 }
 
 static bool try_apply(struct replica *replica, const struct archive_entry *archived)

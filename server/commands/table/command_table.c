@@ -157,6 +157,16 @@ static const struct command GATEWAY = {
     .rules = COMMAND_RULES_VERSION_OF_GATEWAYS,
 };
 
+static const struct command SKIP = {
+    .name = "kvd.skip",
+    .opcode = COMMAND_OPCODE_SKIP,
+    .arity = 2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = command_note,
+    .group = GROUP_GENERIC,
+    .rules = COMMAND_RULES_VERSION_OF_SKIPS,
+};
+
 static const struct command PIECE = {
     .name = "kvd.piece",
     .opcode = COMMAND_OPCODE_PIECE,
@@ -275,27 +285,13 @@ static const struct command CLUSTER_CONFIG = {
     .rules_of = cluster_settings_rules,
 };
 
-static const struct command *const INTERNAL[] = {&PURGE,
-                                                 &CLOCK,
-                                                 &TRANSACTION,
-                                                 &READ_TRANSACTION,
-                                                 &ORIGIN,
-                                                 &EFFECTS,
-                                                 &ADD_SCRIPTS,
-                                                 &REPLACE_SCRIPTS,
-                                                 &LED_TRANSACTION,
-                                                 &ADD_USERS,
-                                                 &REPLACE_USERS,
-                                                 &LED_ACL,
-                                                 &CLUSTER_CONFIG,
-                                                 &POP,
-                                                 &SEED,
-                                                 &SETTLE,
-                                                 &PIECE,
-                                                 &UPLOADED,
-                                                 &DROP_UPLOAD,
-                                                 &GATEWAY,
-                                                 &EVICT};
+static const struct command *const INTERNAL[] = {
+    &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
+    &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
+    &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
+    &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE,
+    &PIECE,           &UPLOADED,  &DROP_UPLOAD,   &GATEWAY,
+    &EVICT,           &SKIP};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

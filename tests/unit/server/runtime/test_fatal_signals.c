@@ -112,6 +112,7 @@ static void a_fault_ends_the_process_by_its_signal_with_a_word_before(void **sta
         assert_true(WIFSIGNALED(status));
         assert_int_equal(WTERMSIG(status), SIGSEGV);
         assert_non_null(strstr(said, "memory that is not there was used (SIGSEGV)"));
+        assert_null(strstr(said, "file")); /* nothing points to the data */
         assert_string_equal(strchr(said, '\n'), "\n");
     }
 }
@@ -146,7 +147,7 @@ static void no_signal_ends_a_process_without_a_word(void **state)
             assert_ptr_equal(strstr(said, "kvd: "), said);
             assert_string_equal(strchr(said, '\n'), "\n");
         } else {
-            assert_int_equal(WEXITSTATUS(status), sent == SIGBUS ? REPLICA_EXIT_CORRUPT : 0);
+            assert_int_equal(WEXITSTATUS(status), 0);
         }
     }
 }
