@@ -19,6 +19,27 @@ VALUES = [*NUMBERS, "", "x", "abcabc", "10.5", " 1", "+1", "01", "1 ", "0x10", "
 EXPONENTS = ["3.0e3", "1e200"]  # no values: with digits behind them, they would be numbers that kvd does not have
 FAR = 4102444800  # seconds: 2100-01-01
 
+# Each takes two keys and a digit.
+SCRIPTS = [
+    "return redis.call('GET', KEYS[1])",
+    "return redis.call('INCRBY', KEYS[1], ARGV[1])",
+    "redis.call('SET', KEYS[1], ARGV[1]); return {redis.call('GET', KEYS[1]), redis.call('STRLEN', KEYS[2]), 1.9, false}",
+    "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end",
+    "local answer = redis.pcall('INCR', KEYS[1]); return type(answer) == 'table' and answer or {answer}",
+    "return redis.call('RENAME', KEYS[1], KEYS[2])",
+    "redis.call('SET', KEYS[1], '3.0e' .. ARGV[1]); return redis.call('INCRBYFLOAT', KEYS[1], ARGV[1])",
+    "return {redis.sha1hex(ARGV[1]), cjson.encode({1, ARGV[1]}), bit.bxor(5, ARGV[1])}",
+    "redis.call('SET', KEYS[1], 1); redis.call('DEL', KEYS[1]); return redis.call('EXISTS', KEYS[2])",
+    "redis.call('SET', ARGV[1], 1); redis.call('DEL', KEYS[1]); local keys = redis.call('KEYS', '*'); table.sort(keys); "
+    "local size = redis.call('DBSIZE'); redis.call('DEL', ARGV[1]); return {size, keys, redis.call('SCAN', 0, 'COUNT', 100)[1]}",
+    "redis.call('FLUSHALL'); redis.call('SET', KEYS[1], 'x'); return {redis.call('RANDOMKEY'), redis.call('DBSIZE')}",
+    "return redis.call('EXISTS', redis.call('RANDOMKEY') or 'none')",
+    "redis.call('SELECT', ARGV[1]); redis.call('APPEND', KEYS[1], 'x'); return {redis.call('GET', KEYS[2]), redis.call('DBSIZE')}",
+    "local moved = redis.call('MOVE', KEYS[1], 2); redis.call('SELECT', 2); redis.call('RENAME', KEYS[1], KEYS[2]); return moved",
+    "redis.call('SET', KEYS[1], 'x'); redis.call('SELECT', ARGV[1]); redis.call('FLUSHDB'); return redis.call('COPY', KEYS[1], KEYS[1], 'DB', 1)",
+    "redis.call('SWAPDB', 0, ARGV[1]); return redis.call('GET', KEYS[1])",
+]
+
 
 def any_key(choose):
     return choose.choice(SHORT_KEYS if choose.random() < 0.7 else LONG_KEYS)

@@ -5,31 +5,10 @@ import random
 import re
 
 from kvd_cluster import Cluster, kvd_binary
-from random_commands import KEY_BYTES_MAX, LONG_KEYS, any_command, any_key, comparable, model
+from random_commands import KEY_BYTES_MAX, LONG_KEYS, SCRIPTS, any_command, any_key, comparable, model
 from redis_reference import RedisReference
 from resp import Connection
 from seeds import seeded_random
-
-SCRIPTS = [
-    "return redis.call('GET', KEYS[1])",
-    "return redis.call('INCRBY', KEYS[1], ARGV[1])",
-    "redis.call('SET', KEYS[1], ARGV[1]); return {redis.call('GET', KEYS[1]), redis.call('STRLEN', KEYS[2]), 1.9, false}",
-    "if redis.call('GET', KEYS[1]) == ARGV[1] then return redis.call('DEL', KEYS[1]) else return 0 end",
-    "local answer = redis.pcall('INCR', KEYS[1]); return type(answer) == 'table' and answer or {answer}",
-    "return redis.call('RENAME', KEYS[1], KEYS[2])",
-    "redis.call('SET', KEYS[1], '3.0e' .. ARGV[1]); return redis.call('INCRBYFLOAT', KEYS[1], ARGV[1])",
-    "return {redis.sha1hex(ARGV[1]), cjson.encode({1, ARGV[1]}), bit.bxor(5, ARGV[1])}",
-    "redis.call('SET', KEYS[1], 1); redis.call('DEL', KEYS[1]); return redis.call('EXISTS', KEYS[2])",
-    "redis.call('SET', ARGV[1], 1); redis.call('DEL', KEYS[1]); local keys = redis.call('KEYS', '*'); table.sort(keys); "
-    "local size = redis.call('DBSIZE'); redis.call('DEL', ARGV[1]); return {size, keys, redis.call('SCAN', 0, 'COUNT', 100)[1]}",
-    "redis.call('FLUSHALL'); redis.call('SET', KEYS[1], 'x'); return {redis.call('RANDOMKEY'), redis.call('DBSIZE')}",
-    "return redis.call('EXISTS', redis.call('RANDOMKEY') or 'none')",
-    "redis.call('SELECT', ARGV[1]); redis.call('APPEND', KEYS[1], 'x'); return {redis.call('GET', KEYS[2]), redis.call('DBSIZE')}",
-    "local moved = redis.call('MOVE', KEYS[1], 2); redis.call('SELECT', 2); redis.call('RENAME', KEYS[1], KEYS[2]); return moved",
-    "redis.call('SET', KEYS[1], 'x'); redis.call('SELECT', ARGV[1]); redis.call('FLUSHDB'); return redis.call('COPY', KEYS[1], KEYS[1], 'DB', 1)",
-    "redis.call('SWAPDB', 0, ARGV[1]); return redis.call('GET', KEYS[1])",
-]
-
 
 # SWAPDB changes all keys of both databases that are watched, also absent ones. BITFIELD makes a key or a longer value even if each of
 # its operations fails; Redis does not tell those who watch it.

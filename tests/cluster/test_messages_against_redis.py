@@ -32,14 +32,6 @@ def redis(tmp_path_factory):
 
 
 class Pushed(TypedConnection):
-    def _parse(self, deadline):
-        while not self._buffer:
-            self._receive(deadline)
-        if self._buffer[:1] != b">":
-            return super()._parse(deadline)
-        self._buffer[0] = ord("*")
-        return super()._parse(deadline)._replace(kind=">")
-
     def ask(self, *requests):
         """All that comes because of them."""
         for request in [*requests, ("PING", END)]:

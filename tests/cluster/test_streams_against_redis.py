@@ -6,7 +6,6 @@ with the other. KVD_TEST_LONG=N repeats the random tests N times.
 
 import os
 import random
-import re
 
 import pytest
 
@@ -14,6 +13,7 @@ from key_listener import KeyListener, config_set, set_mark
 from random_streams import AGE_MS, HIGHEST, KEYS, StreamCommands
 from resp import Connection
 from seeds import seeded_random
+from stream_replies import NOT_IN_REDIS_7_0, OWN_FIELDS, comparable, described
 from two_servers import TwoServers, Typed, leaves, pairs_of_servers
 
 LONG = max(1, int(os.environ.get("KVD_TEST_LONG", 0)))
@@ -21,35 +21,7 @@ PROGRAMS = {"7.0": "redis-server", "8": os.environ.get("KVD_TEST_NEWER_REDIS")}
 pytestmark = pytest.mark.seconds(120 + 60 * LONG)
 
 OK = Typed("+", b"OK")
-OWN_FIELDS = {b"lag", b"radix-tree-keys", b"radix-tree-nodes"}
-TIMES = {b"idle", b"inactive", b"seen-time", b"active-time"}
 EVENTS = {"xadd", "xdel", "xtrim", "xsetid", "xgroup-create", "xgroup-createconsumer", "xgroup-delconsumer", "xgroup-destroy", "xgroup-setid"}
-
-
-class Time(int):
-    """Equal to those that are near. -1 is "never"."""
-
-    def __eq__(self, other):
-        return (self < 0) == (other < 0) and abs(self - other) < AGE_MS // 100
-
-
-def with_times(pendings):
-    return Typed(pendings.kind, [Typed(one.kind, [*one.value[:-2], Typed(one.value[-2].kind, Time(one.value[-2].value)), one.value[-1]])
-                                 for one in pendings.value])
-
-
-def described(reply, left_out):
-    """Of XINFO: a map, or a list of maps."""
-    if not reply.value or reply.value[0].kind != "$":
-        return Typed(reply.kind, [described(part, left_out) for part in reply.value])
-    parts = []
-    for name, value in zip(reply.value[::2], reply.value[1::2]):
-        if name.value in TIMES:
-            value = Typed(value.kind, Time(value.value))
-        elif value.kind == "*" and name.value in (b"groups", b"consumers", b"pending"):
-            value = with_times(value) if name.value == b"pending" else described(value, left_out)
-        parts += [] if name.value in left_out else [name, value]
-    return Typed(reply.kind, parts)
 
 
 class WithStreams(TwoServers):
@@ -59,19 +31,10 @@ class WithStreams(TwoServers):
         self.is_old = b"active-time" not in leaves(self.theirs.pipeline([
             ("XGROUP", "CREATE", "x", "g", 0, "MKSTREAM"), ("XGROUP", "CREATECONSUMER", "x", "g", "c"), ("XINFO", "STREAM", "x", "FULL"),
             ("DEL", "x"), ("CONFIG", "SET", "sanitize-dump-payload", "yes")])[2])
-        self.left_out = OWN_FIELDS | ({b"inactive", b"active-time"} if self.is_old else {b"entries-read"})
-
-    def comparable(self, request, reply):
-        if reply.kind == "-":
-            return Typed("-", re.sub(rb"(?<=Unbalanced).*", b"", reply.value))  # each version has other words
-        if request[0] == "XINFO":
-            return described(reply, self.left_out)
-        if request[0] == "MEMORY":
-            return Typed(reply.kind, reply.value and int(reply.value) > 0)
-        return with_times(reply) if request[0] == "XPENDING" and len(request) > 3 else reply
+        self.left_out = OWN_FIELDS | (NOT_IN_REDIS_7_0 if self.is_old else {b"entries-read"})
 
     def compare(self, request, mine, reference):
-        super().compare(request, self.comparable(request, mine), self.comparable(request, reference))
+        super().compare(request, *(comparable(request, reply, self.left_out) for reply in (mine, reference)))
 
     def compare_streams(self, keys=KEYS):
         self.ask(*(request for key in keys for request in (("XINFO", "STREAM", key, "FULL", "COUNT", 0), ("EXPIRETIME", key))))

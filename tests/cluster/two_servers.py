@@ -38,7 +38,7 @@ class TypedConnection(Connection):
     def _parse(self, deadline: float) -> Typed:
         line = self._take_line(deadline)
         kind, rest = chr(line[0]), line[1:]
-        if kind in "*~%" and rest != b"-1":
+        if kind in "*~%>" and rest != b"-1":
             return Typed(kind, [self._parse(deadline) for _ in range(int(rest) * (2 if kind == "%" else 1))])
         if kind == "$" and rest != b"-1":
             return Typed(kind, self._take(int(rest) + 2, deadline)[:-2])
@@ -75,7 +75,7 @@ def comparable(request: Request, reply: Typed, is_small: bool) -> Any:
     name = request[0]
     if reply.kind == "-":
         return reply
-    if name.startswith(("Z", "GEO")):
+    if name.startswith(("Z", "BZ", "GEO")):
         reply = with_scores_as_numbers(reply)
     if name.endswith("SCAN"):
         has_order = is_small and name in ("HSCAN", "ZSCAN")
@@ -97,8 +97,24 @@ def check_order_of_integers(request: Request, reply: Typed) -> None:
 
 
 def short(thing: Any) -> str:
-    text = re.sub(r"(.)\1{20,}", lambda run: f"{run[1]}<{len(run[0])} times>", repr(thing).replace("Typed(kind=", "(").replace("value=", ""))
+    text = re.sub(r"(\\+x..|.)\1{20,}", lambda run: f"{run[1]}<{len(run[0]) // len(run[1])} times>",
+                  repr(thing).replace("Typed(kind=", "(").replace("value=", ""))
     return text if len(text) < 700 else text[:500] + " ... " + text[-200:]
+
+
+def compare_replies(request: Request, mine: Typed, reference: Typed, is_small: bool = False) -> None:
+    if request[0].endswith("SCAN") and mine.kind == reference.kind == "*" and \
+            (mine.value[0].value, reference.value[0].value, request[1 if request[0] == "SCAN" else 2]) != (b"0", b"0", 0):
+        return  # a part of a walk: each server has its own steps
+    if request[:2] in (("ZRANGE", "found"), ("ZRANGE", b"found")) and outline(mine) == outline(reference):
+        numbers = [leaves(with_scores_as_numbers(reply)) for reply in (mine, reference)]
+        assert numbers[0] == pytest.approx(numbers[1], rel=1e-12)
+        return
+    if comparable(request, mine, is_small) != comparable(request, reference, is_small):
+        pairs = zip(*(leaves(with_scores_as_numbers(reply)) for reply in (mine, reference)))
+        first = next((pair for pair in pairs if pair[0] != pair[1]), None)
+        raise AssertionError(f"{short(request)}\nkvd   {short(mine)}\nredis {short(reference)}\nfirst difference: {short(first)}")
+    check_order_of_integers(request, mine)
 
 
 class TwoServers:
@@ -120,18 +136,7 @@ class TwoServers:
         self.theirs.close()
 
     def compare(self, request: Request, mine: Typed, reference: Typed) -> None:
-        if request[0].endswith("SCAN") and mine.kind == reference.kind == "*" and \
-                (mine.value[0].value, reference.value[0].value, request[1 if request[0] == "SCAN" else 2]) != (b"0", b"0", 0):
-            return  # a part of a walk: each server has its own steps
-        if request[:2] in (("ZRANGE", "found"), ("ZRANGE", b"found")) and outline(mine) == outline(reference):
-            numbers = [leaves(with_scores_as_numbers(reply)) for reply in (mine, reference)]
-            assert numbers[0] == pytest.approx(numbers[1], rel=1e-12)
-            return
-        if comparable(request, mine, self.is_small) != comparable(request, reference, self.is_small):
-            pairs = zip(*(leaves(with_scores_as_numbers(reply)) for reply in (mine, reference)))
-            first = next((pair for pair in pairs if pair[0] != pair[1]), None)
-            raise AssertionError(f"{short(request)}\nkvd   {short(mine)}\nredis {short(reference)}\nfirst difference: {short(first)}")
-        check_order_of_integers(request, mine)
+        compare_replies(request, mine, reference, self.is_small)
 
     def ask(self, *requests: Request) -> list[Typed]:
         """Sends them at once."""

@@ -1,0 +1,100 @@
+"""known_differences.py: where test_together_against_redis.py lets kvd differ from redis-server 7.0, and why.
+
+All else must be equal, with its RESP types. two_servers.py and stream_replies.py add what holds for the replies of single commands.
+"""
+
+import re
+
+import random_commands
+import stream_replies
+from random_collections import Request
+from two_servers import DRAWS, Typed
+
+# ---- faults of kvd ------------------------------------------------------------------------------------
+# An application can notice these. The draw avoids each for as long as it is listed here: take it out when it is mended.
+
+FAULTS = {
+    "MONITOR shows the commands of a transaction that WATCH has stopped",
+    "CLIENT KILL, CLIENT UNBLOCK and REDIRECT reach only the clients of one node",
+    "MONITOR shows only the clients of one node",
+    "a gateway closes a monitor when its node dies",
+    "subscribers behind a gateway miss the messages of a failover",
+    "a gateway logs in again at a failover, so it needs the old password",
+    "CLIENT REPLY inside a transaction has other replies",
+    "a small collection may need several scans",
+}
+
+
+def has_fault(fault: str) -> bool:
+    return fault in FAULTS
+
+
+# ---- requests that are not drawn ----------------------------------------------------------------------
+
+SOUND_XREAD = r"XREAD(GROUP GROUP \S* \S*)?( COUNT -?\d+| NOACK)* STREAMS( \S+ \S+)+"
+
+
+def is_drawn(request: Request, features: set[str]) -> bool:
+    name = request[0]
+    if name in DRAWS or name in ("RANDOMKEY", "INFO"):  # two servers of Redis answer these differently too
+        return False
+    if name == "EXPIRE" and {"GT", "LT"} & set(request[3:]):  # the answer can depend on the millisecond
+        return False
+    if name.endswith("SCAN") and has_fault("a small collection may need several scans"):
+        return False
+    if random_commands.model(request) != request:  # Redis 7.0 lacks the command
+        return False
+    # Redis finds keys in some malformed requests, and says NOPERM where kvd names the mistake. Neither runs them.
+    if "users" in features and name.startswith("XREAD") and not re.fullmatch(SOUND_XREAD, " ".join(map(str, request))):
+        return False
+    # kvd counts SWAPDB as a change of absent keys too, and BITFIELD as a change if it makes a key and then overflows. That costs a
+    # client of WATCH one more try, and a cache one more read. Both must expect that at any time.
+    if "watch" in features and "SWAPDB" in str(request[:2]):
+        return False
+    return not (name == "BITFIELD" and "FAIL" in request and features & {"watch", "tracking"})
+
+
+# ---- replies ------------------------------------------------------------------------------------------
+
+def comparable(request: Request, reply: Typed) -> Typed:
+    name = request[0]
+    if reply.kind == "-" and name.startswith("EVAL"):  # the rest names the line of the script
+        return Typed("-", reply.value.split()[0])
+    if reply.kind == "-" and name == "XREADGROUP" and reply.value.startswith((b"UNBLOCKED the", b"NOGROUP", b"WRONGTYPE")):
+        return Typed("-", b"NOGROUP") if "BLOCK" in request else reply  # kvd has the error of Redis 7.2 for a stream that went away
+    if reply.kind == ":" and name in ("TTL", "PTTL", "EXPIRETIME", "PEXPIRETIME") and int(reply.value) > 0:  # time passes
+        return Typed(":", stream_replies.Time(int(reply.value) * (1 if name[0] == "P" else 1000)))
+    if reply.kind == "$" and name == "DUMP":  # the bytes have a meaning only for RESTORE, which is compared
+        return Typed("$", reply.value is None)
+    return stream_replies.comparable(request, reply, stream_replies.OWN_FIELDS | stream_replies.NOT_IN_REDIS_7_0)
+
+
+def are_both_refusals(mine: Typed, reference: Typed) -> bool:
+    """A script's call that is both malformed and forbidden gets either error. Nobody can rely on a call that never works."""
+    forbidden = b"ERR The user executing"
+    return mine.kind == reference.kind == "-" and reference.value.startswith(forbidden) and mine.value.startswith(b"ERR") and \
+        not mine.value.startswith(forbidden)
+
+
+def is_monitored(requests: list[Request], reply: Typed) -> bool:
+    """MONITOR shows what has run. Redis leaves out some requests that it refuses, and kvd some more. A follower shows the calls of a script
+    up to a limit, and then says that there were more."""
+    if any(request[0].startswith(("EVAL", "FCALL")) for request in requests) and len(str(requests)) > 20_000:
+        return False
+    return all(part.kind != "-" for part in [reply, *(reply.value if reply.kind == "*" and reply.value else [])])
+
+
+# ---- pushed messages ----------------------------------------------------------------------------------
+
+def may_drop_cache(features: set[str], place: str, has_changing_rights: bool) -> bool:
+    """kvd invalidates all keys where Redis leaves a cache stale (SWAPDB) or names keys that its user may not read. A gateway does so when its
+    node has no leader. The application reads these keys once more."""
+    swaps = "databases" in features and "watch" not in features
+    return swaps or has_changing_rights or (place == "gateway" and bool(features & {"handovers", "crashes"}))
+
+
+def line_of(message: Typed) -> tuple[bool, bytes, bytes]:
+    """Messages are in order within their line. Redis has no order between the patterns that match a message. And an event and a
+    published message come from two connections, or the message is sent after the event's write in both servers."""
+    kind, channel = message.value[0].value, message.value[-2].value
+    return channel.startswith(b"__key"), kind, message.value[1].value if kind == b"pmessage" else b""
