@@ -15,7 +15,8 @@
 #   make sim        build/kvsim, the simulator (tests/sim)
 #   make soak       the simulator with new seeds for MINUTES (30); seeds that fail stay in build/failed-seeds;
 #                   SOAK="--set snapshots=1": each with members that come and go
-#   make soak-redis random requests with new seeds, to kvd and to Redis, for MINUTES or until they differ
+#   make soak-redis random requests with new seeds, to kvd and to Redis, for MINUTES or until they differ;
+#                   V=asan: nodes and gateways run under the sanitizer, and a report is a failure
 #   make mutants    proves that the simulator finds known bugs; rewrites tests/sim/mutants/results.md
 #   make bench      the benchmark of tests/bench, thirty-five to forty-five minutes; BENCH=--quick: three
 #   make test-kubernetes
@@ -365,10 +366,12 @@ NEWER_REDIS ?= $(B)/redis/redis-server
 soak: sim
 	@$(B)/kvsim $(SOAK) --seeds $$(date +%s)000:100000000 --seconds $$(($(MINUTES) * 60)) --run-seconds 600 --keep-failures $(B)/failed-seeds
 
+SOAK_REDIS = KVD_BINARY=$(B)/kvd KVD_TEST_SEED=new KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) \
+	/usr/bin/python3 -B -m pytest -p no:cacheprovider -q --tb=short
 soak-redis: programs $(NEWER_REDIS)
 	@end=$$(($$(date +%s) + $(MINUTES) * 60)); while [ $$(date +%s) -lt $$end ]; do \
-		KVD_TEST_SEED=new KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -q --tb=short \
-			tests/cluster/test_*against_redis.py tests/cluster/test_blocking.py tests/cluster/test_scripts.py || exit 1; done
+		KVD_TEST_LONG=10 $(SOAK_REDIS) tests/cluster/test_together_against_redis.py || exit 1; \
+		$(SOAK_REDIS) tests/cluster/test_*against_redis.py tests/cluster/test_blocking.py tests/cluster/test_scripts.py || exit 1; done
 
 mutants: sim
 	@tests/sim/mutants/run --table tests/sim/mutants/results.md
