@@ -14,7 +14,7 @@ from gateways import Gateway
 from kvd_cluster import Cluster, Node, wait_until
 from mirrors import SECONDS_MAX, Mirror
 from random_collections import Request
-from resp import Connection
+from resp import Connection, encode_argument
 from two_servers import READ_ALL, Typed, leaves, short
 
 # A busy machine must not look like a failure. The death of a process is noticed at once anyway.
@@ -153,6 +153,8 @@ class MirroredCluster:
         """Sends them at once, and compares their replies."""
         self.log += [(f"{mirror.name} {'+' if place else '>'}", request) for place, request in enumerate(requests)]
         self.tally[f"requests at a {self.place(mirror.address)} in RESP{mirror.protocol}"] += len(requests)
+        if mirror.cache and mirror.cache.is_noloop:  # Redis counts the pop of a waiter as a write of the client that wakes it
+            mirror.cache.loose |= {encode_argument(word) for waiter in self.waiters() for word in waiter.unanswered[0]}
         mirror.send(list(requests))
         replies = mirror.collect(self.is_blocked_in_redis)
         if mirror.wait:
