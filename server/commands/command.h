@@ -275,6 +275,7 @@ struct command_context {
         struct reply_stream *stream; /* see large_replies.h; NULL: the reply is kept whole */
         bool touches_nothing;        /* CLIENT NO-TOUCH */
         bool has_sent;               /* out: a part of its reply has left */
+        bool is_stopped_by_watch;    /* out: it is a transaction, and none of its commands has run */
         bool is_ahead_of_map; /* out: it met one that has by log_time_ms, and not by the map's log time */
     } read;
 

@@ -7,6 +7,13 @@ struct command_call command_call_of(const struct command_context *context)
                                  context->database};
 }
 
+struct command_call command_call_as_run(const struct command_context *context)
+{
+    struct command_call call = command_call_of(context);
+    call.count = context->read.is_stopped_by_watch ? 1 : call.count;
+    return call;
+}
+
 uint32_t command_call_rules(const struct command_call *call)
 {
     const uint32_t rules = command_rules_needed(call->command, call->arguments, call->count);

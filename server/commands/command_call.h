@@ -17,6 +17,8 @@ struct command_call {
 
 /* What runs with this context. */
 struct command_call command_call_of(const struct command_context *context);
+/* The same afterwards. A transaction that WATCH has stopped has no commands. */
+struct command_call command_call_as_run(const struct command_context *context);
 /* The context of a write that the command of `cause` brings about, in the same step. No client has sent it,
  * and it has limits of its own. */
 struct command_context command_call_caused_by(const struct command_context *cause,

@@ -46,7 +46,7 @@ static void end_request(struct replica *replica, struct requester requester,
         return;
     }
     if ((replica->has_monitors || replica->key_listeners_count > 0) && !replica->application->is_skipped) {
-        const struct command_call call = command_call_of(context);
+        const struct command_call call = command_call_as_run(context);
         replica->requesters->was_run(replica, requester, &call, replica->application->batch != NULL);
     }
     if (is_large) {

@@ -528,7 +528,8 @@ bool transaction_answer_again(struct command_context *context)
 /* It is read on the node that holds what its connection watches. */
 void command_read_transaction(struct command_context *context)
 {
-    if (!transaction_is_unchanged(context)) {
+    context->read.is_stopped_by_watch = !transaction_is_unchanged(context);
+    if (context->read.is_stopped_by_watch) {
         if (!context->read.met_due_key) {
             reply_null_array(context->reply);
         }

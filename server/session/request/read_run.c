@@ -153,7 +153,7 @@ void read_run_end(struct replica *replica, struct read_run *run)
         run_in_log(replica, client, number, &run->context);
         return;
     }
-    const struct command_call call = command_call_of(&run->context);
+    const struct command_call call = command_call_as_run(&run->context);
     if (client->info.tracking.is_on) {
         tracking_note_read(client, &call, true);
     }

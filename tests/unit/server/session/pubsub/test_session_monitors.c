@@ -74,6 +74,13 @@ static void a_transaction_is_shown_whole(void **state)
     cluster_send_lines(client, (const char *const[]){"MULTI", "NOSUCH", "EXEC", "MULTI", "DISCARD", NULL});
     assert_string_equal(seen(cluster, watcher),
                         WHO "\"MULTI\"\n" WHO "\"EXEC\"\n" WHO "\"MULTI\"\n" WHO "\"DISCARD\"\n");
+    const char *const stopped_by_watch[] = {"GET k", "DEL k"};
+    for (size_t i = 0; i < 2; i++) {
+        cluster_send_lines(client, (const char *const[]){"WATCH k", "SET k v", NULL});
+        (void)seen(cluster, watcher);
+        cluster_send_lines(client, (const char *const[]){"MULTI", stopped_by_watch[i], "EXEC", NULL});
+        assert_string_equal(seen(cluster, watcher), WHO "\"MULTI\"\n" WHO "\"EXEC\"\n");
+    }
     cluster_destroy(cluster);
 }
 
