@@ -14,7 +14,6 @@ from two_servers import DRAWS, Typed
 # An application can notice these. The draw avoids each for as long as it is listed here: take it out when it is mended.
 
 FAULTS = {
-    "MONITOR shows the commands of a transaction that WATCH has stopped",
     "CLIENT KILL, CLIENT UNBLOCK and REDIRECT reach only the clients of one node",
     "MONITOR shows only the clients of one node",
     "a gateway closes a monitor when its node dies",

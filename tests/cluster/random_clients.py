@@ -277,8 +277,11 @@ class Round:
             if (one in users and one.queued is not None) or (one.wait and one is not client):
                 self.finish(one)
         both.settle()
-        behind = [*(Racing(("PUBLISH", channel, "too late")) for channel in CHANNELS), ("SET", "a", 0), *(self.feeding(client) if client.wait else [])]
+        behind: list[Request] = [*(Racing(("PUBLISH", channel, "too late")) for channel in CHANNELS), ("SET", "a", 0)]
         asks_again = rules is not None and self.is_refused(client, rules)
+        # A waiter that only loses a channel may take its job before it is closed, like any worker that loses its connection.
+        if client.wait and (rules is None or asks_again or not client.subscriptions):
+            behind += self.feeding(client)
         with both.visitor(self.anywhere()) as administrator:
             if asks_again:  # as Redis does since 7.2 when the waiter is woken
                 both.redis_probe.command("CLIENT", "UNBLOCK", client.id.theirs)
@@ -311,8 +314,6 @@ class Round:
             marked: list[Request] = [mark, *some, mark]
             replies = [self.both.ask(client, request)[0] for request in marked]
             mine, reference = (lines_between(side, mark[1].encode()) for side in (self.monitors[address].ours, self.monitors[address].theirs))
-            if some[-1] == ("EXEC",) and replies[-2].value is None and has_fault("MONITOR shows the commands of a transaction that WATCH has stopped"):
-                continue
             assert mine == reference or not is_monitored(some, replies[-2]), f"the monitor of {client.name}\nkvd   {short(mine)}\nredis {short(reference)}"
 
     def hand_over(self, _: Mirror) -> None:
