@@ -53,6 +53,7 @@ static void hear(struct world *world, struct argument bytes)
         gateway_node_input(world->node, bytes.bytes, bytes.size);
     }
     gateway_end_turn(world->gateway);
+    gateway_check(world->gateway);
 }
 
 static void hear_frame(struct world *world, enum frame_kind kind, uint16_t lane, struct argument body)
@@ -67,6 +68,7 @@ static void pass_time(struct world *world)
 {
     gateway_set_time(world->gateway, world->now_ms += 200);
     gateway_end_turn(world->gateway);
+    gateway_check(world->gateway);
 }
 
 static void fail_over(struct world *world, uint32_t id, struct argument kept)
@@ -100,7 +102,8 @@ static size_t step(struct world *world, uint8_t choice, struct argument bytes)
                                            "reset\n",
                                            "bzmpop 0 1 z min\n",
                                            "acl save\n",
-                                           "discard\n"};
+                                           "discard\n",
+                                           "multi\nincr k\ninfo\nexec\n"};
     static const char *const REPLIES[] = {".",      "+OK\r\n.", "-ERR\r\n.", "*2\r\n", "$1\r\nl\r\n",
                                           ">1\r\n", "@24\r\n",  "\r\n",      "_\r\n"};
     const uint16_t number = choice % LANES;

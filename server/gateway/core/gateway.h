@@ -55,6 +55,8 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
 void gateway_destroy(struct gateway *gateway);
 void gateway_set_time(struct gateway *gateway, uint64_t now_ms);
 void gateway_end_turn(struct gateway *gateway);
+/* Right after that: asserts what must hold. It looks at all connections, so only tests call it. */
+void gateway_check(const struct gateway *gateway);
 uint64_t gateway_deadline_ms(const struct gateway *gateway);
 const struct gateway_numbers *gateway_numbers(const struct gateway *gateway);
 /* It answers what has arrived, ends its clients, and has the cluster forget it. */

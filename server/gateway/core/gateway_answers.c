@@ -11,6 +11,7 @@
 /* A large reply is not copied. */
 static void pass_whole(struct gateway_lane *lane)
 {
+    assert(lane->whole_bytes <= byte_buffer_size(&lane->replies));
     const size_t size = lane->whole_bytes;
     if (size > GATEWAY_WINDOW_BYTES && byte_buffer_size(&lane->output) == 0) {
         byte_buffer_move(&lane->output, &lane->replies);
@@ -82,7 +83,10 @@ static void undo_multi(struct gateway_lane *lane)
 static void end_request(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
+    assert(flight_is_on(flight) && !flight_restores(flight) && !locals_are_asked(lane));
     const struct flight_request *request = &flight->requests[flight->answered_count];
+    assert(request->size <= flight->unanswered_bytes &&
+           flight->unanswered_bytes <= byte_buffer_size(&lane->input));
     const struct argument bytes = {byte_buffer_front(&lane->input), request->size};
     if (lane->has_error && lane->mode.of_exec == 0) {
         undo_multi(lane);
@@ -109,6 +113,7 @@ static void end_request(struct gateway_lane *lane)
 static void end_restoring_request(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
+    assert(flight_is_on(flight) && flight_restores(flight));
     if (lane->has_error && flight->answered_count < flight->setup_count) {
         lane_drop(lane);
         return;
@@ -126,6 +131,7 @@ static void end_restoring_request(struct gateway_lane *lane)
 void answers_give(struct gateway_lane *lane, struct argument reply)
 {
     const unsigned traits = flight_next_traits(&lane->flight);
+    assert(reply.size > 0 && lane->at_node == LANE_CLOSED && byte_buffer_size(&lane->replies) == 0);
     if ((traits & REQUEST_IS_EXEC) != 0) {
         lane_state_end_exec(lane, reply.size > 1 && reply.bytes[0] == '*' && reply.bytes[1] != '-');
     }

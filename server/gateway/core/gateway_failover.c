@@ -37,6 +37,7 @@ void failover_flush_caches(struct gateway *gateway)
 
 void failover_begin(struct gateway *gateway)
 {
+    assert(!gateway_is_attached(gateway));
     byte_buffer_deinit(&gateway->frames);
     failover_flush_caches(gateway);
     FOR_EACH_LANE (lane, gateway) {
@@ -122,6 +123,7 @@ void failover_end(struct gateway *gateway, bool is_known)
 {
     FOR_EACH_LANE (lane, gateway) {
         const struct flight *flight = &lane->flight;
+        assert(lane->at_node == LANE_CLOSED && !flight_restores(flight));
         while (!is_known && flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT && flight->has_write &&
                flight->answered_count <= flight->head.logged_count) {
             fail_request(lane);

@@ -68,6 +68,7 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
 
 static void add(struct flight *flight, struct flight_request request)
 {
+    assert(flight->stage == FLIGHT_IS_NEW && flight->answered_count == 0 && !flight_restores(flight));
     if ((request.traits & REQUEST_WRITES) != 0) {
         flight->has_write = true;
         flight->head.logged_count = (uint16_t)flight->head.count;
@@ -92,7 +93,7 @@ static void gather(struct gateway_lane *lane)
             return;
         }
         add(flight, request);
-        if ((request.traits & (REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS)) != 0) {
+        if ((request.traits & REQUESTS_THAT_END_A_FLIGHT) != 0) {
             return;
         }
         /* Reads before the first write are a flight of their own, which needs no commit. */
@@ -139,6 +140,7 @@ void flights_pack(struct gateway *gateway)
 {
     const struct argument frames = argument_of_buffer(&gateway->frames);
     if (frames.size > 0) {
+        assert(gateway_is_attached(gateway));
         reply_bulks(&(struct reply){&gateway->node->output, 2}, &frames, 1);
         byte_buffer_consume(&gateway->frames, frames.size);
         gateway->io.node_ready(gateway->io.context, gateway->node->connection);
@@ -178,6 +180,7 @@ static void announce(struct gateway_lane *lane)
 {
     struct gateway *gateway = lane->gateway;
     struct flight *flight = &lane->flight;
+    assert(lane->at_node == LANE_OPEN && flight_is_on(flight) && flight->unsent_bytes == flight->head.bytes);
     flight->head.number = ++gateway->flights_count;
     if ((flight_next_traits(flight) & REQUEST_BLOCKS) != 0) {
         flight->head.waited_ms = (uint32_t)min_u64(gateway->now_ms - lane->waiting_since_ms, UINT32_MAX);

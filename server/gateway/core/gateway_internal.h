@@ -1,4 +1,4 @@
-/* gateway_internal.h: what the files of this folder share. */
+/* gateway_internal.h: what the files of this folder share. gateway_check() asserts what the comments say. */
 #ifndef GATEWAY_INTERNAL_H
 #define GATEWAY_INTERNAL_H
 
@@ -7,7 +7,10 @@
 #include "request_traits.h"
 #include "subscription_set.h"
 
+#include <assert.h>
 #include <sys/queue.h>
+
+enum { REQUESTS_THAT_END_A_FLIGHT = REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS };
 
 struct flight_request {
     uint32_t size;
@@ -17,14 +20,14 @@ struct flight_request {
 
 /* Requests that go to the node together. The next flight begins when all are answered. */
 struct flight {
-    struct frame_flight head;
+    struct frame_flight head;        /* its number is 0 while it is new */
     struct flight_request *requests; /* none if it restores */
     uint32_t capacity;
     uint32_t answered_count;
-    uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight */
+    uint32_t unanswered_bytes, unsent_bytes; /* the last ones of the flight; the former begin `input` */
     uint32_t setup_count;                    /* if it restores: so many requests must succeed */
     enum { FLIGHT_IS_NEW, FLIGHT_AWAITS_GO, FLIGHT_HAS_LEFT } stage;
-    bool has_write;
+    bool has_write; /* unless it is new, it is then the `kept_flight` of its slot */
 };
 
 struct gateway_lane {
@@ -32,12 +35,16 @@ struct gateway_lane {
     void *connection; /* NULL: the application is gone */
     uint16_t number;
     struct frame_open open;
-    enum { LANE_CLOSED, LANE_OPEN, LANE_CLOSING } at_node;
+    enum {
+        LANE_CLOSED,
+        LANE_OPEN,
+        LANE_CLOSING
+    } at_node;            /* closed without a node; closing only if it is over */
     bool has_left;        /* nothing more comes from the application */
     bool has_given_up;    /* ... because it has waited for a reply in vain */
     bool has_hung_up;     /* ... and the node knows that */
     bool puts_back;       /* ... and `input` returns what was popped for it */
-    bool is_over;         /* no request is carried out any more */
+    bool is_over;         /* no request is carried out any more: it has no input and no flight */
     bool needs_login;     /* the node has said so, and has served no ordinary request since */
     bool needs_restore;   /* its state is not at the node yet */
     bool has_lost_state;  /* it has changed in a way that the gateway does not know */
@@ -123,10 +130,10 @@ struct gateway {
     uint64_t ready_ms;                       /* when it last heard that its node can serve */
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t flights_count, released_count;  /* the second is what the first was at the last release */
-    struct byte_buffer frames;               /* for the node, and not packed into a request yet */
+    struct byte_buffer frames; /* for the node, and not packed into a request yet; none after a turn */
     enum { GATEWAY_RUNS, GATEWAY_STOPS, GATEWAY_HAS_LEFT } life;
 
-    struct lanes all, due, sending; /* the last ones wait for room at the node */
+    struct lanes all, due, sending; /* none is due after a turn; the last ones wait for room at the node */
     struct lane_slot *slots;
     uint32_t slots_count, slots_capacity, first_free;
     struct resp_parser parser; /* to look at a request again */

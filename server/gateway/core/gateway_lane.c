@@ -51,6 +51,7 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port,
         .number = (uint16_t)(gateway->first_free - 1),
         .open = {.serial = (uint32_t)(++gateway->numbers.clients_total % GATEWAY_SERIALS),
                  .port = port != 0 ? port : (uint16_t)gateway->first_free}};
+    assert(gateway->slots[lane->number].lane == NULL);
     gateway->slots[lane->number].lane = lane;
     gateway->first_free = gateway->slots[lane->number].next_free;
     gateway->numbers.clients++;
@@ -108,6 +109,7 @@ bool gateway_client_is_over(const struct gateway_lane *lane)
 
 void gateway_client_close(struct gateway_lane *lane)
 {
+    assert(lane->connection != NULL && lane->gateway->numbers.clients > 0);
     lane->connection = NULL;
     lane->gateway->numbers.clients--;
     gateway_client_end_of_input(lane);
@@ -172,7 +174,7 @@ void lane_count_memory(struct gateway_lane *lane)
 void lane_free(struct gateway_lane *lane)
 {
     struct gateway *gateway = lane->gateway;
-    assert(lane->connection == NULL);
+    assert(lane->connection == NULL && lane->at_node == LANE_CLOSED);
     lane_end(lane);
     lane_move_to(lane, NULL);
     TAILQ_REMOVE(&gateway->all, lane, of_all);

@@ -176,6 +176,7 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
     struct gateway_node *node = gateway->node;
     const bool is_known =
         gateway->id == 0 || (id == gateway->id && strcmp(node->cluster_id, gateway->cluster_id) == 0);
+    assert(node->stage == NODE_SENDS_KEPT);
     node->stage = NODE_IS_ATTACHED;
     node->is_in_contact = true;
     gateway->io.log(gateway->io.context, !is_known, "attached", &node->address,
@@ -215,6 +216,7 @@ static void attach(struct gateway *gateway, struct gateway_node *node)
     if (gateway->node != NULL) {
         give_up_node(gateway);
     }
+    assert(node->stage == NODE_CAN_SERVE && gateway->candidates[node->place].node == node);
     gateway->candidates[node->place].node = NULL;
     close_candidates(gateway);
     gateway->node = node;

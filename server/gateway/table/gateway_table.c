@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 
+#include <assert.h>
 #include <sodium.h>
 #include <stdlib.h>
 #include <string.h>
@@ -51,6 +52,7 @@ static size_t bytes_of(const struct kept_flight *flight)
 static void add_reply(struct gateway_table *table, struct kept_flight *flight, uint32_t place,
                       struct argument reply)
 {
+    assert(place >= flight->end && table->replies_bytes + reply.size <= GATEWAY_KEPT_BYTES_MAX);
     if (reply.size > 0 && bytes_of(flight) == 0) {
         TAILQ_INSERT_TAIL(&table->by_age, flight, by_age);
     }
@@ -67,6 +69,7 @@ static void add_reply(struct gateway_table *table, struct kept_flight *flight, u
 static struct byte_buffer take_replies(struct gateway_table *table, struct kept_flight *flight)
 {
     const struct byte_buffer replies = flight->replies;
+    assert(flight->count <= table->replies_count && bytes_of(flight) <= table->replies_bytes);
     if (bytes_of(flight) > 0) {
         TAILQ_REMOVE(&table->by_age, flight, by_age);
     }
@@ -139,6 +142,7 @@ struct known_gateway *gateway_table_find_secret(const struct gateway_table *tabl
 
 struct known_gateway *gateway_table_add(struct gateway_table *table, const struct gateway_record *record)
 {
+    assert(record->id != 0 && record->id <= table->last_id && gateway_table_find(table, record->id) == NULL);
     struct known_gateway *gateway = allocate(sizeof *gateway);
     *gateway = (struct known_gateway){.is = *record};
     hash_chains_add(&table->by_id, &gateway->by_id, record->id);
@@ -171,6 +175,7 @@ static void remove_oldest(struct gateway_table *table, size_t gateways_max)
 void gateway_table_clear(struct gateway_table *table)
 {
     remove_oldest(table, 0);
+    assert(table->by_lane.count == 0 && table->replies_count == 0 && table->replies_bytes == 0);
     table->last_id = 0;
 }
 
@@ -268,4 +273,41 @@ void gateway_table_take_back(struct gateway_table *table, const struct lane_mark
             remove_flight(table, flight);
         }
     }
+}
+
+/* ---- what must hold ---- */
+
+static void check_flight(const struct kept_flight *flight)
+{
+    struct argument rest = argument_of_buffer(&flight->replies), reply;
+    uint32_t count = 0, end = 0, place;
+    for (; frame_take_kept(&rest, &place, &reply); count++, end = place + 1) {
+        assert(place >= end);
+    }
+    assert(rest.size == 0 && count > 0 && count == flight->count && end == flight->end);
+}
+
+void gateway_table_check(const struct gateway_table *table)
+{
+    uint64_t gateways_count = 0, flights_count = 0, replies_count = 0, bytes = 0, aged_bytes = 0;
+    FOR_EACH_GATEWAY (gateway, table) {
+        assert(gateway->is.id <= table->last_id && gateway_table_find(table, gateway->is.id) == gateway);
+        gateways_count++;
+        FOR_EACH_FLIGHT (flight, gateway) {
+            assert(find_flight(table, gateway->is.id, flight->lane) == flight);
+            check_flight(flight);
+            flights_count++;
+            replies_count += flight->count;
+            bytes += bytes_of(flight);
+        }
+    }
+    for (const struct kept_flight *flight = TAILQ_FIRST(&table->by_age); flight != NULL;
+         flight = TAILQ_NEXT(flight, by_age)) {
+        assert(bytes_of(flight) > 0);
+        aged_bytes += bytes_of(flight);
+    }
+    assert(gateways_count == table->by_id.count && gateways_count <= GATEWAYS_MAX);
+    assert(flights_count == table->by_lane.count && flights_count <= FLIGHTS_MAX);
+    assert(replies_count == table->replies_count && replies_count <= REPLIES_MAX);
+    assert(bytes == table->replies_bytes && bytes == aged_bytes && bytes <= GATEWAY_KEPT_BYTES_MAX);
 }

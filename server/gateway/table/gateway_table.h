@@ -17,9 +17,9 @@ struct kept_flight {
     struct hash_link by_lane;
     uint64_t number;
     uint16_t lane;
-    uint32_t count;
+    uint32_t count;             /* of its replies: one at least */
     uint32_t end;               /* behind the place of its last reply */
-    struct byte_buffer replies; /* each struct kept_reply with its bytes */
+    struct byte_buffer replies; /* each struct kept_reply with its bytes, by rising place */
     LIST_ENTRY(kept_flight) of_gateway;
     TAILQ_ENTRY(kept_flight) by_age; /* while it has any bytes of replies */
 };
@@ -66,6 +66,8 @@ enum gateway_change {
 
 void gateway_table_init(struct gateway_table *table);
 void gateway_table_clear(struct gateway_table *table);
+/* Asserts what the comments above say, the sums and the limits. */
+void gateway_table_check(const struct gateway_table *table);
 
 /* Both return NULL if there is none. */
 struct known_gateway *gateway_table_find(const struct gateway_table *table, uint32_t id);

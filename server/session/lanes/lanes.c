@@ -20,19 +20,20 @@ enum {
     RESERVED_PARTS = 4,                 /* of request-memory: then flights wait in their gateways */
 };
 
+/* lanes_check() asserts what the comments say. */
 struct node_lane {
     struct gateway_link *link;
-    struct replica_client *client;
+    struct replica_client *client; /* open; its marks have the link's gateway and generation */
     struct frame_flight flight;
-    uint32_t missing_bytes; /* of the flight */
-    uint32_t reserved_bytes;
+    uint32_t missing_bytes;  /* of the flight */
+    uint32_t reserved_bytes; /* none, or all of the flight */
     uint64_t credit_bytes;
     struct byte_buffer input;
     struct resp_parser parser;
-    char *refusal; /* of the request that is being skipped; it is answered at its end */
-    bool is_held;  /* its client takes no input now */
-    bool is_ready;
-    struct lane_list *waits_in; /* `held` or `asking`; NULL: neither */
+    char *refusal;              /* of the request that is being skipped; it is answered at its end */
+    bool is_held;               /* its client takes no input now */
+    bool is_ready;              /* it is in its link's list */
+    struct lane_list *waits_in; /* `held`; `asking`, before any byte of its flight; NULL: neither */
     TAILQ_ENTRY(node_lane) of_ready, of_waiting;
 };
 
@@ -83,6 +84,7 @@ static bool is_large(const struct node_lane *lane)
 
 static void reserve(struct node_lane *lane, uint32_t bytes)
 {
+    assert(lane->reserved_bytes <= links_of(lane->link)->reserved_bytes[is_large(lane)]);
     links_of(lane->link)->reserved_bytes[is_large(lane)] += (uint64_t)bytes - lane->reserved_bytes;
     lane->reserved_bytes = bytes;
 }
@@ -136,6 +138,7 @@ static void hand_over(struct node_lane *lane, size_t size)
     const struct argument request = {byte_buffer_front(&lane->input), size};
     const bool lends =
         size > COMMAND_REQUEST_BYTES_MAX && size == byte_buffer_size(&lane->input) && request.bytes[0] == '*';
+    assert(size <= byte_buffer_size(&lane->input));
     client->info.query_bytes = byte_buffer_size(&lane->input);
     if (lane->refusal != NULL) {
         replica->sessions->refuse_request(replica, client, lane->refusal);
@@ -233,6 +236,7 @@ static bool open_lane(struct gateway_link *link, uint16_t number, struct argumen
         send_signal(link, FRAME_CLOSE, number);
         return true;
     }
+    assert(link->is.id != 0 && links_of(link)->lanes_count < LANES_MAX);
     struct client_info info = {.id = client_first_id_of_gateway(link->is.id) + open.serial % GATEWAY_SERIALS,
                                .file_descriptor = own->file_descriptor,
                                .listener = own->listener,
@@ -376,6 +380,7 @@ void lanes_flush(struct gateway_link *link)
 {
     while (lanes_can_flush(link)) {
         struct node_lane *lane = TAILQ_FIRST(&link->ready);
+        assert(lane->is_ready && lane->link == link);
         TAILQ_REMOVE(&link->ready, lane, of_ready);
         lane->is_ready = false;
         flush(lane);
@@ -389,6 +394,7 @@ void lanes_free(struct node_lane *lane)
 {
     struct gateway_link *link = lane->link;
     const uint16_t number = lane->client->lane.mark.lane;
+    assert(link->lanes[number] == lane && links_of(link)->lanes_count > 0);
     send_signal(link, FRAME_CLOSE, number);
     link->lanes[number] = NULL;
     links_of(link)->lanes_count--;
@@ -411,5 +417,65 @@ void lanes_close_all(struct gateway_link *link)
             replica_client_close(link->client->replica, link->lanes[i]->client);
         }
     }
+    assert(TAILQ_EMPTY(&link->ready));
     free(link->lanes);
+}
+
+/* ---- what must hold between two turns ---- */
+
+static void check_lane(const struct node_lane *lane, const struct gateway_link *link, uint32_t number)
+{
+    const struct replica_client *client = lane->client;
+    const struct lane_mark *mark = &client->lane.mark;
+    assert(lane->link == link && client->lane.link == link->client && client->lane.own == lane);
+    assert(client->open && client->link == NULL && client->info.is_plain);
+    assert(mark->lane == number && mark->gateway == link->is.id && mark->generation == link->is.generation);
+    assert(mark->flight == lane->flight.number && client->lane.first_slot <= client->first_slot);
+    assert(lane->missing_bytes + byte_buffer_size(&lane->input) <= lane->flight.bytes);
+    assert(lane->reserved_bytes == 0 || lane->reserved_bytes == lane->flight.bytes);
+    assert(lane->waits_in != &links_of(link)->asking ||
+           (lane->reserved_bytes == 0 && lane->missing_bytes == lane->flight.bytes));
+    assert(!lane->is_held || byte_buffer_size(&lane->input) > 0);
+}
+
+static uint32_t count_waiting(const struct lane_list *list)
+{
+    uint32_t count = 0;
+    for (const struct node_lane *lane = TAILQ_FIRST(list); lane != NULL;
+         lane = TAILQ_NEXT(lane, of_waiting)) {
+        assert(lane->waits_in == list);
+        count++;
+    }
+    return count;
+}
+
+void lanes_check(const struct replica *replica)
+{
+    const struct links *links = replica->sessions->links;
+    uint64_t lanes_count = 0, waiting_count = 0, reserved_bytes[2] = {0};
+    for (const struct gateway_link *link = LIST_FIRST(&links->all); link != NULL;
+         link = LIST_NEXT(link, of_all)) {
+        uint32_t ready_count = 0;
+        assert(link->client->open && link->client->link == link && !client_is_lane(link->client));
+        assert(link->is.id != 0 || link->lanes_capacity == 0);
+        for (uint32_t i = 0; i < link->lanes_capacity; i++) {
+            const struct node_lane *lane = link->lanes[i];
+            if (lane != NULL) {
+                check_lane(lane, link, i);
+                lanes_count++;
+                ready_count += lane->is_ready;
+                waiting_count += lane->waits_in != NULL;
+                reserved_bytes[is_large(lane)] += lane->reserved_bytes;
+            }
+        }
+        for (const struct node_lane *lane = TAILQ_FIRST(&link->ready); lane != NULL;
+             lane = TAILQ_NEXT(lane, of_ready)) {
+            ready_count--;
+        }
+        assert(ready_count == 0);
+    }
+    assert(lanes_count == links->lanes_count);
+    assert(waiting_count == count_waiting(&links->held) + count_waiting(&links->asking));
+    assert(reserved_bytes[0] == links->reserved_bytes[0] && reserved_bytes[1] == links->reserved_bytes[1]);
+    gateway_table_check(replica->gateways);
 }

@@ -12,7 +12,7 @@ TAILQ_HEAD(lane_list, node_lane);
 /* The connection of a gateway. */
 struct gateway_link {
     struct replica_client *client;
-    struct gateway_record is; /* its id is 0 until the log has it */
+    struct gateway_record is; /* its id is 0 until the log has it, and until then it has no lanes */
     uint64_t errands_end;     /* it is attached when so many errands are done */
     bool leaves;
     bool had_secret;            /* among the requests that were just taken */
@@ -47,5 +47,7 @@ void lanes_free(struct node_lane *lane);
 void lanes_close_all(struct gateway_link *link);
 /* After frames were added to its output. */
 void lanes_note_output(const struct gateway_link *link);
+/* Asserts what must hold of links, lanes and the table of gateways between two turns. */
+void lanes_check(const struct replica *replica);
 
 #endif

@@ -51,6 +51,7 @@ bool links_are_taken(const struct replica *replica)
 
 void links_open(struct replica_client *client, const struct gateway_record *record)
 {
+    assert(client->link == NULL && !client_is_lane(client) && record->id == 0);
     struct gateway_link *link = client->link = allocate(sizeof *link);
     *link = (struct gateway_link){.client = client, .is = *record};
     TAILQ_INIT(&link->ready);
@@ -197,6 +198,7 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
         client_cut_off(replica, link->client);
         return;
     }
+    assert(link->is.id == 0 && known->is.id != 0);
     link->is.id = known->is.id;
     gateway_row_write_flights(known, &link->client->output);
     frame_write(&link->client->output, FRAME_ATTACHED, 0, &link->is.id, sizeof link->is.id);
@@ -270,8 +272,12 @@ static void on_close(struct replica *replica, struct replica_client *client)
     free(link);
 }
 
-const struct feature links_feature = {
-    .node_bytes = sizeof(struct links), .start = start, .close = on_close, .tick = tick, .is_busy = is_busy};
+const struct feature links_feature = {.node_bytes = sizeof(struct links),
+                                      .start = start,
+                                      .close = on_close,
+                                      .tick = tick,
+                                      .is_busy = is_busy,
+                                      .check = lanes_check};
 
 /* ---- for people ---- */
 

@@ -98,6 +98,7 @@ static void end(struct replica *replica, bool all)
     while (client != NULL) {
         struct replica_client *next = TAILQ_NEXT(client, of_all);
         if (client->kind == CLIENT_REMOTE && (all || client->first_slot == client->end_slot)) {
+            assert(replica->sessions->remote_scripts->count > 0);
             replica->sessions->remote_scripts->count--;
             replica_client_close(replica, client);
         }
@@ -116,5 +117,14 @@ static void end_turn(struct replica *replica)
     end(replica, false);
 }
 
-const struct feature remote_scripts_feature = {.node_bytes = sizeof(struct remote_scripts),
-                                               .end_turn = end_turn};
+static void check(const struct replica *replica)
+{
+    uint32_t count = 0;
+    FOR_EACH_CLIENT (client, replica) {
+        count += client->kind == CLIENT_REMOTE;
+    }
+    assert(count == replica->sessions->remote_scripts->count);
+}
+
+const struct feature remote_scripts_feature = {
+    .node_bytes = sizeof(struct remote_scripts), .end_turn = end_turn, .check = check};

@@ -31,6 +31,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
 {
     const struct scripting *scripting = replica->sessions->scripting;
     const bool is_for_other = client->kind == CLIENT_REMOTE;
+    assert(scripting->round.is_on && transaction_is(command));
     const struct requester requester = {is_for_other ? NULL : client, is_for_other ? 0 : number};
     struct argument *arguments =
         transaction_arguments(command, reply, byte_buffer_front(&output->commands), output->count);
@@ -61,6 +62,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
 void script_job_answer(struct replica *replica, struct replica_client *client, uint64_t number,
                        const struct byte_buffer *answer)
 {
+    assert(client_slot(client, number)->state == SLOT_READING);
     struct byte_buffer *out = client_reply_target(client, number);
     if (out != NULL) {
         byte_buffer_append(out, byte_buffer_front(answer), byte_buffer_size(answer));
@@ -153,6 +155,7 @@ void scripting_run_job(void *context)
 {
     struct scripting *scripting = context;
     struct script_job *job = &scripting->job;
+    assert(scripting->writes.count == 0 && scripting->transaction.count == 0 && !scripting->has_written);
     (void)client_begin_run(scripting->client, job->number);
     job->records_reads = script_reads_are_wanted(scripting->client, job->number);
     scripting->round.draws.seed = script_run_next_seed(scripting);
@@ -192,6 +195,8 @@ void scripting_end_job(struct scripting *scripting)
     struct replica *replica = scripting->replica;
     struct replica_client *client = scripting->client;
     struct script_job *job = &scripting->job;
+    assert(!job->is_paused && scripting->running.count == 0);
+    assert(!job->is_exec || transaction_is(job->command));
     const struct byte_buffer *answer = &job->answer;
     const bool is_for_other = client->kind == CLIENT_REMOTE;
     if (scripting->was_stopped) {

@@ -29,6 +29,7 @@ void script_output_add(struct script_output *output, const struct command_call *
 void script_output_add_removal(struct script_output *output, const struct command_call *call)
 {
     enum { KEYS_MAX = 64 };
+    assert(call->count == 2);
     const struct argument *key = &call->arguments[1];
     if (output->keys_count == 0 || output->keys_count == KEYS_MAX ||
         output->keys_database != call->database || output->keys_command != call->command) {
@@ -39,6 +40,7 @@ void script_output_add_removal(struct script_output *output, const struct comman
         output->keys_command = call->command;
         return;
     }
+    assert(output->keys_count < KEYS_MAX && output->keys_at < byte_buffer_size(&output->commands));
     const size_t size = command_codec_argument_size(key);
     (void)byte_buffer_reserve(&output->commands, size);
     command_codec_add_argument(output->commands.bytes + output->commands.start + output->keys_at, key);

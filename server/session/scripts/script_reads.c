@@ -43,6 +43,7 @@ static void record_keys(struct scripting *scripting, const struct command_call *
 void script_reads_record(struct scripting *scripting, const struct command_call *read)
 {
     const struct running_script *script = &scripting->running;
+    assert(script->count > 0 && scripting->job.records_reads);
     if (scripting->writes.reads_count == 0) {
         struct command room;
         const struct command *command = command_with_named_keys(script->command, &room);
@@ -66,6 +67,7 @@ void script_reads_note_all(struct scripting *scripting)
     const struct byte_buffer *records = &scripting->writes.commands;
     struct argument_list arguments = {0};
     struct command_call record;
+    assert(scripting->writes.count == scripting->writes.reads_count); /* else it needs an entry */
     tracking_begin_run(client, scripting->job.number, client_slot(client, scripting->job.number));
     for (size_t at = 0; at < byte_buffer_size(records);) {
         at += command_call_read(byte_buffer_front(records) + at, byte_buffer_size(records) - at, &arguments,

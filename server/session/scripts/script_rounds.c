@@ -155,8 +155,10 @@ static void note_change(struct replica *replica, const struct key_change *change
 bool script_rounds_enter(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
+    assert(!scripting->job.is_paused && !scripting->round.is_over && !replica->is_within_entry);
     if (!scripting->round.is_on) {
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
+        assert(map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft));
         scripting->round.number++;
         scripting->round.index_before = raft_last_index(replica->raft);
         replica->batches->has_only_scripts = true;

@@ -27,6 +27,7 @@ static const char *refuse_growth(const struct replica *replica, const struct arg
 void scripting_run_one(struct scripting *scripting, const struct argument *arguments, uint32_t count,
                        struct reply *reply)
 {
+    assert(scripting->running.count == 0); /* no script calls another one */
     script_output_clear(&scripting->writes);
     scripting->call_error[0] = '\0';
     scripting->script_selection = scripting->selection;

@@ -96,6 +96,7 @@ static void run_part(struct scripting *scripting, bool is_first)
     struct client_access *access = scripting->client->access;
     const bool has_client = scripting->client->open;
     const bool sees_draft = !job->is_lost || scripting->wait.locks_map; /* else it only comes to its end */
+    assert(job->is_paused != is_first);
     if (!has_client) {
         access->account = job->account; /* it goes on with the rights of who has left */
     }

@@ -36,6 +36,7 @@ static void start(struct replica *replica)
 static void destroy(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
+    assert(!scripting->job.is_paused);
     fiber_destroy(scripting->fiber);
     script_engine_destroy(scripting->engine);
     script_state_deinit(&scripting->state);
@@ -53,6 +54,7 @@ const struct feature scripting_feature = {
     .end_turn = scripting_maybe_end_round,
     .deadline_ms = scripting_deadline_ms,
     .is_busy = scripting_can_go_on,
+    .check = scripting_check,
 };
 
 /* The scripts as this node knows them now. While a script runs or the map is within an entry, they stay as
@@ -142,6 +144,7 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
 {
     struct scripting *scripting = replica->sessions->scripting;
     const struct slot *slot = client_slot(client, number);
+    assert(replica_leads(replica) && slot->state == SLOT_READING && command_runs_script(slot->command));
     if (scripting->job.is_paused) {
         run_beside_job(replica, client, number);
         return;

@@ -28,7 +28,7 @@ enum { SCRIPT_OUTPUT_BYTES_MIN = 22 * 1024 * 1024, SCRIPT_OUTPUT_BYTES_MAX = 128
 
 struct replica;
 
-/* Commands for the log, encoded back to back. */
+/* Commands for the log, encoded back to back. There are none between two jobs. */
 struct script_output {
     struct byte_buffer commands;
     uint32_t count;
@@ -63,8 +63,8 @@ struct script_job {
     size_t shown_bytes;       /* of those that are in the output */
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;
-    bool is_paused;
-    bool is_lost;   /* this node leads no more, or ends */
+    bool is_paused; /* then its slot is SLOT_READING. Between two turns only a paused job exists. */
+    bool is_lost;   /* this node leads no more, or ends; such a job never pauses */
     bool is_killed; /* SCRIPT KILL */
 };
 
@@ -97,10 +97,10 @@ struct scripting {
         struct hand_over_draft waiters; /* whom its scripts have served */
         struct key_events events;       /* fill waiters.ready */
         bool lacks_pops;                /* the last job serves waiters, which the draft does not show */
-        bool is_on;                     /* there is a draft */
-        bool is_over;                   /* nobody else may see the draft */
+        bool is_on;   /* there is a draft; so it is while an entry of scripts has not left */
+        bool is_over; /* nobody else may see the draft; only while it is on */
     } round;
-    struct users_ahead users_ahead; /* changed in this round */
+    struct users_ahead users_ahead; /* changed in this round; none without a round or a job */
     uint64_t rest_until_ms;         /* others have their turn */
     uint64_t others_wait_ns;        /* for scripts, since they got more time */
     uint64_t counted_ms;            /* until when that is counted */
@@ -123,6 +123,11 @@ struct scripting {
     bool is_step;        /* of an import; its position is not in the draft */
     bool is_once;        /* its answer will be a part of the map, and is not in the draft */
 };
+
+/* ---- scripting_check.c ---- */
+
+/* Asserts what the comments above say. */
+void scripting_check(const struct replica *replica);
 
 /* ---- script_job.c ---- */
 

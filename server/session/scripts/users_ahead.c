@@ -90,6 +90,7 @@ bool users_ahead_add(struct users_ahead *ahead, const struct replica_client *cli
 {
     const struct access *access = client->replica->sessions->access;
     const bool is_first = ahead->client == NULL;
+    assert(is_first || (ahead->client == client && !ahead->is_over));
     const size_t before = is_first ? access->mark.size : ahead->row_bytes;
     /* Only the first change of an entry: so a row is begun once in it. */
     const bool replaces = is_first && is_long(&access->store, before + byte_buffer_size(change));

@@ -32,6 +32,7 @@ static void test_an_attach_that_comes_late_does_nothing(void **state)
     assert_int_equal(attach(&table, 7, 3), 1);
     assert_int_equal(attach(&table, 7, 2), 0);
     assert_true(admits(&table, 1, 3) && !admits(&table, 1, 2) && !admits(&table, 1, 1));
+    gateway_table_check(&table);
     gateway_table_clear(&table);
 }
 
@@ -48,6 +49,7 @@ static void test_the_longest_idle_gateway_is_forgotten_and_stays_fenced(void **s
     assert_int_equal(table.replies_count, 1);
     assert_int_equal(attach(&table, 2, 1), 4098);
     assert_false(admits(&table, 2, 1));
+    gateway_table_check(&table);
     gateway_table_clear(&table);
 }
 
@@ -68,6 +70,7 @@ static void test_a_dropped_reply_still_says_that_its_command_ran(void **state)
         assert_int_equal(byte_buffer_size(&flight->replies),
                          sizeof(struct kept_reply) + (flight->lane == 0 ? 0 : SIZE));
     }
+    gateway_table_check(&table);
     gateway_table_clear(&table);
     free(bytes);
 }
