@@ -134,6 +134,7 @@ static void on_turn(void *target, uint64_t timer)
     sim_gateway_wake(gateway);
     gateway->wake_us = UINT64_MAX;
     gateway_end_turn(gateway->core);
+    gateway_check(gateway->core);
     for (struct sim_gateway_line **at = &gateway->lines, *line; (line = *at) != NULL;) {
         if (line->connection == NULL) {
             on_end(line);
