@@ -199,6 +199,9 @@ void item_draw_take_seed(struct command_context *context)
     uint64_t seed;
     if (context->arguments[1].size == sizeof seed) {
         memcpy(&seed, context->arguments[1].bytes, sizeof seed);
-        *context->write.draws = (struct command_draws){.are_counted = true, .seed = le64toh(seed)};
+        struct command_draws *draws = context->write.draws;
+        draws->are_counted = true;
+        draws->seed = le64toh(seed);
+        draws->of_writes = draws->of_kept_reads = 0;
     }
 }

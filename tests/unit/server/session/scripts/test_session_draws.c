@@ -223,6 +223,18 @@ static void test_the_script_that_raises_the_rules_trims_as_its_entry_does(void *
     cluster_destroy(cluster);
 }
 
+static void test_a_script_that_has_drawn_trims_as_its_entry_does(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_upgraded(NEWEST, 0);
+    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
+    static const char *const LINES[] = {"MULTI", "SADD s m", "SPOP s", ADD_AND_TRIM, "XLEN x", "EXEC", NULL};
+    cluster_send_lines(client, LINES);
+    cluster_run(cluster, 100);
+    assert_non_null(strstr(cluster_received(client), ":7\r\n:2\r\n"));
+    cluster_destroy(cluster);
+}
+
 static bool is_heard_again(struct cluster *cluster, void *follower)
 {
     const uint64_t id = ((const struct cluster_node *)follower)->id;
@@ -261,6 +273,7 @@ int main(void)
         cmocka_unit_test(test_the_old_draws_stay_until_all_know_the_new_ones_and_these_are_asked_for),
         cmocka_unit_test(test_the_script_that_brings_the_first_set_draws_as_its_entry_does),
         cmocka_unit_test(test_the_script_that_raises_the_rules_trims_as_its_entry_does),
+        cmocka_unit_test(test_a_script_that_has_drawn_trims_as_its_entry_does),
         cmocka_unit_test(test_a_script_runs_again_if_the_last_member_comes_while_it_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
