@@ -252,6 +252,13 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     return waits || client->cut_off; /* by a message, just now */
 }
 
+bool subscribers_lack_leader(const struct replica_client *client)
+{
+    const struct channels *channels = client->replica->channels;
+    return client->subscribers->awaited_index > channels->delivery.applied_index &&
+           channels->relay.old_index > channels->delivery.applied_index;
+}
+
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
 /* Hands messages out, tells the other members, and confirms what they have acknowledged. */

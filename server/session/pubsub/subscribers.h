@@ -38,7 +38,7 @@ struct subscriber *subscribers_open(struct replica_client *client);
 void subscribers_count(struct replica_client *client);
 void subscribers_unsubscribe_all(struct replica_client *client);
 
-/* These two are asked for clients with `uses_channels`. */
+/* These are asked for clients with `uses_channels`. */
 
 /* A request arrives. The error if a subscriber may not send it, or a transaction not hold it; else NULL. */
 const char *subscribers_refuse(const struct replica_client *client, const struct command *command,
@@ -46,5 +46,7 @@ const char *subscribers_refuse(const struct replica_client *client, const struct
                                char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* True: the request may not begin yet. Its client is woken. */
 bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command);
+/* Of a request that is held: it waits for an entry that this node may not get soon. */
+bool subscribers_lack_leader(const struct replica_client *client);
 
 #endif

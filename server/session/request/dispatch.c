@@ -541,7 +541,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     }
     if (request->client->subscribers->uses_channels &&
         subscribers_hold(replica, request->client, request->call.command)) {
-        return WAIT_ORDER;
+        return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
     const bool has_order = client_slot(request->client, request->number)->has_order;
     const enum begin_result result = begin_by_kind(replica, request);

@@ -264,10 +264,29 @@ static void a_node_that_stays_behind_takes_no_new_subscriber(void **state)
         cluster_run(cluster, 100);
         cluster_heal(cluster);
         cluster_run(cluster, 3000);
-        assert_string_equal(cluster_received(bob), OK);
+        assert_string_equal(cluster_received(bob), OK "-CLUSTERDOWN The cluster is down\r\n");
         assert_null(bob->client);
         cluster_destroy(cluster);
     }
+}
+
+/* So its library can try another node. */
+static void a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_with_bob(14, 0);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    cluster_cut(cluster, cluster_await_leader(cluster)->id, node->id);
+    change_behind_back_of(node, "ACL SETUSER alice", OK);
+    struct cluster_client *subscriber = cluster_connect(node, 0);
+    cluster_send(subscriber, "SUBSCRIBE c");
+    cluster_run(cluster, 20000);
+    cluster_expect_prefix(subscriber, "-CLUSTERDOWN");
+    cluster_heal(cluster);
+    cluster_run(cluster, 3000);
+    cluster_send(subscriber, "SUBSCRIBE c");
+    cluster_expect_prefix(subscriber, "*3");
+    cluster_destroy(cluster);
 }
 
 static void a_monitor_at_a_node_that_lags_sees_no_later_message(void **state)
@@ -319,6 +338,7 @@ int main(void)
         cmocka_unit_test(a_subscriber_at_a_node_that_lags_gets_no_later_message),
         cmocka_unit_test(a_change_is_answered_when_all_members_have_heard_of_it),
         cmocka_unit_test(a_node_that_stays_behind_takes_no_new_subscriber),
+        cmocka_unit_test(a_subscriber_does_not_wait_for_ever_at_a_node_that_stays_behind),
         cmocka_unit_test(a_monitor_at_a_node_that_lags_sees_no_later_message),
         cmocka_unit_test(later_changes_of_keys_are_not_told),
     };
