@@ -273,6 +273,18 @@ def test_what_has_arrived_is_answered_after_a_half_close_or_sigterm(lossy):
         assert [brief.read_until_closed(), patient.read_until_closed(), gateway.wait_exit()] == [b":1\r\n", b"+OK\r\n:1\r\n", 0]
 
 
+def test_sigterm_does_not_end_a_request_that_waits_at_the_node():
+    with Cluster(1) as cluster, Gateway(cluster) as gateway, gateway.connect() as writer, cluster.node(1).connect() as operator:
+        assert operator.command("CLIENT", "PAUSE", 60000, "WRITE") == "OK"
+        writer.send("INCR", "n")
+        wait_until(lambda: b"cmd=incr" in operator.command("CLIENT", "LIST"), 10, "the write")
+        gateway.terminate()
+        wait_until(lambda: "event=stopping" in gateway.log_text(), 10, "the signal")
+        time.sleep(0.1)
+        assert operator.command("CLIENT", "UNPAUSE") == "OK"
+        assert [writer.read_until_closed(), gateway.wait_exit()] == [b":1\r\n", 0]
+
+
 def test_a_slow_script_is_no_outage():
     with Cluster() as cluster, Gateway(cluster, nodes=cluster.followers()[0].address) as gateway, gateway.connect() as connection:
         connection.send("EVAL", "while true do end", 0)

@@ -239,7 +239,9 @@ void flights_advance(struct gateway_lane *lane)
         send_some(lane);
     }
     maybe_tell_of_input(lane);
-    if (lane->has_left && !lane->has_hung_up && flight_is_on(flight)) {
+    /* When the gateway stops, applications still wait for their replies. Only their blocking commands end. */
+    const bool gives_up = lane->gateway->life == GATEWAY_RUNS ? flight_is_on(flight) : flight_blocks(flight);
+    if (lane->has_left && !lane->has_hung_up && gives_up) {
         lane->has_hung_up = true;
         send_bytes(lane, FRAME_HANG_UP, NULL, 0);
     }
