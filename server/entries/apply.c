@@ -411,8 +411,7 @@ static void apply_entries(void *context)
                 replica->application->is_left = true;
                 break;
             }
-            if ((replica->options.skipped_commands != NULL && skips_wait(replica)) ||
-                raft_next_committed(replica->raft, &entry) != RAFT_NEXT_ENTRY) {
+            if (skips_wait(replica) || raft_next_committed(replica->raft, &entry) != RAFT_NEXT_ENTRY) {
                 break;
             }
             bytes += raft_entry_bytes(entry);

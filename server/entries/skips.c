@@ -6,13 +6,14 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
+#include "transaction_walk.h"
 #include "versions.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
 
-enum { READ_BYTES_PER_TURN = 4 << 20, TELL_INTERVAL_MS = 5000 };
+enum { READ_BYTES_PER_TURN = 4 << 20, TELL_INTERVAL_MS = 5000, END_SIGN = '-' };
 
 static struct argument rules_of_row(const struct replica *replica)
 {
@@ -28,14 +29,31 @@ static void append_rule(struct byte_buffer *list, const struct skip_rule *rule)
     byte_buffer_append(list, ",", 1);
 }
 
-/* False: the command is no decision. */
-static bool read_decision(const struct command_call *call, struct skip_rule *rule)
+static bool is_at(const struct skip_rule *rule, struct skip_place place)
 {
-    if (call->command->opcode != COMMAND_OPCODE_SKIP || call->count != 2) {
-        return false;
+    return rule->place.index == place.index && rule->place.number == place.number;
+}
+
+static bool has_place(struct argument list, struct skip_place place)
+{
+    for (struct skip_rule rule; skip_rule_take(&list, &rule);) {
+        if (is_at(&rule, place)) {
+            return true;
+        }
     }
-    struct argument text = call->arguments[1];
-    return skip_rule_take(&text, rule);
+    return false;
+}
+
+enum message { MESSAGE_NONE, MESSAGE_DECISION, MESSAGE_END };
+
+static enum message read_message(const struct command_call *call, struct skip_rule *rule)
+{
+    if (call->command->opcode != COMMAND_OPCODE_SKIP || call->count != 2 || call->arguments[1].size == 0) {
+        return MESSAGE_NONE;
+    }
+    const size_t sign_size = call->arguments[1].bytes[0] == END_SIGN ? 1 : 0;
+    struct argument text = {call->arguments[1].bytes + sign_size, call->arguments[1].size - sign_size};
+    return !skip_rule_take(&text, rule) ? MESSAGE_NONE : sign_size > 0 ? MESSAGE_END : MESSAGE_DECISION;
 }
 
 /* ---- reading ahead ---- */
@@ -49,7 +67,7 @@ void skips_note_entry(struct replica *replica, const uint8_t *payload, size_t si
     struct skip_rule rule;
     if (entry_codec_read_header(payload, size, &header) && header.commands_count == 1 &&
         command_call_read(payload + ENTRY_HEADER_BYTES, size - ENTRY_HEADER_BYTES, &arguments, &call) > 0 &&
-        read_decision(&call, &rule)) {
+        read_message(&call, &rule) == MESSAGE_DECISION) {
         append_rule(&replica->skips->decided, &rule);
     }
     argument_list_deinit(&arguments);
@@ -95,17 +113,14 @@ static bool is_decided(const struct replica *replica, struct skip_place place,
     return skip_rule_list_covers(rules_of_row(replica), place, call);
 }
 
-/* A rule of the setting must fit the command at its own place before it counts for later ones. Otherwise a
- * mistyped place could take back writes that were acknowledged. *wanted: the rule from this place on. */
+/* Only at the rule's own place, where a node has died. Anywhere else, a node without the setting might run
+ * the command and answer its client, while the others skip it. */
 static bool is_wanted(const struct replica *replica, struct skip_place place, const struct command_call *call,
                       struct skip_rule *wanted)
 {
-    const uint64_t last_skip_index = map_get_row(replica->map, MAP_ROW_SKIPS).begun_index;
     for (struct argument list = argument_of_text(replica->options.skipped_commands);
          skip_rule_take(&list, wanted);) {
-        const bool is_here = wanted->place.index == place.index && wanted->place.number == place.number;
-        if ((is_here || last_skip_index >= wanted->place.index) && skip_rule_covers(wanted, place, call)) {
-            wanted->place = place;
+        if (is_at(wanted, place) && skip_rule_covers(wanted, place, call)) {
             return true;
         }
     }
@@ -156,10 +171,11 @@ static bool is_overtaken(const struct replica *replica, uint64_t index)
 }
 
 /* The entry does not move log time: scripts that come behind it may have run already. */
-static void propose(struct replica *replica, const struct skip_rule *rule, uint32_t rules)
+static void propose(struct replica *replica, enum message message, const struct skip_rule *rule,
+                    uint32_t rules)
 {
-    char text[SKIP_RULE_BYTES_MAX];
-    skip_rule_write(rule, text);
+    char text[1 + SKIP_RULE_BYTES_MAX] = {END_SIGN};
+    skip_rule_write(rule, message == MESSAGE_END ? text + 1 : text);
     const struct command *command = command_by_opcode(COMMAND_OPCODE_SKIP);
     const struct argument arguments[] = {command_name_argument(command), argument_of_text(text)};
     const struct command_call call = {command, arguments, 2, 0};
@@ -204,8 +220,7 @@ static const char *maybe_propose(struct replica *replica, const struct skip_rule
     if (beyond != RAFT_NODE_NONE || is_overtaken(replica, wanted->place.index)) {
         (void)replica_transfer_leadership(replica, beyond);
         return "another member has applied this entry. Unless it has skipped the command, the cluster keeps "
-               "it: "
-               "remove skip-command here";
+               "it: remove skip-command here";
     }
     if (!replica_can_propose(replica)) {
         return "it takes a leader that has the same skip-command";
@@ -215,9 +230,32 @@ static const char *maybe_propose(struct replica *replica, const struct skip_rule
         return "the upgrade is not finalized, so all members must be connected and run kvd 0.5.0 or later";
     }
     if (are_all_heard && has_read_all(replica)) {
-        propose(replica, wanted, rules);
+        propose(replica, MESSAGE_DECISION, wanted, rules);
     }
     return "the decision is on its way";
+}
+
+/* A rule is in the row only when its decision is committed. So its end always stands behind the decision. */
+static void maybe_propose_end(struct replica *replica)
+{
+    struct argument list = rules_of_row(replica);
+    if (list.size == 0 || !replica_can_propose(replica)) {
+        return;
+    }
+    const struct map_meta *meta = map_get_meta(replica->map);
+    const struct raft_entry_id proposed = replica->skips->proposed;
+    if (meta->applied_term != raft_get_term(replica->raft) ||
+        (proposed.term == meta->applied_term && proposed.index > meta->applied_index)) {
+        return;
+    }
+    const char *setting = replica->options.skipped_commands;
+    for (struct skip_rule rule; skip_rule_take(&list, &rule);) {
+        if (setting == NULL || !has_place(argument_of_text(setting), rule.place)) {
+            propose(replica, MESSAGE_END, &rule,
+                    (uint32_t)max_u64(meta->rules_version, COMMAND_RULES_VERSION_OF_SKIPS));
+            return;
+        }
+    }
 }
 
 bool skips_wait(struct replica *replica)
@@ -225,7 +263,9 @@ bool skips_wait(struct replica *replica)
     struct skips *skips = replica->skips;
     const struct raft_entry *entry;
     struct skip_rule wanted;
-    if (raft_peek_committed(replica->raft, &entry) != RAFT_NEXT_ENTRY || entry->type != RAFT_ENTRY_COMMANDS ||
+    maybe_propose_end(replica);
+    if (replica->options.skipped_commands == NULL ||
+        raft_peek_committed(replica->raft, &entry) != RAFT_NEXT_ENTRY || entry->type != RAFT_ENTRY_COMMANDS ||
         !find_undecided(replica, entry, &wanted)) {
         return false;
     }
@@ -246,7 +286,6 @@ bool skips_wait(struct replica *replica)
 
 /* ---- applying ---- */
 
-/* The row's begun_index tells is_wanted() of the last skip, so the row is always replaced as a whole. */
 static void replace_row(struct replica *replica, struct byte_buffer *rules)
 {
     map_replace_row(replica->map, MAP_ROW_SKIPS, byte_buffer_front(rules), byte_buffer_size(rules));
@@ -254,7 +293,7 @@ static void replace_row(struct replica *replica, struct byte_buffer *rules)
 }
 
 /* Rules of decisions that were read ahead begin to count at the entry that they name. */
-static void begin_rules(struct replica *replica, uint64_t index)
+static void begin_rules(struct replica *replica, const struct entry_commands *commands, uint64_t index)
 {
     struct skips *skips = replica->skips;
     struct argument left = argument_of_buffer(&skips->decided);
@@ -264,6 +303,10 @@ static void begin_rules(struct replica *replica, uint64_t index)
             struct byte_buffer rules = {0};
             byte_buffer_append(&rules, rules_of_row(replica).bytes, rules_of_row(replica).size);
             append_rule(&rules, &rule);
+            if (rule.place.number < commands->count &&
+                transaction_is(commands->list[rule.place.number].command)) {
+                append_rule(&rules, &(struct skip_rule){rule.place, SKIP_RULE_ROUND});
+            }
             replace_row(replica, &rules);
         }
         byte_buffer_consume(&skips->decided, byte_buffer_size(&skips->decided) - left.size);
@@ -271,37 +314,36 @@ static void begin_rules(struct replica *replica, uint64_t index)
     }
 }
 
-/* False: the entry is no decision. */
-static bool find_decision(const struct entry_commands *commands, struct skip_rule *decided)
+static enum message find_message(const struct entry_commands *commands, struct skip_rule *rule)
 {
     if (commands->count != 1) {
-        return false;
+        return MESSAGE_NONE;
     }
     const struct command_call call = entry_commands_call(commands, 0);
-    return read_decision(&call, decided);
+    return read_message(&call, rule);
 }
 
-/* Copies the other rules of the row. False: it does not have this one. */
-static bool split_row(const struct replica *replica, const struct skip_rule *decided,
-                      struct byte_buffer *others)
+static void end_rule(struct replica *replica, struct skip_place place)
 {
-    bool is_there = false;
+    struct byte_buffer others = {0};
     struct argument list = rules_of_row(replica);
     for (struct skip_rule rule; skip_rule_take(&list, &rule);) {
-        if (rule.place.index == decided->place.index && rule.place.number == decided->place.number) {
-            is_there = true;
-        } else if (others != NULL) {
-            append_rule(others, &rule);
+        if (!is_at(&rule, place)) {
+            append_rule(&others, &rule);
         }
     }
-    return is_there;
+    replace_row(replica, &others);
+    replica_log(replica, REPLICA_LOG_WARNING, "skipping-ended",
+                "entry=%" PRIu64 " number=%" PRIu32 " reason=\"the leader's skip-command does not name it\"",
+                place.index, place.number);
 }
 
 bool skips_check_entry(struct replica *replica, const struct entry_commands *commands)
 {
     struct skip_rule decided;
     char text[SKIP_RULE_BYTES_MAX], reason[320];
-    if (!find_decision(commands, &decided) || split_row(replica, &decided, NULL)) {
+    if (find_message(commands, &decided) != MESSAGE_DECISION ||
+        has_place(rules_of_row(replica), decided.place)) {
         return true;
     }
     skip_rule_write(&decided, text);
@@ -316,15 +358,14 @@ bool skips_check_entry(struct replica *replica, const struct entry_commands *com
 
 void skips_begin_entry(struct replica *replica, const struct entry_commands *commands, uint64_t index)
 {
-    struct skip_rule decided;
-    if (find_decision(commands, &decided)) {
-        struct byte_buffer others = {0};
-        const bool was_obeyed = split_row(replica, &decided, &others);
-        assert(was_obeyed);
-        replace_row(replica, &others);
+    struct skip_rule rule;
+    const enum message message = find_message(commands, &rule);
+    if (message == MESSAGE_DECISION) {
         checkpoint_ask(replica, index); /* then a start without the setting does not meet the command again */
+    } else if (message == MESSAGE_END) {
+        end_rule(replica, rule.place);
     }
-    begin_rules(replica, index);
+    begin_rules(replica, commands, index);
     replica->skips->told_ms = 0;
     replica->skips->are_in_force = rules_of_row(replica).size > 0;
 }
@@ -338,6 +379,12 @@ bool skips_cover(struct replica *replica, struct skip_place place, const struct 
                 "entry=%" PRIu64 " number=%" PRIu32 " command=\"%s\"", place.index, place.number,
                 call->command->name);
     return true;
+}
+
+bool skips_will_cover(const struct replica *replica, const struct command_call *call)
+{
+    const struct skip_place next = {raft_last_index(replica->raft) + 1, UINT32_MAX};
+    return skip_rule_list_covers(rules_of_row(replica), next, call);
 }
 
 void skips_deinit(struct skips *skips)

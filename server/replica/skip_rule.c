@@ -4,6 +4,7 @@
 #include "number_parse.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
+#include "upload.h"
 
 #include <ctype.h>
 #include <inttypes.h>
@@ -12,12 +13,29 @@
 
 enum { FINGERPRINT_DIGITS = 16 };
 
-/* A transaction's first argument is left out: it is a ticket or a reply, which a retry does not share. */
+struct command_call skip_rule_request(const struct command_call *call, struct argument_list *arguments)
+{
+    struct command_call inner;
+    const bool has_inner =
+        call->command->opcode == COMMAND_OPCODE_UPLOADED && call->arguments[2].size > 0 &&
+        command_call_read(call->arguments[2].bytes, call->arguments[2].size, arguments, &inner) > 0;
+    return has_inner ? inner : *call;
+}
+
+/* What a retry does not share is left out: a transaction's first argument, which is a ticket or a reply, and
+ * an upload's label but for its size. */
 struct skip_rule skip_rule_of(struct skip_place place, const struct command_call *call)
 {
     struct skip_rule rule = {.place = place};
     uint64_t hash = (uint64_t)call->command->opcode << 8 | call->database;
-    for (uint32_t i = transaction_is(call->command) ? TRANSACTION_FIRST_COMMAND : 1; i < call->count; i++) {
+    uint32_t first = transaction_is(call->command) ? TRANSACTION_FIRST_COMMAND : 1;
+    if (call->command->opcode == COMMAND_OPCODE_UPLOADED &&
+        call->arguments[1].size == sizeof(struct upload_label)) {
+        hash = storage_hash_key(hash, call->arguments[1].bytes + offsetof(struct upload_label, size),
+                                sizeof(uint64_t));
+        first = 2;
+    }
+    for (uint32_t i = first; i < call->count; i++) {
         hash = storage_hash_key(hash, call->arguments[i].bytes, call->arguments[i].size);
     }
     (void)snprintf(rule.what, sizeof rule.what, "%016" PRIx64, hash);
@@ -103,6 +121,18 @@ bool skip_rule_check_list(const char *list, char *problem, size_t problem_bytes)
     return true;
 }
 
+static bool has_command(const struct command_call *call, const char *name)
+{
+    struct argument_list arguments = {0};
+    const struct command_call request = skip_rule_request(call, &arguments);
+    bool is_found = strcmp(name, call->command->name) == 0;
+    FOR_EACH_COMMAND (walk, &request) {
+        is_found |= strcmp(name, walk.call.command->name) == 0;
+    }
+    argument_list_deinit(&arguments);
+    return is_found;
+}
+
 bool skip_rule_covers(const struct skip_rule *rule, struct skip_place place, const struct command_call *call)
 {
     if (place.index < rule->place.index ||
@@ -113,12 +143,11 @@ bool skip_rule_covers(const struct skip_rule *rule, struct skip_place place, con
     if (has_fingerprint(rule)) {
         return strcmp(rule->what, skip_rule_of(place, call).what) == 0;
     }
-    FOR_EACH_COMMAND (walk, call) {
-        if (strcmp(rule->what, walk.call.command->name) == 0) {
-            return true;
-        }
+    if (strcmp(rule->what, SKIP_RULE_ROUND) == 0) {
+        return place.index - rule->place.index < SKIP_RULE_ROUND_ENTRIES &&
+               has_command(call, command_by_opcode(COMMAND_OPCODE_EFFECTS)->name);
     }
-    return strcmp(rule->what, call->command->name) == 0;
+    return has_command(call, rule->what);
 }
 
 bool skip_rule_list_covers(struct argument list, struct skip_place place, const struct command_call *call)

@@ -3,7 +3,9 @@
  * A rule is the text ENTRY.NUMBER:WHAT, as in the setting skip-command. It covers the command with that
  * number in that entry, and later commands that are like it. WHAT says what is alike:
  * - 16 hexadecimal digits, a fingerprint: the same command with the same arguments, such as a client's retry;
- * - a name: each command of that name, and each transaction or script that has one inside.
+ * - a name: each command of that name, and each transaction or script that has one inside;
+ * - SKIP_RULE_ROUND, which is not for the setting: the scripts that may have seen what this command wrote.
+ *   The leader runs a round of scripts on one draft of the map, before any of their entries is applied.
  *
  * Commas separate the rules of a list. The log and the map hold the same text, so the fingerprint is a part
  * of their formats.
@@ -14,6 +16,9 @@
 #include "command_call.h"
 
 enum { SKIP_RULE_WHAT_BYTES_MAX = 32, SKIP_RULE_BYTES_MAX = 72 };
+
+#define SKIP_RULE_ROUND "kvd.round"
+enum { SKIP_RULE_ROUND_ENTRIES = 3 }; /* a round has at most so many entries that are not applied */
 
 /* Where a command stands in the log. The first one of an entry has the number 0. */
 struct skip_place {
@@ -26,6 +31,9 @@ struct skip_rule {
     char what[SKIP_RULE_WHAT_BYTES_MAX + 1]; /* lower case */
 };
 
+/* Of the last command of an upload, the client's request without its value, if it has that. Otherwise `call`.
+ * The result may point into `arguments`. */
+struct command_call skip_rule_request(const struct command_call *call, struct argument_list *arguments);
 /* For this command, by its fingerprint. */
 struct skip_rule skip_rule_of(struct skip_place place, const struct command_call *call);
 void skip_rule_write(const struct skip_rule *rule, char text[SKIP_RULE_BYTES_MAX]);

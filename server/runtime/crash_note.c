@@ -50,10 +50,12 @@ static void describe(struct description *description, const struct command_call 
 {
     const struct skip_rule rule =
         skip_rule_of((struct skip_place){description->of->index, description->of->number}, call);
+    struct argument_list arguments = {0};
+    const struct command_call request = skip_rule_request(call, &arguments);
     uint32_t count = 0;
     skip_rule_write(&rule, description->rule);
     command_text_append(&description->text, "%s", transaction_is(call->command) ? call->command->name : "");
-    FOR_EACH_COMMAND (walk, call) {
+    FOR_EACH_COMMAND (walk, &request) {
         command_text_append(&description->text, "%s",
                             count > 0                       ? ", "
                             : transaction_is(call->command) ? ": "
@@ -64,6 +66,7 @@ static void describe(struct description *description, const struct command_call 
         }
         describe_call(&description->text, &walk.call);
     }
+    argument_list_deinit(&arguments);
 }
 
 static void find_in_entry(void *context, const struct log_entry *entry)

@@ -101,6 +101,65 @@ def test_a_blocking_pop_that_is_skipped_gets_the_error():
         cluster.wait_until_equal()
 
 
+def test_the_setting_can_be_removed_from_one_node_at_a_time():
+    with crashing_cluster() as cluster:
+        send_fatal(cluster.wait_for_leader(), ("APPEND", "crash:1", "x"))
+        restart(cluster.nodes, restart_until_one_tells(cluster.nodes)["skip-command"].split(":")[0] + ":append")
+        leader, answered = cluster.wait_for_leader(), b""
+        index = cluster.wait_until_equal()["applied_index"]
+        wait_until(lambda: all(node.status()["map_durable_index"] >= index - 1 for node in cluster.nodes), 30, "checkpoints")
+        for node in (*cluster.followers(), leader):
+            restart([node], None)
+            cluster.wait_until_equal()
+            with plain(node) as client:
+                reply = client.command("APPEND", "text", node.id)
+            answered += b"" if isinstance(reply, ErrorReply) else b"%d" % node.id
+            cluster.wait_until_equal()
+            assert all(each.running for each in cluster.nodes)
+        assert answered.endswith(b"%d" % leader.id) and cluster.wait_for_leader().command("GET", "text") == answered
+        assert all("event=skipping-ended" in node.log_text() for node in cluster.nodes)
+
+
+def test_scripts_that_saw_the_writes_of_a_skipped_script_are_not_carried_out():
+    fatal = ("EVAL", "redis.call('incr', 'n') redis.call('append', 'crash:1', 'x')", 0)
+    copy = ("EVAL", "return redis.call('set', 'copy', redis.call('get', 'n'))", 0)
+    with crashing_cluster(1) as cluster:
+        node = cluster.wait_for_leader()
+        assert node.command("SET", "n", 0) == "OK" and node.command(*copy) == "OK"
+        send_fatal(node, fatal, *[copy] * 200)
+        restart([node], restart_until_one_tells([node])["skip-command"])
+        assert cluster.wait_for_leader().command("MGET", "n", "copy") == [b"0", b"0"]
+        with plain(node) as client:
+            refused, *later = client.pipeline([fatal, *[copy] * 200])
+        assert refused.startswith(SKIPPED) and set(later) == {"OK"}
+        assert node.command("MGET", "n", "copy") == [b"0", b"0"]
+
+
+@pytest.mark.parametrize("what", ["fingerprint", "name"])
+def test_a_large_write_is_named_and_its_retry_is_skipped(what):
+    fatal = ("SET", "crash:1", b"x" * (20 << 20))
+    with crashing_cluster(1) as cluster:
+        node = cluster.wait_for_leader()
+        send_fatal(node, fatal)
+        told = restart_until_one_tells([node])
+        assert told["command"] == "set crash:1" and "kvd.uploaded" in node.log_text()
+        restart([node], told["skip-command"] if what == "fingerprint" else "%(entry)s.%(number)s:set" % told)
+        assert cluster.wait_for_leader().command(*fatal).startswith(SKIPPED)
+        assert node.command("APPEND", "other", fatal[2]) == len(fatal[2])
+
+
+@pytest.mark.parametrize("content", [b"", b"\1" * 7, b"\1" * 40, b"\xff" * 100])
+def test_a_damaged_note_does_not_keep_a_node_from_starting(content):
+    with Cluster(1) as cluster:
+        node = cluster.wait_for_leader()
+        assert node.command("SET", "kept", 1) == "OK"
+        node.kill9()
+        with open(os.path.join(node.directory, "RUNNING"), "wb") as note:
+            note.write(content)
+        node.start()
+        assert cluster.wait_for_leader().command("GET", "kept") == b"1"
+
+
 def test_a_single_node_and_its_archive_go_on_without_the_setting(scratch):
     with crashing_cluster(1) as cluster:
         node, directory = cluster.node(1), os.path.join(scratch, "archive")

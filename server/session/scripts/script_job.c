@@ -10,6 +10,7 @@
 #include "patience.h"
 #include "replica_state.h"
 #include "script_reads.h"
+#include "skips.h"
 #include "statistics.h"
 
 #include <endian.h>
@@ -29,7 +30,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
                         const struct command *command, struct argument reply,
                         const struct script_output *output)
 {
-    const struct scripting *scripting = replica->sessions->scripting;
+    struct scripting *scripting = replica->sessions->scripting;
     const bool is_for_other = client->kind == CLIENT_REMOTE;
     assert(scripting->round.is_on && transaction_is(command));
     const struct requester requester = {is_for_other ? NULL : client, is_for_other ? 0 : number};
@@ -43,6 +44,9 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
     const bool has_drawn = scripting->round.draws.of_writes > 0 && !scripting->was_stopped;
     if (has_drawn && scripting->round.draws.are_counted) {
         propose_seed(replica, scripting);
+    }
+    if (output->count > 0 && skips_will_cover(replica, &call)) {
+        scripting->round.is_over = true; /* the draft has writes that the map will not get */
     }
     struct script_origin origin = client->origin;
     origin.mark = client_mark(client, number);

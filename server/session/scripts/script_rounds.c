@@ -18,6 +18,7 @@
 #include "feeding.h"
 #include "minimum.h"
 #include "replica_state.h"
+#include "skip_rule.h"
 #include "versions.h"
 #include "waiters.h"
 
@@ -29,6 +30,9 @@ enum {
     IN_FLIGHT_MAX = 3,    /* entries of one round */
     SMALL_ENTRY_PART = 4, /* behind a smaller part of a full entry, scripts wait to share a commit */
 };
+
+_Static_assert((int)IN_FLIGHT_MAX <= (int)SKIP_RULE_ROUND_ENTRIES,
+               "a skipped script takes all later ones of its round along");
 
 /* The draft is what the log will make of the map, however much of it is applied. Waiters are left out:
  * applying may change who is next among them. */
