@@ -1,6 +1,7 @@
 """known_differences.py: where test_together_against_redis.py lets kvd differ from redis-server 7.0, and why.
 
 All else must be equal, with its RESP types. two_servers.py and stream_replies.py add what holds for the replies of single commands.
+Where only the order of steps avoids a harmless difference, random_clients.py gives the reason. mirrors.py has those for caches.
 """
 
 import re
@@ -11,26 +12,28 @@ from random_collections import Request
 from two_servers import DRAWS, Typed
 
 # ---- faults of kvd ------------------------------------------------------------------------------------
-# An application can notice these. The draw avoids each for as long as it is listed here: take it out when it is mended.
+# An application can notice these. The draw avoids each while it is True.
 
-FAULTS = {
-    "CLIENT KILL, CLIENT UNBLOCK and REDIRECT reach only the clients of one node",
-    "MONITOR shows only the clients of one node",
-    "a gateway closes a monitor when its node dies",
-    "subscribers behind a gateway miss the messages of a failover",
-    "a gateway logs in again at a failover, so it needs the old password",
-    "CLIENT REPLY inside a transaction has other replies",
-    "a small collection may need several scans",
-}
+CLIENTS_BELONG_TO_ONE_NODE = True  # CLIENT KILL, CLIENT UNBLOCK, REDIRECT and MONITOR do not reach the clients of other nodes
+FAILOVERS_CLOSE_MONITORS = True  # behind a gateway
+FAILOVERS_LOSE_MESSAGES = True  # for subscribers behind a gateway
+SMALL_SCANS_COME_IN_PARTS = True
 
-
-def has_fault(fault: str) -> bool:
-    return fault in FAULTS
-
+# These are never drawn:
+# - CONFIG SET and CLIENT LIST, which apply to one node.
+# - A new password, which a gateway needs at its next failover.
+# - CLIENT REPLY inside a transaction, which has other replies.
+# - A read that is sent before the write of another connection is answered, and may pass it.
+# - The pattern *, which also gets the events of Sentinel behind a gateway.
+# And an invalidation may come after the reply to a later request, so their order is not compared.
 
 # ---- requests that are not drawn ----------------------------------------------------------------------
 
 SOUND_XREAD = r"XREAD(GROUP GROUP \S* \S*)?( COUNT -?\d+| NOACK)* STREAMS( \S+ \S+)+"
+
+
+def swaps_databases(features: set[str]) -> bool:
+    return "databases" in features and "watch" not in features
 
 
 def is_drawn(request: Request, features: set[str]) -> bool:
@@ -39,7 +42,7 @@ def is_drawn(request: Request, features: set[str]) -> bool:
         return False
     if name == "EXPIRE" and {"GT", "LT"} & set(request[3:]):  # the answer can depend on the millisecond
         return False
-    if name.endswith("SCAN") and has_fault("a small collection may need several scans"):
+    if name.endswith("SCAN") and SMALL_SCANS_COME_IN_PARTS:
         return False
     if random_commands.model(request) != request:  # Redis 7.0 lacks the command
         return False
@@ -48,7 +51,7 @@ def is_drawn(request: Request, features: set[str]) -> bool:
         return False
     # kvd counts SWAPDB as a change of absent keys too, and BITFIELD as a change if it makes a key and then overflows. That costs a
     # client of WATCH one more try, and a cache one more read. Both must expect that at any time.
-    if "watch" in features and "SWAPDB" in str(request[:2]):
+    if "SWAPDB" in str(request[:2]) and not swaps_databases(features):
         return False
     return not (name == "BITFIELD" and "FAIL" in request and features & {"watch", "tracking"})
 
@@ -88,8 +91,7 @@ def is_monitored(requests: list[Request], reply: Typed) -> bool:
 def may_drop_cache(features: set[str], place: str, has_changing_rights: bool) -> bool:
     """kvd invalidates all keys where Redis leaves a cache stale (SWAPDB) or names keys that its user may not read. A gateway does so when its
     node has no leader. The application reads these keys once more."""
-    swaps = "databases" in features and "watch" not in features
-    return swaps or has_changing_rights or (place == "gateway" and bool(features & {"handovers", "crashes"}))
+    return swaps_databases(features) or has_changing_rights or (place == "gateway" and bool(features & {"handovers", "crashes"}))
 
 
 def line_of(message: Typed) -> tuple[bool, bytes, bytes]:

@@ -56,6 +56,7 @@ class MirroredCluster:
         self.cluster, self.redis, self.leader, self.homes, self.tally = cluster, redis, leader, (leader, follower), tally
         self.log: list[str | tuple[str, Request]] = []
         self.mirrors: list[Mirror] = []
+        self.gateways: list[Gateway] = []
         self.numbers = itertools.count(1)
         self.stack = contextlib.ExitStack()
 
@@ -210,6 +211,20 @@ class MirroredCluster:
         self.log.append(f"node{node.id} leads")
         wait_until(leads, 60, f"node {node.id} to lead", 0.005)
         self.leader = node
+        for gateway in self.gateways:
+            self.await_gateway(gateway)
+        self.settle()
+
+    def await_gateway(self, gateway: Gateway) -> None:
+        """It may have chosen another node. Then its waiters have left the old one, and wait at the new one."""
+        assert gateway.command("PING") == "PONG"  # behind all that its node has told it
+        home = gateway.node()
+        for waiter in [waiter for waiter in self.waiters() if waiter.address == gateway.address]:
+            wait_until(lambda: all((waiter.id.ours in listed(probe)) == (node is home) for node, probe in self.probes.items()), 30,
+                       f"{waiter.name} to move", 0.001)
+            self.await_blocked(waiter)
+            for probe in self.probes.values():
+                probe.command("DEL", "barrier")
 
     @contextlib.contextmanager
     def leader_killed(self, successor: Node) -> Iterator[None]:
@@ -225,6 +240,3 @@ class MirroredCluster:
         self.probes.pop(victim).close()
         self.probes[victim] = Connection(plain(victim), SECONDS_MAX)
         self.hand_over(successor)
-        self.settle()
-        for waiter in self.waiters():
-            self.await_blocked(waiter)

@@ -6,7 +6,8 @@ import random
 from collections.abc import Callable
 
 import random_commands
-from known_differences import has_fault, is_drawn, is_monitored, may_drop_cache
+from known_differences import (CLIENTS_BELONG_TO_ONE_NODE, FAILOVERS_CLOSE_MONITORS, FAILOVERS_LOSE_MESSAGES, is_drawn, is_monitored,
+                               may_drop_cache)
 from mirrored_cluster import MirroredCluster, listed, plain
 from mirrors import OK, Cache, Mirror, Racing, Side, Silent, Wait, Wrapped, encoded
 from random_collections import ALL_KEYS, KEYS, Commands, Request
@@ -150,7 +151,7 @@ class Round:
         client.cache = client.inbox.cache = Cache(options, may_drop_cache(self.features, self.both.place(client.address), client.user in USERS))
 
     def near(self, client: Mirror) -> str:
-        return client.address if has_fault("CLIENT KILL, CLIENT UNBLOCK and REDIRECT reach only the clients of one node") else self.anywhere()
+        return client.address if CLIENTS_BELONG_TO_ONE_NODE else self.anywhere()
 
     def finish(self, client: Mirror) -> None:
         """Ends its wait or its transaction."""
@@ -212,7 +213,7 @@ class Round:
         return int(listed(self.both.redis_probe)[client.id.theirs]["db"])
 
     def subscribe(self, client: Mirror) -> None:
-        """Redis tells a subscriber of exactly the writes between its SUBSCRIBE and its UNSUBSCRIBE. A follower may be a moment late."""
+        """All nodes catch up first. A follower may send an event a moment late, which looks like the later write of another client."""
         names = {"": CHANNELS * self.has("pubsub") + EVENT_CHANNELS * self.has("events"), "S": CHANNELS * self.has("pubsub"),
                  "P": ["news*", "?ther"] * self.has("pubsub") + ["__key*", "__keyevent@*"] * self.has("events")}
         letter = self.choose.choice([letter for letter in names if names[letter]])
@@ -273,7 +274,8 @@ class Round:
         choose, both = self.choose, self.both
         users = [one for one in self.clients if one.user == client.user]
         rules: Request | None = choose.choice([None, None, None, ALL_RIGHTS, *FEWER_RIGHTS, *FEWER_RIGHTS[:1] * 4 * bool(client.wait)])
-        for one in self.clients:  # the waiter stands alone. And kvd runs nothing of a transaction that has lost a right
+        # The job must reach this waiter. And a transaction that has lost a right fails in both servers, but Redis 7.0 runs a part of it.
+        for one in self.clients:
             if (one in users and one.queued is not None) or (one.wait and one is not client):
                 self.finish(one)
         both.settle()
@@ -303,7 +305,7 @@ class Round:
 
     def monitor(self, client: Mirror) -> None:
         """What a monitor shows of a few requests, without times and addresses."""
-        address = client.address if has_fault("MONITOR shows only the clients of one node") else self.anywhere()
+        address = self.near(client)
         if address not in self.monitors:
             self.monitors[address] = self.both.connect(address)
             assert self.both.ask(self.monitors[address], ("MONITOR",)) == [OK]
@@ -316,27 +318,37 @@ class Round:
             mine, reference = (lines_between(side, mark[1].encode()) for side in (self.monitors[address].ours, self.monitors[address].theirs))
             assert mine == reference or not is_monitored(some, replies[-2]), f"the monitor of {client.name}\nkvd   {short(mine)}\nredis {short(reference)}"
 
+    def prepare_gateways(self) -> list[Mirror]:
+        """For a failover, which a slow handover causes too. Returns their clients."""
+        both = self.both
+        for address in list(self.monitors):
+            if both.place(address) == "gateway" and FAILOVERS_CLOSE_MONITORS:
+                self.monitors.pop(address).close()
+        clients = [client for client in self.clients if both.place(client.address) == "gateway"]
+        for client in clients:  # a waiter queues up again: another worker may get the next job, and none is lost
+            shares_key = client.wait and any(one.wait and one.wait.key == client.wait.key for one in both.waiters() if one is not client)
+            if shares_key or (client.subscriptions and FAILOVERS_LOSE_MESSAGES):
+                self.finish(client)
+        both.settle()
+        return clients
+
     def hand_over(self, _: Mirror) -> None:
+        self.prepare_gateways()
         self.both.hand_over(self.choose.choice([node for node in self.both.cluster.nodes if node is not self.both.leader]))
 
     def crash(self, _: Mirror) -> None:
-        both = self.both
+        """Clients of gateways go on at once, without waiting for the election."""
+        both, clients = self.both, self.prepare_gateways()
         both.hand_over(self.choose.choice(both.homes))
-        for address in list(self.monitors):
-            if address == plain(both.leader) or (both.place(address) == "gateway" and has_fault("a gateway closes a monitor when its node dies")):
-                self.monitors.pop(address).close()
-        for client in [client for client in self.clients if client.address == plain(both.leader)]:
-            self.both.disconnect(client)
-        hidden = [client for client in self.clients if both.place(client.address) == "gateway"]
-        for client in hidden:  # a waiter queues up again, as if its request had been slow
-            shares_key = client.wait and any(one.wait and one.wait.key == client.wait.key for one in both.waiters() if one is not client)
-            if shares_key or client.subscriptions:
-                self.finish(client)
-        both.settle()
-        is_quiet = has_fault("subscribers behind a gateway miss the messages of a failover") and any(client.subscriptions for client in hidden)
+        if plain(both.leader) in self.monitors:
+            self.monitors.pop(plain(both.leader)).close()
+        for client in self.clients:
+            if client.address == plain(both.leader):
+                both.disconnect(client)
+        is_quiet = both.waiters() or (FAILOVERS_LOSE_MESSAGES and any(client.subscriptions for client in clients))
         with both.leader_killed(self.choose.choice(both.cluster.nodes)):
-            for client in [] if is_quiet or both.waiters() else hidden:
-                if client.takes_commands:
+            for client in clients:
+                if client.takes_commands and not is_quiet:
                     self.ask(client)
 
     # ---- the round ----

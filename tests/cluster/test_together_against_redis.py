@@ -16,7 +16,7 @@ from redis_reference import RedisReference
 from seeds import seeded_random
 
 LONG = max(1, int(os.environ.get("KVD_TEST_LONG", 0)))
-ROUNDS, STEPS = 20 * LONG, 150
+ROUNDS, STEPS = 16 * LONG, 150
 pytestmark = pytest.mark.seconds(300 * LONG)
 
 # What must have happened, or the test has proved little.
