@@ -103,7 +103,8 @@ static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
     expect_everywhere(cluster, "EVAL \"return #redis.call('DUMP', 's')\" 0", ":");
     expect_everywhere(cluster, "EVAL \"return redis.call('RESTORE', 'c', 0, redis.call('DUMP', 's'))\" 0",
                       TOO_MUCH);
-    expect_everywhere(cluster, "XREAD STREAMS s 0", "*1");
+    expect_everywhere(cluster, "XREAD STREAMS s 0", TOO_MUCH);
+    expect_everywhere(cluster, "XREAD COUNT 1000 STREAMS s 0", "*1");
     expect_everywhere(cluster, "MULTI\r\nXREADGROUP GROUP g c NOACK STREAMS s >\r\nEXEC",
                       TOO_MUCH ". Nothing");
     expect_everywhere(cluster, "MULTI\r\nXREADGROUP GROUP g c COUNT 9 STREAMS s >\r\nEXEC", "*1\r\n*1");
