@@ -87,6 +87,6 @@ void blocked_time_out(struct replica_client *client)
 void blocked_disconnect(struct replica_client *client)
 {
     client_drop_behind(client->replica, client, client->first_slot);
-    client->closing = true;
+    client->closing = client->lane.is_unanswered = true;
     client_finish_slot(client->replica, client, client->first_slot);
 }

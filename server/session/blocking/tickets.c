@@ -29,6 +29,7 @@ uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
         .led_term = replica_leads(replica) ? raft_get_term(replica->raft) : 0,
         .confirmed = ticket_reports_take_confirmed(replica),
     };
+    blocked->client->lane.ticket = blocked->ticket->link.hash;
     return blocked->ticket->link.hash;
 }
 

@@ -7,6 +7,7 @@
 #include "minimum.h"
 #include "replica_state.h"
 #include "request_sizes.h"
+#include "ticket_reports.h"
 #include "transaction_walk.h"
 #include "watching.h"
 
@@ -33,7 +34,9 @@ struct node_lane {
     char *refusal;              /* of the request that is being skipped; it is answered at its end */
     bool is_held;               /* its client takes no input now */
     bool is_ready;              /* it is in its link's list */
-    struct lane_list *waits_in; /* `held`; `asking`, before any byte of its flight; NULL: neither */
+    struct lane_list *waits_in; /* `held`; `asking`, before any byte of its flight; `ended`; NULL: none */
+    uint16_t number;            /* when it has ended, and has no client: what that had */
+    uint64_t ticket;
     TAILQ_ENTRY(node_lane) of_ready, of_waiting;
 };
 
@@ -376,8 +379,27 @@ bool lanes_can_flush(const struct gateway_link *link)
            byte_buffer_size(&link->client->output) < LINK_OUTPUT_BYTES_MAX;
 }
 
+/* The log may have given its last pop an item, which has yet to go back. A gateway that changes its node
+ * before that finds the item among its kept replies. So it has to keep the lane until then. */
+static bool may_hold_item(const struct node_lane *lane)
+{
+    const struct own_ticket *ticket = ticket_reports_find(lane->link->client->replica, lane->ticket);
+    return ticket != NULL && ticket->fate != TICKET_CONFIRMED;
+}
+
+static void finish(struct node_lane *lane)
+{
+    send_signal(lane->link, FRAME_CLOSE, lane->number);
+    links_of(lane->link)->lanes_count--;
+    wait_in(lane, NULL);
+    free(lane);
+}
+
 void lanes_flush(struct gateway_link *link)
 {
+    while (!TAILQ_EMPTY(&link->ended) && !may_hold_item(TAILQ_FIRST(&link->ended))) {
+        finish(TAILQ_FIRST(&link->ended));
+    }
     while (lanes_can_flush(link)) {
         struct node_lane *lane = TAILQ_FIRST(&link->ready);
         assert(lane->is_ready && lane->link == link);
@@ -393,21 +415,23 @@ void lanes_flush(struct gateway_link *link)
 void lanes_free(struct node_lane *lane)
 {
     struct gateway_link *link = lane->link;
-    const uint16_t number = lane->client->lane.mark.lane;
-    assert(link->lanes[number] == lane && links_of(link)->lanes_count > 0);
-    send_signal(link, FRAME_CLOSE, number);
-    link->lanes[number] = NULL;
-    links_of(link)->lanes_count--;
+    lane->number = lane->client->lane.mark.lane;
+    lane->ticket = lane->client->lane.ticket;
+    assert(link->lanes[lane->number] == lane && links_of(link)->lanes_count > 0);
+    link->lanes[lane->number] = NULL;
     lane->client->lane.link = NULL;
     if (lane->is_ready) {
         TAILQ_REMOVE(&link->ready, lane, of_ready);
     }
-    wait_in(lane, NULL);
+    wait_in(lane, &link->ended);
     reserve(lane, 0);
     resp_parser_deinit(&lane->parser);
     byte_buffer_deinit(&lane->input);
     free(lane->refusal);
-    free(lane);
+    lane->client = NULL;
+    if (!may_hold_item(lane)) {
+        finish(lane);
+    }
 }
 
 void lanes_close_all(struct gateway_link *link)
@@ -418,6 +442,9 @@ void lanes_close_all(struct gateway_link *link)
         }
     }
     assert(TAILQ_EMPTY(&link->ready));
+    while (!TAILQ_EMPTY(&link->ended)) {
+        finish(TAILQ_FIRST(&link->ended));
+    }
     free(link->lanes);
 }
 
@@ -473,6 +500,7 @@ void lanes_check(const struct replica *replica)
             ready_count--;
         }
         assert(ready_count == 0);
+        lanes_count += count_waiting(&link->ended);
     }
     assert(lanes_count == links->lanes_count);
     assert(waiting_count == count_waiting(&links->held) + count_waiting(&links->asking));

@@ -20,6 +20,7 @@ struct gateway_link {
     struct node_lane **lanes;   /* by number; NULL: closed */
     uint32_t lanes_capacity;
     struct lane_list ready; /* they may have replies, or may end */
+    struct lane_list ended; /* their FRAME_CLOSE waits for the log */
     LIST_ENTRY(gateway_link) of_all;
 };
 

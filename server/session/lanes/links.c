@@ -55,6 +55,7 @@ void links_open(struct replica_client *client, const struct gateway_record *reco
     struct gateway_link *link = client->link = allocate(sizeof *link);
     *link = (struct gateway_link){.client = client, .is = *record};
     TAILQ_INIT(&link->ready);
+    TAILQ_INIT(&link->ended);
     LIST_INSERT_HEAD(&client->replica->sessions->links->all, link, of_all);
     link->errands_end = change_table(link, GATEWAY_ATTACHES, (struct argument){0});
 }

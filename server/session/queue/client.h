@@ -105,6 +105,8 @@ struct client_lane {
     uint64_t first_slot;         /* of its flight */
     uint64_t logged_end;         /* requests before this slot must go through the log */
     uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
+    uint64_t ticket;             /* the number of its last blocking pop; 0: none */
+    bool is_unanswered;          /* it closes, and its blocking command gets no reply */
     uint32_t waited_ms;          /* by its blocking command, at other nodes */
 };
 

@@ -19,7 +19,8 @@ struct lane_mark client_mark(const struct replica_client *client, uint64_t numbe
 
 void client_note_answered(struct replica_client *client)
 {
-    if (client_takes_replies(client) && client->first_slot + 1 != client->lane.state_end) {
+    if (client_takes_replies(client) && !client->lane.is_unanswered &&
+        client->first_slot + 1 != client->lane.state_end) {
         byte_buffer_append(&client->output, &(char){NOTE_ANSWERED}, 1);
     }
 }
