@@ -13,6 +13,7 @@
 #include "command_categories.h"
 #include "command_codec.h"
 #include "entry_codec.h"
+#include "gateway_table.h"
 #include "storage_bytes.h"
 #include "transaction_walk.h"
 
@@ -48,6 +49,7 @@ struct client_history {
     struct asked *asked; /* [0] is not used */
     size_t asked_count, asked_capacity;
     struct data_model model;
+    struct gateway_table gateways;
     struct queue *queues; /* by connection */
     size_t queues_count;
     struct asked **writes; /* that were answered, in the order of their places */
@@ -71,6 +73,7 @@ struct client_history *client_history_create(data_window_function *window, const
 {
     struct client_history *history = resize(NULL, 1, sizeof *history);
     *history = (struct client_history){.asked_count = 1, .unknown_from = 1};
+    gateway_table_init(&history->gateways);
     history->model.window = window;
     history->model.context = context;
     return history;
@@ -82,6 +85,7 @@ void client_history_destroy(struct client_history *history)
         free(history->asked[i].encoded);
         answer_deinit(&history->asked[i].answer);
     }
+    gateway_table_clear(&history->gateways);
     data_model_deinit(&history->model);
     argument_list_deinit(&history->arguments);
     for (size_t i = 0; i < CLIENT_HISTORY_STEPS_MAX; i++) {
@@ -158,29 +162,18 @@ void client_history_select(struct client_history *history, size_t command, uint8
     command_codec_set_database(history->asked[command].encoded, database);
 }
 
-static struct answer copy_answer(const struct answer *answer)
-{
-    struct answer copy = *answer;
-    if (answer->text != NULL) {
-        copy.text = resize(NULL, answer->size, 1);
-        memcpy(copy.text, answer->text, answer->size + 1);
-    }
-    if (answer->elements != NULL) {
-        copy.elements = resize(NULL, answer->count, sizeof *copy.elements);
-        for (size_t i = 0; i < answer->count; i++) {
-            copy.elements[i] = copy_answer(&answer->elements[i]);
-        }
-    }
-    return copy;
-}
-
 void client_history_answer(struct client_history *history, size_t command, const struct answer *answer,
-                           struct sim_place place, struct client_history_moment now)
+                           struct client_history_moment now)
 {
     struct asked *asked = &history->asked[command];
     asked->outcome = OUTCOME_ANSWERED;
     asked->after = now;
-    asked->answer = copy_answer(answer);
+    asked->answer = data_model_copy_answer(answer);
+}
+
+void client_history_place(struct client_history *history, size_t command, struct sim_place place)
+{
+    struct asked *asked = &history->asked[command];
     asked->place = place;
     if (place.index == 0) { /* then it must have changed nothing */
         const struct argument name = command_name_argument(command_of(asked->encoded));
@@ -324,7 +317,8 @@ static int compare_writes(const void *a, const void *b)
     return compare_places(&(*(struct asked *const *)a)->place, &(*(struct asked *const *)b)->place);
 }
 
-/* The next step that a client may have asked, and that the log must have: of a script only the writes. */
+/* The next step that a client may have asked, and that the log must have: of a script only the writes.
+ * The log may have more, for tracking and for monitors. */
 static const struct argument *next_step(struct transaction_walk *walk, bool is_script)
 {
     while (transaction_walk_next(walk)) {
@@ -347,7 +341,7 @@ static bool has_same_steps(const struct asked *asked, const uint8_t *encoded, si
     const struct argument *our, *their;
     do {
         our = next_step(&our_walk, is_script);
-        their = next_step(&their_walk, false);
+        their = next_step(&their_walk, is_script);
     } while (our != NULL && their != NULL && our->size == their->size &&
              memcmp(our->bytes, their->bytes, our->size) == 0);
     transaction_end_walk(&our_walk);
@@ -362,7 +356,12 @@ static bool is_encoded_as(const struct asked *asked, const uint8_t *encoded, siz
     if (transaction_is(command_of(encoded))) {
         return command_of(asked->encoded) == command_of(encoded) && has_same_steps(asked, encoded, size);
     }
-    return asked->size == size && memcmp(asked->encoded, encoded, size) == 0;
+    const struct lane_mark mark = command_codec_mark(encoded);
+    return command_of(asked->encoded) == command_of(encoded) &&
+           command_codec_database(asked->encoded) == command_codec_database(encoded) &&
+           asked->size == size - command_codec_mark_size(&mark) &&
+           memcmp(asked->encoded + COMMAND_CODEC_HEADER_BYTES, encoded + COMMAND_CODEC_HEADER_BYTES,
+                  asked->size - COMMAND_CODEC_HEADER_BYTES) == 0;
 }
 
 /* Whether all that was answered of what was asked before it on its connection has happened. */
@@ -529,19 +528,19 @@ static void set_time(struct data_model *model, uint64_t clock_ms)
 }
 
 /* Whether a client of this history may have asked it. Keys of sim_ledger (t0), sim_users (u1x1:n), sim_queues
- * (q0, and all pops that block), sim_channels and sim_caches (w), and streams, are theirs to look after. */
+ * (q0, and all pops that block), sim_channels and sim_caches (w), and streams, are theirs to look after. A gateway puts reads into the log, too. */
 static bool is_ours(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     if (!transaction_is(command)) {
-        return command->opcode < COMMAND_OPCODE_PURGE && command->name[0] != 'b' &&
-               command->group != GROUP_STREAM && strcmp(command->name, "import") != 0 &&
+        return command->opcode < COMMAND_OPCODE_PURGE && (command->flags & COMMAND_WRITE) != 0 &&
+               command->name[0] != 'b' && command->group != GROUP_STREAM &&
+               strcmp(command->name, "import") != 0 &&
                (count == 1 || arguments[1].size == 0 || strchr("tuqw", arguments[1].bytes[0]) == NULL);
     }
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     bool has_ours = false;
     while (transaction_walk_next(&walk)) {
-        has_ours = has_ours || ((walk.call.command->flags & COMMAND_WRITE) != 0 &&
-                                is_ours(walk.call.command, walk.call.arguments, walk.call.count));
+        has_ours = has_ours || is_ours(walk.call.command, walk.call.arguments, walk.call.count);
     }
     return has_ours;
 }
@@ -563,7 +562,10 @@ const char *client_history_commit(struct client_history *history, uint64_t index
         uint16_t opcode;
         history->arguments.count = 0;
         const size_t bytes = command_codec_read(payload + at, size - at, &opcode, &history->arguments);
-        if (opcode == COMMAND_OPCODE_CLOCK) {
+        const struct lane_mark mark = command_codec_mark(payload + at);
+        if (opcode == COMMAND_OPCODE_GATEWAY) {
+            (void)gateway_table_change(&history->gateways, history->arguments.items[1]);
+        } else if (opcode == COMMAND_OPCODE_CLOCK) {
             data_model_purge(model, model->log_time_ms); /* what has expired does not come back */
             memcpy(&model->clock_offset_ms, history->arguments.items[1].bytes, sizeof model->clock_offset_ms);
         } else if (opcode == COMMAND_OPCODE_PURGE) {
@@ -571,6 +573,7 @@ const char *client_history_commit(struct client_history *history, uint64_t index
             memcpy(&until_ms, history->arguments.items[1].bytes, sizeof until_ms);
             data_model_purge(model, until_ms);
         } else if (command_codec_database(payload + at) < CLIENT_HISTORY_DATABASES &&
+                   gateway_table_admits(&history->gateways, &mark) &&
                    is_ours(command_by_opcode(opcode), history->arguments.items, history->arguments.count)) {
             reason = carry_out(history, (struct sim_place){index, i}, payload + at, bytes);
             take_reads(history, index - 1);

@@ -11,6 +11,7 @@
  *   - A write of a collection that was answered and stands nowhere in the log is a read: at its place the
  *     model gives that answer, and changes nothing.
  *   - The commands of a transaction or a script have one place together. Of a script the log has the writes.
+ *   - A command of a gateway that has moved on to another node does nothing.
  *   - What was asked on one connection happened in that order.
  * So there is an order of all commands that explains them, each between its call and its answer
  * (linearizability: Herlihy and Wing 1990), and nothing has to be searched for.
@@ -51,9 +52,10 @@ void client_history_select(struct client_history *history, size_t command, uint8
 /* A write, or a read of a collection. */
 void client_history_add_step(struct client_history *history, size_t command, const struct argument *arguments,
                              uint32_t count);
-/* `place`: of a write, where to look for it. */
 void client_history_answer(struct client_history *history, size_t command, const struct answer *answer,
-                           struct sim_place place, struct client_history_moment now);
+                           struct client_history_moment now);
+/* For each that was answered: where to look for it in the log. */
+void client_history_place(struct client_history *history, size_t command, struct sim_place place);
 /* It may have happened, or may still. A command of which nothing is said has certainly not. */
 void client_history_unknown(struct client_history *history, size_t command);
 /* Some answered read gets an answer that nobody ever wrote. */

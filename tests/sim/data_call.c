@@ -236,6 +236,22 @@ void data_answer_error(const struct data_call *call, const char *code)
     *call->answer = data_text(ANSWER_ERROR, code, strlen(code));
 }
 
+struct answer data_model_copy_answer(const struct answer *answer)
+{
+    struct answer copy = *answer;
+    if (answer->text != NULL) {
+        copy.text = data_resize(NULL, answer->size, 1);
+        memcpy(copy.text, answer->text, answer->size + 1);
+    }
+    if (answer->elements != NULL) {
+        copy.elements = data_resize(NULL, answer->count, sizeof *copy.elements);
+        for (size_t i = 0; i < answer->count; i++) {
+            copy.elements[i] = data_model_copy_answer(&answer->elements[i]);
+        }
+    }
+    return copy;
+}
+
 /* In an array they come in their order, in a set in any order, and in a map in pairs in any order. All of a
  * set or a map differ. */
 static bool has_same_elements(const struct answer *answer, const struct answer *other)

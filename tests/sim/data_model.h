@@ -89,6 +89,8 @@ bool data_model_write(struct data_model *model, const struct argument *arguments
 void data_model_purge(struct data_model *model, uint64_t until_ms);
 /* Whether a command with the model's answer could have got the other one. */
 bool data_model_is_same(const struct answer *answer, const struct answer *other);
+/* Release it with answer_deinit(). */
+struct answer data_model_copy_answer(const struct answer *answer);
 /* Whether a read can have got this answer now. */
 bool data_model_explains(struct data_model *model, const struct argument *arguments, uint32_t count,
                          struct data_asker asker, const struct answer *answer);

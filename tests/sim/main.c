@@ -27,6 +27,8 @@ static const char help[] =
     "  --seconds N                            begins no new run after this time\n"
     "  --stop-at-failure                      reports the smallest seed that fails, and ends\n"
     "  --keep-failures FILE                   adds a line for each failure\n"
+    "  --keep-features FILE                   adds a line for each run: what was at work in it, for "
+    "check-pairs\n"
     "  --canary                               alters what a client saw: the run must fail\n"
     "\n"
     "Exit code: 0 all passed; 10 a property of the nodes was violated, 11 no progress, 12 clients saw what\n"
@@ -50,6 +52,7 @@ enum option_number {
     OPTION_SECONDS,
     OPTION_STOP,
     OPTION_KEEP,
+    OPTION_FEATURES,
     OPTION_CANARY,
     OPTION_HELP,
 };
@@ -84,6 +87,7 @@ static const struct option_row {
     {"seconds", required_argument, OPTION_SECONDS},
     {"stop-at-failure", no_argument, OPTION_STOP},
     {"keep-failures", required_argument, OPTION_KEEP},
+    {"keep-features", required_argument, OPTION_FEATURES},
     {"canary", no_argument, OPTION_CANARY},
     {"help", no_argument, OPTION_HELP},
 };
@@ -213,6 +217,9 @@ static void take_option(struct arguments *arguments, enum option_number option, 
     case OPTION_KEEP:
         arguments->seeds.failures_file = text;
         break;
+    case OPTION_FEATURES:
+        arguments->seeds.features_file = text;
+        break;
     case OPTION_CANARY:
         arguments->seeds.run.checker_is_canary = true;
         break;
@@ -260,7 +267,8 @@ static void refuse(const struct arguments *arguments, const enum option_number *
 /* What would have no effect is said, not left out without a word. */
 static void check_combination(const struct arguments *arguments)
 {
-    static const enum option_number of_many[] = {OPTION_JOBS, OPTION_SECONDS, OPTION_STOP, OPTION_KEEP};
+    static const enum option_number of_many[] = {OPTION_JOBS, OPTION_SECONDS, OPTION_STOP, OPTION_KEEP,
+                                                 OPTION_FEATURES};
     static const enum option_number of_knobs[] = {OPTION_SET, OPTION_NEUTRAL};
     static const enum option_number of_traces[] = {OPTION_DETAIL};
     if (arguments->one + arguments->many + arguments->shrink + (arguments->scenario != NULL) > 1 &&

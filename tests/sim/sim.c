@@ -2,30 +2,40 @@
 #include "sim.h"
 
 #include "sim_applications.h"
+#include "sim_archive.h"
 #include "sim_bystanders.h"
 #include "sim_caches.h"
 #include "sim_channels.h"
 #include "sim_check.h"
 #include "sim_client.h"
+#include "sim_compactions.h"
 #include "sim_connection.h"
 #include "sim_consumers.h"
+#include "sim_dial.h"
+#include "sim_dumps.h"
 #include "sim_entries.h"
 #include "sim_eviction.h"
 #include "sim_faults.h"
 #include "sim_feeds.h"
+#include "sim_gateway.h"
 #include "sim_history.h"
 #include "sim_imports.h"
 #include "sim_join.h"
 #include "sim_keys.h"
+#include "sim_keyspace.h"
+#include "sim_kills.h"
 #include "sim_large.h"
 #include "sim_ledger.h"
 #include "sim_members.h"
+#include "sim_monitors.h"
 #include "sim_network.h"
 #include "sim_node.h"
 #include "sim_operator.h"
 #include "sim_promise.h"
 #include "sim_queues.h"
 #include "sim_scenario.h"
+#include "sim_scripts.h"
+#include "sim_silence.h"
 #include "sim_stream.h"
 #include "sim_users.h"
 #include "sim_verdict.h"
@@ -46,6 +56,28 @@ void *sim_allocate(size_t size)
         abort();
     }
     return memory;
+}
+
+struct sim_kept {
+    struct sim_kept *next;
+    max_align_t bytes[];
+};
+
+void *sim_keep(struct sim *sim, size_t size)
+{
+    struct sim_kept *kept = sim_allocate(sizeof *kept + size);
+    kept->next = sim->kept;
+    sim->kept = kept;
+    return kept->bytes;
+}
+
+static void free_kept(struct sim *sim)
+{
+    while (sim->kept != NULL) {
+        struct sim_kept *kept = sim->kept;
+        sim->kept = kept->next;
+        free(kept);
+    }
 }
 
 void *sim_grow(void *array, size_t count, size_t *capacity, size_t element_bytes)
@@ -102,6 +134,11 @@ bool sim_clocks_are_right(const struct sim *sim)
 bool sim_may_have_tokens(const struct sim *sim)
 {
     return sim->knobs.map_kib == sim_knob_neutral(SIM_KNOB_map_kib) && !sim_clocks_go_back(sim);
+}
+
+struct sim_random sim_random_for(const struct sim *sim, uint64_t part)
+{
+    return (struct sim_random){sim->seed * UINT64_C(0xC2B2AE3D27D4EB4F) + part};
 }
 
 uint64_t sim_around(struct sim *sim, uint64_t mean_us)
@@ -187,6 +224,7 @@ struct sim *sim_create(const struct sim_options *options)
     struct sim *sim = sim_allocate(sizeof *sim);
     sim->seed = options->seed;
     sim->knobs = options->knobs;
+    sim_knobs_fit_rules(&sim->knobs);
     sim->trace = options->trace;
     sim->random.state = options->seed * UINT64_C(0x2545F4914F6CDD1D) + 1;
     sim->large_values = sim->knobs.large_values;
@@ -209,7 +247,6 @@ struct sim *sim_create(const struct sim_options *options)
     sim_workload_create(sim);
     sim_client_create_all(sim);
     sim_operator_create(sim);
-    sim_users_create(sim);
     sim_queues_create(sim);
     sim_channels_create(sim);
     return sim;
@@ -227,17 +264,11 @@ void sim_destroy(struct sim *sim)
         sim_node_destroy(sim->nodes[--sim->nodes_count]);
     }
     sim_stream_destroy_all(sim);
-    sim_users_destroy(sim);
+    sim_gateways_destroy(sim);
+    sim_archive_destroy(sim);
     sim_queues_destroy(sim);
     sim_consumers_destroy(sim);
-    sim_feeds_destroy(sim);
-    sim_eviction_destroy(sim);
-    sim_imports_destroy(sim);
-    sim_large_destroy(sim);
-    sim_applications_destroy(sim);
     sim_channels_destroy(sim);
-    sim_bystanders_destroy(sim);
-    sim_caches_destroy(sim);
     sim_operator_destroy(sim);
     sim_client_destroy_all(sim);
     sim_network_destroy(sim);
@@ -248,6 +279,7 @@ void sim_destroy(struct sim *sim)
     sim_ledger_destroy(sim);
     sim_keys_destroy(sim);
     sim_history_destroy(sim);
+    free_kept(sim);
     sim_events_deinit(&sim->events);
     free(sim);
 }
@@ -267,6 +299,31 @@ static void wait_for_formation(struct sim *sim)
     while (sim_find_leader(sim) == NULL && sim->now_us < end_us) {
         sim_run_until(sim, sim->now_us + STEP_US);
     }
+}
+
+static void start_clients(struct sim *sim)
+{
+    sim_client_start_all(sim);
+    sim_dial_start(sim);
+    sim_imports_start(sim);
+    sim_large_start(sim);
+    sim_applications_start(sim);
+    sim_eviction_start(sim);
+    sim_users_start(sim);
+    sim_queues_start(sim);
+    sim_consumers_start(sim);
+    sim_feeds_start(sim);
+    sim_channels_start(sim);
+    sim_bystanders_start(sim);
+    sim_caches_start(sim);
+    sim_scripts_start(sim);
+    sim_keyspace_start(sim);
+    sim_monitors_start(sim);
+    sim_dumps_start(sim);
+    sim_silence_start(sim);
+    sim_kills_start(sim);
+    sim_compactions_start(sim);
+    sim_archive_start(sim);
 }
 
 void sim_finish(struct sim *sim, bool canary)
@@ -291,17 +348,7 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     if (sim->knobs.faults_at_formation == 0) {
         wait_for_formation(sim);
     }
-    sim_client_start_all(sim);
-    if (options->scenario != NULL || !(sim_imports_start(sim) || sim_large_start(sim) ||
-                                       sim_applications_start(sim) || sim_eviction_start(sim))) {
-        sim_users_start(sim);
-        sim_queues_start(sim);
-        sim_consumers_start(sim);
-        sim_feeds_start(sim);
-        sim_channels_start(sim);
-        sim_bystanders_start(sim);
-        sim_caches_start(sim);
-    }
+    start_clients(sim);
     if (options->scenario != NULL) {
         sim_scenario_play(sim, options->scenario);
     } else {
@@ -311,6 +358,7 @@ void sim_run(const struct sim_options *options, struct sim_counts *counts, uint6
     }
     sim_finish(sim, options->checker_is_canary);
     sim_trace(sim, NULL, SIM_TRACE_STORY, "passed");
+    sim->counts.work[SIM_FEATURE_SNAPSHOTS] = sim->counts.snapshots;
     *counts = sim->counts;
     *digest = sim->digest;
     *simulated_us = sim->now_us;

@@ -7,21 +7,7 @@
  * random comes from the seed. Nothing that differs between two runs of one seed (addresses, sizes of files,
  * real time) may decide anything.
  *
- * The parts:
- *   sim           the run: its phases, its end                  sim_knobs    what it is like
- *   sim_node      a process: its clock, its turns, its end      sim_faults   what goes wrong, and when
- *   sim_network   connections between nodes                     sim_check    properties after every turn
- *   sim_disk      the disk queues of a node                     sim_promise  what disks hold and messages say
- *   sim_stream    snapshots on their way                        sim_members  who the members are, by the logs
- *   sim_operator  changes of the members, empty disks           sim_join     nodes that ask to be added
- *   sim_client    clients                                       sim_verdict  properties at the end
- *   sim_connection  their connections with nodes                sim_history  what clients were told
- *   sim_workload  what clients ask                              sim_trace    the story, for people
- *   sim_copy      disks that are put back, twins                sim_entries  every entry that was seen
- *   sim_ledger    transactions, scripts, and what came of them
- *   sim_consumers  clients of streams                           sim_feeds    readers of change feeds
- *   sim_queues    workers that wait, and pushers                sim_channels publishers and subscribers
- *   sim_bystanders  subscribers that miss nothing               sim_caches   clients with CLIENT TRACKING
+ * README.md lists the parts.
  *
  * Disk queues and messages without their time are in tests/world: the unit tests of replicas use them, too.
  */
@@ -29,6 +15,7 @@
 #define SIM_H
 
 #include "sim_events.h"
+#include "sim_features.h"
 #include "sim_knobs.h"
 #include "sim_random.h"
 #include "sim_trace.h"
@@ -39,6 +26,14 @@
 #include <stdint.h>
 
 enum { SIM_NODES_MAX = 12 };
+
+/* The first four are those of the knob `databases`, and may change places. */
+enum {
+    SIM_FEEDS_DATABASE = 4, /* and the next one */
+    SIM_OWN_DATABASE = 6,   /* of the clients that check their replies themselves */
+    SIM_CACHE_DATABASE,
+    SIM_DATABASES,
+};
 
 /* Why a run failed; the exit code of kvsim. */
 enum sim_failure {
@@ -67,6 +62,7 @@ struct sim_operator;
 struct sim_counts {
     uint64_t events, turns, messages, crashes, elections, commands, acknowledged, unknown, refused, entries,
         values, snapshots, changes, sent_away;
+    uint64_t work[SIM_FEATURES_COUNT];
 };
 
 /* What a tree held at one version of its key (sim_check_trees.c). */
@@ -115,6 +111,11 @@ struct sim {
     struct sim_large *large;               /* the same */
     struct sim_applications *applications; /* the same */
     struct sim_feeds *feeds;               /* the same */
+    struct sim_gateways *gateways;
+    struct sim_dialer *dialer;
+    struct sim_keyspace *keyspace; /* NULL: the run has none */
+    struct sim_archive *archive;   /* the same */
+    struct sim_kept *kept;
 
     bool clients_may_begin; /* new commands */
     bool faults_may_begin;
@@ -157,12 +158,16 @@ bool sim_clocks_go_back(const struct sim *sim);
 bool sim_clocks_are_right(const struct sim *sim);
 /* Those of ONCE stay to the end. So not in a small map, or where nothing that expires may be left. */
 bool sim_may_have_tokens(const struct sim *sim);
+/* Numbers of its own for a part, which names itself by a number. So it changes nothing that others draw. */
+struct sim_random sim_random_for(const struct sim *sim, uint64_t part);
 /* A random time with this mean. */
 uint64_t sim_around(struct sim *sim, uint64_t mean_us);
 /* Whether this one of the disks, or of the ways between nodes, is among the third that the knobs make slow:
  * the same throughout a run. */
 bool sim_is_slow(const struct sim *sim, uint64_t number);
 void *sim_allocate(size_t size); /* zeroed; never NULL */
+/* The same, and it is freed at the end of the run. */
+void *sim_keep(struct sim *sim, size_t size);
 /* Room for one more in a growing array. */
 void *sim_grow(void *array, size_t count, size_t *capacity, size_t element_bytes);
 /* An array by place: room for this one, with zeroes in what is new. *count is what there is room for. */

@@ -40,8 +40,8 @@ static void on_end(void *owner)
     const struct sim_node *node = connection->node;
     const bool node_ends =
         node->state == SIM_NODE_DOWN || node->incarnation != connection->incarnation || node->asked_to_stop;
-    if (!node_ends && !connection->met_outage && node->snapshot_us < bystander->connected_us &&
-        node->sim->now_us > bystander->excused_until_us) {
+    if (!node_ends && !connection->met_outage && !connection->is_killed &&
+        node->snapshot_us < bystander->connected_us && node->sim->now_us > bystander->excused_until_us) {
         sim_fail(node->sim, SIM_HISTORY,
                  "node %" PRIu64 " closes a subscriber that has missed nothing: connection %" PRIu64,
                  node->id, connection->number);
@@ -82,18 +82,13 @@ static void on_step(void *target, uint64_t number)
 void sim_bystanders_start(struct sim *sim)
 {
     static const struct sim_caller_functions functions = {on_answer, on_end};
-    sim->bystanders = sim_allocate(SIM_NODES_MAX * sizeof *sim->bystanders);
+    sim->bystanders = sim_keep(sim, SIM_NODES_MAX * sizeof *sim->bystanders);
     for (uint32_t i = 0; i < sim->nodes_count && sim->knobs.subscribers > 0; i++) {
         sim->bystanders[i].caller =
-            (struct sim_caller){.sim = sim, .functions = &functions, .owner = &sim->bystanders[i]};
+            (struct sim_caller){.sim = sim,
+                                .functions = &functions,
+                                .wishes = {.way = SIM_WAY_DIRECT, .never_tracks = true},
+                                .owner = &sim->bystanders[i]};
         sim_after(sim, STEP_US, on_step, sim, i);
     }
-}
-
-void sim_bystanders_destroy(struct sim *sim)
-{
-    for (uint32_t i = 0; i < SIM_NODES_MAX && sim->bystanders != NULL; i++) {
-        sim_caller_deinit(&sim->bystanders[i].caller);
-    }
-    free(sim->bystanders);
 }

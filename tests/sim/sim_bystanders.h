@@ -11,6 +11,5 @@
 
 /* Only in runs with subscribers. */
 void sim_bystanders_start(struct sim *sim);
-void sim_bystanders_destroy(struct sim *sim);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "sim_caller.h"
 #include "sim_client.h"
+#include "sim_gateway.h"
 
 #include "number_parse.h"
 #include "replica_state.h"
@@ -27,10 +28,11 @@ enum kind { KIND_SETUP = 1, KIND_READ, KIND_WRITE, KIND_WRITE_AND_READ, KIND_REA
 
 struct cached {
     bool is_valid;
-    bool is_exact;     /* only a later change can invalidate it */
-    uint32_t value;    /* 0: the key is absent */
-    uint64_t applied;  /* by its node when the reply left */
-    uint64_t stale_ms; /* by that node's clock, since when another value is known; 0: none is */
+    bool is_exact;    /* only a later change can invalidate it */
+    uint32_t value;   /* 0: the key is absent */
+    uint64_t applied; /* by its node when the reply left */
+    uint64_t
+        stale_ms; /* by that node's clock, or its gateway's: since when another value is known; 0: none is */
 };
 
 struct sim_cache {
@@ -87,6 +89,7 @@ static void on_invalidation(struct sim_cache *cache, const struct answer *keys)
             sim_caller_connect(&cache->witness, true)) {
             sim_caller_send(&cache->witness, cached->value, "GET " KEY, key);
         }
+        cache->caller.sim->counts.work[SIM_FEATURE_TRACKING] += cached->is_valid;
         cached->is_valid = false;
     }
 }
@@ -256,10 +259,14 @@ static void check(struct sim_cache *cache)
     struct sim *sim = cache->caller.sim;
     const struct sim_connection *connection = cache->caller.connection;
     const struct sim_node *node = connection->node;
-    const uint64_t now_ms = sim_node_clock_ms(node);
+    const struct sim_gateway *gateway = connection->gateway;
+    const uint64_t now_ms = gateway != NULL ? sim->now_us / 1000 : sim_node_clock_ms(node);
+    const uint64_t bound_ms = 3 * sim->knobs.election_timeout_ms + SLACK_MS +
+                              (gateway != NULL ? sim_gateway_timeout_ms(gateway) : 0);
     const bool has_heard_all = sim_caller_open_count(&cache->caller) == 0 &&
-                               connection->to_client_us < sim->now_us && map_of(node) != NULL;
-    cache->paused_ms = node->state == SIM_NODE_PAUSED ? now_ms : cache->paused_ms;
+                               connection->to_client_us < sim->now_us && map_of(node) != NULL &&
+                               (gateway == NULL || sim_gateway_is_quiet(gateway));
+    cache->paused_ms = node->state == SIM_NODE_PAUSED && gateway == NULL ? now_ms : cache->paused_ms;
     for (unsigned key = 0; key < KEYS; key++) {
         struct cached *cached = &cache->keys[key];
         if (!cached->is_valid) {
@@ -272,8 +279,7 @@ static void check(struct sim_cache *cache)
         }
         if (cached->stale_ms == 0) {
             cached->stale_ms = is_replaced(sim, key, cached) ? now_ms : 0;
-        } else if (now_ms > cached->stale_ms + 3 * sim->knobs.election_timeout_ms + SLACK_MS &&
-                   now_ms > cache->paused_ms + SLACK_MS) {
+        } else if (now_ms > cached->stale_ms + bound_ms && now_ms > cache->paused_ms + SLACK_MS) {
             sim_fail(sim, SIM_HISTORY,
                      "connection %" PRIu64 " of node %" PRIu64 " has cached an old " KEY " for %" PRIu64
                      " ms",
@@ -287,7 +293,8 @@ static void on_step(void *target, uint64_t number)
     struct sim_cache *cache = target;
     struct sim *sim = cache->caller.sim;
     sim_after(sim, STEP_US, on_step, cache, number);
-    if (cache->caller.connection != NULL && cache->caller.connection->handle != NULL) {
+    if (cache->caller.connection != NULL &&
+        (cache->caller.connection->handle != NULL || cache->caller.connection->lane != NULL)) {
         check(cache);
     }
     if (!sim->clients_may_begin || draw(cache, 6) != 0) {
@@ -304,7 +311,7 @@ void sim_caches_start(struct sim *sim)
 {
     static const struct sim_caller_functions of_cache = {on_answer, NULL},
                                              of_witness = {on_witness_answer, NULL};
-    sim->caches = sim_allocate((sim->knobs.caches + 1) * sizeof *sim->caches);
+    sim->caches = sim_keep(sim, (sim->knobs.caches + 1) * sizeof *sim->caches);
     for (uint32_t i = 0; i < sim->knobs.caches; i++) {
         struct sim_cache *cache = &sim->caches[i];
         cache->random.state = sim->seed * UINT64_C(0xA24BAED4963EE407) + i;
@@ -312,6 +319,7 @@ void sim_caches_start(struct sim *sim)
             (struct sim_caller){.sim = sim, .random = &cache->random, .functions = &of_cache, .owner = cache};
         cache->witness = cache->caller;
         cache->witness.functions = &of_witness;
+        cache->caller.wishes.has_own_protocol = true;
         cache->last_value = i;
         sim_after(sim, sim_random_below(&cache->random, STEP_US), on_step, cache, 0);
     }
@@ -325,13 +333,4 @@ bool sim_caches_are_idle(const struct sim *sim)
         }
     }
     return true;
-}
-
-void sim_caches_destroy(struct sim *sim)
-{
-    for (uint32_t i = 0; sim->caches != NULL && i < sim->knobs.caches; i++) {
-        sim_caller_deinit(&sim->caches[i].caller);
-        sim_caller_deinit(&sim->caches[i].witness);
-    }
-    free(sim->caches);
 }

@@ -8,7 +8,7 @@
  * Guarantee 2: after an invalidation, a read at some node does not find the value that was cached.
  *
  * Guarantee 4: no value is cached three election timeouts after any node has replaced it, unless the client's
- * node is paused.
+ * node is paused. A gateway has its node-timeout more, and hides the pause.
  */
 #ifndef SIM_CACHES_H
 #define SIM_CACHES_H
@@ -17,6 +17,5 @@
 
 void sim_caches_start(struct sim *sim);
 bool sim_caches_are_idle(const struct sim *sim); /* all their requests are answered */
-void sim_caches_destroy(struct sim *sim);
 
 #endif

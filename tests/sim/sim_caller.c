@@ -3,20 +3,19 @@
 
 #include "client_history_text.h"
 
+#include "reply.h"
+
 #include <assert.h>
 #include <inttypes.h>
 #include <stdarg.h>
-#include <stdlib.h>
+#include <string.h>
 
 enum { TEXT_BYTES = 200, REQUEST_BYTES = 1024, LEADER_PER_MILLE = 900 };
 
-/* A connection, and what was asked on it. */
+/* One of its connections. */
 struct sim_line {
-    struct sim_line *next;
     struct sim_caller *caller;
     struct sim_connection *connection;
-    uint32_t *requests;
-    size_t count, capacity, answered_count;
 };
 
 static void take_answer(struct sim_line *line, const struct answer *answer)
@@ -24,9 +23,12 @@ static void take_answer(struct sim_line *line, const struct answer *answer)
     struct sim_caller *caller = line->caller;
     const bool is_heard = caller->connection == line->connection;
     const bool is_invalidation = answer->type == ANSWER_PUSH && answer_is(&answer->elements[0], "invalidate");
-    const uint32_t request = !is_invalidation && line->answered_count < line->count
-                                 ? line->requests[line->answered_count++]
-                                 : SIM_CALLER_UNASKED;
+    struct byte_buffer *requests = &line->connection->requests;
+    uint32_t request = SIM_CALLER_UNASKED;
+    if (!is_invalidation && byte_buffer_size(requests) > 0) {
+        memcpy(&request, byte_buffer_front(requests), sizeof request);
+        byte_buffer_consume(requests, sizeof request);
+    }
     if (sim_trace_is_on(caller->sim, SIM_TRACE_COMMANDS)) {
         char text[TEXT_BYTES];
         (void)client_history_show_answer(answer, text, sizeof text);
@@ -46,14 +48,9 @@ static void on_bytes(void *owner)
 {
     struct sim_line *line = owner;
     struct answer answer = {0};
-    enum answer_reader_result result;
-    while ((result = answer_reader_next(&line->connection->reader, &answer)) == ANSWER_READER_ANSWER) {
+    while (sim_dial_next_answer(line->connection, &answer)) {
         take_answer(line, &answer);
         answer_deinit(&answer);
-    }
-    if (result == ANSWER_READER_MALFORMED) {
-        sim_fail(line->caller->sim, SIM_HISTORY, "connection %" PRIu64 " got something that is no answer: %s",
-                 line->connection->number, line->connection->reader.error);
     }
 }
 
@@ -70,21 +67,24 @@ static void on_end(void *owner)
     }
 }
 
-void sim_caller_connect_to(struct sim_caller *caller, struct sim_node *node, bool is_plain)
+static void add_line(struct sim_caller *caller, struct sim_connection *connection)
 {
     assert(caller->connection == NULL);
-    struct sim_line *line = sim_allocate(sizeof *line);
-    line->next = caller->lines;
-    line->caller = caller;
-    line->connection = sim_connection_open(caller->sim, NULL, node, caller->is_slow);
-    line->connection->is_plain = is_plain;
-    line->connection->upload_bytes = caller->upload_bytes;
-    line->connection->is_overheard = true;
-    line->connection->owner = line;
-    line->connection->on_bytes = on_bytes;
-    line->connection->on_end = on_end;
-    caller->lines = line;
-    caller->connection = line->connection;
+    struct sim_line *line = sim_keep(caller->sim, sizeof *line);
+    *line = (struct sim_line){.caller = caller, .connection = connection};
+    connection->is_overheard = true;
+    sim_connection_tell(connection, line, on_bytes, on_end);
+    caller->connection = connection;
+}
+
+void sim_caller_connect_to(struct sim_caller *caller, struct sim_node *node, bool is_plain)
+{
+    add_line(caller, sim_dial(node, is_plain, &caller->wishes));
+}
+
+void sim_caller_connect_beside(struct sim_caller *caller, const struct sim_connection *other)
+{
+    add_line(caller, sim_dial_beside(other, &caller->wishes));
 }
 
 bool sim_caller_connect(struct sim_caller *caller, bool is_plain)
@@ -97,7 +97,7 @@ bool sim_caller_connect(struct sim_caller *caller, bool is_plain)
     if (node == NULL || is_plain || !sim_random_chance(caller->random, LEADER_PER_MILLE)) {
         node = sim->nodes[sim_random_below(caller->random, sim->nodes_count)];
     }
-    if (node->state != SIM_NODE_DOWN) {
+    if (sim_dial_is_possible(node, &caller->wishes)) {
         sim_caller_connect_to(caller, node, is_plain);
     }
     return caller->connection != NULL;
@@ -120,41 +120,53 @@ void sim_caller_vanish(struct sim_caller *caller)
     caller->connection = NULL;
 }
 
+static void note_request(struct sim_caller *caller, uint32_t request, const char *text)
+{
+    const struct sim_connection *connection = caller->connection;
+    assert(connection != NULL);
+    if (connection->gateway != NULL) {
+        sim_trace(caller->sim, NULL, SIM_TRACE_COMMANDS, "connection %" PRIu64 " asks its gateway: %s",
+                  connection->number, text);
+    } else {
+        sim_trace(caller->sim, NULL, SIM_TRACE_COMMANDS, "connection %" PRIu64 " asks node %" PRIu64 "%s: %s",
+                  connection->number, connection->node->id, connection->is_plain ? ", plain" : "", text);
+    }
+    if (sim_caller_open_count(caller) == 0) {
+        caller->moved_us = caller->sim->now_us;
+    }
+    if (request != SIM_CALLER_UNASKED) {
+        byte_buffer_append(&caller->connection->requests, &request, sizeof request);
+    }
+}
+
 void sim_caller_send(struct sim_caller *caller, uint32_t request, const char *format, ...)
 {
-    struct sim_line *line = caller->lines;
     char text[REQUEST_BYTES];
     va_list arguments;
     va_start(arguments, format);
     const size_t size = (size_t)vsnprintf(text, sizeof text, format, arguments);
     va_end(arguments);
-    assert(caller->connection != NULL && size + 2 <= sizeof text);
-    sim_trace(caller->sim, NULL, SIM_TRACE_COMMANDS, "connection %" PRIu64 " asks node %" PRIu64 "%s: %s",
-              line->connection->number, line->connection->node->id,
-              line->connection->is_plain ? ", plain" : "", text);
-    if (sim_caller_open_count(caller) == 0) {
-        caller->moved_us = caller->sim->now_us;
-    }
-    if (request != SIM_CALLER_UNASKED) {
-        line->requests = sim_grow(line->requests, line->count, &line->capacity, sizeof *line->requests);
-        line->requests[line->count++] = request;
-    }
+    assert(size + 2 <= sizeof text);
+    note_request(caller, request, text);
     text[size] = '\r';
     text[size + 1] = '\n';
-    sim_connection_send(line->connection, (const uint8_t *)text, size + 2);
+    sim_connection_send(caller->connection, (const uint8_t *)text, size + 2);
+}
+
+void sim_caller_send_words(struct sim_caller *caller, uint32_t request, const struct argument *words,
+                           size_t count)
+{
+    char text[TEXT_BYTES];
+    struct byte_buffer bytes = {0};
+    (void)snprintf(text, sizeof text, "%.*s ...", (int)words[0].size, (const char *)words[0].bytes);
+    note_request(caller, request, text);
+    reply_bulks(&(struct reply){&bytes, 2}, words, count);
+    sim_connection_send(caller->connection, byte_buffer_front(&bytes), byte_buffer_size(&bytes));
+    byte_buffer_deinit(&bytes);
 }
 
 size_t sim_caller_open_count(const struct sim_caller *caller)
 {
-    return caller->connection == NULL ? 0 : caller->lines->count - caller->lines->answered_count;
-}
-
-void sim_caller_deinit(struct sim_caller *caller)
-{
-    while (caller->lines != NULL) {
-        struct sim_line *line = caller->lines;
-        caller->lines = line->next;
-        free(line->requests);
-        free(line);
-    }
+    return caller->connection == NULL ? 0
+                                      : byte_buffer_size(&caller->connection->requests) / sizeof(uint32_t);
 }

@@ -3,6 +3,7 @@
 
 #include "sim_caller.h"
 #include "sim_client.h"
+#include "sim_gateway.h"
 #include "sim_workload.h"
 
 #include <inttypes.h>
@@ -34,7 +35,8 @@ struct message {
     uint32_t channel;
     uint32_t first; /* of those in its request */
     uint64_t sent_us;
-    uint64_t answered_us; /* 0: it is not acknowledged */
+    uint64_t answered_us;       /* 0: it is not acknowledged */
+    uint64_t moves, moves_then; /* of its gateway, when it was sent and when it was acknowledged */
     bool is_refused;
     bool is_in_log;
     const struct subscription *was_late_for; /* then it must not be acknowledged */
@@ -90,12 +92,30 @@ static bool is_for(uint32_t topic, const struct message *message)
     return (TOPIC_ROWS[topic].channels >> message->channel & 1) != 0;
 }
 
+/* Its gateway may have sent it to two nodes. */
+static bool has_moved(const struct message *message)
+{
+    return message->moves != (message->answered_us != 0 ? message->moves_then
+                                                        : sim_gateway_moves(message->connection->gateway));
+}
+
+/* Of one connection: a gateway has sent both to one node, and to no other. */
+static bool share_way(const struct message *one, const struct message *other)
+{
+    return one->moves == other->moves && !has_moved(one) && !has_moved(other);
+}
+
+static bool may_come_twice(const struct message *message)
+{
+    return !message->is_in_log && has_moved(message);
+}
+
 /* When it is calm, with members only. */
 static bool connect_somewhere(struct sim_caller *caller)
 {
     struct sim *sim = caller->sim;
     if (sim_caller_connect(caller, percent(sim, 80)) && sim->channels->phase != PHASE_FAULTS &&
-        !caller->connection->node->counts) {
+        sim_connection_is_off_cluster(caller->connection)) {
         sim_caller_hang_up(caller);
     }
     return caller->connection != NULL;
@@ -153,7 +173,8 @@ static void check_order(struct subscriber *subscriber, const struct subscription
     subscriber->last =
         sim_grow_to(subscriber->last, publisher, &subscriber->last_count, sizeof *subscriber->last);
     struct last_messages *last = &subscriber->last[publisher];
-    if (number < (message->is_in_log || is_calm ? last->any : last->of_bus)) {
+    const uint32_t latest = message->is_in_log || is_calm ? last->any : last->of_bus;
+    if (number < latest && share_way(message, &sim->channels->messages[latest])) {
         if (!message->is_in_log || message->answered_us != 0) {
             fail(sim, subscription, number, "comes behind a later one");
         }
@@ -183,9 +204,11 @@ static void take_message(struct subscriber *subscriber, struct subscription *sub
     if (subscription->confirmed_us == UINT64_MAX) {
         fail(sim, subscription, (uint32_t)number, "comes before the confirmation");
     }
-    if (subscription->count > 0 && subscription->got[subscription->count - 1] == number) {
+    if (subscription->count > 0 && subscription->got[subscription->count - 1] == number &&
+        !may_come_twice(message)) {
         fail(sim, subscription, (uint32_t)number, "comes twice");
     }
+    sim->counts.work[SIM_FEATURE_PUBSUB]++;
     check_order(subscriber, subscription, (uint32_t)number);
     subscription->got =
         sim_grow(subscription->got, subscription->count, &subscription->capacity, sizeof *subscription->got);
@@ -232,7 +255,7 @@ static void change(struct subscriber *subscriber, uint32_t topic)
     struct subscription *subscription = subscriber->subscriptions[topic];
     const bool takes = subscription == NULL;
     if (takes) {
-        subscription = sim_allocate(sizeof *subscription);
+        subscription = sim_keep(sim, sizeof *subscription);
         *subscription = (struct subscription){.next = sim->channels->subscriptions,
                                               .connection = subscriber->caller.connection,
                                               .topic = topic,
@@ -286,6 +309,7 @@ static uint32_t add_message(struct sim_caller *publisher, uint32_t first, uint64
     channels->messages[number] = (struct message){.connection = publisher->connection,
                                                   .channel = (uint32_t)channel,
                                                   .first = first == 0 ? number : first,
+                                                  .moves = sim_gateway_moves(publisher->connection->gateway),
                                                   .sent_us = publisher->sim->now_us};
     publisher->sim->counts.commands++;
     return number;
@@ -297,7 +321,7 @@ static void publish(struct sim_caller *publisher)
     const uint64_t form = below(sim, 10), channel = below(sim, CHANNELS), other = below(sim, CHANNELS);
     const uint32_t first = add_message(publisher, 0, channel);
     if (form >= 3) {
-        if (form == 3 && !sim_workload_may_lack_room(sim) && !sim_client_somebody_lags(sim)) {
+        if (form == 3 && !sim_workload_may_lack_room(sim) && !sim_client_writers_wait(sim)) {
             sim_caller_send(publisher, SIM_CALLER_IGNORED,
                             "INCR w"); /* the message takes a place behind it */
         }
@@ -305,8 +329,7 @@ static void publish(struct sim_caller *publisher)
         return;
     }
     const uint32_t second = add_message(publisher, first, other);
-    const bool writes =
-        percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_somebody_lags(sim);
+    const bool writes = percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_writers_wait(sim);
     sim->channels->messages[first].is_in_log = sim->channels->messages[second].is_in_log =
         form == 0 || writes;
     if (form == 0) {
@@ -339,6 +362,7 @@ static void on_publisher_answer(void *owner, uint32_t first, const struct answer
     for (size_t i = first; i < channels->count && channels->messages[i].first == first; i++) {
         channels->messages[i].answered_us = told == SIM_TOLD_DONE ? sim->now_us : 0;
         channels->messages[i].is_refused = told != SIM_TOLD_DONE && told != SIM_TOLD_UNKNOWN;
+        channels->messages[i].moves_then = sim_gateway_moves(channels->messages[i].connection->gateway);
         channels->messages[i].receivers = answer->integer;
         if (told == SIM_TOLD_DONE && channels->messages[i].was_late_for != NULL) {
             fail(sim, channels->messages[i].was_late_for, (uint32_t)i, "has come behind a later one");
@@ -379,6 +403,9 @@ static bool is_later(const struct message *message, const struct message *than)
     if (message->is_in_log && !than->is_in_log) {
         return false; /* the log goes on while the link to that node is down */
     }
+    if (connection->gateway != NULL || than->connection->gateway != NULL) {
+        return connection == than->connection && message > than && share_way(message, than);
+    }
     return connection == than->connection ? message > than
                                           : connection->node == than->connection->node &&
                                                 connection->incarnation == than->connection->incarnation &&
@@ -406,7 +433,8 @@ static void check_subscription(struct sim *sim, const struct subscription *subsc
     memset(has, 0, channels->count * sizeof *has);
     for (size_t i = 0; i < subscription->count; i++) {
         const uint32_t number = subscription->got[i];
-        if (has[number] || channels->messages[number].is_refused) {
+        if ((has[number] && !may_come_twice(&channels->messages[number])) ||
+            channels->messages[number].is_refused) {
             fail(sim, subscription, number, has[number] ? "comes twice" : "was refused, and has come");
         }
         has[number] = true;
@@ -485,13 +513,14 @@ static void leave_former_members(struct sim *sim)
 {
     for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
         struct subscriber *subscriber = &sim->channels->subscribers[i];
-        if (subscriber->caller.connection != NULL && !subscriber->caller.connection->node->counts) {
+        if (subscriber->caller.connection != NULL &&
+            sim_connection_is_off_cluster(subscriber->caller.connection)) {
             leave(subscriber);
         }
     }
     for (uint32_t i = 0; i < PUBLISHERS; i++) {
         struct sim_caller *publisher = &sim->channels->publishers[i];
-        if (publisher->connection != NULL && !publisher->connection->node->counts) {
+        if (publisher->connection != NULL && sim_connection_is_off_cluster(publisher->connection)) {
             sim_caller_hang_up(publisher);
         }
     }
@@ -532,13 +561,13 @@ void sim_channels_create(struct sim *sim)
 {
     static const struct sim_caller_functions of_subscriber = {on_subscriber_answer, on_subscriber_end};
     static const struct sim_caller_functions of_publisher = {on_publisher_answer, NULL};
-    struct sim_channels *channels = sim_allocate(sizeof *channels);
+    struct sim_channels *channels = sim_keep(sim, sizeof *channels);
     sim->channels = channels;
     channels->random.state = sim->seed * UINT64_C(0x94D049BB133111EB) + 13;
     channels->calm_us = UINT64_MAX;
     channels->messages = sim_grow(NULL, 0, &channels->capacity, sizeof *channels->messages);
     channels->count = 1;
-    channels->subscribers = sim_allocate(sim->knobs.subscribers * sizeof *channels->subscribers);
+    channels->subscribers = sim_keep(sim, sim->knobs.subscribers * sizeof *channels->subscribers);
     for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
         channels->subscribers[i].caller = (struct sim_caller){.sim = sim,
                                                               .random = &channels->random,
@@ -555,22 +584,10 @@ void sim_channels_create(struct sim *sim)
 
 void sim_channels_destroy(struct sim *sim)
 {
-    struct sim_channels *channels = sim->channels;
-    for (uint32_t i = 0; i < sim->knobs.subscribers; i++) {
-        sim_caller_deinit(&channels->subscribers[i].caller);
+    for (struct subscription *one = sim->channels->subscriptions; one != NULL; one = one->next) {
+        free(one->got);
     }
-    for (uint32_t i = 0; i < PUBLISHERS; i++) {
-        sim_caller_deinit(&channels->publishers[i]);
-    }
-    while (channels->subscriptions != NULL) {
-        struct subscription *subscription = channels->subscriptions;
-        channels->subscriptions = subscription->next;
-        free(subscription->got);
-        free(subscription);
-    }
-    free(channels->subscribers);
-    free(channels->messages);
-    free(channels);
+    free(sim->channels->messages);
 }
 
 void sim_channels_start(struct sim *sim)

@@ -2,6 +2,7 @@
 #include "sim_check.h"
 
 #include "map_inspection.h"
+#include "sim_eviction.h"
 #include "sim_history.h"
 #include "sim_members.h"
 #include "sim_promise.h"
@@ -547,6 +548,7 @@ void sim_check_turn(struct sim_node *node)
     check_leader(node, seen, &status);
     check_durable(node, &status);
     check_map(node, seen, &status);
+    sim_eviction_watch(node);
     seen->term = status.term;
     seen->vote = status.vote;
     seen->commit = status.commit;

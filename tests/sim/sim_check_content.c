@@ -2,13 +2,11 @@
 #include "sim_check.h"
 
 #include "sim_check_trees.h"
-#include "sim_feeds.h"
 #include "sim_promise.h"
 
 #include "command_codec.h"
 #include "entry_codec.h"
 #include "map_inspection.h"
-#include "sim_large.h"
 #include "transaction_walk.h"
 
 #include <inttypes.h>
@@ -114,11 +112,10 @@ void sim_check_content(struct sim_node *node)
     walk.checks_trees = (sim->knobs.collections_percent > 0 || sim->consumers != NULL || sim->feeds != NULL ||
                          sim->large != NULL) &&
                         !map_is_in_entry(map);
-    const uint64_t databases = sim->large != NULL || sim->applications != NULL || sim->eviction != NULL
-                                   ? SIM_LARGE_DATABASE + 1
-                               : sim->feeds != NULL ? SIM_FEEDS_DATABASES_END
-                                                    : sim->knobs.databases;
-    for (; walk.database < databases; walk.database++) {
+    for (; walk.database < SIM_DATABASES; walk.database++) {
+        if (walk.database >= sim->knobs.databases && map_keys(map, walk.database) == 0) {
+            continue;
+        }
         uint64_t cursor = 0;
         do {
             cursor = map_scan(map, walk.database, cursor, 1 + sim_random_below(&node->sim->random, 20),

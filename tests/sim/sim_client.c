@@ -1,16 +1,15 @@
 /* sim_client.c: see sim_client.h. */
 #include "sim_client.h"
 
-#include "sim_connection.h"
+#include "sim_dial.h"
+#include "sim_gateway.h"
+#include "sim_imports.h"
 #include "sim_keys.h"
 #include "sim_promise.h"
 #include "sim_workload.h"
 
 #include "command.h"
-#include "sim_applications.h"
-#include "sim_eviction.h"
-#include "sim_imports.h"
-#include "sim_large.h"
+#include "minimum.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -35,7 +34,8 @@ struct sim_client {
     bool makes_room; /* ... which was refused for want of room: it removes something first */
     uint32_t next_removed;
     bool slow;
-    bool hops; /* to another node, after the pipeline */
+    bool is_new; /* its connection */
+    bool hops;   /* to another node, after the pipeline */
     uint64_t patience_us;
     bool open_loop; /* sends more before all is answered */
     bool polls;     /* while it waits for answers, it goes on with single reads */
@@ -104,8 +104,9 @@ void sim_client_break(struct sim_client *client)
     }
 }
 
-void sim_client_on_end(struct sim_client *client)
+static void on_end(void *owner)
 {
+    struct sim_client *client = owner;
     drop_connection(client);
     try_any_node(client);
     step_in(client, sim_around(client->sim, 30000));
@@ -177,6 +178,13 @@ static void check_was_patient(struct sim_client *client, const struct sim_comman
     }
 }
 
+/* Of a watched key that was absent. The next node of a gateway knows no more of it than one after a snapshot. */
+static uint64_t forgotten_us(const struct sim_connection *connection)
+{
+    return max_u64(connection->node->snapshot_us,
+                   connection->gateway == NULL ? 0 : sim_gateway_attached_us(connection->gateway));
+}
+
 static void take_answer(struct sim_client *client, const struct answer *answer)
 {
     struct sim *sim = client->sim;
@@ -184,16 +192,17 @@ static void take_answer(struct sim_client *client, const struct answer *answer)
         sim_fail(sim, SIM_HISTORY, "client %" PRIu64 " got an answer that it did not ask for", client->id);
     }
     struct sim_command *command = &client->commands[client->answered_count];
-    const struct sim_place place = sim_connection_take_place(client->connection);
+    const struct sim_place place =
+        sim_connection_place(client->connection, client->connection->answers_count - 1);
     if (command->answers_before_taken < command->answers_before) {
         command->answers_before_taken++;
         command->answer_before_failed = command->answer_before_failed || answer->type == ANSWER_ERROR;
         return;
     }
     client->answered_count++;
-    command->snapshot_us = client->connection->node->snapshot_us;
+    command->snapshot_us = forgotten_us(client->connection);
     sim_note(sim, 10, client->id << 8 | (uint64_t)answer->type);
-    enum sim_told told = sim_workload_answer(sim, command, answer, place);
+    enum sim_told told = sim_workload_answer(sim, command, answer, client->connection);
     if (command->selects && answer->type == ANSWER_ERROR) {
         sim_fail(sim, SIM_HISTORY, "%s was refused: %s", command->text, answer->text);
     }
@@ -207,7 +216,7 @@ static void take_answer(struct sim_client *client, const struct answer *answer)
     } else {
         read_again(client, command);
     }
-    if (told == SIM_TOLD_UNKNOWN || told == SIM_TOLD_DOWN) {
+    if ((told == SIM_TOLD_UNKNOWN && !sim_workload_is_dropped(answer)) || told == SIM_TOLD_DOWN) {
         check_was_patient(client, command, answer);
     }
     if (told == SIM_TOLD_FULL) {
@@ -220,19 +229,14 @@ static void take_answer(struct sim_client *client, const struct answer *answer)
     }
 }
 
-void sim_client_on_bytes(struct sim_client *client)
+static void on_bytes(void *owner)
 {
+    struct sim_client *client = owner;
     struct sim_connection *connection = client->connection;
     struct answer answer = {0};
-    enum answer_reader_result result = ANSWER_READER_ANSWER;
-    while (client->connection == connection &&
-           (result = answer_reader_next(&connection->reader, &answer)) == ANSWER_READER_ANSWER) {
+    while (client->connection == connection && sim_dial_next_answer(connection, &answer)) {
         take_answer(client, &answer);
         answer_deinit(&answer);
-    }
-    if (result == ANSWER_READER_MALFORMED) {
-        sim_fail(client->sim, SIM_HISTORY, "client %" PRIu64 " got something that is no answer: %s",
-                 client->id, connection->reader.error);
     }
     if (client->commands_count > 0 && client->answered_count == client->commands_count) {
         client->commands_count = client->answered_count = 0;
@@ -258,8 +262,12 @@ static bool connect_somewhere(struct sim_client *client)
         try_any_node(client);
         return false;
     }
-    client->connection = sim_connection_open(sim, client, node, client->slow);
-    client->connection->is_plain = client->is_plain;
+    const struct sim_wishes wishes = {.way = client->reads_all || client->writes_last ? SIM_WAY_DIRECT
+                                                                                      : SIM_WAY_ANY,
+                                      .is_slow = client->slow};
+    client->connection = sim_dial(node, client->is_plain, &wishes);
+    client->is_new = true;
+    sim_connection_tell(client->connection, client, on_bytes, on_end);
     return true;
 }
 
@@ -273,6 +281,11 @@ bool sim_client_somebody_lags(const struct sim *sim)
         }
     }
     return false;
+}
+
+bool sim_client_writers_wait(const struct sim *sim)
+{
+    return sim_client_somebody_lags(sim) || sim_imports_keep_others_out(sim);
 }
 
 static void on_time_out(void *target, uint64_t pipeline_number)
@@ -301,7 +314,8 @@ static uint8_t known_databases(const struct sim_connection *connection)
 {
     const struct sim_node *node = connection->node;
     const bool are_known =
-        node->incarnation == connection->incarnation && sim_node_raft(node) != NULL &&
+        (connection->gateway != NULL || node->incarnation == connection->incarnation) &&
+        sim_node_raft(node) != NULL &&
         map_get_meta(replica_map(node->replica))->rules_version >= COMMAND_RULES_VERSION_OF_DATABASES;
     return are_known ? (uint8_t)node->sim->knobs.databases : 1;
 }
@@ -338,12 +352,12 @@ static void send_pipeline(struct sim_client *client)
     struct sim *sim = client->sim;
     struct sim_connection *connection = client->connection;
     struct byte_buffer out = {0};
-    bool first = connection->to_node_us == 0;
     bool waits = client->commands_count > 0;
-    if (first && client->follows) {
+    if (client->is_new && client->follows) {
         client->commands[client->commands_count++] = (struct sim_command){.text = "READONLY"};
         byte_buffer_append(&out, "READONLY\r\n", 10);
     }
+    client->is_new = false;
     bool polls = waits && client->polls;
     uint64_t count = polls ? 1 : sim_random_between(&sim->random, 1, sim->knobs.pipeline);
     if (client->makes_room) {
@@ -371,7 +385,8 @@ static void send_pipeline(struct sim_client *client)
             sim_workload_make_increment(sim, client->id, connection->number, 0, command, &out);
             break;
         }
-        sim_workload_make(sim, client->id, connection->number, client->follows || polls, command, &out);
+        sim_workload_make(sim, client->id, connection->number,
+                          client->follows || polls || sim_imports_keep_others_out(sim), command, &out);
     }
     sim_connection_send(connection, byte_buffer_front(&out), byte_buffer_size(&out));
     byte_buffer_deinit(&out);
@@ -402,9 +417,7 @@ static void on_step(void *target, uint64_t number)
                               : !sim->clients_may_begin) {
         return;
     }
-    if (!is_last &&
-        (sim_client_somebody_lags(sim) || sim_keys_were_asked_enough(sim) || !sim_imports_are_done(sim) ||
-         !sim_large_is_done(sim) || !sim_applications_are_done(sim) || !sim_eviction_is_done(sim))) {
+    if (!is_last && (sim_client_somebody_lags(sim) || sim_keys_were_asked_enough(sim))) {
         step_in(client, sim_around(sim, LOG_WAIT_US));
         return;
     }

@@ -15,8 +15,10 @@ void sim_client_create_all(struct sim *sim);
 void sim_client_destroy_all(struct sim *sim);
 /* They begin to send. */
 void sim_client_start_all(struct sim *sim);
-/* Whoever writes has to wait, until all members have more of the log. */
+/* A member is so far behind that nothing may be added to the log. */
 bool sim_client_somebody_lags(const struct sim *sim);
+/* That, or an import is the only one that may write. */
+bool sim_client_writers_wait(const struct sim *sim);
 /* A plain client waits as long as its time allows, whoever leads: whether it may be given up by now. */
 bool sim_client_has_waited(const struct sim *sim, uint64_t sent_us);
 /* True when no command waits for an answer. */
@@ -30,12 +32,5 @@ bool sim_client_has_written(const struct sim *sim);
  * until all are answered. */
 void sim_client_read_all(struct sim *sim);
 bool sim_client_all_read(const struct sim *sim);
-
-/* ---- for their connections ---- */
-
-/* Something has arrived in the reader of its connection. */
-void sim_client_on_bytes(struct sim_client *client);
-/* The other side of its connection is gone. */
-void sim_client_on_end(struct sim_client *client);
 
 #endif

@@ -2,8 +2,7 @@
 #include "sim_connection.h"
 
 #include "plain_clients.h"
-#include "sim_client.h"
-#include "sim_operator.h"
+#include "sim_gateway.h"
 
 #include "command.h"
 
@@ -38,7 +37,9 @@ static void on_piece(void *target, uint64_t number)
     struct piece *piece = target;
     struct sim_connection *connection = piece->connection;
     (void)number;
-    if (piece->to_node) {
+    if (piece->to_node && connection->gateway != NULL) {
+        sim_gateway_on_bytes(connection, piece->bytes, piece->size);
+    } else if (piece->to_node) {
         if (connection->node->incarnation == connection->incarnation && !connection->node_closed &&
             connection->node->state != SIM_NODE_DOWN) {
             byte_buffer_append(&connection->input, piece->bytes, piece->size);
@@ -48,18 +49,13 @@ static void on_piece(void *target, uint64_t number)
     } else if (!connection->client_closed || connection->is_overheard) {
         byte_buffer_append(&connection->reader.input, piece->bytes, piece->size);
         connection->applied = piece->applied;
-        if (connection->owner != NULL) {
-            connection->on_bytes(connection->owner);
-        } else if (connection->client == NULL) {
-            sim_operator_on_bytes(connection->sim);
-        } else {
-            sim_client_on_bytes(connection->client);
-        }
+        connection->on_bytes(connection->owner);
     }
     free(piece);
 }
 
-static void send_piece(struct sim_connection *connection, bool to_node, const uint8_t *bytes, size_t size)
+static void send_piece(struct sim_connection *connection, bool to_node, const uint8_t *bytes, size_t size,
+                       uint64_t applied)
 {
     struct sim *sim = connection->sim;
     struct piece *piece = sim_allocate(sizeof *piece + size);
@@ -67,9 +63,7 @@ static void send_piece(struct sim_connection *connection, bool to_node, const ui
     uint64_t arrive_us = sim->now_us + draw_delay(sim);
     piece->connection = connection;
     piece->to_node = to_node;
-    if (!to_node && sim_node_raft(connection->node) != NULL) {
-        piece->applied = map_get_meta(replica_map(connection->node->replica))->applied_index;
-    }
+    piece->applied = applied;
     piece->size = size;
     memcpy(piece->bytes, bytes, size);
     *last_us = arrive_us > *last_us ? arrive_us : *last_us;
@@ -77,29 +71,29 @@ static void send_piece(struct sim_connection *connection, bool to_node, const ui
 }
 
 /* In one or two pieces. */
-static void send_bytes(struct sim_connection *connection, bool to_node, const uint8_t *bytes, size_t size)
+static void send_bytes(struct sim_connection *connection, bool to_node, const uint8_t *bytes, size_t size,
+                       uint64_t applied)
 {
     struct sim *sim = connection->sim;
     size_t first = size > 1 && sim_random_chance(&sim->random, 300)
                        ? sim_random_between(&sim->random, 1, size - 1)
                        : size;
-    send_piece(connection, to_node, bytes, first);
+    send_piece(connection, to_node, bytes, first, applied);
     if (first < size) {
-        send_piece(connection, to_node, bytes + first, size - first);
+        send_piece(connection, to_node, bytes + first, size - first, applied);
     }
 }
 
 /* ---- the client's side --------------------------------------------------------------------------- */
 
-struct sim_connection *sim_connection_open(struct sim *sim, struct sim_client *client, struct sim_node *node,
-                                           bool client_is_slow)
+struct sim_connection *sim_connection_open(struct sim_node *node, struct sim_gateway *gateway)
 {
     static const struct resp_limits request_limits = {64 << 10, 1 << 20, 16 << 20, 16 << 20, 0};
-    static const struct answer_limits answer_limits = {COMMAND_REPLY_BYTES_MAX, 10000};
+    static const struct answer_limits answer_limits = {COMMAND_REPLY_BYTES_MAX, 100000};
+    struct sim *sim = node->sim;
     struct sim_connection *connection = sim_allocate(sizeof *connection);
     connection->sim = sim;
-    connection->client = client;
-    connection->client_is_slow = client_is_slow;
+    connection->gateway = gateway;
     connection->node = node;
     connection->incarnation = node->incarnation;
     connection->number = ++sim->connections->count;
@@ -108,28 +102,52 @@ struct sim_connection *sim_connection_open(struct sim *sim, struct sim_client *c
     answer_reader_init(&connection->reader, &answer_limits);
     connection->next = sim->connections->all;
     sim->connections->all = connection;
-    connection->next_live = sim->connections->live;
-    sim->connections->live = connection;
+    if (gateway != NULL) {
+        sim_gateway_accept(connection);
+    } else {
+        connection->next_live = sim->connections->live;
+        sim->connections->live = connection;
+    }
     return connection;
+}
+
+void sim_connection_tell(struct sim_connection *connection, void *owner, void (*on_bytes)(void *owner),
+                         void (*on_end)(void *owner))
+{
+    connection->owner = owner;
+    connection->on_bytes = on_bytes;
+    connection->on_end = on_end;
 }
 
 void sim_connection_send(struct sim_connection *connection, const uint8_t *bytes, size_t size)
 {
-    send_bytes(connection, true, bytes, size);
+    send_bytes(connection, true, bytes, size, 0);
 }
 
-struct sim_place sim_connection_take_place(struct sim_connection *connection)
+struct sim_place sim_connection_place(const struct sim_connection *connection, uint64_t request)
 {
-    const uint64_t request = connection->answers_count++;
     return request < connection->places_count ? connection->places[request] : (struct sim_place){0};
+}
+
+bool sim_connection_is_off_cluster(const struct sim_connection *connection)
+{
+    return connection->gateway == NULL && !connection->node->counts;
+}
+
+bool sim_connection_has_lost_node(const struct sim_connection *connection)
+{
+    return connection->gateway == NULL &&
+           (!connection->node->counts || connection->node->incarnation != connection->incarnation);
 }
 
 static void on_fin(void *target, uint64_t number)
 {
     struct sim_connection *connection = target;
     (void)number;
-    if (connection->node->incarnation == connection->incarnation &&
-        connection->node->state != SIM_NODE_DOWN) {
+    if (connection->gateway != NULL) {
+        sim_gateway_on_fin(connection);
+    } else if (connection->node->incarnation == connection->incarnation &&
+               connection->node->state != SIM_NODE_DOWN) {
         connection->fin_arrived = true;
         sim_node_wake(connection->node);
     }
@@ -151,16 +169,23 @@ static void on_end(void *target, uint64_t number)
 {
     struct sim_connection *connection = target;
     (void)number;
-    if (connection->client_closed) {
-        return;
-    }
-    if (connection->owner != NULL) {
+    if (!connection->client_closed) {
         connection->on_end(connection->owner);
-    } else if (connection->client == NULL) {
-        sim_operator_on_end(connection->sim);
-    } else {
-        sim_client_on_end(connection->client);
     }
+}
+
+void sim_connection_reply(struct sim_connection *connection, const uint8_t *bytes, size_t size,
+                          uint64_t applied)
+{
+    send_bytes(connection, false, bytes, size, applied);
+}
+
+void sim_connection_end(struct sim_connection *connection)
+{
+    struct sim *sim = connection->sim;
+    const uint64_t end_us = sim->now_us + draw_delay(sim);
+    sim_after(sim, (end_us > connection->to_client_us ? end_us : connection->to_client_us) - sim->now_us,
+              on_end, connection, 0);
 }
 
 /* ---- the node's side ----------------------------------------------------------------------------- */
@@ -169,6 +194,15 @@ static bool is_of(const struct sim_connection *connection, const struct sim_node
 {
     return connection->node == node && connection->incarnation == node->incarnation &&
            !connection->node_closed;
+}
+
+struct sim_connection *sim_connection_next_at(const struct sim_node *node, const struct sim_connection *after)
+{
+    struct sim_connection *next = after == NULL ? node->sim->connections->live : after->next_live;
+    while (next != NULL && (!is_of(next, node) || next->handle == NULL)) {
+        next = next->next_live;
+    }
+    return next;
 }
 
 static bool has_input(const struct sim_connection *connection)
@@ -219,7 +253,10 @@ static void take_output(struct sim_connection *connection)
         if (size == 0) {
             return;
         }
-        send_bytes(connection, false, byte_buffer_front(output), size);
+        const struct sim_node *node = connection->node;
+        sim_connection_reply(
+            connection, byte_buffer_front(output), size,
+            sim_node_raft(node) == NULL ? 0 : map_get_meta(replica_map(node->replica))->applied_index);
         replica_client_sent(connection->node->replica, connection->handle, size);
         sim_note(sim, 11, size);
     }
@@ -369,9 +406,7 @@ void sim_connection_node_ended(struct sim_node *node)
         if (is_of(connection, node)) {
             connection->handle = NULL; /* replica_destroy() closes it */
             connection->node_closed = true;
-            uint64_t end_us = sim->now_us + draw_delay(sim);
-            end_us = end_us > connection->to_client_us ? end_us : connection->to_client_us;
-            sim_after(sim, end_us - sim->now_us, on_end, connection, 0);
+            sim_connection_end(connection);
         }
     }
     forget_dead(sim);
@@ -406,6 +441,7 @@ void sim_connection_destroy_all(struct sim *sim)
         resp_parser_deinit(&connection->parser);
         answer_reader_deinit(&connection->reader);
         byte_buffer_deinit(&connection->input);
+        byte_buffer_deinit(&connection->requests);
         free(connection->places);
         free(connection);
     }

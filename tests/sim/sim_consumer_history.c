@@ -28,7 +28,7 @@ struct fate {
     const char *kept[MAP_DATABASES]; /* by the token with this number */
 };
 
-struct replay {
+struct sim_consumer_history {
     struct sim *sim;
     const struct sim_consumer_request *requests;
     struct fate *fates;
@@ -38,7 +38,7 @@ struct replay {
     struct stream_model model;
     struct model_stream swapped[MAP_DATABASES][MODEL_STREAMS]; /* [0] is not used */
     uint64_t highest_ids[MODEL_STREAMS];                       /* that each key ever had */
-    struct sim_waiters waiters;
+    struct sim_waiters *waiters;
     struct result *results;
     size_t results_count, results_capacity;
     struct sim_place place;
@@ -69,22 +69,22 @@ static bool was_told(const struct sim_consumer_request *request, const char *ans
 
 static void on_change(void *owner, uint32_t key)
 {
-    struct replay *replay = owner;
-    sim_waiters_note_change(&replay->waiters, (const char[]){'q', 's', (char)('0' + key), '\0'});
+    struct sim_consumer_history *replay = owner;
+    sim_waiters_note_change(replay->waiters, (const char[]){'q', 's', (char)('0' + key), '\0'});
 }
 
 static bool is_due(void *owner, const struct sim_waiter *waiter, const char *key)
 {
-    struct replay *replay = owner;
+    struct sim_consumer_history *replay = owner;
     const struct sim_consumer_request *request = &replay->requests[waiter->request];
     const struct model_read read = stream_model_parse_read(request->text);
-    return key[1] == 'o' ? replay->fates[request->token].kept[0] != NULL
+    return key[1] == 'p' ? replay->fates[request->token].kept[0] != NULL
                          : stream_model_is_due(&replay->model, &read, (uint32_t)(key[2] - '0'));
 }
 
 static enum pop_state take(void *owner, struct sim_waiter *waiter)
 {
-    struct replay *replay = owner;
+    struct sim_consumer_history *replay = owner;
     const size_t first = replay->model.deliveries_count;
     const char *answer = stream_model_run(&replay->model, replay->requests[waiter->request].text);
     sim_trace(replay->sim, NULL, SIM_TRACE_COMMANDS, "model, entry %" PRIu64 ": %s: %s", replay->place.index,
@@ -103,7 +103,7 @@ static enum pop_state take(void *owner, struct sim_waiter *waiter)
 
 static bool put_back(void *owner, const struct sim_waiter *waiter)
 {
-    struct replay *replay = owner;
+    struct sim_consumer_history *replay = owner;
     const struct result *result = &replay->results[waiter->got];
     const struct model_read read = stream_model_parse_read(replay->requests[waiter->request].text);
     bool is_back = false;
@@ -117,8 +117,9 @@ static bool put_back(void *owner, const struct sim_waiter *waiter)
 
 static void on_claimed(void *owner, const struct sim_waiter *waiter)
 {
-    struct replay *replay = owner;
+    struct sim_consumer_history *replay = owner;
     replay->results[waiter->got].index = replay->place.index;
+    replay->sim->counts.work[SIM_FEATURE_GROUPS]++;
     if (waiter->is_once) {
         replay->fates[replay->requests[waiter->request].token].kept[0] = replay->results[waiter->got].answer;
     }
@@ -126,24 +127,31 @@ static void on_claimed(void *owner, const struct sim_waiter *waiter)
 
 static void on_returned(void *owner, const struct sim_waiter *waiter)
 {
-    struct replay *replay = owner;
+    struct sim_consumer_history *replay = owner;
     replay->results[waiter->got].index = 0;
 }
 
-static void replay_blocking(struct replay *replay, uint32_t number, const struct command_call *call)
+static void replay_blocking(struct sim_consumer_history *replay, uint32_t number,
+                            const struct sim_logged *logged)
 {
+    static const struct sim_waiter_functions functions = {is_due, take, put_back, on_claimed, on_returned};
     const struct sim_consumer_request *request = &replay->requests[number];
     const struct model_read read = stream_model_parse_read(request->text);
-    struct sim_waiter waiter = {.request = number, .group = read.group, .is_once = request->token != 0};
+    struct sim_waiter waiter = {.functions = &functions,
+                                .owner = replay,
+                                .request = number,
+                                .group = read.group,
+                                .is_once = request->token != 0};
     struct pop_content content;
     for (uint32_t i = 0; i < read.keys_count; i++) {
         (void)snprintf(waiter.keys[waiter.keys_count++], SIM_WAITER_KEY_BYTES, "qs%u", read.keys[i]);
     }
     if (waiter.is_once) {
-        (void)snprintf(waiter.keys[waiter.keys_count++], SIM_WAITER_KEY_BYTES, "qo%u", request->token);
+        (void)snprintf(waiter.keys[waiter.keys_count++], SIM_WAITER_KEY_BYTES, "qp%u", request->token);
     }
-    if (pop_ticket_read(&content, call) == NULL && !content.news.is_v8) { /* else its node asks again */
-        sim_waiters_pop(&replay->waiters, waiter, &content);
+    if (pop_ticket_read(&content, &logged->call) == NULL &&
+        !content.news.is_v8) { /* else its node asks again */
+        sim_waiters_pop(replay->waiters, waiter, &content, logged);
     }
     pop_ticket_end(&content);
 }
@@ -152,7 +160,7 @@ static void replay_blocking(struct replay *replay, uint32_t number, const struct
 
 /* `$` may stand for the last ID of any moment since the call: the best one is just below the answer.
  * For a sleeper it is the highest, because a new stream has lower IDs if the clock was set back. */
-static const char *try_request(struct replay *replay, uint32_t number)
+static const char *try_request(struct sim_consumer_history *replay, uint32_t number)
 {
     const struct sim_consumer_request *request = &replay->requests[number];
     struct fate *fate = &replay->fates[number];
@@ -182,7 +190,7 @@ static bool needs_explanation(const struct sim_consumer_request *request)
     return request->told != NULL && !(request->blocks && was_told(request, "nil "));
 }
 
-static void explain_reads(struct replay *replay)
+static void explain_reads(struct sim_consumer_history *replay)
 {
     for (size_t i = replay->open_count; i-- > 0;) {
         const uint32_t number = replay->open[i];
@@ -196,7 +204,7 @@ static void explain_reads(struct replay *replay)
     }
 }
 
-static void check_sleeper(struct replay *replay, uint32_t number)
+static void check_sleeper(struct sim_consumer_history *replay, uint32_t number)
 {
     const struct sim_consumer_request *request = &replay->requests[number];
     struct model_read read = stream_model_parse_read(request->text);
@@ -211,7 +219,7 @@ static void check_sleeper(struct replay *replay, uint32_t number)
     }
 }
 
-static void end_entry(struct replay *replay)
+static void end_entry(struct sim_consumer_history *replay)
 {
     const uint64_t index = replay->place.index;
     for (; replay->asked_count < replay->count &&
@@ -231,12 +239,12 @@ static void end_entry(struct replay *replay)
 
 /* ---- databases and time ---- */
 
-static struct model_stream *streams_of(struct replay *replay, unsigned database)
+static struct model_stream *streams_of(struct sim_consumer_history *replay, unsigned database)
 {
     return database == 0 ? replay->model.streams : replay->swapped[database];
 }
 
-static void flush(struct replay *replay, unsigned first, unsigned last)
+static void flush(struct sim_consumer_history *replay, unsigned first, unsigned last)
 {
     for (unsigned database = first; database <= last; database++) {
         for (uint32_t key = 0; key < MODEL_STREAMS; key++) {
@@ -248,7 +256,7 @@ static void flush(struct replay *replay, unsigned first, unsigned last)
     }
 }
 
-static void swap(struct replay *replay, unsigned one, unsigned other)
+static void swap(struct sim_consumer_history *replay, unsigned one, unsigned other)
 {
     for (uint32_t key = 0; key < MODEL_STREAMS; key++) {
         const struct model_stream stream = streams_of(replay, one)[key];
@@ -262,7 +270,7 @@ static void swap(struct replay *replay, unsigned one, unsigned other)
     }
 }
 
-static void follow_databases(struct replay *replay, const struct command_call *call)
+static void follow_databases(struct sim_consumer_history *replay, const struct command_call *call)
 {
     if (strcmp(call->command->name, "flushall") == 0) {
         flush(replay, 0, MAP_DATABASES - 1);
@@ -272,10 +280,9 @@ static void follow_databases(struct replay *replay, const struct command_call *c
         swap(replay, (unsigned)(call->arguments[1].bytes[0] - '0'),
              (unsigned)(call->arguments[2].bytes[0] - '0'));
     }
-    sim_waiters_note_command(&replay->waiters, call);
 }
 
-static void purge(struct replay *replay, uint64_t until_ms)
+static void purge(struct sim_consumer_history *replay, uint64_t until_ms)
 {
     for (uint32_t key = 0; key < MODEL_STREAMS; key++) {
         struct model_stream *stream = &replay->model.streams[key];
@@ -286,7 +293,7 @@ static void purge(struct replay *replay, uint64_t until_ms)
     }
 }
 
-static void go_to_entry(struct replay *replay, uint64_t index)
+static void go_to_entry(struct sim_consumer_history *replay, uint64_t index)
 {
     struct stream_model *model = &replay->model;
     while (replay->place.index < index) {
@@ -330,7 +337,7 @@ static void append_text(char text[MODEL_TEXT_BYTES], const struct command_call *
 }
 
 /* The one that was answered from here, or else one whose outcome is not known. */
-static uint32_t find_request(const struct replay *replay, const char *text)
+static uint32_t find_request(const struct sim_consumer_history *replay, const char *text)
 {
     uint32_t unknown = 0;
     for (uint32_t number = (uint32_t)replay->asked_count - 1; number > 0; number--) {
@@ -338,8 +345,9 @@ static uint32_t find_request(const struct replay *replay, const char *text)
         if (strcmp(request->text, text) != 0) {
             continue;
         }
-        if (request->blocks || (request->told != NULL && request->place.index == replay->place.index &&
-                                request->place.command == replay->place.command)) {
+        const struct sim_place place = sim_connection_place(request->connection, request->number);
+        if (request->blocks || (request->told != NULL && place.index == replay->place.index &&
+                                place.command == replay->place.command)) {
             return number;
         }
         unknown = request->told == NULL && !request->is_refused && !replay->fates[number].is_in_log ? number
@@ -353,12 +361,13 @@ static uint32_t find_request(const struct replay *replay, const char *text)
     return unknown;
 }
 
-static void replay_write(struct replay *replay, const char *text, const struct command_call *call)
+static void replay_write(struct sim_consumer_history *replay, const char *text,
+                         const struct sim_logged *logged)
 {
     const uint32_t number = find_request(replay, text);
     const struct sim_consumer_request *request = &replay->requests[number];
     if (request->blocks) {
-        replay_blocking(replay, number, call);
+        replay_blocking(replay, number, logged);
         return;
     }
     const char *answer = stream_model_run(&replay->model, text);
@@ -371,15 +380,17 @@ static void replay_write(struct replay *replay, const char *text, const struct c
     replay->fates[number].is_in_log = replay->fates[number].is_explained = true;
 }
 
-static void replay_command(void *context, uint64_t index, const struct command_call *call)
+void sim_consumer_history_go_to(struct sim_consumer_history *replay, struct sim_place place)
 {
-    struct replay *replay = context;
-    const uint64_t term = sim_check_committed_term(replay->sim, index);
+    go_to_entry(replay, place.index);
+    replay->place = place;
+}
+
+void sim_consumer_history_follow(struct sim_consumer_history *replay, const struct sim_logged *logged)
+{
+    const struct command_call *call = &logged->call;
     char text[MODEL_TEXT_BYTES] = "";
-    go_to_entry(replay, index);
-    if (call->command->opcode == COMMAND_OPCODE_SETTLE) {
-        sim_waiters_settle(&replay->waiters, &call->arguments[1], term);
-    } else if (call->command->opcode == COMMAND_OPCODE_PURGE) {
+    if (call->command->opcode == COMMAND_OPCODE_PURGE) {
         purge(replay, storage_get_u64(call->arguments[1].bytes));
     } else if (call->command->opcode == COMMAND_OPCODE_CLOCK) {
         purge(replay, UINT64_MAX);
@@ -392,24 +403,28 @@ static void replay_command(void *context, uint64_t index, const struct command_c
         }
     }
     if (text[0] != '\0') {
-        replay_write(replay, text, call);
+        replay_write(replay, text, logged);
     }
-    sim_waiters_serve(&replay->waiters, term);
+}
+
+void sim_consumer_history_explain(struct sim_consumer_history *replay)
+{
     explain_reads(replay);
     for (uint32_t key = 0; key < MODEL_STREAMS; key++) {
         replay->highest_ids[key] = max_u64(replay->highest_ids[key], replay->model.streams[key].last_id);
     }
-    replay->place.command++;
 }
 
 /* ---- the end ---- */
 
 /* Under ONCE, the token has explained the answers. */
-static void check_result(struct replay *replay, const struct result *result)
+static void check_result(struct sim_consumer_history *replay, const struct result *result)
 {
     const struct sim_consumer_request *request = &replay->requests[result->request];
     struct fate *fate = &replay->fates[result->request];
-    if (result->index == 0 || request->token != 0) {
+    const bool has_left_gateway =
+        request->connection->gateway != NULL && request->connection->client_closed && request->told == NULL;
+    if (result->index == 0 || request->token != 0 || has_left_gateway) {
         return;
     }
     if (was_told(request, result->answer) && result->index <= request->committed_after &&
@@ -421,38 +436,46 @@ static void check_result(struct replay *replay, const struct result *result)
     }
 }
 
-void sim_consumer_history_check(struct sim *sim, const struct sim_consumer_request *requests, size_t count)
+struct sim_consumer_history *sim_consumer_history_begin(struct sim *sim, struct sim_waiters *waiters,
+                                                        const struct sim_consumer_request *requests,
+                                                        size_t count)
 {
-    static const struct sim_waiter_functions functions = {is_due, take, put_back, on_claimed, on_returned};
-    struct replay replay = {.sim = sim,
-                            .requests = requests,
-                            .count = count,
-                            .asked_count = 1,
-                            .fates = sim_allocate(count * sizeof *replay.fates),
-                            .open = sim_allocate(count * sizeof *replay.open),
-                            .model = {.on_change = on_change, .owner = &replay},
-                            .waiters = {.functions = &functions, .owner = &replay}};
-    sim_entries_walk(sim, replay_command, &replay);
-    go_to_entry(&replay, sim_check_committed(sim));
-    end_entry(&replay);
-    if (sim_waiters_find_offer(&replay.waiters) != 0) {
-        sim_consumer_fail(&requests[sim_waiters_find_offer(&replay.waiters)], "entries are held for ever");
+    struct sim_consumer_history *replay = sim_allocate(sizeof *replay);
+    replay->sim = sim;
+    replay->requests = requests;
+    replay->count = count;
+    replay->asked_count = 1;
+    replay->fates = sim_allocate(count * sizeof *replay->fates);
+    replay->open = sim_allocate(count * sizeof *replay->open);
+    replay->model = (struct stream_model){.on_change = on_change, .owner = replay};
+    replay->waiters = waiters;
+    return replay;
+}
+
+void sim_consumer_history_end(struct sim_consumer_history *replay)
+{
+    const struct sim_consumer_request *requests = replay->requests;
+    const uint32_t offered = sim_waiters_find_offer(replay->waiters, replay);
+    go_to_entry(replay, sim_check_committed(replay->sim));
+    end_entry(replay);
+    if (offered != 0) {
+        sim_consumer_fail(&requests[offered], "entries are held for ever");
     }
-    for (size_t i = 0; i < replay.results_count; i++) {
-        check_result(&replay, &replay.results[i]);
-        free(replay.results[i].answer);
+    for (size_t i = 0; i < replay->results_count; i++) {
+        check_result(replay, &replay->results[i]);
+        free(replay->results[i].answer);
     }
-    for (size_t number = 1; number < count; number++) {
+    for (size_t number = 1; number < replay->count; number++) {
         const struct sim_consumer_request *request = &requests[number];
-        if (needs_explanation(request) && !replay.fates[number].is_explained) {
+        if (needs_explanation(request) && !replay->fates[number].is_explained) {
             sim_consumer_fail(request, "nothing from entry %" PRIu64 " to %" PRIu64 " explains an answer",
                               request->committed_before, request->committed_after);
         }
     }
-    flush(&replay, 0, MAP_DATABASES - 1);
-    stream_model_deinit(&replay.model);
-    sim_waiters_deinit(&replay.waiters);
-    free(replay.results);
-    free(replay.open);
-    free(replay.fates);
+    flush(replay, 0, MAP_DATABASES - 1);
+    stream_model_deinit(&replay->model);
+    free(replay->results);
+    free(replay->open);
+    free(replay->fates);
+    free(replay);
 }

@@ -4,7 +4,6 @@
 #include "sim_caller.h"
 #include "sim_check.h"
 #include "sim_client.h"
-#include "sim_consumer_history.h"
 #include "sim_workload.h"
 
 #include <stdarg.h>
@@ -282,7 +281,7 @@ static void send_request(struct client *client)
     struct sim_caller *caller = &client->caller;
     const char *text = request->text, *second = strchr(text, ';');
     if (request->token != 0) {
-        sim_caller_send(caller, client->request, "ONCE qo%u 86400 %s", request->token, text);
+        sim_caller_send(caller, client->request, "ONCE qp%u 86400 %s", request->token, text);
     } else if (second != NULL || (!request->blocks && percent(client, 10))) {
         request->answers_before = second != NULL ? 3 : 2;
         sim_caller_send(caller, client->request, "MULTI");
@@ -341,7 +340,7 @@ static void on_step(void *target, uint64_t step)
         if (!request_of(client)->blocks) {
             leave(client);
         }
-    } else if (has_work && !sim_client_somebody_lags(sim) &&
+    } else if (has_work && !sim_client_writers_wait(sim) &&
                sim_caller_connect(&client->caller, percent(client, sim->knobs.plain_workers_percent))) {
         ask(client);
         step_in(client, PATIENCE_US);
@@ -414,7 +413,7 @@ static void on_answer(void *owner, uint32_t number, const struct answer *answer,
         sim_fail(sim, SIM_HISTORY, "a client of a stream got an answer that it did not ask for");
     }
     struct sim_consumer_request *request = &sim->consumers->requests[number];
-    request->place = sim_connection_take_place(request->connection);
+    request->number = request->connection->answers_count - 1;
     if (request->answers_before > 0) {
         request->answers_before--;
         return;
@@ -449,7 +448,7 @@ static void on_answer(void *owner, uint32_t number, const struct answer *answer,
 void sim_consumers_start(struct sim *sim)
 {
     static const struct sim_caller_functions functions = {on_answer, leave};
-    if (sim->knobs.consumers == 0 || sim->knobs.workers > 0) {
+    if (sim->knobs.consumers == 0) {
         return;
     }
     struct sim_consumers *all = sim->consumers = sim_allocate(sizeof *all);
@@ -464,7 +463,7 @@ void sim_consumers_start(struct sim *sim)
         client->caller = (struct sim_caller){.sim = sim,
                                              .random = &all->random,
                                              .functions = &functions,
-                                             .is_slow = i % 4 == 3,
+                                             .wishes.is_slow = i % 4 == 3,
                                              .owner = client};
         step_in(client, below(client, AGAIN_US));
     }
@@ -479,7 +478,7 @@ static bool is_quiet(struct sim *sim)
     bool is_busy = all->chores_left > 0;
     for (uint32_t i = 0; i < all->clients_count; i++) {
         struct client *client = &all->clients[i];
-        if (is_waiting(client) && !client->caller.connection->node->counts) {
+        if (is_waiting(client) && sim_connection_is_off_cluster(client->caller.connection)) {
             leave(client);
         }
         is_busy |= is_waiting(client) ? !request_of(client)->blocks || request_of(client)->timeout_ms > 0
@@ -500,9 +499,7 @@ bool sim_consumers_settle(struct sim *sim)
     }
     if (all->phase == READING_ALL) {
         for (size_t i = 1; i < all->count; i++) {
-            const struct sim_connection *connection = all->requests[i].connection;
-            all->requests[i].has_node_ended =
-                !connection->node->counts || connection->node->incarnation != connection->incarnation;
+            all->requests[i].has_node_ended = sim_connection_has_lost_node(all->requests[i].connection);
         }
         return true;
     }
@@ -524,11 +521,10 @@ bool sim_consumers_settle(struct sim *sim)
     return false;
 }
 
-void sim_consumers_check(struct sim *sim)
+struct sim_consumer_history *sim_consumers_begin_history(struct sim *sim, struct sim_waiters *waiters)
 {
-    if (sim->consumers != NULL) {
-        sim_consumer_history_check(sim, sim->consumers->requests, sim->consumers->count);
-    }
+    const struct sim_consumers *all = sim->consumers;
+    return all == NULL ? NULL : sim_consumer_history_begin(sim, waiters, all->requests, all->count);
 }
 
 void sim_consumers_destroy(struct sim *sim)
@@ -536,9 +532,6 @@ void sim_consumers_destroy(struct sim *sim)
     struct sim_consumers *all = sim->consumers;
     if (all == NULL) {
         return;
-    }
-    for (uint32_t i = 0; i < all->clients_count; i++) {
-        sim_caller_deinit(&all->clients[i].caller);
     }
     for (size_t i = 0; i < all->count; i++) {
         free(all->requests[i].told);

@@ -14,7 +14,7 @@
 #include <stdlib.h>
 #include <unistd.h>
 
-enum { QUEUE_BITS = 3 };
+enum { QUEUE_BITS = 3, STEP_BYTES_MIN = 64 };
 _Static_assert((int)DISK_QUEUES_COUNT <= 1 << QUEUE_BITS, "an event names its queue");
 
 static const char *const kind_names[] = {
@@ -31,6 +31,8 @@ static const char *const kind_names[] = {
     [DISK_JOB_MAP_COUNT] = "count of the keys",
     [DISK_JOB_SPARE_MEMORY] = "return of memory",
     [DISK_JOB_PAGES] = "read of pages",
+    [DISK_JOB_COMPACTION_STEP] = "step of a compaction",
+    [DISK_JOB_COMPACTION_END] = "end of a compaction",
 };
 
 static void on_run(void *target, uint64_t number);
@@ -97,6 +99,9 @@ static void run(struct sim_node *node, struct disk_job *job)
         return;
     }
     bool done = !fails || (disk->failing_write_is_done && job->kind != DISK_JOB_LOG_READ);
+    if (job->kind == DISK_JOB_COMPACTION_STEP) { /* small maps take several, too */
+        job->step_bytes = sim_random_scale(&node->sim->random, STEP_BYTES_MIN, job->step_bytes);
+    }
     if (done) {
         disk_job_run(job);
         if (may_find_no_room(node, job)) {
@@ -171,8 +176,8 @@ void sim_disk_report(struct sim_node *node)
     struct sim_disk *disk = &node->disk;
     for (int queue = 0; queue < DISK_QUEUES_COUNT; queue++) {
         for (; disk->due[queue] > 0; disk->due[queue]--) {
-            disk->failure_was_told =
-                disk->failure_was_told || disk->jobs.queues[queue]->status == STORAGE_FAILED;
+            const struct disk_job *job = disk->jobs.queues[queue]; /* RAFT LOG only tells its client */
+            disk->failure_was_told |= job->status == STORAGE_FAILED && job->export == NULL;
             world_disk_give_back(&disk->jobs, queue, node->replica);
         }
     }

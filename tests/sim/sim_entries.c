@@ -5,6 +5,7 @@
 #include "sim_members.h"
 
 #include "entry_codec.h"
+#include "gateway_table.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -83,8 +84,8 @@ const struct raft_entry *sim_entries_find(struct sim *sim, struct raft_entry_id 
     return content == NULL ? NULL : &content->entry;
 }
 
-static void walk_entry(struct sim *sim, const struct raft_entry *entry, sim_entries_visit *visit,
-                       void *context)
+static void walk_entry(struct sim *sim, const struct raft_entry *entry, struct gateway_table *gateways,
+                       sim_entries_visit *visit, void *context)
 {
     struct argument_list arguments = {0};
     struct entry_header header;
@@ -93,20 +94,30 @@ static void walk_entry(struct sim *sim, const struct raft_entry *entry, sim_entr
         sim_fail(sim, SIM_CORRECTNESS, "entry %" PRIu64 " has an unknown form", entry->id.index);
     }
     for (uint32_t i = 0; i < header.commands_count; i++) {
-        struct command_call call;
-        at += command_call_read(entry->payload->bytes + at, entry->payload->size - at, &arguments, &call);
-        visit(context, entry->id.index, &call);
+        const uint8_t *encoded = entry->payload->bytes + at;
+        struct sim_logged logged = {
+            .place = {entry->id.index, i}, .term = entry->id.term, .mark = command_codec_mark(encoded)};
+        at += command_call_read(encoded, entry->payload->size - at, &arguments, &logged.call);
+        if (logged.call.command->opcode == COMMAND_OPCODE_GATEWAY) {
+            logged.moved_gateway = gateway_table_change(gateways, logged.call.arguments[1]);
+        }
+        if (gateway_table_admits(gateways, &logged.mark)) {
+            visit(context, &logged);
+        }
     }
     argument_list_deinit(&arguments);
 }
 
 void sim_entries_walk(struct sim *sim, sim_entries_visit *visit, void *context)
 {
+    struct gateway_table gateways = {0};
+    gateway_table_init(&gateways);
     for (uint64_t index = 1; index <= sim_check_committed(sim); index++) {
         const struct raft_entry_id id = {sim_check_committed_term(sim, index), index};
         const struct raft_entry *entry = sim_entries_find(sim, id);
         if (entry != NULL && entry->type == RAFT_ENTRY_COMMANDS) {
-            walk_entry(sim, entry, visit, context);
+            walk_entry(sim, entry, &gateways, visit, context);
         }
     }
+    gateway_table_clear(&gateways);
 }

@@ -7,7 +7,10 @@
 
 #include "sim_node.h"
 
+#include "sim_witness.h"
+
 #include "command_call.h"
+#include "lane_mark.h"
 
 void sim_entries_create(struct sim *sim);
 void sim_entries_destroy(struct sim *sim);
@@ -17,8 +20,17 @@ void sim_entries_check(struct sim_node *node, const struct raft_entry *entry, ui
 /* NULL: it was never seen. */
 const struct raft_entry *sim_entries_find(struct sim *sim, struct raft_entry_id id);
 
-typedef void sim_entries_visit(void *context, uint64_t index, const struct command_call *call);
-/* All committed commands in their order. */
+/* A committed command. */
+struct sim_logged {
+    struct command_call call;
+    struct sim_place place;
+    uint64_t term;
+    struct lane_mark mark;
+    uint32_t moved_gateway; /* whose earlier generations it ends; 0: none */
+};
+
+typedef void sim_entries_visit(void *context, const struct sim_logged *logged);
+/* All in their order, but those of a gateway that had moved on, which do nothing. */
 void sim_entries_walk(struct sim *sim, sim_entries_visit *visit, void *context);
 
 #endif

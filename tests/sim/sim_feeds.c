@@ -207,6 +207,7 @@ static void apply(struct client *client, const struct answer *entry)
 {
     const struct answer *op = field_of(entry, "op"), *value = field_of(entry, "value");
     check_link(client, client->position, entry);
+    client->caller.sim->counts.work[SIM_FEATURE_FEEDS]++;
     client->position = id_of(entry);
     if ((value != NULL) != (answer_is(op, "put") && client->feed == 0)) {
         fail(client, "a value is missing or unwanted in", entry->elements[0].text);
@@ -257,15 +258,10 @@ static void send_read(struct client *client)
     }
 }
 
-static bool is_error(const struct answer *answer, const char *words)
-{
-    return answer->type == ANSWER_ERROR && strncmp(answer->text, words, strlen(words)) == 0;
-}
-
 /* The answer of XREAD. */
 static void follow(struct client *client, const struct answer *answer)
 {
-    if (is_error(answer, "TRIMMED ")) {
+    if (sim_workload_is_error(answer, "TRIMMED ")) {
         client->task = BEGIN;
     } else if (answer->count > 0) {
         const struct answer *entries = &answer->elements[0].elements[1];
@@ -357,13 +353,14 @@ static void on_answer(void *owner, uint32_t task, const struct answer *answer, b
     if (!is_heard) {
         return;
     }
-    if (told != SIM_TOLD_DONE || is_error(answer, "EXECABORT ")) {
+    if (told != SIM_TOLD_DONE || sim_workload_is_error(answer, "EXECABORT ")) {
         client->is_done = told == SIM_TOLD_FULL && sim_workload_may_lack_room(sim) && !sim->clients_may_begin;
         leave(client);
         return;
     }
-    if (answer->type == ANSWER_ERROR && !is_error(answer, "TRIMMED ") &&
-        !is_error(answer, "ERR no such key") && !is_error(answer, "ERR source and destination")) {
+    if (answer->type == ANSWER_ERROR && !sim_workload_is_error(answer, "TRIMMED ") &&
+        !sim_workload_is_error(answer, "ERR no such key") &&
+        !sim_workload_is_error(answer, "ERR source and destination")) {
         fail(client, "an error that cannot be,", answer->text);
     }
     take(client, (enum task)task, answer);
@@ -384,7 +381,7 @@ static void on_step(void *target, uint64_t step)
     if (step != client->step || client->is_done) {
         return;
     }
-    if (sim_caller_open_count(&client->caller) > 0 || sim_client_somebody_lags(sim) ||
+    if (sim_caller_open_count(&client->caller) > 0 || sim_client_writers_wait(sim) ||
         !sim_caller_connect(&client->caller, true)) {
         leave(client);
         return;
@@ -401,13 +398,13 @@ static void on_step(void *target, uint64_t step)
 void sim_feeds_start(struct sim *sim)
 {
     static const struct sim_caller_functions functions = {on_answer, leave};
-    if (sim->knobs.feed_readers == 0 || sim_knobs_have_old_rules(&sim->knobs)) {
+    if (sim->knobs.feed_readers == 0) {
         return;
     }
-    struct sim_feeds *feeds = sim->feeds = sim_allocate(sizeof *feeds);
+    struct sim_feeds *feeds = sim->feeds = sim_keep(sim, sizeof *feeds);
     feeds->random.state = sim->seed * UINT64_C(0xC2B2AE3D27D4EB4F) + 29;
     feeds->clients_count = WRITERS + (uint32_t)sim->knobs.feed_readers;
-    feeds->clients = sim_allocate(feeds->clients_count * sizeof *feeds->clients);
+    feeds->clients = sim_keep(sim, feeds->clients_count * sizeof *feeds->clients);
     for (uint32_t i = 0; i < feeds->clients_count; i++) {
         struct client *client = &feeds->clients[i];
         *client = (struct client){.feed = i % FEEDS, .is_writer = i < WRITERS, .task = BEGIN};
@@ -425,15 +422,4 @@ bool sim_feeds_are_done(struct sim *sim)
         }
     }
     return true;
-}
-
-void sim_feeds_destroy(struct sim *sim)
-{
-    if (sim->feeds != NULL) {
-        for (uint32_t i = 0; i < sim->feeds->clients_count; i++) {
-            sim_caller_deinit(&sim->feeds->clients[i].caller);
-        }
-        free(sim->feeds->clients);
-        free(sim->feeds);
-    }
 }

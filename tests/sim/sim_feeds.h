@@ -14,11 +14,8 @@
 
 #include "sim.h"
 
-enum { SIM_FEEDS_DATABASE = 4, SIM_FEEDS_DATABASES_END = 6 };
-
 void sim_feeds_start(struct sim *sim);
 /* When clients may not begin any more: each reader has compared its copy for the last time. */
 bool sim_feeds_are_done(struct sim *sim);
-void sim_feeds_destroy(struct sim *sim);
 
 #endif

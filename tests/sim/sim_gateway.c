@@ -1,14 +1,43 @@
 /* sim_gateway.c: see sim_gateway.h. */
 #include "sim_gateway.h"
 
-#include "sim_connection.h"
-#include "sim_node.h"
+#include "sim_entries.h"
+#include "sim_large.h"
+
+#include "gateway_internal.h"
+#include "minimum.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
+#include <string.h>
 
-enum { TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000 };
+enum { GATEWAYS = 2, TURN_US = 100, BREAKS_PER_MILLE = 15, LATE_US = 4000, OUTAGE_MS = 3600000 };
 
+/* Whose requests a flight has, and the number of its first one. */
+struct sim_flight {
+    struct sim_connection *connection;
+    uint64_t first;
+};
+
+struct sim_gateway {
+    struct sim *sim;
+    struct gateway *core; /* NULL: it is not started */
+    uint32_t upload_bytes;
+    struct sim_gateway_line *lines; /* all that it had */
+    struct sim_connection *clients; /* that have a lane */
+    struct sim_flight *flights;     /* by number */
+    size_t flights_count;
+    uint64_t applied; /* the most that a node had when it sent something that has arrived */
+    uint64_t moves, attached_us, timer, wake_us, woken_us;
+    bool has_lost_item, is_destroyed;
+};
+
+struct sim_gateways {
+    struct sim_gateway list[GATEWAYS];
+    bool are_stopped;
+};
+
+/* A connection to a node. */
 struct sim_gateway_line {
     struct sim_gateway_line *next;
     struct sim_gateway *gateway;
@@ -28,11 +57,15 @@ static void wake_at(struct sim_gateway *gateway, uint64_t time_us)
     }
 }
 
-void sim_gateway_wake(struct sim_gateway *gateway)
+/* Before an input for its core. A turn follows soon. */
+static void wake(struct sim_gateway *gateway)
 {
+    gateway->woken_us = gateway->sim->now_us;
     gateway_set_time(gateway->core, 1 + gateway->sim->now_us / 1000);
     wake_at(gateway, gateway->sim->now_us + TURN_US);
 }
+
+/* ---- towards the nodes ---- */
 
 static bool breaks(const struct sim_gateway *gateway)
 {
@@ -43,7 +76,7 @@ static void on_end(void *owner)
 {
     struct sim_gateway_line *line = owner;
     if (line->node != NULL) {
-        sim_gateway_wake(line->gateway);
+        wake(line->gateway);
         gateway_node_broken(line->node, "the connection broke");
     }
 }
@@ -56,7 +89,8 @@ static void on_bytes(void *owner)
         on_end(line);
     }
     if (line->node != NULL) {
-        sim_gateway_wake(line->gateway);
+        wake(line->gateway);
+        line->gateway->applied = max_u64(line->gateway->applied, line->connection->applied);
         gateway_node_input(line->node, byte_buffer_front(input), byte_buffer_size(input));
     }
     byte_buffer_deinit(input);
@@ -88,25 +122,29 @@ static void *connect_to(void *context, struct gateway_node *node, const struct g
     /* Some tries fail, so that it comes to followers, too. */
     if (address->host[0] == '\0' && sim->nodes[address->port]->state != SIM_NODE_DOWN &&
         sim_random_below(&sim->random, 3) > 0) {
-        line->connection = sim_connection_open(sim, NULL, sim->nodes[address->port], false);
+        line->connection = sim_connection_open(sim->nodes[address->port], NULL);
         line->connection->is_plain = sim_random_below(&sim->random, 2) == 0;
-        line->connection->owner = line;
-        line->connection->on_bytes = on_bytes;
-        line->connection->on_end = on_end;
+        line->connection->is_from_gateway = true;
+        line->connection->upload_bytes = gateway->upload_bytes;
+        sim_connection_tell(line->connection, line, on_bytes, on_end);
     }
     return gateway->lines = line;
 }
 
 static void disconnect(void *context, void *connection)
 {
-    struct sim *sim = ((struct sim_gateway *)context)->sim;
+    struct sim_gateway *gateway = context;
+    struct sim *sim = gateway->sim;
     struct sim_gateway_line *line = connection;
-    if (line->connection != NULL && line->gateway->after_turn != NULL) {
+    if (line->node->stage == NODE_IS_ATTACHED) {
+        gateway->moves++;
+    }
+    if (line->connection != NULL && !gateway->is_destroyed) {
         byte_buffer_move(&line->late, gateway_node_output(line->node));
         sim_after(sim, sim_around(sim, (uint64_t)LATE_US << sim_random_below(&sim->random, 5)), on_late, line,
                   0);
-        sim_after(sim, sim_around(sim, (uint64_t)(uint64_t)LATE_US << sim_random_below(&sim->random, 9)),
-                  on_late, line, 1);
+        sim_after(sim, sim_around(sim, (uint64_t)LATE_US << sim_random_below(&sim->random, 9)), on_late, line,
+                  1);
     }
     line->node = NULL;
 }
@@ -119,11 +157,112 @@ static void note_ready(void *context, void *connection)
 static void write_log(void *context, bool is_warning, const char *event, const struct gateway_address *node,
                       const char *reason)
 {
-    struct sim *sim = ((struct sim_gateway *)context)->sim;
+    struct sim_gateway *gateway = context;
     (void)is_warning;
-    sim_trace(sim, NULL, SIM_TRACE_COMMANDS, "a gateway says %s of node %d: %s", event,
+    gateway->attached_us = strcmp(event, "attached") == 0 ? gateway->sim->now_us : gateway->attached_us;
+    gateway->has_lost_item |= strcmp(event, "item-lost") == 0;
+    sim_trace(gateway->sim, NULL, SIM_TRACE_COMMANDS, "a gateway says %s of node %d: %s", event,
               node == NULL ? 0 : node->port + 1, reason == NULL ? "" : reason);
 }
+
+/* NULL: it is not attached. */
+static const struct sim_connection *link_of(const struct sim_gateway *gateway)
+{
+    return gateway_is_attached(gateway->core)
+               ? ((const struct sim_gateway_line *)gateway->core->node->connection)->connection
+               : NULL;
+}
+
+/* ---- towards the clients ---- */
+
+void sim_gateway_accept(struct sim_connection *connection)
+{
+    struct sim_gateway *gateway = connection->gateway;
+    wake(gateway);
+    connection->lane = gateway_client_open(gateway->core, 0, connection);
+    connection->next_live = gateway->clients;
+    gateway->clients = connection;
+}
+
+void sim_gateway_on_bytes(struct sim_connection *connection, const uint8_t *bytes, size_t size)
+{
+    if (connection->lane != NULL) {
+        wake(connection->gateway);
+        gateway_client_input(connection->lane, bytes, size);
+    }
+}
+
+static void pass_replies(struct sim_connection *connection)
+{
+    const struct argument output = gateway_client_output(connection->lane);
+    size_t size = 0;
+    for (size_t at = 0; at < output.size; at += size) {
+        const struct argument rest = {output.bytes + at, output.size - at};
+        if (reply_scanner_feed(&(struct reply_scanner){0}, rest, &size) != REPLY_SCAN_WHOLE) {
+            sim_fail(connection->sim, SIM_HISTORY, "a gateway gives half a reply to connection %" PRIu64,
+                     connection->number);
+        }
+        connection->passed_count += rest.bytes[0] != '>';
+    }
+    if (output.size > 0) {
+        sim_connection_reply(connection, output.bytes, output.size, connection->gateway->applied);
+        gateway_client_sent(connection->lane, output.size);
+    }
+}
+
+static void close_lane(struct sim_connection *connection)
+{
+    gateway_client_close(connection->lane);
+    connection->lane = NULL;
+}
+
+void sim_gateway_on_fin(struct sim_connection *connection)
+{
+    if (connection->lane == NULL) {
+        return;
+    }
+    wake(connection->gateway);
+    pass_replies(connection);
+    if (connection->is_reset) {
+        close_lane(connection);
+    } else {
+        gateway_client_end_of_input(connection->lane);
+    }
+}
+
+/* The numbers are right only for a client that gets a reply to each request. */
+static void note_flight(struct sim_gateway *gateway, struct sim_connection *connection)
+{
+    const struct flight *flight = &connection->lane->flight;
+    if (flight_is_on(flight) && flight->stage != FLIGHT_IS_NEW && !flight_restores(flight) &&
+        connection->passed_count >= flight->answered_count) {
+        gateway->flights = sim_grow_to(gateway->flights, flight->head.number, &gateway->flights_count,
+                                       sizeof *gateway->flights);
+        gateway->flights[flight->head.number] =
+            (struct sim_flight){connection, connection->passed_count - flight->answered_count};
+    }
+}
+
+static void serve_clients(struct sim_gateway *gateway)
+{
+    const struct sim_connection *link = link_of(gateway);
+    for (struct sim_connection **at = &gateway->clients, *connection; (connection = *at) != NULL;) {
+        if (connection->lane == NULL) {
+            *at = connection->next_live;
+            continue;
+        }
+        connection->node = link != NULL ? link->node : connection->node;
+        pass_replies(connection);
+        note_flight(gateway, connection);
+        if (gateway_client_is_over(connection->lane)) {
+            close_lane(connection);
+            sim_connection_end(connection);
+        }
+        at = &connection->next_live;
+    }
+}
+
+/* ---- turns ---- */
 
 static void on_turn(void *target, uint64_t timer)
 {
@@ -131,7 +270,7 @@ static void on_turn(void *target, uint64_t timer)
     if (timer != gateway->timer) {
         return;
     }
-    sim_gateway_wake(gateway);
+    gateway_set_time(gateway->core, 1 + gateway->sim->now_us / 1000);
     gateway->wake_us = UINT64_MAX;
     gateway_end_turn(gateway->core);
     gateway_check(gateway->core);
@@ -150,13 +289,13 @@ static void on_turn(void *target, uint64_t timer)
         }
         at = &line->next;
     }
-    gateway->after_turn(gateway);
+    serve_clients(gateway);
     if (!gateway_has_stopped(gateway->core)) {
         wake_at(gateway, gateway_deadline_ms(gateway->core) * 1000);
     }
 }
 
-void sim_gateway_start(struct sim_gateway *gateway)
+static void start(struct sim_gateway *gateway, bool is_second)
 {
     struct sim *sim = gateway->sim;
     const struct gateway_io io = {gateway, connect_to, disconnect, note_ready, note_ready, write_log};
@@ -167,25 +306,132 @@ void sim_gateway_start(struct sim_gateway *gateway)
                                       .node_timeout_ms = sim_random_between(&sim->random, 200, 600),
                                       .outage_timeout_ms = OUTAGE_MS,
                                       .memory_bytes_max = UINT64_MAX,
-                                      .clients_max = UINT64_MAX};
+                                      .clients_max = UINT64_MAX,
+                                      .keeps_subscribers = is_second};
     for (uint32_t i = 0; i < sim->nodes_count; i++) {
         options.nodes[i].port = (uint16_t)i;
     }
     for (size_t i = 0; i < sizeof options.secret; i++) {
         options.secret[i] = (uint8_t)sim_random_next(&sim->random);
     }
+    gateway->upload_bytes = is_second && sim->knobs.large_clients > 0 ? SIM_LARGE_UPLOAD_BYTES : 0;
     gateway->core = gateway_create(&options, &io, 1 + sim->now_us / 1000);
     gateway->wake_us = UINT64_MAX;
-    sim_gateway_wake(gateway);
+    wake(gateway);
 }
 
-void sim_gateway_deinit(struct sim_gateway *gateway)
+uint64_t sim_gateway_moves(const struct sim_gateway *gateway)
 {
-    gateway->after_turn = NULL;
+    return gateway == NULL ? 0 : gateway->moves;
+}
+
+uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway)
+{
+    return gateway->attached_us;
+}
+
+bool sim_gateway_is_quiet(const struct sim_gateway *gateway)
+{
+    const struct sim_connection *link = link_of(gateway);
+    const uint64_t now_us = gateway->sim->now_us;
+    return link != NULL && link->handle != NULL && link->to_client_us < now_us &&
+           gateway->woken_us + TURN_US < now_us;
+}
+
+uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway)
+{
+    return gateway->core->options.node_timeout_ms;
+}
+
+bool sim_gateway_has_lost_item(const struct sim_gateway *gateway)
+{
+    return gateway->has_lost_item;
+}
+
+/* ---- both of them ---- */
+
+static struct sim_gateways *all_of(struct sim *sim)
+{
+    if (sim->gateways == NULL) {
+        sim->gateways = sim_keep(sim, sizeof *sim->gateways);
+    }
+    return sim->gateways;
+}
+
+struct sim_gateway *sim_gateway_get(struct sim *sim, bool is_second)
+{
+    struct sim_gateway *gateway = &all_of(sim)->list[is_second];
+    if (sim->gateways->are_stopped) {
+        return NULL;
+    }
+    if (gateway->core == NULL) {
+        gateway->sim = sim;
+        start(gateway, is_second);
+    }
+    return gateway;
+}
+
+void sim_gateways_stop(struct sim *sim)
+{
+    all_of(sim)->are_stopped = true;
+    for (struct sim_gateway *gateway = sim->gateways->list; gateway < sim->gateways->list + GATEWAYS;
+         gateway++) {
+        if (gateway->core != NULL) {
+            wake(gateway);
+            gateway_begin_stop(gateway->core);
+        }
+    }
+}
+
+bool sim_gateways_have_stopped(struct sim *sim)
+{
+    const struct sim_gateway *list = all_of(sim)->list;
+    return (list[0].core == NULL || gateway_has_stopped(list[0].core)) &&
+           (list[1].core == NULL || gateway_has_stopped(list[1].core));
+}
+
+static void note_place(void *context, const struct sim_logged *logged)
+{
+    const struct sim_gateway *gateway = context;
+    const struct lane_mark *mark = &logged->mark;
+    if (mark->gateway != 0 && mark->gateway == gateway->core->id && mark->flight < gateway->flights_count &&
+        gateway->flights[mark->flight].connection != NULL) {
+        const struct sim_flight *flight = &gateway->flights[mark->flight];
+        sim_connection_note_place(flight->connection, flight->first + mark->place, logged->place);
+    }
+}
+
+void sim_gateways_find_places(struct sim *sim)
+{
+    for (size_t i = 0; i < GATEWAYS; i++) {
+        if (all_of(sim)->list[i].core != NULL) {
+            sim_entries_walk(sim, note_place, &sim->gateways->list[i]);
+        }
+    }
+}
+
+static void destroy(struct sim_gateway *gateway)
+{
+    gateway->is_destroyed = true;
+    for (struct sim_connection *client = gateway->clients; client != NULL; client = client->next_live) {
+        if (client->lane != NULL) {
+            close_lane(client);
+        }
+    }
     gateway_destroy(gateway->core);
     for (struct sim_gateway_line *line = gateway->lines, *next; line != NULL; line = next) {
         next = line->next;
         byte_buffer_deinit(&line->late);
         free(line);
+    }
+    free(gateway->flights);
+}
+
+void sim_gateways_destroy(struct sim *sim)
+{
+    for (size_t i = 0; i < GATEWAYS; i++) {
+        if (all_of(sim)->list[i].core != NULL) {
+            destroy(&sim->gateways->list[i]);
+        }
     }
 }

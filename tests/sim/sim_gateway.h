@@ -1,25 +1,38 @@
-/* sim_gateway.h: the real core of a gateway, on simulated connections. They break at random, and what was
- * sent on them may still arrive later.
+/* sim_gateway.h: two gateways with the real core, on simulated connections. Those to the nodes break at
+ * random, and what was sent on them may still arrive later.
+ *
+ * The first one closes its subscribers at a failover. The second one keeps them, and in a run with large
+ * writes its node uploads what is not small.
  */
 #ifndef SIM_GATEWAY_H
 #define SIM_GATEWAY_H
 
-#include "gateway.h"
-#include "sim.h"
+#include "sim_connection.h"
 
-struct sim_gateway {
-    struct sim *sim;
-    struct gateway *core;
-    void (*after_turn)(struct sim_gateway *gateway);
-    struct sim_gateway_line *lines; /* all that it had */
-    uint64_t timer, wake_us;
-};
+/* It is started when it is first needed. NULL: they have been stopped. */
+struct sim_gateway *sim_gateway_get(struct sim *sim, bool is_second);
+/* They answer what has arrived, and leave the cluster. */
+void sim_gateways_stop(struct sim *sim);
+bool sim_gateways_have_stopped(struct sim *sim);
+/* At the end: tells their connections where in the log their requests stand, by the marks there. */
+void sim_gateways_find_places(struct sim *sim);
+void sim_gateways_destroy(struct sim *sim);
 
-/* The first and the third field are set. */
-void sim_gateway_start(struct sim_gateway *gateway);
-/* Before an input for its core. A turn follows soon. */
-void sim_gateway_wake(struct sim_gateway *gateway);
-/* Its clients are closed. */
-void sim_gateway_deinit(struct sim_gateway *gateway);
+/* Goes up whenever it leaves a node. 0 without a gateway. */
+uint64_t sim_gateway_moves(const struct sim_gateway *gateway);
+/* When it came to its last node. */
+uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway);
+/* Its node has read and answered all, and nothing is on its way between them. */
+bool sim_gateway_is_quiet(const struct sim_gateway *gateway);
+/* The longest time that it bears the silence of its node. */
+uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway);
+/* It has logged that a push which returns a job was refused. */
+bool sim_gateway_has_lost_item(const struct sim_gateway *gateway);
+
+/* ---- for the connections of its clients ---- */
+
+void sim_gateway_accept(struct sim_connection *connection);
+void sim_gateway_on_bytes(struct sim_connection *connection, const uint8_t *bytes, size_t size);
+void sim_gateway_on_fin(struct sim_connection *connection);
 
 #endif

@@ -2,6 +2,7 @@
 #include "sim_history.h"
 
 #include "sim_check.h"
+#include "sim_connection.h"
 #include "sim_entries.h"
 
 #include <stdlib.h>
@@ -13,7 +14,16 @@ struct moment {
     uint64_t log_time_ms, time_us;
 };
 
+/* A command of the history, as a request on its connection. */
+struct answered {
+    size_t command;
+    const struct sim_connection *connection;
+    uint64_t request;
+};
+
 struct sim_history {
+    struct answered *answered;
+    size_t answered_count, answered_capacity;
     struct client_history *history;
     struct moment *moments;
     size_t moments_count, moments_capacity;
@@ -114,6 +124,7 @@ void sim_history_create(struct sim *sim)
 void sim_history_destroy(struct sim *sim)
 {
     client_history_destroy(sim->history->history);
+    free(sim->history->answered);
     free(sim->history->moments);
     free(sim->history);
 }
@@ -146,9 +157,15 @@ void sim_history_add_step(struct sim *sim, size_t command, const struct argument
     client_history_add_step(sim->history->history, command, arguments, count);
 }
 
-void sim_history_answer(struct sim *sim, size_t command, const struct answer *answer, struct sim_place place)
+void sim_history_answer(struct sim *sim, size_t command, const struct answer *answer,
+                        const struct sim_connection *connection)
 {
-    client_history_answer(sim->history->history, command, answer, place, now(sim));
+    struct sim_history *history = sim->history;
+    history->answered = sim_grow(history->answered, history->answered_count, &history->answered_capacity,
+                                 sizeof *history->answered);
+    history->answered[history->answered_count++] =
+        (struct answered){command, connection, connection->answers_count - 1};
+    client_history_answer(history->history, command, answer, now(sim));
 }
 
 void sim_history_unknown(struct sim *sim, size_t command)
@@ -160,6 +177,11 @@ void sim_history_check(struct sim *sim, bool canary)
 {
     struct client_history *history = sim->history->history;
     const uint64_t end = sim_check_committed(sim);
+    for (size_t i = 0; i < sim->history->answered_count; i++) {
+        const struct answered *answered = &sim->history->answered[i];
+        client_history_place(history, answered->command,
+                             sim_connection_place(answered->connection, answered->request));
+    }
     if (canary) {
         client_history_alter(history);
     }

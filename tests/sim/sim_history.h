@@ -19,7 +19,9 @@ size_t sim_history_ask(struct sim *sim, uint64_t client, uint64_t connection, ui
 size_t sim_history_ask_steps(struct sim *sim, uint64_t client, uint64_t connection, uint8_t database,
                              bool is_script);
 void sim_history_add_step(struct sim *sim, size_t command, const struct argument *arguments, uint32_t count);
-void sim_history_answer(struct sim *sim, size_t command, const struct answer *answer, struct sim_place place);
+/* It is the last answer that the connection has got. */
+void sim_history_answer(struct sim *sim, size_t command, const struct answer *answer,
+                        const struct sim_connection *connection);
 void sim_history_unknown(struct sim *sim, size_t command);
 
 /* A node applied an entry of this log time. */

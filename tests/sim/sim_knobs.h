@@ -33,6 +33,8 @@ void sim_knobs_neutral(struct sim_knobs *knobs);
 void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed);
 /* Only what belongs to `snapshots`, which is on. */
 void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed);
+/* Switches off what rules version 8 does not have, in a run that goes by these. */
+void sim_knobs_fit_rules(struct sim_knobs *knobs);
 /* "name=value". False: no such knob, or a value that it cannot have; says which on stderr. */
 bool sim_knobs_parse(struct sim_knobs *knobs, const char *text);
 /* The knobs that are not neutral, as `name=value` words. */

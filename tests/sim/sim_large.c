@@ -7,8 +7,9 @@
 
 #include "command_text.h"
 #include "minimum.h"
-#include "sim_caller.h"
 #include "sim_client.h"
+#include "sim_entries.h"
+#include "sim_routine.h"
 #include "sim_workload.h"
 
 enum {
@@ -16,13 +17,11 @@ enum {
     PARTS = 60,
     PART_BYTES = 9, /* the number of its write, and its own: 00017.03, */
     WRITES_MAX = 20000,
-    UPLOAD_BYTES = 256,
-    PATIENCE_US = 5000000,
-    AGAIN_US = 40000,
+    PAUSE_US = 40000,
 };
 
 enum key { STRING, ELEMENT, HASH, LIST, SORTED_SET, COPY, KEYS_COUNT };
-enum request { WRITE = 1, READ, SELECT };
+enum request { WRITE = 1, READ };
 
 static const char *const READS[KEYS_COUNT] = {"GET s",         "HGET e f",      "HVALS h",
                                               "LRANGE l 0 -1", "ZRANGE z 0 -1", "ZRANGE c 0 -1"};
@@ -45,11 +44,10 @@ static const struct write {
 };
 
 struct large_client {
-    struct sim_caller caller;
+    struct sim_routine routine;
     enum key key;
     uint64_t number; /* of its write; 0: it has none, or that has no parts */
     uint64_t least;  /* `acknowledged` of the key, for its read */
-    uint64_t timer;
 };
 
 struct sim_large {
@@ -61,23 +59,9 @@ struct sim_large {
     bool is_finishing, is_done;
 };
 
-static void on_timer(void *target, uint64_t timer);
-
-static void wake_in(struct large_client *client, uint64_t in_us)
-{
-    sim_after(client->caller.sim, 1 + in_us, on_timer, client, ++client->timer);
-}
-
-static void leave(void *owner)
-{
-    struct large_client *client = owner;
-    sim_caller_hang_up(&client->caller);
-    wake_in(client, AGAIN_US);
-}
-
 static void send_write(struct large_client *client, const struct write *write)
 {
-    struct sim_caller *caller = &client->caller;
+    struct sim_caller *caller = &client->routine.caller;
     struct byte_buffer text = {0};
     client->number = write->form == NO_PARTS ? 0 : ++caller->sim->large->writes_count;
     command_text_append(&text, "%s", write->head);
@@ -100,23 +84,13 @@ static void send_write(struct large_client *client, const struct write *write)
     byte_buffer_deinit(&text);
 }
 
-static void on_timer(void *target, uint64_t timer)
+static void step(void *owner)
 {
-    struct large_client *client = target;
-    struct sim_caller *caller = &client->caller;
+    struct large_client *client = owner;
+    struct sim_caller *caller = &client->routine.caller;
     struct sim_large *large = caller->sim->large;
-    const bool is_new = caller->connection == NULL;
-    if (timer != client->timer || large->is_done) {
-        return;
-    }
-    if (sim_caller_open_count(caller) > 0 || sim_client_somebody_lags(caller->sim) ||
-        !sim_caller_connect(caller, true)) {
-        leave(client);
-        return;
-    }
-    wake_in(client, PATIENCE_US);
-    if (is_new) {
-        sim_caller_send(caller, SELECT, "SELECT %d", SIM_LARGE_DATABASE);
+    if (large->is_done) {
+        client->routine.is_over = true;
         return;
     }
     const struct write *write = &WRITES[sim_random_below(&large->random, sizeof WRITES / sizeof *WRITES)];
@@ -127,7 +101,6 @@ static void on_timer(void *target, uint64_t timer)
         send_write(client, write);
     }
     sim_caller_send(caller, READ, "%s", READS[write->key]);
-    caller->sim->counts.commands++;
 }
 
 struct seen {
@@ -153,7 +126,7 @@ static void look_at(struct seen *seen, const struct answer *answer)
 
 static void check_read(const struct large_client *client, const struct answer *answer)
 {
-    struct sim *sim = client->caller.sim;
+    struct sim *sim = client->routine.caller.sim;
     const uint64_t all = (UINT64_C(1) << PARTS) - 1;
     struct seen seen = {0};
     look_at(&seen, answer);
@@ -169,49 +142,47 @@ static void check_read(const struct large_client *client, const struct answer *a
     }
 }
 
-static void on_answer(void *owner, uint32_t request, const struct answer *answer, bool is_heard)
+static void on_answer(void *owner, uint32_t request, const struct answer *answer)
 {
     struct large_client *client = owner;
-    struct sim_large *large = client->caller.sim->large;
-    if (!is_heard || large->is_done) {
+    struct sim_large *large = client->routine.caller.sim->large;
+    if (large->is_done) {
         return;
     }
     if (answer->type == ANSWER_ERROR) {
-        leave(client);
+        large->is_done =
+            large->is_finishing && sim_workload_has_small_map(client->routine.caller.sim) &&
+            (sim_workload_told(answer) == SIM_TOLD_FULL || sim_workload_is_error(answer, "EXECABORT"));
+        sim_routine_leave(&client->routine);
     } else if (request == WRITE && client->number != 0) {
         large->ended[client->number] = large->writes_count;
         large->acknowledged[client->key] = max_u64(large->acknowledged[client->key], client->number);
         client->least = max_u64(client->least, client->number);
-    } else if (request != WRITE) {
-        if (request == READ) {
-            check_read(client, answer);
-            large->is_done = large->is_finishing && client->number != 0;
-        }
-        wake_in(client, sim_random_below(&large->random, AGAIN_US));
+    } else if (request == READ) {
+        check_read(client, answer);
+        large->is_done = large->is_finishing && client->number != 0;
     }
 }
 
-bool sim_large_start(struct sim *sim)
+void sim_large_start(struct sim *sim)
 {
-    static const struct sim_caller_functions functions = {on_answer, leave};
-    if (sim->knobs.large_clients == 0 || sim_knobs_have_old_rules(&sim->knobs) ||
-        sim_workload_may_lack_room(sim)) {
-        return false;
+    static const struct sim_routine_functions functions = {step, on_answer, NULL};
+    if (sim->knobs.large_clients == 0) {
+        return;
     }
-    struct sim_large *large = sim->large = sim_allocate(sizeof *large);
-    sim->knobs.caches = 0; /* they are not started */
-    large->random.state = sim->seed * UINT64_C(0xC2B2AE3D27D4EB4F) + 37;
+    struct sim_large *large = sim->large = sim_keep(sim, sizeof *large);
+    large->random = sim_random_for(sim, 37);
     for (uint64_t i = 0; i < sim->knobs.large_clients; i++) {
         struct large_client *client = &large->clients[i];
-        client->caller = (struct sim_caller){.sim = sim,
-                                             .random = &large->random,
-                                             .functions = &functions,
-                                             .owner = client,
-                                             .is_slow = i % 2 == 1,
-                                             .upload_bytes = UPLOAD_BYTES};
-        wake_in(client, 0);
+        const struct sim_wishes wishes = {.takes_any_gateway = true,
+                                          .is_slow = i % 2 == 1,
+                                          .database = SIM_OWN_DATABASE,
+                                          .upload_bytes = SIM_LARGE_UPLOAD_BYTES};
+        client->routine =
+            (struct sim_routine){&functions, client, PAUSE_US, sim_client_writers_wait,
+                                 .caller = {.sim = sim, .random = &large->random, .wishes = wishes}};
+        sim_routine_start(&client->routine);
     }
-    return true;
 }
 
 void sim_large_finish(struct sim *sim)
@@ -226,10 +197,15 @@ bool sim_large_is_done(struct sim *sim)
     return sim->large == NULL || sim->large->is_done;
 }
 
-void sim_large_destroy(struct sim *sim)
+static void count_upload(void *context, const struct sim_logged *logged)
 {
-    for (size_t i = 0; sim->large != NULL && i < CLIENTS_MAX; i++) {
-        sim_caller_deinit(&sim->large->clients[i].caller);
+    struct sim *sim = context;
+    sim->counts.work[SIM_FEATURE_LARGE] += logged->call.command->opcode == COMMAND_OPCODE_UPLOADED;
+}
+
+void sim_large_count(struct sim *sim)
+{
+    if (sim->large != NULL) {
+        sim_entries_walk(sim, count_upload, sim);
     }
-    free(sim->large);
 }

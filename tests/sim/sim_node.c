@@ -2,6 +2,7 @@
 #include "sim_node.h"
 
 #include "sim_check.h"
+#include "sim_compactions.h"
 #include "sim_connection.h"
 #include "sim_copy.h"
 #include "sim_join.h"
@@ -155,6 +156,10 @@ static void log_event(void *context, enum replica_log_level level, const char *e
     if (free_bytes != NULL) {
         (void)snprintf(own, sizeof own, "%.*s", (int)(free_bytes - fields), fields);
         fields = own;
+    }
+    if (strcmp(event, "compaction-begun") == 0 || strcmp(event, "compaction-done") == 0) {
+        fields = ""; /* sizes of files */
+        node->has_new_file |= strcmp(event, "compaction-done") == 0;
     }
     if (strcmp(event, "damage-found") == 0 || strcmp(event, "digest-differs") == 0) {
         sim_fail(node->sim, SIM_CORRECTNESS, "node %" PRIu64 ": %s %s", node->id, event, fields);
@@ -528,6 +533,7 @@ static void on_turn(void *target, uint64_t number)
     } else {
         check_failure_ends_it(node);
         sim_check_turn(node);
+        sim_compactions_watch(node);
         sim_disk_maybe_slow_sweep(node);
         plan_next(node, left);
         if (sim->knobs.snapshots != 0) {

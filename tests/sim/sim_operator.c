@@ -42,6 +42,8 @@ struct sim_operator {
 static const char A_LEARNER[] = "a learner that is to become a voter";
 
 static void on_try(void *target, uint64_t number);
+static void on_bytes(void *owner);
+static void on_end(void *owner);
 
 /* Another one runs under its id: a twin, or who had one. */
 static bool has_double(const struct sim_node *node)
@@ -128,7 +130,8 @@ static void on_try(void *target, uint64_t number)
     (void)snprintf(line, sizeof line, "%s\r\n", operator->command);
     sim_trace(operator->sim, NULL, SIM_TRACE_STORY, "operator to node %" PRIu64 ": %s",
               node->id, operator->command);
-    operator->connection = sim_connection_open(operator->sim, NULL, node, false);
+    operator->connection = sim_connection_open(node, NULL);
+    sim_connection_tell(operator->connection, operator->sim, on_bytes, on_end);
     sim_connection_send(operator->connection, (const uint8_t *)line, strlen(line));
     sim_after(operator->sim, PATIENCE_US, on_time_out, operator, operator->number);
 }
@@ -154,8 +157,9 @@ bool sim_operator_is_idle(const struct sim *sim)
     return !sim->operator->busy;
 }
 
-void sim_operator_on_bytes(struct sim *sim)
+static void on_bytes(void *owner)
 {
+    struct sim *sim = owner;
     struct sim_operator *operator= sim->operator;
     struct answer answer = {0};
     if (operator->connection == NULL ||
@@ -176,8 +180,9 @@ void sim_operator_on_bytes(struct sim *sim)
     }
 }
 
-void sim_operator_on_end(struct sim *sim)
+static void on_end(void *owner)
 {
+    struct sim *sim = owner;
     if (sim->operator->connection != NULL && sim->operator->busy) {
         try_again(sim->operator);
     }

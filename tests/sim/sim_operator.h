@@ -34,8 +34,4 @@ bool sim_operator_settle(struct sim *sim);
 /* That is what the last step waited for, or the one before it: the last one waited for nothing. */
 bool sim_operator_waits_for_learner(const struct sim *sim);
 
-/* The connection of the operator. */
-void sim_operator_on_bytes(struct sim *sim);
-void sim_operator_on_end(struct sim *sim);
-
 #endif

@@ -61,6 +61,7 @@ static void check_handover(struct sim_node *node, uint64_t to)
                  " ms, not %" PRIu64,
                  node->id, to, led_ms, due_ms);
     }
+    sim->counts.work[SIM_FEATURE_PRIORITIES]++;
     done->led_since_ms = sim_node_clock_ms(node); /* if the handover fails */
 }
 

@@ -32,7 +32,7 @@ struct fate {
     bool is_heard;
 };
 
-struct replay {
+struct sim_queue_history {
     struct sim *sim;
     const struct sim_queue_request *requests;
     struct fate *fates;
@@ -73,7 +73,7 @@ bool sim_queue_exists(struct sim *sim, const char *key)
 }
 
 static void __attribute__((noreturn, format(printf, 3, 4)))
-blame(const struct replay *replay, uint32_t number, const char *format, ...)
+blame(const struct sim_queue_history *replay, uint32_t number, const char *format, ...)
 {
     const struct sim_queue_request *request = &replay->requests[number];
     char text[2 * TEXT_BYTES];
@@ -86,7 +86,7 @@ blame(const struct replay *replay, uint32_t number, const char *format, ...)
              request->connection->node->id, (double)request->asked_us / 1e6);
 }
 
-static void __attribute__((noreturn)) blame_nobody(const struct replay *replay)
+static void __attribute__((noreturn)) blame_nobody(const struct sim_queue_history *replay)
 {
     sim_fail(replay->sim, SIM_HISTORY, "entry %" PRIu64 " has %s: nobody asked this", replay->index,
              replay->text);
@@ -94,13 +94,13 @@ static void __attribute__((noreturn)) blame_nobody(const struct replay *replay)
 
 /* ---- the log ------------------------------------------------------------------------------------- */
 
-static struct fate *fate_of(const struct replay *replay, uint32_t number)
+static struct fate *fate_of(const struct sim_queue_history *replay, uint32_t number)
 {
     const uint32_t token = replay->requests[number].pop.token;
     return &replay->fates[token != 0 ? token : number];
 }
 
-static struct item_fate *fate_of_item(const struct replay *replay, uint32_t item)
+static struct item_fate *fate_of_item(const struct sim_queue_history *replay, uint32_t item)
 {
     if (item / SIM_QUEUE_ITEMS_MAX >= replay->count) {
         blame_nobody(replay);
@@ -109,7 +109,7 @@ static struct item_fate *fate_of_item(const struct replay *replay, uint32_t item
 }
 
 /* The command is this request, word for word, and is in the log after it was asked. */
-static const struct sim_queue_request *find_request(const struct replay *replay, uint64_t number)
+static const struct sim_queue_request *find_request(const struct sim_queue_history *replay, uint64_t number)
 {
     if (number == 0 || number >= replay->count ||
         strcasecmp(replay->requests[number].text, replay->text) != 0 ||
@@ -120,7 +120,7 @@ static const struct sim_queue_request *find_request(const struct replay *replay,
 }
 
 /* The time-out is the one word with a point or an exponent. */
-static uint32_t number_of_pop(const struct replay *replay)
+static uint32_t number_of_pop(const struct sim_queue_history *replay)
 {
     const char *zero = strstr(replay->text, " 0e"), *point = strchr(replay->text, '.');
     if (zero == NULL && point == NULL) {
@@ -129,7 +129,7 @@ static uint32_t number_of_pop(const struct replay *replay)
     return (uint32_t)strtoul(zero != NULL ? zero + strlen(" 0e") : point + strlen(".000"), NULL, 10);
 }
 
-static void replay_pop(struct replay *replay, const struct command_call *whole)
+static void replay_pop(struct sim_queue_history *replay, const struct sim_logged *logged)
 {
     const uint32_t number = number_of_pop(replay);
     const struct sim_queue_request *request = find_request(replay, number);
@@ -138,16 +138,16 @@ static void replay_pop(struct replay *replay, const struct command_call *whole)
         blame(replay, number, "what was sent behind a pop is before it, which is in entry %" PRIu64,
               replay->index);
     }
-    if (pop_ticket_read(&content, whole) == NULL &&
+    if (pop_ticket_read(&content, &logged->call) == NULL &&
         content.news.is_v8 == sim_knobs_have_old_rules(&replay->sim->knobs)) {
-        sim_queue_model_pop(&replay->model, number, &content);
+        sim_queue_model_pop(&replay->model, number, &content, logged);
     }
     pop_ticket_end(&content);
 }
 
 static void on_returned(void *owner, uint32_t number, const struct sim_queue_items *items)
 {
-    struct replay *replay = owner;
+    struct sim_queue_history *replay = owner;
     replay->fates[number].is_returned = true;
     replay->step++;
     for (uint32_t i = 0; i < items->count; i++) {
@@ -155,9 +155,9 @@ static void on_returned(void *owner, uint32_t number, const struct sim_queue_ite
     }
 }
 
-static void on_claimed(void *owner, uint32_t number, const struct sim_queue_items *claimed)
+static void on_claimed(void *owner, uint32_t number, const struct sim_queue_items *claimed, bool has_waited)
 {
-    struct replay *replay = owner;
+    struct sim_queue_history *replay = owner;
     const struct sim_queue_request *request = &replay->requests[number];
     const struct sim_queue_pop *pop = &request->pop;
     const struct sim_queue_items items = *claimed;
@@ -171,6 +171,7 @@ static void on_claimed(void *owner, uint32_t number, const struct sim_queue_item
         blame(replay, number, "a pop that was told of no item takes i%" PRIu32 " in entry %" PRIu64,
               items.numbers[0], replay->index);
     }
+    replay->sim->counts.work[SIM_FEATURE_WAITERS] += has_waited;
     fate->is_forgotten = fate->index != 0 && pop->token != 0;
     fate->is_returned = false;
     fate->index = replay->index;
@@ -193,8 +194,9 @@ static uint32_t number_of(const struct argument *word, const char *prefix)
                                                       : 0;
 }
 
-/* Under rules version 8, items go back by pushes. */
-static void check_put_back(struct replay *replay, const struct command_call *call, uint32_t argument)
+/* Under rules version 8, and from a gateway, items go back by pushes. */
+static void check_put_back(struct sim_queue_history *replay, const struct command_call *call,
+                           uint32_t argument)
 {
     const uint32_t item = number_of(&call->arguments[argument], "i");
     struct item_fate *of_item = fate_of_item(replay, item);
@@ -227,13 +229,13 @@ static void check_put_back(struct replay *replay, const struct command_call *cal
     }
 }
 
-static void replay_push(struct replay *replay, const struct command_call *call)
+static void replay_push(struct sim_queue_history *replay, const struct command_call *call, bool is_of_gateway)
 {
     const uint32_t number = number_of(&call->arguments[call->count - 1], "i") / SIM_QUEUE_ITEMS_MAX;
     const int64_t found = (int64_t)data_find_key(&replay->model.data, &call->arguments[1])->items_count;
     const int64_t length = sim_queue_model_write(&replay->model, call).integer;
     if (number < replay->count && replay->fates[number].index != 0) {
-        if (!sim_knobs_have_old_rules(&replay->sim->knobs)) {
+        if (!sim_knobs_have_old_rules(&replay->sim->knobs) && !is_of_gateway) {
             blame(replay, number, "a push is in entry %" PRIu64 " again", replay->index);
         }
         for (uint32_t i = 2; i < call->count; i++) {
@@ -266,7 +268,7 @@ static bool is_among(const char *name, const char *const names[])
     return *names != NULL;
 }
 
-static void write_text(struct replay *replay, const struct command_call *call)
+static void write_text(struct sim_queue_history *replay, const struct command_call *call)
 {
     size_t used = 0;
     for (uint32_t i = 0; i < call->count && used < sizeof replay->text; i++) {
@@ -275,48 +277,49 @@ static void write_text(struct replay *replay, const struct command_call *call)
     }
 }
 
-/* `call` is `whole`, or is inside it. */
-static void replay_part(struct replay *replay, const struct command_call *whole,
+/* `call` is the logged command, or is inside it. */
+static void replay_part(struct sim_queue_history *replay, const struct sim_logged *logged,
                         const struct command_call *call)
 {
     static const char *const pushes[] = {"lpush", "rpush", "zadd", NULL};
     static const char *const of_databases[] = {"flushall", "flushdb", "swapdb", NULL};
     const char *name = call->command->name;
-    const bool is_pop = name[0] == 'b'; /* nobody else asks such a command */
-    const bool is_of_queue = call->command->opcode < COMMAND_OPCODE_PURGE && call->count > 1 &&
-                             call->arguments[1].size > 0 && call->arguments[1].bytes[0] == 'q';
+    const bool is_pop = name[0] == 'b' && call->database == 0; /* nobody else asks such a command there */
+    const struct argument *key = &call->arguments[1];
+    const bool is_of_queue = call->database == 0 && call->command->opcode < COMMAND_OPCODE_PURGE &&
+                             (call->command->flags & COMMAND_WRITE) != 0 && call->count > 1 &&
+                             key->size > 1 && key->bytes[0] == 'q' &&
+                             key->bytes[1] != 's'; /* that is a stream */
     if (!is_pop && (!is_of_queue || strcmp(name, "once") == 0) && !is_among(name, of_databases)) {
         return;
     }
     replay->step++;
     write_text(replay, call);
     if (is_pop) {
-        replay_pop(replay, whole);
+        replay_pop(replay, logged);
     } else if (is_among(name, pushes)) {
-        replay_push(replay, call);
+        replay_push(replay, call, logged->mark.gateway != 0);
     } else {
         struct answer answer = sim_queue_model_write(&replay->model, call);
         answer_deinit(&answer);
     }
 }
 
-static void replay_command(void *context, uint64_t index, const struct command_call *call)
+void sim_queue_history_go_to(struct sim_queue_history *replay, struct sim_place place)
 {
-    struct replay *replay = context;
-    const uint64_t term = sim_check_committed_term(replay->sim, index);
-    replay->index = index;
-    if (call->command->opcode == COMMAND_OPCODE_SETTLE) {
-        sim_waiters_settle(&replay->model.waiters, &call->arguments[1], term);
+    replay->index = place.index;
+}
+
+void sim_queue_history_follow(struct sim_queue_history *replay, const struct sim_logged *logged)
+{
+    FOR_EACH_COMMAND (walk, &logged->call) {
+        replay_part(replay, logged, &walk.call);
     }
-    FOR_EACH_COMMAND (walk, call) {
-        replay_part(replay, call, &walk.call);
-    }
-    sim_waiters_serve(&replay->model.waiters, term);
 }
 
 /* ---- the end ------------------------------------------------------------------------------------- */
 
-static void check_answer(const struct replay *replay, uint32_t number)
+static void check_answer(const struct sim_queue_history *replay, uint32_t number)
 {
     const struct sim_queue_request *request = &replay->requests[number];
     const struct sim_queue_items *items = &request->items;
@@ -340,7 +343,7 @@ static void check_answer(const struct replay *replay, uint32_t number)
     }
 }
 
-static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
+static void check_nothing_is_lost(const struct sim_queue_history *replay, uint32_t number)
 {
     const struct sim_queue_request *request = &replay->requests[number];
     const struct fate *fate = &replay->fates[number];
@@ -356,7 +359,7 @@ static void check_nothing_is_lost(const struct replay *replay, uint32_t number)
     }
 }
 
-static void check_what_is_left(const struct replay *replay)
+static void check_what_is_left(const struct sim_queue_history *replay)
 {
     struct sim_node *leader = sim_find_leader(replay->sim);
     struct map *map = replica_map(leader->replica);
@@ -375,28 +378,38 @@ static void check_what_is_left(const struct replay *replay)
     }
 }
 
-void sim_queue_history_check(struct sim *sim, const struct sim_queue_request *requests, size_t count)
+struct sim_queue_history *sim_queue_history_begin(struct sim *sim, struct sim_waiters *waiters,
+                                                  const struct sim_queue_request *requests, size_t count)
 {
-    struct replay replay = {.sim = sim,
-                            .requests = requests,
-                            .count = count,
-                            .fates = sim_allocate(count * sizeof *replay.fates)};
-    replay.model = (struct sim_queue_model){
-        .requests = requests, .owner = &replay, .on_claimed = on_claimed, .on_returned = on_returned};
-    sim_queue_model_init(&replay.model);
-    sim_entries_walk(sim, replay_command, &replay);
-    if (sim_waiters_find_offer(&replay.model.waiters) != 0) {
-        blame(&replay, sim_waiters_find_offer(&replay.model.waiters), "items are held for ever");
+    struct sim_queue_history *replay = sim_allocate(sizeof *replay);
+    *replay = (struct sim_queue_history){.sim = sim,
+                                         .requests = requests,
+                                         .count = count,
+                                         .fates = sim_allocate(count * sizeof *replay->fates),
+                                         .model = {.requests = requests,
+                                                   .owner = replay,
+                                                   .on_claimed = on_claimed,
+                                                   .on_returned = on_returned,
+                                                   .waiters = waiters}};
+    return replay;
+}
+
+void sim_queue_history_end(struct sim_queue_history *replay)
+{
+    const uint32_t offered = sim_waiters_find_offer(replay->model.waiters, &replay->model);
+    if (offered != 0) {
+        blame(replay, offered, "items are held for ever");
     }
-    for (uint32_t number = 1; number < count; number++) {
-        if (requests[number].told == SIM_QUEUE_DONE) {
-            check_answer(&replay, number);
+    for (uint32_t number = 1; number < replay->count; number++) {
+        if (replay->requests[number].told == SIM_QUEUE_DONE) {
+            check_answer(replay, number);
         }
     }
-    for (uint32_t number = 1; number < count; number++) {
-        check_nothing_is_lost(&replay, number);
+    for (uint32_t number = 1; number < replay->count; number++) {
+        check_nothing_is_lost(replay, number);
     }
-    check_what_is_left(&replay);
-    sim_queue_model_deinit(&replay.model);
-    free(replay.fates);
+    check_what_is_left(replay);
+    sim_queue_model_deinit(&replay->model);
+    free(replay->fates);
+    free(replay);
 }

@@ -11,6 +11,8 @@
  *   lost only if the client's node has died.
  * - With pops-in-doubt put-back they are never lost. They may come again, but only after a failure.
  * - Under ONCE nothing is put back, and nothing is lost.
+ * - Behind a gateway nothing is lost and nothing comes again. The gateway pushes back what it gets for a
+ *   worker who has left.
  * - What was sent behind a pop comes after it.
  * - The keys hold what the model has at the end.
  */
@@ -18,6 +20,7 @@
 #define SIM_QUEUE_HISTORY_H
 
 #include "sim_connection.h"
+#include "sim_waiters.h"
 
 enum {
     SIM_QUEUE_KEYS_MAX = 3,
@@ -75,7 +78,12 @@ bool sim_queue_read_items(const struct answer *answer, struct sim_queue_items *i
 /* Whether the leader has this key; false if nobody leads. */
 bool sim_queue_exists(struct sim *sim, const char *key);
 
-/* Fails the run if the log does not explain the requests; [0] is not used. The leader has applied all. */
-void sim_queue_history_check(struct sim *sim, const struct sim_queue_request *requests, size_t count);
+/* For sim_replay. They fail the run if the log does not explain the requests, of which [0] is not used. */
+struct sim_queue_history *sim_queue_history_begin(struct sim *sim, struct sim_waiters *waiters,
+                                                  const struct sim_queue_request *requests, size_t count);
+void sim_queue_history_go_to(struct sim_queue_history *replay, struct sim_place place);
+void sim_queue_history_follow(struct sim_queue_history *replay, const struct sim_logged *logged);
+/* Frees it. */
+void sim_queue_history_end(struct sim_queue_history *replay);
 
 #endif

@@ -30,7 +30,7 @@ static bool has_items(struct sim_queue_model *model, const char *key)
 static void note_change(struct sim_queue_model *model, const char *key)
 {
     if (key[0] == 'q' && has_items(model, key)) {
-        sim_waiters_note_change(&model->waiters, key);
+        sim_waiters_note_change(model->waiters, key);
     }
 }
 
@@ -42,7 +42,6 @@ struct answer sim_queue_model_write(struct sim_queue_model *model, const struct 
         data_model_write(&model->data, call->arguments, call->count, (struct data_asker){0}, &answer);
     assert(is_known);
     model->data.database = 0;
-    sim_waiters_note_command(&model->waiters, call);
     for (uint32_t i = 1; i < call->count; i++) {
         char key[SIM_QUEUE_KEY_BYTES];
         (void)snprintf(key, sizeof key, "%.*s", (int)call->arguments[i].size,
@@ -112,7 +111,7 @@ static void on_claimed(void *owner, const struct sim_waiter *waiter)
     if (waiter->is_once) {
         (void)RUN(model, "rpush", waiter->keys[waiter->keys_count - 1], "kept");
     }
-    model->on_claimed(model->owner, waiter->request, &model->taken[waiter->got]);
+    model->on_claimed(model->owner, waiter->request, &model->taken[waiter->got], waiter->taken != 0);
 }
 
 static void on_returned(void *owner, const struct sim_waiter *waiter)
@@ -121,11 +120,16 @@ static void on_returned(void *owner, const struct sim_waiter *waiter)
     model->on_returned(model->owner, waiter->request, &model->taken[waiter->got]);
 }
 
-void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const struct pop_content *content)
+void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const struct pop_content *content,
+                         const struct sim_logged *logged)
 {
+    static const struct sim_waiter_functions functions = {is_due, take_items, return_items, on_claimed,
+                                                          on_returned};
     _Static_assert((int)SIM_QUEUE_KEY_BYTES == (int)SIM_WAITER_KEY_BYTES, "keys are copied");
     const struct sim_queue_pop *pop = &model->requests[request].pop;
-    struct sim_waiter waiter = {.request = request,
+    struct sim_waiter waiter = {.functions = &functions,
+                                .owner = model,
+                                .request = request,
                                 .keys_count = pop->keys_count,
                                 .is_once = pop->token != 0,
                                 .is_move = pop->destination[0] != '\0'};
@@ -134,19 +138,11 @@ void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const 
     if (waiter.is_once) {
         (void)snprintf(waiter.keys[waiter.keys_count++], SIM_WAITER_KEY_BYTES, "qo%" PRIu32, pop->token);
     }
-    sim_waiters_pop(&model->waiters, waiter, content);
-}
-
-void sim_queue_model_init(struct sim_queue_model *model)
-{
-    static const struct sim_waiter_functions functions = {is_due, take_items, return_items, on_claimed,
-                                                          on_returned};
-    model->waiters = (struct sim_waiters){.functions = &functions, .owner = model};
+    sim_waiters_pop(model->waiters, waiter, content, logged);
 }
 
 void sim_queue_model_deinit(struct sim_queue_model *model)
 {
     data_model_deinit(&model->data);
-    sim_waiters_deinit(&model->waiters);
     free(model->taken);
 }

@@ -3,6 +3,7 @@
 
 #include "sim_check.h"
 #include "sim_client.h"
+#include "sim_gateway.h"
 #include "sim_workload.h"
 
 #include <inttypes.h>
@@ -60,7 +61,13 @@ void sim_queue_note_lives(struct sim *sim)
     for (size_t number = 1; number < sim->queue_requests->count; number++) {
         struct sim_queue_request *request = &sim->queue_requests->all[number];
         const struct sim_node *own = request->connection->node;
-        const bool has_ended = !own->counts || own->incarnation != request->connection->incarnation;
+        const struct sim_gateway *gateway = request->connection->gateway;
+        const bool has_ended = sim_connection_has_lost_node(request->connection);
+        if (gateway != NULL) { /* the push that returns a job needs room, as any other */
+            request->may_be_doubted = false;
+            request->may_be_lost = sim_gateway_has_lost_item(gateway) && sim_workload_may_lack_room(sim);
+            continue;
+        }
         /* A removal may end after the last fault. */
         request->may_be_doubted = !is_calm && (request->may_be_doubted ||
                                                (sim->knobs.doubts != 0 && (own->was_cut_off || has_ended)));
@@ -108,7 +115,7 @@ bool sim_queue_is_unblocked(const struct answer *answer)
 
 static void check_error(struct sim *sim, const struct sim_queue_request *request, const struct answer *answer)
 {
-    const enum sim_told told = sim_workload_told(answer);
+    const enum sim_told told = sim_workload_told_on(request->connection, answer);
     if (told == SIM_TOLD_DONE && !sim_queue_is_unblocked(answer)) {
         sim_queue_fail(sim, request, answer, "an error that cannot be");
     }

@@ -66,7 +66,7 @@ static bool is_over(const struct sim *sim)
 
 static bool has_to_pause(const struct sim *sim)
 {
-    return (sim->queue_requests->count >= REQUESTS_MAX && !is_over(sim)) || sim_client_somebody_lags(sim);
+    return (sim->queue_requests->count >= REQUESTS_MAX && !is_over(sim)) || sim_client_writers_wait(sim);
 }
 
 static bool connect_somewhere(struct sim_caller *caller)
@@ -193,8 +193,8 @@ static void on_disturbance(void *target, uint64_t request)
     if (vanishes) {
         sim_caller_vanish(&worker->caller);
     }
-    if (vanishes || percent(sim, 70) || node->state == SIM_NODE_DOWN ||
-        node->incarnation != worker->caller.connection->incarnation) {
+    if (vanishes || percent(sim, 70) || worker->caller.connection->gateway != NULL ||
+        node->state == SIM_NODE_DOWN || node->incarnation != worker->caller.connection->incarnation) {
         leave(worker);
         return;
     }
@@ -292,11 +292,11 @@ static bool gives_up(const struct worker *worker)
 {
     struct sim *sim = worker->caller.sim;
     const struct sim_queue_pop pop = pop_of(worker);
-    bool is_in_vain = is_over(sim) && sim->knobs.map_kib != sim_knob_neutral(SIM_KNOB_map_kib);
+    bool is_in_vain = is_over(sim) && sim_workload_has_small_map(sim);
     for (uint32_t i = 0; i < pop.keys_count && is_in_vain; i++) {
         is_in_vain = !sim_queue_exists(sim, pop.keys[i]);
     }
-    return is_in_vain || !worker->caller.connection->node->counts;
+    return is_in_vain || sim_connection_is_off_cluster(worker->caller.connection);
 }
 
 static void on_worker_step(void *target, uint64_t step)
@@ -354,7 +354,8 @@ void sim_queues_create(struct sim *sim)
         caller.owner = worker;
         *worker = (struct worker){.caller = caller, .unblocker = caller, .number = i};
         worker->caller.functions = &of_worker;
-        worker->caller.is_slow = i % 3 == 2 && !sim_knobs_have_old_rules(&sim->knobs);
+        worker->caller.wishes.is_slow = i % 3 == 2 && !sim_knobs_have_old_rules(&sim->knobs);
+        worker->unblocker.wishes.way = SIM_WAY_DIRECT;
         worker->unblocker.functions = &of_unblocker;
     }
     caller.functions = &of_pusher;
@@ -367,13 +368,6 @@ void sim_queues_create(struct sim *sim)
 void sim_queues_destroy(struct sim *sim)
 {
     struct sim_queues *queues = sim->queues;
-    for (uint32_t i = 0; i < sim->knobs.workers; i++) {
-        sim_caller_deinit(&queues->workers[i].caller);
-        sim_caller_deinit(&queues->workers[i].unblocker);
-    }
-    for (uint32_t i = 0; i < PUSHERS; i++) {
-        sim_caller_deinit(&queues->pushers[i]);
-    }
     free(queues->workers);
     free(sim->queue_requests->all);
     free(sim->queue_requests);
@@ -418,9 +412,9 @@ void sim_queues_end(struct sim *sim)
     sim_queue_note_lives(sim);
 }
 
-void sim_queues_check(struct sim *sim)
+struct sim_queue_history *sim_queues_begin_history(struct sim *sim, struct sim_waiters *waiters)
 {
-    if (sim->knobs.workers > 0) {
-        sim_queue_history_check(sim, sim->queue_requests->all, sim->queue_requests->count);
-    }
+    return sim->knobs.workers == 0
+               ? NULL
+               : sim_queue_history_begin(sim, waiters, sim->queue_requests->all, sim->queue_requests->count);
 }

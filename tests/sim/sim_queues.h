@@ -12,7 +12,7 @@
 #ifndef SIM_QUEUES_H
 #define SIM_QUEUES_H
 
-#include "sim.h"
+#include "sim_queue_history.h"
 
 void sim_queues_create(struct sim *sim);
 void sim_queues_destroy(struct sim *sim);
@@ -21,7 +21,7 @@ void sim_queues_start(struct sim *sim);
 const char *sim_queues_find_waiting(const struct sim *sim);
 /* Then: nodes that end from now on excuse no loss. Lets the time pass in which items are put back. */
 void sim_queues_end(struct sim *sim);
-/* Of the whole log. */
-void sim_queues_check(struct sim *sim);
+/* NULL: the run has no workers. */
+struct sim_queue_history *sim_queues_begin_history(struct sim *sim, struct sim_waiters *waiters);
 
 #endif

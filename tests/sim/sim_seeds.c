@@ -17,7 +17,7 @@ enum {
 
 struct batch {
     const struct sim_seeds_options *options;
-    FILE *failures; /* NULL: they are not kept */
+    FILE *failures, *features; /* NULL: they are not kept */
     struct sim_process *running[JOBS_MAX];
     uint64_t begun, ended, failed;
     struct sim_counts counts;
@@ -93,12 +93,26 @@ static void add_counts(struct batch *batch, const struct sim_result *result)
     batch->digest += result->digest;
 }
 
+/* The line is written at once, so several programs may share the file. */
+static void keep_features(FILE *out, const struct sim_result *result)
+{
+    (void)fprintf(out, "%" PRIu64, result->seed);
+#define PRINT(name, text) (void)fprintf(out, " " text "=%" PRIu64, result->counts.work[SIM_FEATURE_##name]);
+    SIM_FEATURES(PRINT)
+#undef PRINT
+    (void)fputc('\n', out);
+    (void)fflush(out);
+}
+
 static void note_result(struct batch *batch, const struct sim_result *result)
 {
     const struct sim_seeds_options *options = batch->options;
     batch->ended++;
     if (result->failure == SIM_PASSED) {
         add_counts(batch, result);
+        if (batch->features != NULL) {
+            keep_features(batch->features, result);
+        }
         return;
     }
     batch->failed++;
@@ -204,17 +218,23 @@ static void print_summary(const struct batch *batch)
     printf("  digest of the runs %016" PRIx64 "\n", batch->digest);
 }
 
+/* NULL without a path. */
+static FILE *open_to_add(const char *path)
+{
+    FILE *file = path == NULL ? NULL : fopen(path, "a");
+    if (path != NULL && file == NULL) {
+        perror(path);
+        exit(2);
+    }
+    return file;
+}
+
 enum sim_failure sim_seeds_run(const struct sim_seeds_options *options)
 {
     struct batch batch = {.options = options};
     batch.started_s = batch.shown_s = real_s();
-    if (options->failures_file != NULL) {
-        batch.failures = fopen(options->failures_file, "a");
-        if (batch.failures == NULL) {
-            perror(options->failures_file);
-            exit(2);
-        }
-    }
+    batch.failures = open_to_add(options->failures_file);
+    batch.features = open_to_add(options->features_file);
     while (may_begin(&batch) || batch.begun > batch.ended) {
         while (may_begin(&batch) && begin_one(&batch)) {
         }
@@ -233,6 +253,9 @@ enum sim_failure sim_seeds_run(const struct sim_seeds_options *options)
     printf("%" PRIu64 " passed, %" PRIu64 " failed\n", batch.ended - batch.failed, batch.failed);
     if (batch.failures != NULL) {
         (void)fclose(batch.failures);
+    }
+    if (batch.features != NULL) {
+        (void)fclose(batch.features);
     }
     return batch.worst.failure;
 }

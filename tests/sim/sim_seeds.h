@@ -18,6 +18,7 @@ struct sim_seeds_options {
     uint32_t seconds;          /* stop beginning new ones after this real time; 0: no limit */
     uint32_t seconds_of_run;   /* CPU time of one run; not 0 */
     bool stop_at_failure;      /* report the smallest seed that fails, and begin no more */
+    const char *features_file; /* what was at work in each run is added to it; NULL: to none */
     const char *failures_file; /* failing seeds are added to it; NULL: to none */
 };
 

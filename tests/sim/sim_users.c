@@ -1,9 +1,10 @@
 /* sim_users.c: see sim_users.h. */
 #include "sim_users.h"
 
+#include "sim_check.h"
 #include "sim_client.h"
-#include "sim_connection.h"
 #include "sim_entries.h"
+#include "sim_routine.h"
 
 #include "command.h"
 #include "command_codec.h"
@@ -16,37 +17,31 @@
 #include <stdlib.h>
 #include <string.h>
 
-enum {
-    GUESTS = 3, /* of each user */
-    ASKED_MAX = 8,
-    PATIENCE_US = 3000000,
-    AGAIN_US = 50000,
-    LIFE_US = 400000,
-};
+enum { ASKED_MAX = 8, ORDER_US = 100000, JOB_US = 20000 };
 
-enum asked { ASKED_LOGIN, ASKED_WRITE, ASKED_SCRIPT, ASKED_READ };
+enum role { ASKS, ASKS_TOO, WORKS, SUBSCRIBES, GUESTS };
+enum asked { LOGIN = 1, WRITE, READ, POP };
+
+/* What the administrator does for a user, one after the other. He leaves out STRIP for half of them, and then
+ * REMOVE comes before MARK. */
+enum stage { MAKE = 1, FEED, STRIP, MARK, REMOVE, CLEAN };
 
 struct guest {
+    struct sim_routine routine;
     struct person *person;
-    struct sim_connection *connection; /* NULL: none */
-    enum asked asked[ASKED_MAX];       /* commands that wait for answers */
-    uint64_t sent_us;                  /* all of them at once */
-    uint32_t asked_count, answered_count;
-    uint64_t step;
+    enum role role;
+    uint64_t sent_us; /* all that is open, at once */
+    bool listens;
 };
-
-/* What the administrator does for a user, one after the other. After making him and at the end he lets
-   some time pass. */
-enum stage { STAGE_MAKE, STAGE_REMOVE, STAGE_MARK };
 
 /* A place for one user after the other: u<number>x<life>. */
 struct person {
-    struct sim *sim;
+    struct sim_routine administrator;
     uint32_t number, life;
     enum stage stage;
-    struct sim_connection *connection; /* of the administrator */
-    uint64_t step;
-    uint64_t removed_us; /* when that was acknowledged; 0: it was not */
+    bool is_stripped, was_served;
+    uint64_t ended_us, ended_index; /* when the loss of his rights was acknowledged; 0: it was not */
+    const struct sim_connection *ended_by;
     struct guest guests[GUESTS];
 };
 
@@ -56,262 +51,191 @@ struct sim_users {
     uint32_t count;
 };
 
-/* The name of a user, or of a key of his. */
+/* The name of a user, which is also that of his channel. His keys are NAME:n, NAME:end and qNAME. */
 struct name {
-    char text[40];
+    char text[24];
 };
 
-static void on_guest_step(void *target, uint64_t step);
-static void on_order_step(void *target, uint64_t step);
-
-static uint64_t around(struct sim *sim, uint64_t mean_us)
-{
-    return sim_random_between(&sim->users->random, 1 + mean_us / 4, 1 + mean_us * 2);
-}
-
-static struct name name_of(const struct person *person, const char *key)
+static struct name name_of(const struct person *person)
 {
     struct name name;
-    snprintf(name.text, sizeof name.text, "u%" PRIu32 "x%" PRIu32 "%s", person->number, person->life, key);
+    (void)snprintf(name.text, sizeof name.text, "u%" PRIu32 "x%" PRIu32, person->number, person->life);
     return name;
-}
-
-/* At any node that runs, as a plain client. NULL: there is none. */
-static struct sim_connection *connect_somewhere(struct sim *sim, void *owner, void (*on_bytes)(void *owner),
-                                                void (*on_end)(void *owner))
-{
-    struct sim_node *node = sim->nodes[sim_random_below(&sim->users->random, sim->nodes_count)];
-    if (node->state == SIM_NODE_DOWN) {
-        return NULL;
-    }
-    struct sim_connection *connection = sim_connection_open(sim, NULL, node, false);
-    connection->is_plain = true;
-    connection->owner = owner;
-    connection->on_bytes = on_bytes;
-    connection->on_end = on_end;
-    return connection;
-}
-
-static void hang_up(struct sim_connection **connection)
-{
-    if (*connection != NULL) {
-        sim_connection_close(*connection);
-        *connection = NULL;
-    }
 }
 
 /* ---- guests -------------------------------------------------------------------------------------- */
 
-static void step_in(struct guest *guest, uint64_t in_us)
+static bool has_mark(const struct answer *answer)
 {
-    sim_after(guest->person->sim, in_us, on_guest_step, guest, ++guest->step);
+    bool has = answer->type == ANSWER_STRING && answer_is(answer, "late");
+    for (size_t i = 0; i < answer->count; i++) {
+        has |= has_mark(&answer->elements[i]);
+    }
+    return has;
 }
 
-static void leave(struct guest *guest)
-{
-    hang_up(&guest->connection);
-    guest->asked_count = guest->answered_count = 0;
-    step_in(guest, around(guest->person->sim, AGAIN_US));
-}
-
-static void on_guest_end(void *owner)
+static void on_guest_answer(void *owner, uint32_t asked, const struct answer *answer)
 {
     struct guest *guest = owner;
-    guest->connection = NULL;
-    leave(guest);
-}
-
-static void check_answer(const struct guest *guest, enum asked asked, const struct answer *answer)
-{
-    const struct person *person = guest->person;
-    if (answer->type == ANSWER_ERROR || asked == ASKED_LOGIN) {
+    struct person *person = guest->person;
+    if (answer->type == ANSWER_ERROR && (asked == LOGIN || guest->role >= WORKS)) {
+        sim_routine_leave(&guest->routine); /* or it would go on as the default user */
+        return;
+    }
+    if (has_mark(answer)) {
+        sim_routine_fail(&guest->routine, "a user gets what was %s after he had lost his rights",
+                         asked == READ  ? "written"
+                         : asked == POP ? "pushed"
+                                        : "published");
+    }
+    if (answer->type == ANSWER_ERROR || asked == LOGIN || asked == SIM_CALLER_UNASKED) {
         return; /* a node that is behind may let him in, but carries nothing out */
     }
-    if (person->removed_us != 0 && guest->sent_us > person->removed_us) {
-        sim_fail(person->sim, SIM_HISTORY,
-                 "node %" PRIu64 " carried out what %s sent %" PRIu64 " us after he was removed",
-                 guest->connection->node->id, name_of(person, "").text, guest->sent_us - person->removed_us);
+    if (person->ended_us != 0 && guest->sent_us > person->ended_us) {
+        sim_routine_fail(&guest->routine,
+                         "what %s sent %" PRIu64 " us after he had lost his rights is carried out",
+                         name_of(person).text, guest->sent_us - person->ended_us);
     }
-    if (asked == ASKED_READ && answer_has_text(answer)) {
-        sim_fail(person->sim, SIM_HISTORY,
-                 "%s read at node %" PRIu64 " what was written after he was removed",
-                 name_of(person, "").text, guest->connection->node->id);
+    person->was_served = true;
+}
+
+static void ask(struct guest *guest, const char *name)
+{
+    struct sim_caller *caller = &guest->routine.caller;
+    for (uint64_t left = 1 + sim_routine_draw(&guest->routine, ASKED_MAX); left > 0; left--) {
+        const uint64_t form = sim_routine_draw(&guest->routine, 3);
+        if (form == 0) {
+            sim_caller_send(caller, WRITE, "INCR %s:n", name);
+        } else if (form == 1) {
+            sim_caller_send(caller, WRITE, "EVAL \"return redis.call('INCR', KEYS[1])\" 1 %s:n", name);
+        } else {
+            sim_caller_send(caller, READ, "GET %s:end", name);
+        }
     }
 }
 
-static void on_guest_bytes(void *owner)
+static void guest_step(void *owner)
 {
     struct guest *guest = owner;
-    struct sim *sim = guest->person->sim;
-    struct answer answer = {0};
-    while (guest->connection != NULL &&
-           answer_reader_next(&guest->connection->reader, &answer) == ANSWER_READER_ANSWER) {
-        if (guest->answered_count == guest->asked_count) {
-            sim_fail(sim, SIM_HISTORY, "a user got an answer that he did not ask for");
-        }
-        const enum asked asked = guest->asked[guest->answered_count++];
-        const bool is_out = asked == ASKED_LOGIN && answer.type == ANSWER_ERROR;
-        check_answer(guest, asked, &answer);
-        answer_deinit(&answer);
-        if (is_out) { /* and would go on as the default user */
-            leave(guest);
-        } else if (guest->answered_count == guest->asked_count) {
-            guest->asked_count = guest->answered_count = 0;
-            step_in(guest, asked == ASKED_LOGIN ? 0 : around(sim, sim->knobs.think_ms * 100));
-        }
+    struct sim_caller *caller = &guest->routine.caller;
+    const struct name name = name_of(guest->person);
+    guest->sent_us = caller->sim->now_us;
+    if (guest->routine.is_new) {
+        guest->listens = false;
+        sim_caller_send(caller, LOGIN, "AUTH %s pw", name.text);
+    } else if (guest->role == WORKS) {
+        sim_caller_send(caller, POP, "BLPOP q%s 0", name.text);
+    } else if (guest->role != SUBSCRIBES) {
+        ask(guest, name.text);
+    } else if (!guest->listens) {
+        guest->listens = true;
+        sim_caller_send(caller, SIM_CALLER_UNASKED, "%sSUBSCRIBE %s",
+                        sim_routine_draw(&guest->routine, 2) == 0 ? "P" : "", name.text);
     }
-}
-
-static void ask(struct guest *guest, struct byte_buffer *out, enum asked asked)
-{
-    char line[120];
-    int size = 0;
-    switch (asked) {
-    case ASKED_LOGIN:
-        size = snprintf(line, sizeof line, "AUTH %s pw\r\n", name_of(guest->person, "").text);
-        break;
-    case ASKED_WRITE:
-        size = snprintf(line, sizeof line, "INCR %s\r\n", name_of(guest->person, ":n").text);
-        break;
-    case ASKED_SCRIPT:
-        size = snprintf(line, sizeof line, "EVAL \"return redis.call('INCR', KEYS[1])\" 1 %s\r\n",
-                        name_of(guest->person, ":n").text);
-        break;
-    case ASKED_READ:
-        size = snprintf(line, sizeof line, "GET %s\r\n", name_of(guest->person, ":end").text);
-        break;
-    }
-    byte_buffer_append(out, line, (size_t)size);
-    guest->asked[guest->asked_count++] = asked;
-}
-
-static void on_guest_step(void *target, uint64_t step)
-{
-    struct guest *guest = target;
-    struct sim *sim = guest->person->sim;
-    struct byte_buffer out = {0};
-    if (step != guest->step || !sim->clients_may_begin) {
-        return;
-    }
-    if (guest->asked_count > 0) { /* it has waited for long enough */
-        leave(guest);
-        return;
-    }
-    if (sim_client_somebody_lags(sim)) {
-        step_in(guest, around(sim, AGAIN_US));
-        return;
-    }
-    if (guest->connection == NULL) {
-        guest->connection = connect_somewhere(sim, guest, on_guest_bytes, on_guest_end);
-        if (guest->connection == NULL) {
-            step_in(guest, around(sim, AGAIN_US));
-            return;
-        }
-        ask(guest, &out, ASKED_LOGIN);
-    } else {
-        for (uint64_t i = sim_random_between(&sim->users->random, 1, ASKED_MAX); i > 0; i--) {
-            ask(guest, &out, (enum asked)sim_random_between(&sim->users->random, ASKED_WRITE, ASKED_READ));
-        }
-    }
-    guest->sent_us = sim->now_us;
-    sim_connection_send(guest->connection, byte_buffer_front(&out), byte_buffer_size(&out));
-    byte_buffer_deinit(&out);
-    step_in(guest, PATIENCE_US);
 }
 
 /* ---- the administrator --------------------------------------------------------------------------- */
 
-static void order_in(struct person *person, uint64_t in_us)
-{
-    sim_after(person->sim, in_us, on_order_step, person, ++person->step);
-}
-
-static void on_order_end(void *owner)
-{
-    struct person *person = owner;
-    person->connection = NULL;
-    order_in(person, around(person->sim, AGAIN_US));
-}
-
-/* The next user. */
+/* Also after a failure: the order may still be on its way. */
 static void begin_life(struct person *person)
 {
     person->life++;
-    person->removed_us = 0;
+    person->ended_us = 0;
+    person->was_served = false;
+    person->is_stripped = sim_routine_draw(&person->administrator, 2) == 0;
     for (uint32_t i = 0; i < GUESTS; i++) {
-        leave(&person->guests[i]);
+        sim_routine_leave(&person->guests[i].routine);
     }
 }
 
-static void on_order_bytes(void *owner)
+static bool knows_of_end(const struct person *person, const struct sim_connection *connection)
+{
+    return connection == person->ended_by ||
+           (connection->gateway == NULL && sim_node_raft(connection->node) != NULL &&
+            map_get_meta(replica_map(connection->node->replica))->applied_index >= person->ended_index);
+}
+
+static void send_marks(struct person *person, const char *name, const char *mark)
+{
+    struct sim_caller *caller = &person->administrator.caller;
+    if (!sim_knobs_have_old_rules(&caller->sim->knobs) &&
+        (person->stage == FEED || knows_of_end(person, caller->connection))) {
+        sim_caller_send(caller, SIM_CALLER_IGNORED, "PUBLISH %s %s", name, mark);
+    }
+    if (person->stage == MARK) {
+        sim_caller_send(caller, SIM_CALLER_IGNORED, "RPUSH q%s %s", name, mark);
+        sim_caller_send(caller, MARK, "SET %s:end %s", name, mark);
+    } else {
+        sim_caller_send(caller, FEED, "RPUSH q%s %s", name, mark);
+    }
+}
+
+static void order(void *owner)
 {
     struct person *person = owner;
-    struct sim *sim = person->sim;
-    struct answer answer = {0};
-    if (person->connection == NULL ||
-        answer_reader_next(&person->connection->reader, &answer) != ANSWER_READER_ANSWER) {
-        return;
+    struct sim_caller *caller = &person->administrator.caller;
+    if (person->stage == MAKE) {
+        begin_life(person);
     }
-    const bool is_done = answer.type != ANSWER_ERROR;
-    sim_trace(sim, NULL, SIM_TRACE_COMMANDS, "user %s: stage %d %s", name_of(person, "").text,
-              (int)person->stage, is_done ? "is done" : "failed");
-    answer_deinit(&answer);
-    hang_up(&person->connection);
-    if (!is_done) {
-        order_in(person, around(sim, AGAIN_US));
-        return;
-    }
+    const struct name name = name_of(person);
     switch (person->stage) {
-    case STAGE_MAKE:
-        person->stage = STAGE_REMOVE;
-        order_in(person, around(sim, LIFE_US));
-        return;
-    case STAGE_REMOVE:
-        person->removed_us = sim->now_us;
-        person->stage = STAGE_MARK;
-        order_in(person, 0);
-        return;
-    case STAGE_MARK:
-        person->stage = STAGE_MAKE;
-        order_in(person, around(sim, LIFE_US)); /* in which his guests still try */
-        return;
+    case MAKE:
+        sim_caller_send(caller, MAKE, "ACL SETUSER %s on >pw +@all ~%s:* ~q%s &%s", name.text, name.text,
+                        name.text, name.text);
+        break;
+    case FEED:
+    case MARK:
+        send_marks(person, name.text, person->stage == MARK ? "late" : "early");
+        break;
+    case STRIP:
+        sim_caller_send(caller, STRIP, "ACL SETUSER %s resetkeys resetchannels", name.text);
+        break;
+    case REMOVE:
+        sim_caller_send(caller, REMOVE, "ACL DELUSER %s", name.text);
+        break;
+    case CLEAN:
+        sim_caller_send(caller, CLEAN, "DEL %s:n", name.text);
+        break;
     }
 }
 
-static int write_order(const struct person *person, char *line, size_t capacity)
+static enum stage next_stage(const struct person *person)
 {
-    const struct name name = name_of(person, "");
     switch (person->stage) {
-    case STAGE_MAKE:
-        return snprintf(line, capacity, "ACL SETUSER %s on >pw +@all ~%s:*\r\n", name.text, name.text);
-    case STAGE_REMOVE:
-        return snprintf(line, capacity, "ACL DELUSER %s\r\n", name.text);
-    case STAGE_MARK:
-        return snprintf(line, capacity, "SET %s:end 1\r\n", name.text);
+    case MAKE:
+        return FEED;
+    case FEED:
+        return sim_routine_draw(&person->administrator, 2) == 0 ? FEED : person->is_stripped ? STRIP : REMOVE;
+    case STRIP:
+        return MARK;
+    case MARK:
+        return person->is_stripped ? REMOVE : CLEAN;
+    case REMOVE:
+        return person->is_stripped ? CLEAN : MARK;
+    case CLEAN:
+        break;
     }
-    return 0;
+    return MAKE;
 }
 
-static void on_order_step(void *target, uint64_t step)
+static void on_order_answer(void *owner, uint32_t stage, const struct answer *answer)
 {
-    struct person *person = target;
-    struct sim *sim = person->sim;
-    if (step != person->step || !sim->clients_may_begin) {
+    struct person *person = owner;
+    struct sim *sim = person->administrator.caller.sim;
+    (void)stage;
+    person->administrator.pause_us = ORDER_US;
+    if (answer->type == ANSWER_ERROR) {
+        sim_routine_leave(&person->administrator);
         return;
     }
-    hang_up(&person->connection); /* it has waited for long enough */
-    if (person->stage == STAGE_MAKE) {
-        begin_life(person); /* also after a failure: the order may still be on its way */
+    person->stage = next_stage(person);
+    if (person->stage == MARK) {
+        person->ended_us = sim->now_us;
+        person->ended_index = sim_check_known_committed(sim);
+        person->ended_by = person->administrator.caller.connection;
+        person->administrator.pause_us = 0;
+        sim->counts.work[SIM_FEATURE_USERS] += person->was_served;
     }
-    person->connection = connect_somewhere(sim, person, on_order_bytes, on_order_end);
-    if (person->connection == NULL) {
-        order_in(person, around(sim, AGAIN_US));
-        return;
-    }
-    char line[120];
-    const int size = write_order(person, line, sizeof line);
-    sim_connection_send(person->connection, (const uint8_t *)line, (size_t)size);
-    order_in(person, PATIENCE_US);
 }
 
 /* ---- the log ------------------------------------------------------------------------------------- */
@@ -368,53 +292,65 @@ static void read_command(void *context, uint64_t index, const struct command_cal
     }
 }
 
-static void read_commands(void *context, uint64_t index, const struct command_call *call)
+static void read_commands(void *context, const struct sim_logged *logged)
 {
-    FOR_EACH_COMMAND (walk, call) {
-        read_command(context, index, &walk.call);
+    FOR_EACH_COMMAND (walk, &logged->call) {
+        read_command(context, logged->place.index, &walk.call);
     }
 }
 
 void sim_users_check(struct sim *sim)
 {
     struct reading reading = {.sim = sim, .lives_max = 1};
+    if (sim->users == NULL) {
+        return;
+    }
     for (uint32_t i = 0; i < sim->users->count; i++) {
         if (reading.lives_max <= sim->users->persons[i].life) {
             reading.lives_max = sim->users->persons[i].life + 1;
         }
     }
     reading.removed = sim_allocate((size_t)sim->users->count * reading.lives_max * sizeof(bool));
-    if (sim->users->count > 0) {
-        sim_entries_walk(sim, read_commands, &reading);
-    }
+    sim_entries_walk(sim, read_commands, &reading);
     free(reading.removed);
 }
 
 /* ---- all of them --------------------------------------------------------------------------------- */
 
-void sim_users_create(struct sim *sim)
+static void start_person(struct sim *sim, struct person *person)
 {
-    sim->users = sim_allocate(sizeof *sim->users);
-    sim->users->random.state = sim->seed * UINT64_C(0x9E6C63D0676A9A99) + 7;
-    sim->users->count = (uint32_t)sim->knobs.users;
-    sim->users->persons = sim_allocate(sim->users->count * sizeof *sim->users->persons);
-}
-
-void sim_users_destroy(struct sim *sim)
-{
-    free(sim->users->persons);
-    free(sim->users);
+    static const struct sim_routine_functions of_administrator = {order, on_order_answer, NULL};
+    static const struct sim_routine_functions of_guest = {guest_step, on_guest_answer, NULL};
+    struct sim_caller caller = {.sim = sim,
+                                .random = &sim->users->random,
+                                .wishes = {.takes_any_gateway = true, .database = SIM_OWN_DATABASE}};
+    person->stage = MAKE;
+    person->administrator =
+        (struct sim_routine){&of_administrator, person, ORDER_US, sim_client_writers_wait, .caller = caller};
+    sim_routine_start(&person->administrator);
+    caller.wishes.has_own_login = true;
+    for (enum role role = 0; role < GUESTS; role++) {
+        struct guest *guest = &person->guests[role];
+        const uint64_t pause_us = role < WORKS ? sim->knobs.think_ms * 100 : JOB_US;
+        *guest = (struct guest){{&of_guest, guest, pause_us, sim_client_writers_wait, .caller = caller},
+                                .person = person,
+                                .role = role};
+        guest->routine.is_over = role == SUBSCRIBES && sim_knobs_have_old_rules(&sim->knobs);
+        sim_routine_start(&guest->routine);
+    }
 }
 
 void sim_users_start(struct sim *sim)
 {
-    for (uint32_t i = 0; i < sim->users->count; i++) {
-        struct person *person = &sim->users->persons[i];
-        person->sim = sim;
-        person->number = i;
-        for (uint32_t g = 0; g < GUESTS; g++) {
-            person->guests[g].person = person;
-        }
-        order_in(person, around(sim, AGAIN_US));
+    if (sim->knobs.users == 0) {
+        return;
+    }
+    struct sim_users *users = sim->users = sim_keep(sim, sizeof *users);
+    users->random = sim_random_for(sim, 7);
+    users->count = (uint32_t)sim->knobs.users;
+    users->persons = sim_keep(sim, users->count * sizeof *users->persons);
+    for (uint32_t i = 0; i < users->count; i++) {
+        users->persons[i].number = i;
+        start_person(sim, &users->persons[i]);
     }
 }

@@ -40,12 +40,14 @@ void sim_waiters_note_change(struct sim_waiters *table, const char *key)
     }
 }
 
-void sim_waiters_note_command(struct sim_waiters *table, const struct command_call *call)
+static void note_command(struct sim_waiters *table, const struct command_call *call)
 {
     const char *name = call->command->name;
     const bool flushes_all = strcmp(name, "flushall") == 0, flushes_one = strcmp(name, "flushdb") == 0;
-    for (size_t i = 0; i < table->count && (flushes_all || (flushes_one && call->database == 0)); i++) {
-        table->all[i].is_flushed = table->all[i].state != POP_WAITING;
+    for (size_t i = 0; i < table->count; i++) {
+        if (flushes_all || (flushes_one && call->database == table->all[i].database)) {
+            table->all[i].is_flushed = table->all[i].state != POP_WAITING;
+        }
     }
     table->are_all_ready |= flushes_all || flushes_one || strcmp(name, "swapdb") == 0;
 }
@@ -76,25 +78,25 @@ static void remove_in_state(struct sim_waiters *table, struct sim_waiter *waiter
     }
 }
 
-static bool has_token(const struct sim_waiters *table, const struct sim_waiter *waiter)
+static bool has_token(const struct sim_waiter *waiter)
 {
     return waiter->is_once &&
-           table->functions->is_due(table->owner, waiter, waiter->keys[waiter->keys_count - 1]);
+           waiter->functions->is_due(waiter->owner, waiter, waiter->keys[waiter->keys_count - 1]);
 }
 
-static bool return_items(const struct sim_waiters *table, const struct sim_waiter *waiter)
+static bool return_items(const struct sim_waiter *waiter)
 {
-    return !waiter->is_flushed && table->functions->put_back(table->owner, waiter);
+    return !waiter->is_flushed && waiter->functions->put_back(waiter->owner, waiter);
 }
 
 static void claim(struct sim_waiters *table, struct sim_waiter *waiter)
 {
     waiter->state = POP_CLAIMED;
-    if (has_token(table, waiter)) {
-        (void)return_items(table, waiter);
+    if (has_token(waiter)) {
+        (void)return_items(waiter);
         return;
     }
-    table->functions->on_claimed(table->owner, waiter);
+    waiter->functions->on_claimed(waiter->owner, waiter);
     if (waiter->is_once) {
         sim_waiters_note_change(table, waiter->keys[waiter->keys_count - 1]);
     }
@@ -122,17 +124,20 @@ static struct sim_waiter *oldest_offer(const struct sim_waiters *table, uint64_t
     return oldest;
 }
 
-void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const struct pop_content *content)
+void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const struct pop_content *content,
+                     const struct sim_logged *logged)
 {
+    waiter.database = content->walk.call.database;
+    waiter.gateway = logged->mark.gateway;
     waiter.ticket = content->ticket;
     waiter.news = content->news;
     if (waiter.news.confirmed != 0) {
         remove_in_state(table, find(table, waiter.ticket.process_id, waiter.news.confirmed), POP_CLAIMED);
     }
-    if (has_token(table, &waiter)) {
+    if (has_token(&waiter)) {
         return;
     }
-    waiter.state = table->functions->take(table->owner, &waiter);
+    waiter.state = waiter.functions->take(waiter.owner, &waiter);
     if (waiter.state == POP_OFFERED) {
         claim(table, &waiter);
     }
@@ -156,11 +161,11 @@ static void serve_key(struct sim_waiters *table, const char *key, bool takes_lat
     for (size_t i = 0; i < table->count; i++) {
         struct sim_waiter *waiter = &table->all[i];
         if (!waits_for(waiter, key) || is_late(waiter) != takes_late ||
-            !table->functions->is_due(table->owner, waiter, key)) {
+            !waiter->functions->is_due(waiter->owner, waiter, key)) {
             continue;
         }
         waiter->taken = ++table->sequence;
-        waiter->state = has_token(table, waiter) ? POP_CLAIMED : table->functions->take(table->owner, waiter);
+        waiter->state = has_token(waiter) ? POP_CLAIMED : waiter->functions->take(waiter->owner, waiter);
         if (waiter->state == POP_OFFERED && waiter->news.led_term == term && !waiter->is_once) {
             claim(table, waiter);
         }
@@ -235,10 +240,10 @@ static void remove_chosen(struct sim_waiters *table)
                                  (waiter->fate == TICKET_ABANDONED && !waiter->is_move));
         const bool returns_claimed = waiter->state == POP_CLAIMED && may_return;
         if (returns_claimed || waiter->state == POP_OFFERED) {
-            (void)return_items(table, waiter);
+            (void)return_items(waiter);
         }
         if (returns_claimed) {
-            table->functions->on_returned(table->owner, waiter);
+            waiter->functions->on_returned(waiter->owner, waiter);
         }
         remove_in_state(table, waiter, waiter->state);
     }
@@ -289,7 +294,7 @@ static void follow_verdict(struct sim_waiters *table, const struct sim_waiter *a
         remove_chosen(table);
     }
     while ((waiter = take_chosen(table, false)) != NULL) {
-        if (is_wanted(table, waiter) && return_items(table, waiter)) {
+        if (is_wanted(table, waiter) && return_items(waiter)) {
             waiter->state = POP_WAITING;
             for (uint32_t k = 0; k < waiter->keys_count; k++) {
                 sim_waiters_note_change(table, waiter->keys[k]);
@@ -299,7 +304,7 @@ static void follow_verdict(struct sim_waiters *table, const struct sim_waiter *a
     }
 }
 
-void sim_waiters_settle(struct sim_waiters *table, const struct argument *settlement, uint64_t term)
+static void settle(struct sim_waiters *table, const struct argument *settlement, uint64_t term)
 {
     const uint64_t process_id = storage_get_u64(settlement->bytes + 1),
                    sequence = storage_get_u64(settlement->bytes + 9);
@@ -311,10 +316,33 @@ void sim_waiters_settle(struct sim_waiters *table, const struct argument *settle
     }
 }
 
-uint32_t sim_waiters_find_offer(const struct sim_waiters *table)
+/* What they have claimed stays out: the gateway finds it among its kept replies. */
+static void drop_gateway(struct sim_waiters *table, uint32_t gateway)
 {
     for (size_t i = 0; i < table->count; i++) {
-        if (table->all[i].state == POP_OFFERED) {
+        if (table->all[i].gateway == gateway) {
+            table->all[i].is_chosen = true;
+            table->all[i].fate = TICKET_OPEN;
+        }
+    }
+    remove_chosen(table);
+}
+
+void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logged)
+{
+    if (logged->call.command->opcode == COMMAND_OPCODE_SETTLE) {
+        settle(table, &logged->call.arguments[1], logged->term);
+    } else if (logged->moved_gateway != 0) {
+        drop_gateway(table, logged->moved_gateway);
+    } else {
+        note_command(table, &logged->call);
+    }
+}
+
+uint32_t sim_waiters_find_offer(const struct sim_waiters *table, const void *owner)
+{
+    for (size_t i = 0; i < table->count; i++) {
+        if (table->all[i].state == POP_OFFERED && table->all[i].owner == owner) {
             return table->all[i].request;
         }
     }

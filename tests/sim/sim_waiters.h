@@ -1,5 +1,5 @@
-/* sim_waiters.h: blocked clients as Redis has them, by plain searches in one array. The models of queues and
- * of streams say what they take.
+/* sim_waiters.h: blocked clients as Redis has them, by plain searches in one array. Each has a model that
+ * says what it takes.
  *
  * After each command, whoever has waited longest for a key that has something for it is served, before any
  * other write. Reports and verdicts in the log decide whether that stays out (server/waiters/README.md).
@@ -7,11 +7,15 @@
 #ifndef SIM_WAITERS_H
 #define SIM_WAITERS_H
 
+#include "sim_entries.h"
+
 #include "waiters.h"
 
 enum { SIM_WAITER_KEYS_MAX = 4, SIM_WAITER_KEY_BYTES = 16 };
 
 struct sim_waiter {
+    const struct sim_waiter_functions *functions;
+    void *owner; /* for these */
     uint32_t request;
     char keys[SIM_WAITER_KEYS_MAX][SIM_WAITER_KEY_BYTES]; /* under ONCE, the last one is its token */
     uint32_t keys_count, group;
@@ -21,6 +25,8 @@ struct sim_waiter {
     size_t got; /* the owner's number for it */
     char got_key[SIM_WAITER_KEY_BYTES];
     /* The table's own: */
+    uint8_t database;
+    uint32_t gateway;
     struct ticket ticket;
     struct ticket_news news;
     enum pop_state state;
@@ -41,10 +47,8 @@ struct sim_waiter_functions {
     void (*on_returned)(void *owner, const struct sim_waiter *waiter);
 };
 
-/* The owner sets the first two. All waiters are in database 0. */
+/* {0} is empty. Waiters in different databases have different keys. */
 struct sim_waiters {
-    const struct sim_waiter_functions *functions;
-    void *owner;
     struct sim_waiter *all; /* the oldest first */
     size_t count, capacity;
     char (*ready)[SIM_WAITER_KEY_BYTES];
@@ -54,15 +58,15 @@ struct sim_waiters {
 };
 
 void sim_waiters_note_change(struct sim_waiters *table, const char *key);
-/* Looks for flushes and SWAPDB. */
-void sim_waiters_note_command(struct sim_waiters *table, const struct command_call *call);
+/* Before the models see a command: settlements, gateways that move, flushes and SWAPDB. */
+void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logged);
 /* A blocking command of the log. */
-void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const struct pop_content *content);
-void sim_waiters_settle(struct sim_waiters *table, const struct argument *settlement, uint64_t term);
+void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const struct pop_content *content,
+                     const struct sim_logged *logged);
 /* After each command of an entry of this term. */
 void sim_waiters_serve(struct sim_waiters *table, uint64_t term);
-/* A request for which something is held that its node has not claimed; 0: none. */
-uint32_t sim_waiters_find_offer(const struct sim_waiters *table);
+/* A request of this owner for which something is held that its node has not claimed; 0: none. */
+uint32_t sim_waiters_find_offer(const struct sim_waiters *table, const void *owner);
 void sim_waiters_deinit(struct sim_waiters *table);
 
 #endif

@@ -344,10 +344,18 @@ static void make_write_of_expiring(struct sim_draft *draft)
     }
 }
 
+/* The clients of SIM_OWN_DATABASE know in advance what it holds. */
+static bool may_flush_all(const struct sim_knobs *knobs)
+{
+    return knobs->gateway_clients == 0 && knobs->importers == 0 && knobs->large_clients == 0 &&
+           knobs->cache_fillers == 0 && knobs->silent_clients == 0;
+}
+
 static void make_flush(struct sim_draft *draft)
 {
     uint64_t mode = below(draft, 4);
-    sim_draft_add(draft, draw_word(draft, WORDS("FLUSHALL", "FLUSHDB")));
+    sim_draft_add(draft, may_flush_all(&draft->sim->knobs) ? draw_word(draft, WORDS("FLUSHALL", "FLUSHDB"))
+                                                           : "FLUSHDB");
     if (mode < 2) {
         sim_draft_add(draft, mode == 0 ? "ASYNC" : "SYNC");
     }

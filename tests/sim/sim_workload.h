@@ -57,21 +57,30 @@ void sim_workload_create(struct sim *sim);
 
 enum sim_told {
     SIM_TOLD_DONE,
-    SIM_TOLD_MOVED,   /* certainly not executed; the answer says where to go */
-    SIM_TOLD_DOWN,    /* certainly not executed */
-    SIM_TOLD_FULL,    /* certainly not executed: there is no room */
-    SIM_TOLD_EARLY,   /* certainly not executed: not all members have said yet that they know it */
+    SIM_TOLD_MOVED, /* certainly not executed; the answer says where to go */
+    SIM_TOLD_DOWN,  /* certainly not executed */
+    SIM_TOLD_FULL,  /* certainly not executed: there is no room */
+    SIM_TOLD_EARLY, /* certainly not executed: not all members have said yet that they know it, or a gateway has lost the reason */
     SIM_TOLD_UNKNOWN, /* may have been executed */
 };
 
-/* The map is small, or disks may be full. */
+/* The map is small, disks may be full, or there is a maxmemory. */
 bool sim_workload_may_lack_room(const struct sim *sim);
+/* The first of these: then room may lack for good. */
+bool sim_workload_has_small_map(const struct sim *sim);
+/* -DONE: a gateway has not kept the reply. It counts as an unknown outcome. */
+bool sim_workload_is_dropped(const struct answer *answer);
+/* It is an error that begins with these words. */
+bool sim_workload_is_error(const struct answer *answer, const char *words);
 
 /* SIM_TOLD_DONE: any other answer, errors too. */
 enum sim_told sim_workload_told(const struct answer *answer);
-/* Records what the answer says. `place`: where the node says that it carried it out. */
+/* The same, but -EXECABORT may stand for -OOM: maxmemory refuses commands when they are queued, as in Redis, and
+ * a gateway may have lost the reason. */
+enum sim_told sim_workload_told_on(const struct sim_connection *connection, const struct answer *answer);
+/* Records what the answer says, which is the last one that the connection has got. */
 enum sim_told sim_workload_answer(struct sim *sim, const struct sim_command *command,
-                                  const struct answer *answer, struct sim_place place);
+                                  const struct answer *answer, const struct sim_connection *connection);
 /* There will be no answer. */
 void sim_workload_lost(struct sim *sim, const struct sim_command *command);
 

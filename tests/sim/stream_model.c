@@ -475,7 +475,7 @@ bool stream_model_return(struct stream_model *model, const struct model_read *re
     }
     struct model_pending *pending = &entry->pending[read->group];
     if (read->needs_no_ack
-            ? pending->owner != NOT_PENDING
+            ? pending->owner != NOT_PENDING || entry->is_deleted
             : pending->owner != FIRST_CONSUMER + read->consumer || pending->deliveries_count != 1) {
         return false;
     }

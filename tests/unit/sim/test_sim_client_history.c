@@ -39,8 +39,9 @@ static const char *judge(struct client_history *history, const struct seen *seen
             client_history_unknown(history, command);
         } else if (seen->answer[0] != '\0') {
             struct answer answer = sim_words_answer(seen->answer);
-            client_history_answer(history, command, &answer, (struct sim_place){.index = seen->index},
+            client_history_answer(history, command, &answer,
                                   (struct client_history_moment){seen->after * 10, seen->after});
+            client_history_place(history, command, (struct sim_place){.index = seen->index});
             answer_deinit(&answer);
         }
     }
