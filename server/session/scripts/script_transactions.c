@@ -119,8 +119,10 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     }
     /* A job that gave up on a page finds no key. It gets its error below. */
     if (!transaction_is_unchanged(&context) && !scripting->wait.waiter.has_missed) {
-        monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
-        monitors_tell_word(scripting->replica, scripting->client, call.database, "exec");
+        if (!scripting->job.was_counted) {
+            monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
+            monitors_tell_word(scripting->replica, scripting->client, call.database, "exec");
+        }
         reply_null_array(reply);
         return false;
     }

@@ -147,6 +147,26 @@ static void a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run(vo
     cluster_destroy(cluster);
 }
 
+/* The leader runs it once more when it has confirmed its role. */
+static void a_transaction_with_a_script_that_watch_stops_is_shown_once(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER),
+                          *watcher = monitor(leader);
+    for (int i = 0; i < 2; i++) {
+        cluster_send_lines(client, (const char *const[]){"EVAL \"redis.call('set','k','v')\" 0", "WATCH k",
+                                                         "SET k v", NULL});
+        cluster_run(cluster, 1000);
+        (void)seen(cluster, watcher);
+        cluster_send_lines(
+            client, (const char *const[]){"MULTI", i == 0 ? "DEL k" : "EVAL \"return 1\" 0", "EXEC", NULL});
+        assert_string_equal(seen(cluster, watcher), WHO "\"MULTI\"\n" WHO "\"EXEC\"\n");
+    }
+    cluster_destroy(cluster);
+}
+
 static void the_calls_that_travel_to_a_follower_are_limited(void **state)
 {
     (void)state;
@@ -241,6 +261,7 @@ int main(void)
         cmocka_unit_test(a_script_is_shown_before_what_it_calls),
         cmocka_unit_test(each_node_shows_its_own_clients_and_the_leader_all_scripts),
         cmocka_unit_test(a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run),
+        cmocka_unit_test(a_transaction_with_a_script_that_watch_stops_is_shown_once),
         cmocka_unit_test(the_calls_that_travel_to_a_follower_are_limited),
         cmocka_unit_test(passwords_are_left_out),
         cmocka_unit_test(who_may_not_monitor_any_more_sees_nothing),
