@@ -205,7 +205,8 @@ static void make_script(struct sim_draft *draft, enum sim_ledger_form form, cons
     if (script != &READ_SCRIPT && form != SIM_LEDGER_STOPPED) {
         note_writes(draft);
     }
-    draft->command->grows = script != &READ_SCRIPT;
+    /* Above maxmemory a function is refused unless it has the flag no-writes, as in Redis. */
+    draft->command->grows = script != &READ_SCRIPT || (is_function && draft->sim->knobs.cache_fillers > 0);
 }
 
 static struct watch *watch_of(struct sim_draft *draft)
