@@ -10,11 +10,13 @@
 /* The cluster: see struct replica_options. */
 SIM_KNOB(nodes, 3, 1, 7, 600, "replicas")
 SIM_KNOB(duration_ms, 8000, 3000, 24000, 700, "simulated time with faults and clients; then all faults end")
+SIM_KNOB(crowded, 0, 1, 1, 50,
+         "1: a short run in which most features are drawn; set by hand, it does nothing")
 SIM_KNOB(faults_at_formation, 0, 1, 1, 150, "1: faults begin before the cluster is formed")
 SIM_KNOB(election_timeout_ms, 300, 150, 1200, 500, "election timeout")
 SIM_KNOB(heartbeats, 6, 3, 12, 300, "heartbeats in an election timeout")
 SIM_KNOB(unreachable_delay_ms, 20, 1, 200, 300, "delay of an election after a connection broke")
-SIM_KNOB(priorities, 0, 1, 100, 180, "highest leader-priority that a node may have")
+SIM_KNOB(priorities, 0, 1, 100, 120, "highest leader-priority that a node may have")
 SIM_KNOB(parking_ms, 1000, 10, 2000, 500, "how long commands wait for a leader")
 SIM_KNOB(command_timeout_ms, 5000, 200, 8000, 500, "when the outcome of a write is given up")
 SIM_KNOB(entries_in_flight, 4, 1, 16, 500, "entries of the leader that are not committed")
@@ -59,7 +61,7 @@ SIM_KNOB(patience_ms, 12000, 50, 6000, 600, "how long clients wait for an answer
 SIM_KNOB(open_loop_percent, 0, 10, 100, 500, "clients that send more before all is answered")
 SIM_KNOB(polls_percent, 0, 30, 100, 600, "clients that go on with single reads while they wait for an answer")
 SIM_KNOB(slow_clients_percent, 0, 10, 80, 200, "clients that take their replies late")
-SIM_KNOB(gateway_percent, 0, 20, 100, 250, "connections of all kinds of clients that go to a gateway")
+SIM_KNOB(gateway_percent, 0, 20, 100, 200, "connections of all kinds of clients that go to a gateway")
 SIM_KNOB(resp3_percent, 0, 20, 100, 400, "those that speak RESP3")
 SIM_KNOB(logins_percent, 0, 20, 100, 300, "those that log in")
 SIM_KNOB(users, 0, 1, 4, 150, "users who are made and removed again while they send commands")
@@ -81,28 +83,28 @@ SIM_KNOB(doubts, 0, 1, 1, 300, "1: pops-in-doubt put-back; and a node is killed 
 SIM_KNOB(old_rules, 0, 1, 1, 200, "1: without subscribers, nodes know only rules version 8")
 
 /* Streams and feeds. Their clients go by push_ms, too, and those of streams by the workers' percentages. */
-SIM_KNOB(consumers, 0, 2, 8, 140, "consumers in groups, beside other clients of streams")
-SIM_KNOB(feed_readers, 0, 2, 4, 130, "clients that keep a copy of some strings by a change feed")
+SIM_KNOB(consumers, 0, 2, 8, 100, "consumers in groups, beside other clients of streams")
+SIM_KNOB(feed_readers, 0, 2, 4, 90, "clients that keep a copy of some strings by a change feed")
 SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
 
 /* Clients that check their replies themselves. */
-SIM_KNOB(gateway_clients, 0, 3, 12, 70, "applications behind gateways, which know each reply in advance")
-SIM_KNOB(importers, 0, 2, 3, 130, "clients that send the same steps of an import")
+SIM_KNOB(gateway_clients, 0, 3, 12, 50, "applications behind gateways, which know each reply in advance")
+SIM_KNOB(importers, 0, 2, 3, 90, "clients that send the same steps of an import")
 SIM_KNOB(import_follows, 0, 1, 1, 400, "1: it has FOLLOW, and so nobody else writes in the first half")
-SIM_KNOB(large_clients, 0, 2, 4, 130, "clients whose writes are uploaded in pieces")
-SIM_KNOB(silent_clients, 0, 1, 2, 130, "clients that switch their replies off, by CLIENT REPLY")
-SIM_KNOB(script_clients, 0, 1, 3, 130, "clients that send a script once on each connection, and then EVALSHA")
-SIM_KNOB(dumpers, 0, 1, 2, 130, "clients that copy the keys of others by DUMP and RESTORE")
-SIM_KNOB(monitors, 0, 1, 2, 130, "clients that send MONITOR")
-SIM_KNOB(archives, 0, 1, 2, 130, "clients that follow RAFT LOG")
-SIM_KNOB(kills_per_minute, 0, 30, 600, 130, "CLIENT KILL of any connection")
-SIM_KNOB(compactions_per_minute, 0, 20, 200, 130, "RAFT COMPACT")
-SIM_KNOB(cache_fillers, 0, 2, 4, 130, "clients that write more than maxmemory into a cache")
+SIM_KNOB(large_clients, 0, 2, 4, 90, "clients whose writes are uploaded in pieces")
+SIM_KNOB(silent_clients, 0, 1, 2, 90, "clients that switch their replies off, by CLIENT REPLY")
+SIM_KNOB(script_clients, 0, 1, 3, 90, "clients that send a script once on each connection, and then EVALSHA")
+SIM_KNOB(dumpers, 0, 1, 2, 90, "clients that copy the keys of others by DUMP and RESTORE")
+SIM_KNOB(monitors, 0, 1, 2, 90, "clients that send MONITOR")
+SIM_KNOB(archives, 0, 1, 2, 90, "clients that follow RAFT LOG")
+SIM_KNOB(kills_per_minute, 0, 30, 600, 90, "CLIENT KILL of any connection")
+SIM_KNOB(compactions_per_minute, 0, 20, 200, 90, "RAFT COMPACT")
+SIM_KNOB(cache_fillers, 0, 2, 4, 90, "clients that write more than maxmemory into a cache")
 SIM_KNOB(eviction_policy, 7, 1, 7, 800, "of that cache, by enum eviction_policy")
 
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")
-SIM_KNOB(key_listeners, 0, 2, 3, 130, "clients that subscribe to all keyspace events")
+SIM_KNOB(key_listeners, 0, 2, 3, 90, "clients that subscribe to all keyspace events")
 SIM_KNOB(publish_ms, 100, 10, 1000, 700, "mean pause of a publisher, if there are subscribers")
 
 /* Client-side caching. */

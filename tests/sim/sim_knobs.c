@@ -8,6 +8,8 @@
 #include <stdlib.h>
 #include <string.h>
 
+enum { CROWDED_PER_MILLE = 650, CROWDED_DURATION_MS_MAX = 4000 };
+
 struct row {
     const char *name;
     size_t offset;
@@ -65,6 +67,25 @@ static uint64_t draw_nodes(struct sim_random *random)
     return nodes[sim_random_below(random, sizeof nodes / sizeof nodes[0])];
 }
 
+/* Two rare features would seldom meet. So in a crowded run each is likely, and still drawn on its own. */
+static uint64_t chance_of(const struct sim_knobs *knobs, size_t knob)
+{
+    static const enum sim_knob_number features[] = {
+        SIM_KNOB_priorities,     SIM_KNOB_gateway_percent,  SIM_KNOB_users,
+        SIM_KNOB_workers,        SIM_KNOB_consumers,        SIM_KNOB_feed_readers,
+        SIM_KNOB_importers,      SIM_KNOB_large_clients,    SIM_KNOB_silent_clients,
+        SIM_KNOB_script_clients, SIM_KNOB_dumpers,          SIM_KNOB_monitors,
+        SIM_KNOB_archives,       SIM_KNOB_kills_per_minute, SIM_KNOB_compactions_per_minute,
+        SIM_KNOB_cache_fillers,  SIM_KNOB_subscribers,      SIM_KNOB_key_listeners,
+        SIM_KNOB_caches};
+    for (size_t i = 0; i < sizeof features / sizeof *features; i++) {
+        if (features[i] == knob && knobs->crowded != 0) {
+            return CROWDED_PER_MILLE;
+        }
+    }
+    return rows[knob].chance;
+}
+
 /* Each knob has numbers of its own, so that a new row changes no other knob of a seed. What comes behind
  * `snapshots` is part of it. */
 static void draw(struct sim_knobs *knobs, uint64_t seed, size_t i)
@@ -73,7 +94,7 @@ static void draw(struct sim_knobs *knobs, uint64_t seed, size_t i)
     for (const char *c = rows[i].name; *c != '\0'; c++) {
         random.state = sim_random_next(&random) ^ (uint64_t)*c;
     }
-    bool drawn = sim_random_chance(&random, rows[i].chance);
+    bool drawn = sim_random_chance(&random, chance_of(knobs, i));
     uint64_t value =
         i == SIM_KNOB_nodes ? draw_nodes(&random) : sim_random_scale(&random, rows[i].low, rows[i].high);
     bool is_part = i <= SIM_KNOB_snapshots || knobs->snapshots != 0;
@@ -95,6 +116,9 @@ void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed)
 {
     for (size_t i = 0; i < SIM_KNOBS_COUNT; i++) {
         draw(knobs, seed, i);
+    }
+    if (knobs->crowded != 0 && knobs->duration_ms > CROWDED_DURATION_MS_MAX) {
+        knobs->duration_ms = CROWDED_DURATION_MS_MAX;
     }
     fit_node_size(knobs);
 }
