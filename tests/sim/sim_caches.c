@@ -265,7 +265,7 @@ static void check(struct sim_cache *cache)
                               (gateway != NULL ? sim_gateway_timeout_ms(gateway) : 0);
     const bool has_heard_all = sim_caller_open_count(&cache->caller) == 0 &&
                                connection->to_client_us < sim->now_us && map_of(node) != NULL &&
-                               (gateway == NULL || sim_gateway_is_quiet(gateway));
+                               (gateway == NULL || sim_gateway_is_quiet(connection));
     cache->paused_ms = node->state == SIM_NODE_PAUSED && gateway == NULL ? now_ms : cache->paused_ms;
     for (unsigned key = 0; key < KEYS; key++) {
         struct cached *cached = &cache->keys[key];

@@ -225,6 +225,10 @@ static void on_subscriber_answer(void *owner, uint32_t request, const struct ans
     if (!is_heard) {
         return;
     }
+    if (sim_workload_told(answer) == SIM_TOLD_DOWN) { /* its node cannot get the newest users */
+        on_subscriber_end(subscriber);
+        return;
+    }
     while (answer->count >= 3 && topic < TOPICS && !answer_is(&words[1], TOPIC_ROWS[topic].name)) {
         topic++;
     }

@@ -330,12 +330,13 @@ uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway)
     return gateway->attached_us;
 }
 
-bool sim_gateway_is_quiet(const struct sim_gateway *gateway)
+bool sim_gateway_is_quiet(const struct sim_connection *connection)
 {
+    const struct sim_gateway *gateway = connection->gateway;
     const struct sim_connection *link = link_of(gateway);
     const uint64_t now_us = gateway->sim->now_us;
     return link != NULL && link->handle != NULL && link->to_client_us < now_us &&
-           gateway->woken_us + TURN_US < now_us;
+           gateway->woken_us + TURN_US < now_us && !flight_is_on(&connection->lane->flight);
 }
 
 uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway)

@@ -22,8 +22,8 @@ void sim_gateways_destroy(struct sim *sim);
 uint64_t sim_gateway_moves(const struct sim_gateway *gateway);
 /* When it came to its last node. */
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway);
-/* Its node has read and answered all, and nothing is on its way between them. */
-bool sim_gateway_is_quiet(const struct sim_gateway *gateway);
+/* The node of its gateway has the state of this connection, and nothing is on its way from there. */
+bool sim_gateway_is_quiet(const struct sim_connection *connection);
 /* The longest time that it bears the silence of its node. */
 uint64_t sim_gateway_timeout_ms(const struct sim_gateway *gateway);
 /* It has logged that a push which returns a job was refused. */

@@ -179,7 +179,10 @@ static void on_claimed(void *owner, uint32_t number, const struct sim_queue_item
     fate->got = items;
     for (uint32_t i = 0; i < items.count; i++) {
         struct item_fate *item = fate_of_item(replay, items.numbers[i]);
-        item->taker = number;
+        if (pop->destination[0] == '\0' ||
+            !has_waited) { /* a move that waited may be claimed after the next pop */
+            item->taker = number;
+        }
         item->may_come_again = item->may_come_again ||
                                (request->may_be_doubted && pop->token == 0 && pop->destination[0] == '\0');
     }
