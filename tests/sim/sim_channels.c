@@ -484,11 +484,6 @@ static int64_t count_receivers(struct sim *sim, const struct message *message)
     return count;
 }
 
-static void let_pass_timeout(struct sim *sim)
-{
-    sim_run_until(sim, sim->now_us + sim->knobs.election_timeout_ms * 1000);
-}
-
 /* One on each channel, while no subscription changes. */
 static void publish_last(struct sim *sim)
 {
@@ -501,7 +496,7 @@ static void publish_last(struct sim *sim)
         const uint32_t number = add_message(publisher, 0, channel);
         sim_caller_send(publisher, number, "PUBLISH n%" PRIu32 " %" PRIu32, channel, number);
     }
-    let_pass_timeout(sim);
+    sim_run_until(sim, sim->now_us + sim->knobs.election_timeout_ms * 1000);
     for (uint32_t number = first; number < channels->count; number++) {
         const struct message *message = &channels->messages[number];
         if (message->answered_us == 0 || message->receivers != count_receivers(sim, message)) {
@@ -543,8 +538,7 @@ void sim_channels_end(struct sim *sim)
     leave_former_members(sim);
     sim_run_until(sim, sim->now_us + CALM_US);
     channels->phase = PHASE_OVER;
-    let_pass_timeout(sim);
-    let_pass_timeout(sim);
+    sim_run_until(sim, sim->now_us + 2 * sim->knobs.election_timeout_ms * 1000);
     publish_last(sim);
     bool *has = sim_allocate(channels->count * sizeof *has);
     size_t *places = sim_allocate(channels->count * sizeof *places);

@@ -28,7 +28,8 @@ struct fate {
     struct item_fate items[SIM_QUEUE_ITEMS_MAX]; /* of a push */
     bool is_overtaken;                           /* what was sent behind it has happened */
     bool is_forgotten;                           /* its token has gone with its database: it may get more */
-    bool is_returned;                            /* what it got is back */
+    bool is_returned;                            /* what it got was to go back, ... */
+    bool is_back;                                /* ... and has. Else a gateway keeps the reply */
     bool is_heard;
 };
 
@@ -145,10 +146,11 @@ static void replay_pop(struct sim_queue_history *replay, const struct sim_logged
     pop_ticket_end(&content);
 }
 
-static void on_returned(void *owner, uint32_t number, const struct sim_queue_items *items)
+static void on_returned(void *owner, uint32_t number, const struct sim_queue_items *items, bool is_back)
 {
     struct sim_queue_history *replay = owner;
     replay->fates[number].is_returned = true;
+    replay->fates[number].is_back = is_back;
     replay->step++;
     for (uint32_t i = 0; i < items->count; i++) {
         fate_of_item(replay, items->numbers[i])->put_back_step = replay->step;
@@ -334,7 +336,8 @@ static void check_answer(const struct sim_queue_history *replay, uint32_t number
     if (fate->index == 0 || fate->index > request->committed_after) {
         blame(replay, number, "nothing that was committed by then explains an answer");
     }
-    if (fate->is_returned && !request->may_be_doubted) {
+    if (fate->is_returned && (fate->is_back || request->connection->gateway == NULL) &&
+        !request->may_be_doubted) {
         blame(replay, number, "i%" PRIu32 " is put back, though it has arrived", fate->got.numbers[0]);
     }
     if (items->count != fate->got.count ||

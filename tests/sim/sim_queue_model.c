@@ -117,7 +117,7 @@ static void on_claimed(void *owner, const struct sim_waiter *waiter)
 static void on_returned(void *owner, const struct sim_waiter *waiter)
 {
     struct sim_queue_model *model = owner;
-    model->on_returned(model->owner, waiter->request, &model->taken[waiter->got]);
+    model->on_returned(model->owner, waiter->request, &model->taken[waiter->got], waiter->is_back);
 }
 
 void sim_queue_model_pop(struct sim_queue_model *model, uint32_t request, const struct pop_content *content,

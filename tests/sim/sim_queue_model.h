@@ -13,7 +13,7 @@ struct sim_queue_model {
     void *owner;
     /* The node of this request may send these items now; they are back in their queue. */
     void (*on_claimed)(void *owner, uint32_t request, const struct sim_queue_items *items, bool has_waited);
-    void (*on_returned)(void *owner, uint32_t request, const struct sim_queue_items *items);
+    void (*on_returned)(void *owner, uint32_t request, const struct sim_queue_items *items, bool is_back);
     struct sim_waiters *waiters;
 
     struct sim_queue_items *taken; /* by all pops so far */

@@ -240,7 +240,7 @@ static void remove_chosen(struct sim_waiters *table)
                                  (waiter->fate == TICKET_ABANDONED && !waiter->is_move));
         const bool returns_claimed = waiter->state == POP_CLAIMED && may_return;
         if (returns_claimed || waiter->state == POP_OFFERED) {
-            (void)return_items(waiter);
+            waiter->is_back = return_items(waiter);
         }
         if (returns_claimed) {
             waiter->functions->on_returned(waiter->owner, waiter);

@@ -33,6 +33,7 @@ struct sim_waiter {
     uint64_t taken;      /* 0: it has not joined the table */
     uint64_t seen, late; /* of its process: the same in all its waiters */
     bool is_flushed, is_chosen;
+    bool is_back; /* for on_returned(); false: the item of a move had gone on, or was flushed */
     uint8_t fate; /* for which it was chosen */
 };
 
