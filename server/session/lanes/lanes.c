@@ -395,11 +395,19 @@ static void finish(struct node_lane *lane)
     free(lane);
 }
 
+/* In their order, so that a turn looks at only one that has to wait. */
+static void finish_ended(struct gateway_link *link, bool is_link_gone)
+{
+    for (struct node_lane *lane = TAILQ_FIRST(&link->ended), *next;
+         lane != NULL && (is_link_gone || !may_hold_item(lane)); lane = next) {
+        next = TAILQ_NEXT(lane, of_waiting);
+        finish(lane);
+    }
+}
+
 void lanes_flush(struct gateway_link *link)
 {
-    while (!TAILQ_EMPTY(&link->ended) && !may_hold_item(TAILQ_FIRST(&link->ended))) {
-        finish(TAILQ_FIRST(&link->ended));
-    }
+    finish_ended(link, false);
     while (lanes_can_flush(link)) {
         struct node_lane *lane = TAILQ_FIRST(&link->ready);
         assert(lane->is_ready && lane->link == link);
@@ -442,9 +450,7 @@ void lanes_close_all(struct gateway_link *link)
         }
     }
     assert(TAILQ_EMPTY(&link->ready));
-    while (!TAILQ_EMPTY(&link->ended)) {
-        finish(TAILQ_FIRST(&link->ended));
-    }
+    finish_ended(link, true);
     free(link->lanes);
 }
 
