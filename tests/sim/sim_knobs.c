@@ -102,11 +102,12 @@ static void draw(struct sim_knobs *knobs, uint64_t seed, size_t i)
 }
 
 /* Tiny pieces of strings take many times their size, unlike kvd's. A small map has no reserve for that,
- * least of all with the long strings of transactions. And values of megabytes would have millions. */
+ * least of all with the long strings of transactions. And values of megabytes would have millions:
+ * runs with slow links get such values at their end. */
 static void fit_node_size(struct sim_knobs *knobs)
 {
     const bool is_small = knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib);
-    if (knobs->large_values > 0 ||
+    if (knobs->large_values > 0 || knobs->link_bytes_per_ms > 0 ||
         (is_small && (knobs->transactions_percent > 0 || knobs->collections_percent == 0))) {
         knobs->node_bytes = 0;
     }
