@@ -243,7 +243,8 @@ bool channels_next_handout(struct replica *replica, struct handout *handout)
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
 /* A node that cannot reach the leader never gets the entry that it waits for. After a while it closes its
- * subscribers, so that publishers can go on. If that entry may have changed users, new subscribers wait for it. */
+ * subscribers, so that publishers can go on. If that entry may have changed users, new subscribers wait for
+ * it. */
 static void look_at_held_messages(struct replica *replica)
 {
     struct channels *channels = replica->channels;

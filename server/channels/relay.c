@@ -359,7 +359,8 @@ static void take_missed(const struct replica *replica, struct relay *relay,
                      replica->now_ms - age_ms);
 }
 
-/* A node that has just started may be far behind, and nobody here waits for those messages. But it must not judge its subscribers by old users. */
+/* A node that has just started may be far behind, and nobody here waits for those messages. But it must not
+ * judge its subscribers by old users. */
 static void take_after(struct relay *relay, uint64_t index)
 {
     const bool has_begun = relay->confirmed != 0 || relay->delivery->added != 0;

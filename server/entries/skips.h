@@ -34,12 +34,14 @@ struct skips {
     bool are_in_force;              /* the row has rules for the entry that is being applied */
 };
 
-/* Between entries. A leader proposes what its setting asks for. True: the next committed entry must not be applied yet. */
+/* Between entries. A leader proposes what its setting asks for. True: the next committed entry must not be
+ * applied yet. */
 bool skips_wait(struct replica *replica);
 /* Reading ahead: notes the entry if it is a decision. It is committed, and not applied. */
 void skips_note_entry(struct replica *replica, const uint8_t *payload, size_t size);
 
-/* Before an entry of commands begins. False: it is a decision that this node has not followed, and the replica stops. */
+/* Before an entry of commands begins. False: it is a decision that this node has not followed, and the
+ * replica stops. */
 bool skips_check_entry(struct replica *replica, const struct entry_commands *commands);
 /* After map_begin_entry(). */
 void skips_begin_entry(struct replica *replica, const struct entry_commands *commands, uint64_t index);

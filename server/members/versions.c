@@ -14,8 +14,9 @@
  * they wait for an entry that needs them, and may be agreed but not in force for a long time. So whatever an
  * older member would refuse or do differently must say so: also a read within a transaction, and what travels
  * to the leader. A new cluster has no way back to keep open, and takes the newest rules at once: afterwards
- * it could not while a member is away. Rules that change what an old command does (SPOP, XREADGROUP, XTRIM) are needed
- * by no command: applications would close the way back without doing anything new. SWAPDB 0 0 asks for them.
+ * it could not while a member is away. Rules that change what an old command does (SPOP, XREADGROUP, XTRIM)
+ * are needed by no command: applications would close the way back without doing anything new. SWAPDB 0 0 asks
+ * for them.
  *
  * Commands. What older members do not know must not get into the log before: the command table says what a
  * command needs (command_rules_needed()). It is refused as long as that is not agreed, and an entry that has

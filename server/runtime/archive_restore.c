@@ -124,7 +124,8 @@ void archive_restore_deinit(struct archive_restore *restore)
 
 /* ---- the replay ---------------------------------------------------------------------------------- */
 
-/* A decision to skip a command follows it after the entries that were in flight, and one for each election. */
+/* A decision to skip a command follows it after the entries that were in flight, and one for each
+ * election. */
 enum { READ_AHEAD_ENTRIES = 100000 };
 
 struct replay_run {

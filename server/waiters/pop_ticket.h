@@ -2,8 +2,8 @@
  *
  * The ticket's size tells its form. Numbers are little-endian:
  * - from rules version 10 on: that of version 9 | u8 kind of login | the user's name;
- * - under version 9, and for the administrator: u64 process id | u64 number | u64 led_term | u64 confirmed | u8 puts_back |
- *   u8 protocol | u64 node id;
+ * - under version 9, and for the administrator: u64 process id | u64 number | u64 led_term | u64 confirmed |
+ *   u8 puts_back | u8 protocol | u64 node id;
  * - under version 8: u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 puts_back. Without a
  *   command, its client waits no more. With the number 0, it only settles pops of its process (doubts.h).
  */

@@ -27,7 +27,8 @@ struct pop_waiter {
     struct pop_process *process;
     enum pop_state state; /* an offer may wait again; POP_CLAIMED is final */
     uint64_t taken;       /* the table's sequence when it got its reply; at least its `order` */
-    /* Empty exactly in POP_WAITING. In its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is claimed. */
+    /* Empty exactly in POP_WAITING. In its client's protocol; of ONCE, REPLY_PROTOCOL_KEPT until it is
+     * claimed. */
     struct byte_buffer reply;
     bool is_in_doubt; /* it is claimed, and its items go back if its node fails */
     bool is_flushed;  /* its database was flushed since it got its items: they never go back */

@@ -22,7 +22,8 @@ struct waiting_line {
     uint8_t database;
     TAILQ_HEAD(waiting_places, waiting_place) places;
     uint32_t streams_count; /* of these places wait for a stream */
-    /* Its owner may note up to which of its places a search can skip, and for how long that holds. NULL: not at all. */
+    /* Its owner may note up to which of its places a search can skip, and for how long that holds. NULL: not
+     * at all. */
     struct waiting_place *skipped;
     uint64_t skipped_version;
     struct hash_link link;

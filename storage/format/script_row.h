@@ -12,7 +12,8 @@
  * | ADD_SENT_TEXT  | the text of an EVAL; since rules version 10                                        |
  * | REMOVE_SENT_TEXT | its SHA-1 in hexadecimal, lower case; since rules version 10                     |
  *
- * A text is loaded or sent, never both: ADD_TEXT makes a sent one a loaded one. CLEAR_TEXTS clears both kinds.
+ * A text is loaded or sent, never both: ADD_TEXT makes a sent one a loaded one. CLEAR_TEXTS clears both
+ * kinds.
  */
 #ifndef SCRIPT_ROW_H
 #define SCRIPT_ROW_H

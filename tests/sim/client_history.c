@@ -528,7 +528,8 @@ static void set_time(struct data_model *model, uint64_t clock_ms)
 }
 
 /* Whether a client of this history may have asked it. Keys of sim_ledger (t0), sim_users (u1x1:n), sim_queues
- * (q0, and all pops that block), sim_channels and sim_caches (w), and streams, are theirs to look after. A gateway puts reads into the log, too. */
+ * (q0, and all pops that block), sim_channels and sim_caches (w), and streams, are theirs to look after. A
+ * gateway puts reads into the log, too. */
 static bool is_ours(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     if (!transaction_is(command)) {

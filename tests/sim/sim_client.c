@@ -178,7 +178,8 @@ static void check_was_patient(struct sim_client *client, const struct sim_comman
     }
 }
 
-/* Of a watched key that was absent. The next node of a gateway knows no more of it than one after a snapshot. */
+/* Of a watched key that was absent. The next node of a gateway knows no more of it than one after a
+ * snapshot. */
 static uint64_t forgotten_us(const struct sim_connection *connection)
 {
     return max_u64(connection->node->snapshot_us,

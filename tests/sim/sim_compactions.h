@@ -1,7 +1,7 @@
 /* sim_compactions.h: an administrator who sends RAFT COMPACT to any node, and cancels some of them.
  *
- * Steps are small, so that checkpoints, snapshots and crashes come between them. The new file must hold what the map says
- * of itself, and each compaction must end.
+ * Steps are small, so that checkpoints, snapshots and crashes come between them. The new file must hold what
+ * the map says of itself, and each compaction must end.
  */
 #ifndef SIM_COMPACTIONS_H
 #define SIM_COMPACTIONS_H

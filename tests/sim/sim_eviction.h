@@ -1,11 +1,11 @@
 /* sim_eviction.h: clients that overfill a cache, at any node and under all faults.
  *
- * maxmemory follows what the other clients store, and leaves the cache a few kilobytes. When their data grows at
- * once, the cache may be empty for a moment, and then anybody's writes are refused.
+ * maxmemory follows what the other clients store, and leaves the cache a few kilobytes. When their data grows
+ * at once, the cache may be empty for a moment, and then anybody's writes are refused.
  *
- * While it has keys to evict, no write is refused. Counters in another database are never lost. Under a volatile
- * policy, a key stays once PERSIST has taken its expiry, even if the leader had chosen it before. At the end the
- * data is within maxmemory, and the cache is not empty.
+ * While it has keys to evict, no write is refused. Counters in another database are never lost. Under a
+ * volatile policy, a key stays once PERSIST has taken its expiry, even if the leader had chosen it before. At
+ * the end the data is within maxmemory, and the cache is not empty.
  */
 #ifndef SIM_EVICTION_H
 #define SIM_EVICTION_H

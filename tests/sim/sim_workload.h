@@ -57,10 +57,10 @@ void sim_workload_create(struct sim *sim);
 
 enum sim_told {
     SIM_TOLD_DONE,
-    SIM_TOLD_MOVED, /* certainly not executed; the answer says where to go */
-    SIM_TOLD_DOWN,  /* certainly not executed */
-    SIM_TOLD_FULL,  /* certainly not executed: there is no room */
-    SIM_TOLD_EARLY, /* certainly not executed: not all members have said yet that they know it, or a gateway has lost the reason */
+    SIM_TOLD_MOVED,   /* certainly not executed; the answer says where to go */
+    SIM_TOLD_DOWN,    /* certainly not executed */
+    SIM_TOLD_FULL,    /* certainly not executed: there is no room */
+    SIM_TOLD_EARLY,   /* certainly not executed: some member may not know it, or a gateway lost the reason */
     SIM_TOLD_UNKNOWN, /* may have been executed */
 };
 
@@ -75,8 +75,8 @@ bool sim_workload_is_error(const struct answer *answer, const char *words);
 
 /* SIM_TOLD_DONE: any other answer, errors too. */
 enum sim_told sim_workload_told(const struct answer *answer);
-/* The same, but -EXECABORT may stand for -OOM: maxmemory refuses commands when they are queued, as in Redis, and
- * a gateway may have lost the reason. */
+/* The same, but -EXECABORT may stand for -OOM: maxmemory refuses commands when they are queued, as in Redis,
+ * and a gateway may have lost the reason. */
 enum sim_told sim_workload_told_on(const struct sim_connection *connection, const struct answer *answer);
 /* Records what the answer says, which is the last one that the connection has got. */
 enum sim_told sim_workload_answer(struct sim *sim, const struct sim_command *command,

@@ -89,8 +89,8 @@ static uint64_t count_in_steps(const struct stream_head *head, const struct stre
     return max_u64((begun + due) / step * step, begun) - begun;
 }
 
-/* Redis removes whole blocks, which end at a number of entries or of bytes. This rule comes close to that, and
- * does not depend on leaves. With DELREF or ACKED, Redis removes single entries. */
+/* Redis removes whole blocks, which end at a number of entries or of bytes. This rule comes close to that,
+ * and does not depend on leaves. With DELREF or ACKED, Redis removes single entries. */
 static uint64_t approximate(struct open_stream *open, const struct stream_trim *trim, uint64_t due,
                             uint64_t added_count)
 {

@@ -1,7 +1,7 @@
 /* gateway_locals.c: completes a transaction that has run, and whose node was lost before it answered.
  *
- * Only the node with the connection runs local commands, such as INFO, WAIT and CLIENT SETNAME. The reply that
- * the other nodes keep has an error in their places. So the gateway holds that reply back, and sends the
+ * Only the node with the connection runs local commands, such as INFO, WAIT and CLIENT SETNAME. The reply
+ * that the other nodes keep has an error in their places. So the gateway holds that reply back, and sends the
  * transaction to the next node with nothing but these commands. They touch no data, so they may run twice.
  * Their answers take the places of the errors.
  */

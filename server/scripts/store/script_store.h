@@ -30,8 +30,7 @@ struct script_store {
     uint32_t libraries_count;
     struct script_store_function *functions; /* of all libraries, sorted by their names */
     uint32_t functions_count;
-    size_t
-        bytes; /* of `texts`, libraries and functions. With sent.bytes no less than script_store_write() writes. */
+    size_t bytes;    /* of all but `sent`. Both together are no less than script_store_write() writes */
     uint64_t clears; /* how often SCRIPT FLUSH was applied; engines forget their scripts then */
 };
 

@@ -11,11 +11,13 @@
 
 TAILQ_HEAD(own_tickets, own_ticket);
 
-/* Each waiter of this process in the table has one. tickets.c and ticket_reports.c assert what the comments say. */
+/* Each waiter of this process in the table has one. tickets.c and ticket_reports.c assert what the comments
+ * say. */
 struct own_ticket {
     struct hash_link link;   /* its hash is the ticket's number */
     struct blocked *blocked; /* NULL: its request is over, and it is on a list */
-    /* With `blocked`: its pop was applied, and has found nothing. Its client sleeps. The table has it, and not as claimed. */
+    /* With `blocked`: its pop was applied, and has found nothing. Its client sleeps. The table has it, and
+     * not as claimed. */
     bool is_in_line;
     bool is_revoked;          /* its user has lost the right to it, ... */
     uint64_t allowed_until;   /* ... so it gets only what was taken for it up to this sequence */

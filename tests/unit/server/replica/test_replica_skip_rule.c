@@ -1,4 +1,5 @@
-/* test_replica_skip_rule.c: which commands a rule covers. The way out as a whole: test_crashing_command.py. */
+/* test_replica_skip_rule.c: which commands a rule covers. The way out as a whole:
+ * test_crashing_command.py. */
 #include "skip_rule.h"
 
 #include <setjmp.h>
