@@ -171,11 +171,17 @@ static void note_rejected(struct scripting *scripting, const struct script_call 
     }
 }
 
+/* A script that runs again was counted and shown the first time. It wrote nothing then, but may do so now. */
+static bool was_counted(const struct scripting *scripting, const struct command *command)
+{
+    return scripting->job.was_counted && (command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0;
+}
+
 static void run_counted(struct scripting *scripting, struct command_context *run)
 {
     const struct byte_buffer *reply = run->reply->out;
     const size_t begin = byte_buffer_size(reply);
-    if (scripting->job.was_counted) {
+    if (was_counted(scripting, run->command)) {
         command_run(run);
     } else {
         statistics_run(scripting->replica, run, &scripting->client->info);
@@ -213,7 +219,7 @@ static void run_call(void *context, const struct script_call *asked)
         reply_error(asked->reply, ERROR_ABANDONED);
     }
     scripting->job.saw_draft = scripting->job.saw_draft || run.read.is_ahead_of_map;
-    if (!scripting->job.was_counted) {
+    if (!was_counted(scripting, command)) {
         monitors_tell_call(scripting->replica, &call);
     }
     shown_calls_note(scripting, &call);

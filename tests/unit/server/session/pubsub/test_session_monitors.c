@@ -197,6 +197,32 @@ static void passwords_are_left_out(void **state)
     cluster_destroy(cluster);
 }
 
+/* The script runs before the leader knows that it still leads. It writes nothing, and so runs again. */
+static void a_write_is_shown_that_only_the_second_run_of_a_script_makes(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 8);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(node, 0);
+    static const char IF_ABSENT[] =
+        "EVAL \"if ARGV[1] == '0' or redis.call('exists', 'k') == 0 then redis.call('incr', 'n') end\" 0 ";
+    char line[200];
+    (void)snprintf(line, sizeof line, "%s0", IF_ABSENT);
+    cluster_send(client, line); /* after a script that has written, the next one does not wait */
+    cluster_expect(client, "$-1\r\n");
+    cluster_tell_leader(cluster, "SET k 1", "+OK");
+    struct cluster_client *watcher = monitor(node), *other = cluster_connect(node, 0);
+    (void)snprintf(line, sizeof line, "%s1", IF_ABSENT);
+    cluster_send(client, line);
+    cluster_run(cluster, 1);
+    cluster_send(other, "DEL k");
+    const char *lines = seen(cluster, watcher);
+    assert_string_equal(cluster_ask(node, "GET n"), "$1\r\n2\r\n");
+    assert_non_null(strstr(lines, "lua] \"incr\" \"n\"\n"));
+    assert_non_null(strstr(cluster_ask(node, "INFO commandstats"), "cmdstat_incr:calls=2,"));
+    cluster_destroy(cluster);
+}
+
 static void who_may_not_monitor_any_more_sees_nothing(void **state)
 {
     (void)state;
@@ -263,6 +289,7 @@ int main(void)
         cmocka_unit_test(a_follower_shows_reads_of_scripts_and_no_command_that_did_not_run),
         cmocka_unit_test(a_transaction_with_a_script_that_watch_stops_is_shown_once),
         cmocka_unit_test(the_calls_that_travel_to_a_follower_are_limited),
+        cmocka_unit_test(a_write_is_shown_that_only_the_second_run_of_a_script_makes),
         cmocka_unit_test(passwords_are_left_out),
         cmocka_unit_test(who_may_not_monitor_any_more_sees_nothing),
         cmocka_unit_test(reset_ends_it),
