@@ -335,7 +335,9 @@ void sim_waiters_follow(struct sim_waiters *table, const struct sim_logged *logg
     } else if (logged->moved_gateway != 0) {
         drop_gateway(table, logged->moved_gateway);
     } else {
-        note_command(table, &logged->call);
+        FOR_EACH_COMMAND (walk, &logged->call) {
+            note_command(table, &walk.call);
+        }
     }
 }
 
