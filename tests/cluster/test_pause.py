@@ -35,12 +35,20 @@ def blocked_count(connection):
     return info(connection, "blocked_clients")
 
 
-def is_held(address, words):
-    """By a pause of writes."""
+def has_reply(client, seconds):
+    end = time.monotonic() + seconds
+    while not client.read_for(0.002):
+        if time.monotonic() >= end:
+            return False
+    return True
+
+
+def is_held(address, words, patience=0.002):
+    """By a pause of writes. A client that waits for the disk counts as blocked, too: `patience` tells them apart."""
     with Connection(address) as operator, Connection(address) as client:
         assert operator.command("CLIENT", "PAUSE", LONG_MS, "WRITE") == "OK"
         client.send(*words)
-        outcome = wait_until(lambda: "answered" if client.read_for(0.002) else blocked_count(operator), 10, words, interval=0)
+        outcome = wait_until(lambda: "answered" if has_reply(client, patience) else blocked_count(operator), 10, words, interval=0)
         assert operator.command("CLIENT", "UNPAUSE") == "OK"
         if outcome != "answered":
             client.read_reply()
@@ -53,7 +61,9 @@ def test_a_pause_of_writes_holds_the_commands_that_it_holds_in_redis(addresses, 
         names = sorted(set(names_of_commands(theirs)) & set(names_of_commands(ours)) - {"client|pause"})
         assert len(names) > 250
         requests = [request(name, "key") for name in names] + [["CONFIG", "SET", "notify-keyspace-events", ""]]
-        assert [words for words in requests if is_held(addresses["leader"], words) != is_held(redis.address, words)] == []
+        for words in requests:
+            expected = is_held(redis.address, words)
+            assert is_held(addresses["leader"], words, 0.002 if expected else 10) == expected, words
 
 
 def test_the_write_of_a_client_that_gives_up_never_runs(address):
