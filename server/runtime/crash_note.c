@@ -141,6 +141,7 @@ void crash_note_open(struct crash_note *note, const char *data, struct log_store
     if (file >= 0) {
         (void)close(file);
     }
+    note->fatal_index = content.fatal.index;
     of_thread = note;
 }
 
@@ -151,8 +152,9 @@ struct running_command *crash_note_place(struct crash_note *note, uint64_t appli
     if (note->file == NULL) {
         return &note->running;
     }
-    if (note->file->fatal.index != 0 && applied_index >= note->file->fatal.index) {
+    if (note->fatal_index != 0 && applied_index >= note->fatal_index) {
         note->file->fatal = (struct running_command){0};
+        note->fatal_index = 0;
     }
     return applied_index < note->watched_index ? &note->file->running : &note->running;
 }

@@ -27,6 +27,7 @@ struct crash_note_file {
 struct crash_note {
     char path[PATH_MAX];
     struct crash_note_file *file;           /* mapped; NULL: it cannot be written */
+    uint64_t fatal_index;                   /* as in the file, which a turn must not wait for */
     uint64_t watched_index;                 /* up to this entry, commands are noted in the file */
     struct running_command running;         /* where they are noted otherwise */
     char advice[SKIP_RULE_BYTES_MAX + 256]; /* the handler's line if the node dies at `file->fatal` again */
