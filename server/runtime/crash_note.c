@@ -101,12 +101,10 @@ static void tell(struct crash_note *note, const struct crash_note_file *file, st
     log_fields_add_number(&fields, "number", file->fatal.number);
     log_fields_add_text(&fields, "command",
                         is_read ? (const char *)byte_buffer_front(&description.text) : name_of(&file->fatal));
-    if (is_read) {
-        (void)snprintf(note->advice, sizeof note->advice,
-                       "kvd: this node has died at this command before. If all nodes do, start them with "
-                       "--skip-command %s. See \"A command that crashes every node\" in the manual.\n",
-                       description.rule);
-    }
+    (void)snprintf(note->advice, sizeof note->advice,
+                   "kvd: this node has died at this command before. If all nodes do, start them with "
+                   "--skip-command %s. See \"A command that crashes every node\" in the manual.\n",
+                   is_read ? description.rule : "and the value that its next start logs");
     if (is_read && file->deaths_count > 1) {
         log_fields_add_text(&fields, "skip-command", description.rule);
     }

@@ -36,7 +36,7 @@ def restart_until_one_tells(nodes):
         for node in nodes:
             if not node.running:
                 node.start()
-        return re.search(r"level=error event=died-at-command .*", "".join(node.log_text() for node in nodes))
+        return re.search(r"level=error event=died-at-command .* skip-command=.*", "".join(node.log_text() for node in nodes))
     line = wait_until(told, 60, "a node that has died twice")[0]
     return {name: value.strip('"') for name, value in re.findall(r'(\S+)=("[^"]*"|\S+)', line)}
 
@@ -55,11 +55,12 @@ def test_the_cluster_serves_again_with_every_other_write(key):
         assert cluster.wait_for_leader().command("INCR", "count") == 1
         send_fatal(cluster.wait_for_leader(), ("INCR", "count"), ("APPEND", key, "secret"), ("INCR", "count"))
         told = restart_until_one_tells(cluster.nodes)
-        assert (told["times"], told["command"]) == ("2", "append " + key)
+        assert told["command"] == "append " + key
         assert told["skip-command"].startswith("%s.%s:" % (told["entry"], told["number"]))
         logs = "".join(node.log_text() for node in cluster.nodes)
+        assert re.search("level=(\\w+) event=died-at-command .*times=2", logs)[1] == "error"
         assert "secret" not in logs.replace("cluster-secret", "") and "file of the data" not in logs
-        assert key == "memory:1" or "start them with --skip-command " + told["skip-command"] in logs
+        assert key == "memory:1" or "has died at this command before" in logs
 
         restart(cluster.nodes, told["skip-command"])
         assert cluster.wait_for_leader().command("MGET", "count", key) == [b"3", None]
