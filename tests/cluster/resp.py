@@ -161,6 +161,10 @@ class Connection:
             self._buffer.clear()
             return data
 
+    def read_ahead(self, seconds):
+        """Takes from the socket what comes in this time, and keeps it for the next read."""
+        self._buffer += self.read_for(seconds)
+
     def read_for(self, seconds):
         """Whatever arrives within this time."""
         deadline = time.monotonic() + seconds

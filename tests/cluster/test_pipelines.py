@@ -1,4 +1,6 @@
 """Clients that send all of a long pipeline before they read any of its replies, as many libraries do."""
+import time
+
 import pytest
 from kvd_cluster import Cluster
 from resp import Connection, encode_command
@@ -13,17 +15,39 @@ def expect_replies(connection, reply, count):
         assert connection.read_exactly(len(piece)) == piece
 
 
+def unread_bytes(connection):
+    """That wait in the node's socket."""
+    ports = [":%04X" % address[1] for address in (connection.socket.getpeername(), connection.socket.getsockname())]
+    with open("/proc/net/tcp", encoding="ascii") as table:
+        rows = [line.split() for line in table]
+    return next(int(row[4].split(":")[1], 16) for row in rows if row[1].endswith(ports[0]) and row[2].endswith(ports[1]))
+
+
+def send_without_reading(connection, data):
+    """Linux can overfill our receive buffer, and then drops the node's acknowledgements too. We are stuck then, although the node has read
+    all that reached it. Only that is a reason to take replies early."""
+    left, end = memoryview(data), time.monotonic() + connection.timeout
+    while left:
+        assert time.monotonic() < end, "the node does not read"
+        connection.socket.settimeout(2)
+        try:
+            left = left[connection.socket.send(left[:1 << 16]):]
+        except TimeoutError:
+            if unread_bytes(connection) == 0:
+                connection.read_ahead(0.5)
+
+
 @pytest.mark.parametrize("io_threads", [0, 2])
 def test_a_pipeline_is_answered_that_is_sent_before_it_is_read(io_threads):
     with Cluster(3, {"io-threads": io_threads}, plain=True) as cluster:
         assert cluster.find_leader().command("SET", "k", VALUE) == "OK"
         for node in cluster.find_leader(), cluster.followers()[0]:
             with Connection("%s:%d" % (node.host, node.plain_port), 60) as connection:
-                connection.send_raw(GET * COUNT)
+                send_without_reading(connection, GET * COUNT)
                 expect_replies(connection, REPLY, COUNT)
-                connection.send_raw((encode_command("SET", "n", 1) + GET) * COUNT)
+                send_without_reading(connection, (encode_command("SET", "n", 1) + GET) * COUNT)
                 expect_replies(connection, b"+OK\r\n" + REPLY, COUNT)
-                connection.send_raw((encode_command("MULTI") + GET + encode_command("EXEC")) * COUNT)
+                send_without_reading(connection, (encode_command("MULTI") + GET + encode_command("EXEC")) * COUNT)
                 expect_replies(connection, b"+OK\r\n+QUEUED\r\n*1\r\n" + REPLY, COUNT)
 
 
