@@ -49,6 +49,7 @@
 #include "tracking_commands.h"
 #include "transaction_walk.h"
 #include "trials.h"
+#include "uploads.h"
 #include "versions.h"
 
 #include <stdlib.h>
@@ -493,7 +494,7 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
     client->scripting->script_travels = client->scripting->script_travels && client->proposed_count > 0;
     if ((client->scripting->script_travels &&
          !scripting_follows_scripts(replica, request->client, request->number)) ||
-        !databases_are_known(client, request->number)) {
+        uploads_hold_later(client) || !databases_are_known(client, request->number)) {
         return WAIT_ORDER;
     }
     if (client->info.selection.was_refused && databases_refuse(&client->info.selection, &request->call)) {

@@ -121,6 +121,24 @@ static void test_the_pieces_of_a_dead_sender_expire(void **state)
     cluster_destroy(cluster);
 }
 
+/* A flush just before the last command of an upload takes its pieces, and the upload begins again. */
+static void test_nothing_in_its_pipeline_passes_an_upload_that_begins_again(void **state)
+{
+    (void)state;
+    for (uint64_t delay_ms = 0; delay_ms < 30; delay_ms++) {
+        struct cluster *cluster = start();
+        cluster->disk_ms_max = 5;
+        struct cluster_client *other = cluster_connect(cluster_node(cluster, 1), CLUSTER_PLAIN_LISTENER);
+        struct cluster_client *client = send_write(cluster, 1);
+        cluster_send(client, "RPUSH l last");
+        cluster_run(cluster, delay_ms);
+        cluster_send(other, "FLUSHDB");
+        cluster_run(cluster, 1000);
+        assert_memory_equal(cluster_received(client), ":1\r\n:", 5);
+        cluster_destroy(cluster);
+    }
+}
+
 static void test_readers_that_take_nothing_make_way_for_others(void **state)
 {
     enum { RUNNING_MAX = 64 };
@@ -162,6 +180,7 @@ int main(void)
         cmocka_unit_test(test_a_watch_ends_with_its_exec_behind_a_long_read),
         cmocka_unit_test(test_a_power_cut_at_any_call_leaves_all_of_a_write_or_nothing),
         cmocka_unit_test(test_the_pieces_of_a_dead_sender_expire),
+        cmocka_unit_test(test_nothing_in_its_pipeline_passes_an_upload_that_begins_again),
         cmocka_unit_test(test_readers_that_take_nothing_make_way_for_others),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
