@@ -228,7 +228,8 @@ static void test_a_script_that_has_drawn_trims_as_its_entry_does(void **state)
     (void)state;
     struct cluster *cluster = create_upgraded(NEWEST, 0);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
-    static const char *const LINES[] = {"MULTI", "SADD s m", "SPOP s", ADD_AND_TRIM, "XLEN x", "EXEC", NULL};
+    static const char SCRIPT[] = ADD_AND_TRIM;
+    static const char *const LINES[] = {"MULTI", "SADD s m", "SPOP s", SCRIPT, "XLEN x", "EXEC", NULL};
     cluster_send_lines(client, LINES);
     cluster_run(cluster, 100);
     assert_non_null(strstr(cluster_received(client), ":7\r\n:2\r\n"));
