@@ -50,6 +50,7 @@ struct sim_connection {
     /* the client's side */
     uint64_t answers_count;   /* that it has taken */
     uint64_t greetings_count; /* the first of these are sim_dial's */
+    uint64_t select_number;   /* of the greeting that is a SELECT, from 1; 0: none is */
     bool logs_in, says_hello, drops_invalidations, is_monitor;
     bool has_queued;  /* the last answer was QUEUED */
     uint8_t database; /* that it has selected */

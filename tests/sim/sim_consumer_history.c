@@ -19,6 +19,7 @@ struct result {
     size_t first, end; /* among the model's deliveries */
     uint64_t index;    /* of its claim; 0: there is none, or it went back */
     bool has_waited;
+    bool may_be_kept; /* it could not go back, so a gateway may find it among its kept replies */
 };
 
 struct fate {
@@ -96,7 +97,7 @@ static enum pop_state take(void *owner, struct sim_waiter *waiter)
         sim_grow(replay->results, replay->results_count, &replay->results_capacity, sizeof *replay->results);
     waiter->got = replay->results_count++;
     replay->results[waiter->got] = (struct result){
-        waiter->request, strdup(answer), first, replay->model.deliveries_count, 0, waiter->taken != 0};
+        waiter->request, strdup(answer), first, replay->model.deliveries_count, 0, waiter->taken != 0, false};
     (void)snprintf(waiter->got_key, sizeof waiter->got_key, "%.3s", answer);
     return answer[0] == 'q' ? POP_OFFERED : POP_CLAIMED;
 }
@@ -128,7 +129,9 @@ static void on_claimed(void *owner, const struct sim_waiter *waiter)
 static void on_returned(void *owner, const struct sim_waiter *waiter)
 {
     struct sim_consumer_history *replay = owner;
-    replay->results[waiter->got].index = 0;
+    struct result *result = &replay->results[waiter->got];
+    result->may_be_kept = !waiter->is_back && replay->requests[waiter->request].connection->gateway != NULL;
+    result->index = result->may_be_kept ? result->index : 0;
 }
 
 static void replay_blocking(struct sim_consumer_history *replay, uint32_t number,
@@ -430,7 +433,8 @@ static void check_result(struct sim_consumer_history *replay, const struct resul
     if (was_told(request, result->answer) && result->index <= request->committed_after &&
         !fate->is_explained) {
         fate->is_explained = true;
-    } else if (result->has_waited ? !request->has_node_ended : request->told != NULL || request->is_refused) {
+    } else if (!result->may_be_kept && (result->has_waited ? !request->has_node_ended
+                                                           : request->told != NULL || request->is_refused)) {
         sim_consumer_fail(request, "entry %" PRIu64 " gives out %s%s, which neither arrives nor goes back",
                           result->index, result->answer, result->has_waited ? "after a wait" : "at once");
     }

@@ -53,7 +53,7 @@ static void greet(struct sim_connection *connection, const struct sim_wishes *wi
     if (wishes->database != 0) {
         command_text_append(&text, "SELECT %u\r\n", wishes->database);
         connection->database = wishes->database;
-        connection->greetings_count++;
+        connection->select_number = ++connection->greetings_count;
     }
     if (connection->greetings_count > 0) {
         sim_connection_send(connection, byte_buffer_front(&text), byte_buffer_size(&text));
@@ -191,8 +191,7 @@ static void take_greeting(struct sim_connection *connection, const struct answer
     if (answer->type != ANSWER_ERROR) {
         return;
     }
-    if (connection->gateway != NULL ||
-        (connection->database != 0 && connection->answers_count == connection->greetings_count)) {
+    if (connection->gateway != NULL || connection->answers_count == connection->select_number) {
         sim_fail(connection->sim, SIM_HISTORY, "connection %" PRIu64 " cannot begin: %s", connection->number,
                  answer->text);
     }

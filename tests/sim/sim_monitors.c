@@ -18,7 +18,8 @@ struct monitor {
     struct sim_random random;
     uint32_t number;
     bool is_on;
-    uint32_t sent, shown; /* the last probes */
+    uint32_t sent, shown;     /* the last probes */
+    uint64_t elections_count; /* when the last one was sent */
     bool was_acknowledged[PROBES_MAX];
 };
 
@@ -28,6 +29,7 @@ static void send_probe(struct monitor *monitor)
     const uint64_t form = sim_routine_draw(&monitor->routine, 6);
     const uint32_t probe = ++monitor->sent;
     const bool is_queued = form >= 4;
+    monitor->elections_count = companion->sim->counts.elections;
     if (is_queued) {
         sim_caller_send(companion, SIM_CALLER_IGNORED, "MULTI");
     }
@@ -78,6 +80,10 @@ static void take_line(struct monitor *monitor, const char *line)
     const uint32_t probe = found == NULL ? 0 : (uint32_t)strtoul(found + size, NULL, 10);
     if (probe == 0 || (probe <= monitor->shown && !monitor->was_acknowledged[probe])) {
         return; /* one of an earlier companion, or of unknown outcome, may be late */
+    }
+    if (probe == monitor->shown && strstr(line, " lua] ") != NULL &&
+        monitor->companion.sim->counts.elections > monitor->elections_count) {
+        return; /* a leader shows a script while it runs. If its entry is lost, the next one runs it again */
     }
     if (probe <= monitor->shown) {
         sim_routine_fail(&monitor->routine, "a monitor shows command %u twice, or too late", probe);
