@@ -18,6 +18,7 @@
 #include "allocate.h"
 #include "batch.h"
 #include "entry_commands.h"
+#include "minimum.h"
 #include "replica_state.h"
 #include "senders.h"
 #include "users_mark.h"
@@ -158,6 +159,9 @@ static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
            find_forwarded(forwarding, forwarding->first)->encoded == NULL) {
         forwarding->first++;
     }
+    /* The leader may never have taken those before. It would wait for them for ever. */
+    forwarding->begin = max_u64(forwarding->begin, forwarding->first);
+    forwarding->sent_end = max_u64(forwarding->sent_end, forwarding->first);
     return forwarded;
 }
 
@@ -206,7 +210,7 @@ void forwarding_tick(struct replica *replica)
     }
     if (replica->now_ms >= again_ms(forwarding)) {
         forwarding->moved_ms = replica->now_ms;
-        forwarding->sent_end = forwarding->first > forwarding->begin ? forwarding->first : forwarding->begin;
+        forwarding->sent_end = forwarding->begin;
     }
     while (forwarding->sent_end < forwarding->end) {
         forwarding->sent_end = send(replica, forwarding->sent_end);
@@ -253,11 +257,7 @@ void forwarding_judge_anew(struct replica *replica)
             return_forwarded(replica, n);
         }
     }
-    /* The leader may not have taken what was sent last. */
-    if (forwarding->begin < forwarding->first) {
-        forwarding->begin = forwarding->first;
-    }
-    forwarding->sent_end = forwarding->begin;
+    forwarding->sent_end = forwarding->begin; /* the leader may not have taken what was sent last */
 }
 
 struct forwarded forwarding_take(struct replica *replica, uint64_t number)
@@ -287,7 +287,6 @@ void forwarding_forget(struct replica *replica)
         }
         free(forwarded.encoded);
     }
-    forwarding->begin = forwarding->sent_end = forwarding->end;
 }
 
 void forwarding_destroy(struct replica *replica)

@@ -28,7 +28,7 @@ struct forwarding {
     uint32_t capacity;
     uint64_t first, end;
     uint64_t sent_end; /* those before were sent, in this term */
-    uint64_t begin;    /* the first one of this term, or after those that were forgotten */
+    uint64_t begin;    /* the first one of this term that is not decided yet */
     uint64_t term;     /* the last one in which any was sent */
     uint64_t bytes;    /* of their encoded forms */
     uint64_t moved_ms; /* when one was decided last, or all were sent again */
