@@ -365,9 +365,12 @@ static void settle_queues(struct sim *sim)
     sim_queues_end(sim);
 }
 
-/* Each of them may keep those behind it from writing. */
+/* Each of them may keep those behind it from writing. If clients had to rest, these have ended. */
 static void finish_own_checks(struct sim *sim)
 {
+    if (!sim->clients_may_begin) {
+        return;
+    }
     sim_imports_finish(sim);
     wait_until(sim, sim_imports_are_done, "no step of the import succeeds");
     sim_eviction_finish(sim);
