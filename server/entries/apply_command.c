@@ -45,9 +45,12 @@ static void end_request(struct replica *replica, struct requester requester,
         replica->requesters->give_back(replica, requester, NULL);
         return;
     }
-    if ((replica->has_monitors || replica->key_listeners_count > 0) && !replica->application->is_skipped) {
+    const bool is_own = replica->application->batch != NULL;
+    if ((replica->has_monitors || replica->key_listeners_count > 0 ||
+         (!is_own && transaction_is(context->command))) &&
+        !replica->application->is_skipped) {
         const struct command_call call = command_call_as_run(context);
-        replica->requesters->was_run(replica, requester, &call, replica->application->batch != NULL);
+        replica->requesters->was_run(replica, requester, &call, is_own);
     }
     if (is_large) {
         replica->requesters->answer_in_parts(requester.client, requester.number, &replica->application->reply,

@@ -57,8 +57,8 @@ struct requester_functions {
     struct lane_mark (*mark)(struct requester requester);
     /* The command is about to run. */
     struct answer (*begin_answer)(struct replica *replica, struct requester requester);
-    /* The command has run. Called only with monitors or key listeners. `is_own`: this node has proposed
-     * it. */
+    /* The command has run. `is_own`: this node has proposed it. Called only with monitors or key listeners,
+     * and for the scripts and transactions that another node has proposed. */
     void (*was_run)(struct replica *replica, struct requester requester, const struct command_call *call,
                     bool is_own);
     void (*end_answer)(struct replica *replica, struct requester requester);

@@ -1,7 +1,7 @@
 /* statistics.c: counts commands, their times and their errors.
  *
- * A command is counted once, by the node that answers it; so is each that stands in a transaction. What a
- * script calls is counted where the script runs. Entries that followers apply, or that are applied again
+ * A command is counted once, by the node that answers it; so is each that stands in a transaction or that a
+ * script calls (counted_calls.h). Entries that followers apply, or that are applied again
  * after a start, do not count. Times come from replica_io.clock_ns; without it they are 0. Only INFO and its
  * like depend on any of this.
  */
@@ -41,13 +41,11 @@ struct command_count *statistics_count(struct replica *replica, const struct com
 
 /* ---- errors -------------------------------------------------------------------------------------- */
 
-/* `text` begins with the code of the error: "ERR syntax error". */
-static void count_error(struct statistics *statistics, const char *text)
+static void count_errors(struct statistics *statistics, const char *text, size_t size, uint64_t count)
 {
     struct command_statistics *commands = &statistics->commands;
-    size_t size = strcspn(text, " \r\n");
-    statistics->counts.error_replies_total++;
-    if (size >= COMMAND_ERROR_CODE_BYTES_MAX) {
+    statistics->counts.error_replies_total += count;
+    if (size >= COMMAND_ERROR_CODE_BYTES_MAX || count == 0) {
         return;
     }
     uint32_t i = 0;
@@ -63,7 +61,18 @@ static void count_error(struct statistics *statistics, const char *text)
         memcpy(commands->errors[i].code, text, size);
         commands->errors_count++;
     }
-    commands->errors[i].count++;
+    commands->errors[i].count += count;
+}
+
+/* `text` begins with the code of the error: "ERR syntax error". */
+static void count_error(struct statistics *statistics, const char *text)
+{
+    count_errors(statistics, text, strcspn(text, " \r\n"), 1);
+}
+
+void statistics_note_errors(struct replica *replica, struct argument code, uint64_t count)
+{
+    count_errors(replica->statistics, (const char *)code.bytes, code.size, count);
 }
 
 void statistics_note_done(struct replica *replica, const struct command *command)
@@ -118,10 +127,8 @@ static void note_time(struct replica *replica, const struct command_context *con
     slow_commands_note(replica, &replica->statistics->commands, context, client, nanoseconds / 1000);
 }
 
-/* Many a script answers with the error of a command that it has called. */
-static bool is_counted_error(const struct command_context *context, const char *text)
+bool statistics_is_same_error(const char *text, const char *counted)
 {
-    const char *counted = context->counts.counted_error;
     return counted != NULL && counted[0] != '\0' && strncmp(text, counted, strlen(counted)) == 0;
 }
 
@@ -130,13 +137,24 @@ static void note_answer(struct statistics *statistics, const struct command_cont
 {
     if (reply[0] == '-' && !context->read.has_sent) {
         count->failed++;
-        if (!is_counted_error(context, reply + 1)) {
+        if (!statistics_is_same_error(reply + 1, context->counts.counted_error)) {
             count_error(statistics, reply + 1);
         }
     }
     if (answers_keys(context)) {
         statistics->counts.keys_found_total += context->counts.keys_found;
         statistics->counts.keys_missed_total += context->counts.keys_missed;
+    }
+}
+
+static void note_removed_keys(struct replica *replica, const struct command_context *context)
+{
+    struct node_view_counts *counts = &replica->statistics->counts;
+    counts->cluster_keys_expired_total += context->counts.keys_expired;
+    counts->cluster_keys_evicted_total += context->counts.keys_evicted;
+    if (replica_leads(replica)) {
+        counts->keys_expired_total += context->counts.keys_expired;
+        counts->keys_evicted_total += context->counts.keys_evicted;
     }
 }
 
@@ -147,19 +165,17 @@ void statistics_run(struct replica *replica, struct command_context *context,
     struct byte_buffer *out = context->reply->out;
     if (out == NULL) { /* nobody waits for the reply here */
         command_run(context);
-        if (replica_leads(replica)) {
-            statistics->counts.keys_expired_total += context->counts.keys_expired;
-            statistics->counts.keys_evicted_total += context->counts.keys_evicted;
-        }
+        note_removed_keys(replica, context);
         return;
     }
     const struct command *command = context->counts.sent == NULL ? context->command : context->counts.sent;
     size_t before = byte_buffer_size(out);
     /* NULL: the command is always timed, and its count is looked up after it has run. Only then its
      * subcommand is known. */
-    struct command_count *count = command->subcommands != NULL || may_be_slow(replica, context)
-                                      ? NULL
-                                      : statistics_count(replica, command, NULL);
+    struct command_count *count =
+        command->subcommands != NULL || context->counts.are_elsewhere || may_be_slow(replica, context)
+            ? NULL
+            : statistics_count(replica, command, NULL);
     uint64_t stands_for = count == NULL ? 1 : (uint64_t)count->untimed + 1;
     bool is_timed = count == NULL || count->timed_ms != replica->now_ms || stands_for == COMMAND_TIMED_EVERY;
     uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
@@ -171,6 +187,10 @@ void statistics_run(struct replica *replica, struct command_context *context,
     }
     if (context->counts.are_elsewhere) {
         slow_commands_note(replica, &statistics->commands, context, client, nanoseconds / 1000);
+        context->counts.nanoseconds = nanoseconds;
+        if (!answers_keys(context)) {
+            context->counts.keys_found = context->counts.keys_missed = 0;
+        }
         return;
     }
     if (count == NULL) {

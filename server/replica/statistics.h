@@ -55,6 +55,11 @@ void statistics_note_reply(struct replica *replica, const struct command *comman
                            const struct byte_buffer *reply);
 /* A request was answered with this error and did not run. `command`: NULL for an unknown one. */
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error);
+/* Commands of a script have answered so many errors with this code. */
+void statistics_note_errors(struct replica *replica, struct argument code, uint64_t count);
+/* Many a script answers with the error of a command that it has called. `counted`: the beginning of that
+ * error; NULL or "" if there was none. */
+bool statistics_is_same_error(const char *text, const char *counted);
 void statistics_reset(struct replica *replica, enum node_view_reset what);
 void statistics_deinit(struct statistics *statistics);
 

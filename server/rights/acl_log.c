@@ -105,7 +105,7 @@ void acl_log_add(struct acl_log *log, const struct acl_log_event *event)
                                         .object = keep(&event->object),
                                         .user = keep(&event->user)};
     }
-    newest.count++;
+    newest.count += 1 + (uint64_t)event->repeats;
     newest.time_ms = event->time_ms;
     newest.updated_ms = event->wall_clock_ms;
     newest.client = keep(&event->client);

@@ -19,6 +19,7 @@ struct acl_log_event {
     struct argument user;   /* AUTH: the name that was given */
     struct argument client; /* as CLIENT LIST tells of it */
     uint64_t time_ms, wall_clock_ms;
+    uint32_t repeats; /* it has happened so many more times */
 };
 
 struct acl_log_entry;

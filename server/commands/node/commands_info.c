@@ -245,6 +245,20 @@ static void write_traffic(struct byte_buffer *text, const struct node_view *node
                         node->io_threads > 0 ? reads : 0, node->io_threads > 0 ? writes : 0);
 }
 
+/* A standalone port is one server, so it counts these keys whoever leads. */
+static void append_removed_keys(struct byte_buffer *text, const struct node_view *node)
+{
+    const struct node_view_counts *now = &node->counts, *before = &node->counts_before;
+    if (node->is_plain) {
+        command_text_append(text, "expired_keys:%llu\r\nevicted_keys:%llu\r\n",
+                            (ull)(now->cluster_keys_expired_total - before->cluster_keys_expired_total),
+                            (ull)(now->cluster_keys_evicted_total - before->cluster_keys_evicted_total));
+    } else {
+        append(text, node, "expired_keys", METRIC_KEYS_EXPIRED);
+        append(text, node, "evicted_keys", METRIC_KEYS_EVICTED);
+    }
+}
+
 static void write_stats(struct byte_buffer *text, const struct node_view *node)
 {
     write_traffic(text, node);
@@ -271,8 +285,7 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
     append(text, node, "total_net_output_bytes", METRIC_SENT);
     append(text, node, "rejected_connections", METRIC_CONNECTIONS_REFUSED);
     append(text, node, "sync_full", METRIC_SNAPSHOTS_SENT);
-    append(text, node, "expired_keys", METRIC_KEYS_EXPIRED);
-    append(text, node, "evicted_keys", METRIC_KEYS_EVICTED);
+    append_removed_keys(text, node);
     append(text, node, "keyspace_hits", METRIC_KEYS_FOUND);
     append(text, node, "keyspace_misses", METRIC_KEYS_MISSED);
     append(text, node, "total_error_replies", METRIC_ERRORS);

@@ -156,7 +156,7 @@ void access_become(struct replica_client *client, struct user_account *account)
 
 /* ---- what it may do ------------------------------------------------------------------------------ */
 
-void access_log(struct replica_client *client, struct acl_log_event event)
+void access_log(struct replica_client *client, struct acl_log_event event, uint32_t count)
 {
     const struct replica *replica = client->replica;
     struct acl_log *log = &replica->sessions->access->log;
@@ -166,11 +166,12 @@ void access_log(struct replica_client *client, struct acl_log_event event)
     event.time_ms = replica->now_ms;
     event.wall_clock_ms = replica->wall_clock_ms;
     struct node_view_counts *counts = &replica->statistics->counts;
-    counts->denied_logins_total += event.reason == ACL_LOG_AUTH;
-    counts->denied_commands_total += event.reason == ACL_LOG_COMMAND;
-    counts->denied_keys_total += event.reason == ACL_LOG_KEY;
-    counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL;
+    counts->denied_logins_total += event.reason == ACL_LOG_AUTH ? count : 0;
+    counts->denied_commands_total += event.reason == ACL_LOG_COMMAND ? count : 0;
+    counts->denied_keys_total += event.reason == ACL_LOG_KEY ? count : 0;
+    counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL ? count : 0;
     log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
+    event.repeats = count - 1;
     acl_log_add(log, &event);
     byte_buffer_deinit(&text);
 }
@@ -185,7 +186,11 @@ static void log_denial(struct replica_client *client, const struct rights_denial
                                                                              : ACL_LOG_TOPLEVEL;
     event.user = (struct argument){.bytes = (const uint8_t *)client->access->account->name,
                                    .size = client->access->account->name_size};
-    access_log(client, event);
+    if (place == RIGHTS_IN_SCRIPT && client->access->log_script_denial != NULL) {
+        client->access->log_script_denial(client, event);
+    } else {
+        access_log(client, event, 1);
+    }
 }
 
 /* False: `denial` says what. */

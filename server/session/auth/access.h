@@ -27,7 +27,9 @@ struct client_access {
     /* It gave a password. Otherwise it is the default user only while he needs none: see access_look(). */
     bool has_logged_in;
     bool has_changed_users; /* since access_follow() looked last */
-    uint32_t version;       /* another one whenever what it may do may have changed */
+    /* Where a denial within a script goes; NULL: to this node's ACL LOG. */
+    void (*log_script_denial)(struct replica_client *client, struct acl_log_event event);
+    uint32_t version; /* another one whenever what it may do may have changed */
 };
 
 /* The default user is on and needs no password. */
@@ -66,8 +68,8 @@ struct user_account *access_find_login(const struct access *access, struct ticke
 /* The account is held. */
 bool access_allows_account(struct user_account *account, const struct command_call *call);
 
-/* For ACL LOG, which gets to know the client and the time here. */
-void access_log(struct replica_client *client, struct acl_log_event event);
+/* For ACL LOG, which gets to know the client and the time here. It has happened `count` times. */
+void access_log(struct replica_client *client, struct acl_log_event event, uint32_t count);
 
 /* In slot.judged, of a client's last request: it was refused when it came, and comes again (arrival.c). */
 #define ACCESS_COMES_AGAIN UINT32_MAX

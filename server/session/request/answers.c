@@ -6,6 +6,7 @@
 #include "blocking.h"
 #include "client.h"
 #include "copies.h"
+#include "counted_calls.h"
 #include "databases.h"
 #include "invalidations.h"
 #include "local_command.h"
@@ -75,6 +76,9 @@ static void was_run(struct replica *replica, struct requester requester, const s
     struct replica_client *client = requester.client;
     if (replica->has_monitors) {
         monitors_on_run(replica, requester, call, is_own);
+    }
+    if (!is_own && command_runs_script(client_slot(client, requester.number)->command)) {
+        counted_calls_take(client, call);
     }
     if (client->info.tracking.is_on) {
         invalidations_follow_reply(client);

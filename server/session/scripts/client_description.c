@@ -10,10 +10,12 @@
 
 #include "access.h"
 #include "client.h"
+#include "counted_calls.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "script_reads.h"
 #include "scripting.h"
+#include "scripting_internal.h"
 #include "shown_text.h"
 
 #include <endian.h>
@@ -25,6 +27,7 @@ enum {
     FLAG_LOGGED_IN = 4,
     FLAG_TRACKED = 8,    /* see script_reads.h */
     FLAG_MONITORED = 16, /* see shown_calls.c */
+    FLAG_COUNTED = 64,   /* see counted_calls.h. Not 32: that is the first byte of OTHER_DATABASE */
     ACCOUNT_AT = 2,      /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
     ADDRESS_AT,
@@ -36,12 +39,11 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
 {
     const bool other_database = client->info.selection.was_refused;
     const struct user_account *account = client->access->account;
-    const bool is_tracked =
-        script_reads_are_wanted(client, request) && script_reads_are_known_to_leader(client->replica);
-    const bool is_monitored =
-        client->replica->has_monitors && script_reads_are_known_to_leader(client->replica);
+    const bool leader_takes_wishes = script_reads_are_known_to_leader(client->replica);
+    const bool is_tracked = leader_takes_wishes && script_reads_are_wanted(client, request);
+    const bool is_monitored = leader_takes_wishes && client->replica->has_monitors;
     byte_buffer_append(to, client->info.protocol == 3 ? "3" : "2", 1);
-    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS && !is_tracked && !is_monitored) {
+    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS && !leader_takes_wishes) {
         byte_buffer_append(to, OTHER_DATABASE, other_database ? strlen(OTHER_DATABASE) : 0);
         return;
     }
@@ -49,7 +51,7 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
     const uint8_t flags =
         (uint8_t)((other_database ? FLAG_OTHER_DATABASE : 0) | (is_administrator ? FLAG_ADMINISTRATOR : 0) |
                   (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0) |
-                  (is_monitored ? FLAG_MONITORED : 0));
+                  (is_monitored ? FLAG_MONITORED : 0) | FLAG_COUNTED);
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
     byte_buffer_append(to, &flags, sizeof flags);
     const uint8_t address_size = (uint8_t)strlen(client->info.address);
@@ -99,6 +101,10 @@ void client_description_take(struct argument description, struct replica_client 
 {
     const uint8_t flags = tells_user(description) ? description.bytes[1] : 0;
     client->scripting->is_monitored_elsewhere = (flags & FLAG_MONITORED) != 0;
+    client->scripting->is_counted_elsewhere =
+        (flags & FLAG_COUNTED) != 0 && script_output_takes_notes(client->replica);
+    client->access->log_script_denial =
+        client->scripting->is_counted_elsewhere ? counted_calls_note_denial : NULL;
     client->info.protocol = description.size > 0 && description.bytes[0] == '3' ? 3 : 2;
     client->info.selection.was_refused =
         tells_user(description) ? (flags & FLAG_OTHER_DATABASE) != 0 : description.size > 1;

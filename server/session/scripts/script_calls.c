@@ -4,11 +4,13 @@
 #include "access.h"
 #include "audit.h"
 #include "client.h"
+#include "counted_calls.h"
 #include "databases.h"
 #include "disk_space.h"
 #include "monitors.h"
 #include "replica_state.h"
 #include "script_reads.h"
+#include "scripting.h"
 #include "shown_text.h"
 #include "statistics.h"
 #include "versions.h"
@@ -150,24 +152,31 @@ void script_calls_keep(struct scripting *scripting, const struct script_state_en
     scripting->has_written = true;
 }
 
-/* It counts for the command. The script may answer with it, and then it does not count again. */
-static void note_error(struct scripting *scripting, const struct byte_buffer *reply, size_t begin)
+/* The script may answer with it, and then it does not count again. NULL: the reply is no error. */
+static const char *note_error(struct scripting *scripting, const struct byte_buffer *reply, size_t begin)
 {
     const char *text = (const char *)byte_buffer_front(reply) + begin;
     const size_t size = byte_buffer_size(reply) - begin;
-    if (size > 1 && text[0] == '-') {
-        (void)snprintf(scripting->call_error, sizeof scripting->call_error, "%.*s",
-                       (int)strcspn(text + 1, "\r"), text + 1);
+    if (size <= 1 || text[0] != '-') {
+        return NULL;
     }
+    (void)snprintf(scripting->call_error, sizeof scripting->call_error, "%.*s", (int)strcspn(text + 1, "\r"),
+                   text + 1);
+    return scripting->call_error;
 }
 
 static void note_rejected(struct scripting *scripting, const struct script_call *asked, size_t begin)
 {
     const struct argument *name = &asked->arguments[0];
-    if (!scripting->job.was_counted) {
-        note_error(scripting, asked->reply->out, begin);
-        statistics_note_refusal(scripting->replica, command_find(name->bytes, name->size),
-                                scripting->call_error);
+    if (scripting->job.was_counted) {
+        return;
+    }
+    const struct command *command = command_find(name->bytes, name->size);
+    (void)note_error(scripting, asked->reply->out, begin);
+    if (scripting->client->scripting->is_counted_elsewhere) {
+        counted_calls_note_refusal(scripting, command, scripting->call_error);
+    } else {
+        statistics_note_refusal(scripting->replica, command, scripting->call_error);
     }
 }
 
@@ -183,9 +192,13 @@ static void run_counted(struct scripting *scripting, struct command_context *run
     const size_t begin = byte_buffer_size(reply);
     if (was_counted(scripting, run->command)) {
         command_run(run);
-    } else {
-        statistics_run(scripting->replica, run, &scripting->client->info);
-        note_error(scripting, reply, begin);
+        return;
+    }
+    run->counts.are_elsewhere = scripting->client->scripting->is_counted_elsewhere;
+    statistics_run(scripting->replica, run, &scripting->client->info);
+    const char *error = note_error(scripting, reply, begin);
+    if (run->counts.are_elsewhere) {
+        counted_calls_note_run(scripting, run, error);
     }
 }
 

@@ -48,6 +48,21 @@ void script_output_add_removal(struct script_output *output, const struct comman
     output->keys_count++;
 }
 
+/* Older members have no room in an entry beyond the script's limit. */
+bool script_output_takes_notes(const struct replica *replica)
+{
+    return versions_agreed(replica) >= COMMAND_RULES_VERSION_OF_LARGE_THINGS;
+}
+
+void script_output_add_note(struct scripting *scripting, const struct command *command,
+                            const struct byte_buffer *note)
+{
+    const struct argument arguments[] = {command_name_argument(command), argument_of_buffer(note)};
+    const size_t before = script_output_size(&scripting->writes);
+    script_output_add(&scripting->writes, &(struct command_call){command, arguments, 2, 0});
+    scripting->job.notes_bytes += script_output_size(&scripting->writes) - before;
+}
+
 void script_output_clear(struct script_output *output)
 {
     byte_buffer_consume(&output->commands, byte_buffer_size(&output->commands));
@@ -69,8 +84,8 @@ static uint64_t find_bytes_max(const struct replica *replica)
 const char *script_output_refuse(struct scripting *scripting, size_t bytes, const char *before,
                                  const char *behind)
 {
-    const size_t shown_bytes = scripting->job.shown_bytes;
-    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN || bytes <= find_bytes_max(scripting->replica) + shown_bytes) {
+    const size_t notes_bytes = scripting->job.notes_bytes;
+    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN || bytes <= find_bytes_max(scripting->replica) + notes_bytes) {
         return NULL;
     }
     (void)snprintf(scripting->output_error, sizeof scripting->output_error, "ERR %s %u MiB%s", before,

@@ -2,6 +2,7 @@
 #include "scripting_internal.h"
 
 #include "command_text.h"
+#include "counted_calls.h"
 #include "disk_space.h"
 #include "replica_state.h"
 #include "script_commands.h"
@@ -46,8 +47,13 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
     const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
     if (command->subcommands == NULL) {
         scripting->running = (struct running_script){command, arguments, count, scripting->replica->now_ms};
+        const size_t begin = byte_buffer_size(reply->out);
         script_commands_run(&commands, &request);
         scripting->running.count = 0;
+        const char *text = (const char *)byte_buffer_front(reply->out) + begin;
+        const bool has_passed_error_on = byte_buffer_size(reply->out) > begin && text[0] == '-' &&
+                                         statistics_is_same_error(text + 1, scripting->call_error);
+        counted_calls_record(scripting, has_passed_error_on ? scripting->call_error : NULL);
         shown_calls_record(scripting);
         return;
     }

@@ -61,6 +61,8 @@ struct script_job {
     bool shows_calls;         /* to the monitors of another node: see shown_calls.c */
     struct byte_buffer shown; /* the lines of the script that runs */
     size_t shown_bytes;       /* of those that are in the output */
+    struct byte_buffer sums;  /* of the calls of the script that runs: see counted_calls.h */
+    size_t notes_bytes;       /* of lines and sums in the output */
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;
     bool is_paused; /* then its slot is SLOT_READING. Between two turns only a paused job exists. */
@@ -223,6 +225,11 @@ struct command_context script_calls_context(struct scripting *scripting, const s
 void script_output_add(struct script_output *output, const struct command_call *call);
 /* The same for a DEL or UNLINK of one key. */
 void script_output_add_removal(struct script_output *output, const struct command_call *call);
+/* A note is a command behind a script's writes that only its client's node looks at. It counts for none of
+ * the script's limits. */
+bool script_output_takes_notes(const struct replica *replica);
+void script_output_add_note(struct scripting *scripting, const struct command *command,
+                            const struct byte_buffer *note);
 /* In the log, as arguments of one command. */
 size_t script_output_size(const struct script_output *output);
 /* NULL: the log takes so many bytes. Else an error, with these words before and behind the limit. */

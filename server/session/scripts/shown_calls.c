@@ -10,7 +10,6 @@
 #include "command_rows.h"
 #include "command_text.h"
 #include "monitors.h"
-#include "versions.h"
 
 enum { SHOWN_BYTES_MAX = 1024 * 1024 }; /* of one job */
 
@@ -35,14 +34,9 @@ void shown_calls_note(struct scripting *scripting, const struct command_call *ca
 void shown_calls_record(struct scripting *scripting)
 {
     struct script_job *job = &scripting->job;
-    /* Older members have no room in an entry beyond the script's limit. */
-    if (byte_buffer_size(&job->shown) > 0 &&
-        versions_agreed(scripting->replica) >= COMMAND_RULES_VERSION_OF_LARGE_THINGS) {
-        const struct command *echo = command_by_opcode(OPCODE_echo);
-        const struct argument arguments[] = {command_name_argument(echo), argument_of_buffer(&job->shown)};
-        const size_t before = script_output_size(&scripting->writes);
-        script_output_add(&scripting->writes, &(struct command_call){echo, arguments, 2, 0});
-        job->shown_bytes += script_output_size(&scripting->writes) - before;
+    if (byte_buffer_size(&job->shown) > 0 && script_output_takes_notes(scripting->replica)) {
+        job->shown_bytes += byte_buffer_size(&job->shown);
+        script_output_add_note(scripting, command_by_opcode(OPCODE_echo), &job->shown);
     }
     byte_buffer_deinit(&job->shown);
 }

@@ -65,7 +65,7 @@ static void test_times_of_quick_successions_are_those_of_some(void **state)
     cluster_destroy(cluster);
 }
 
-/* At the node that was asked; what a script calls, where it runs. */
+/* At the node that was asked, and so is what a script calls. */
 static void test_transactions_and_scripts_are_counted_once_in_a_cluster(void **state)
 {
     (void)state;
@@ -80,20 +80,64 @@ static void test_transactions_and_scripts_are_counted_once_in_a_cluster(void **s
     expect_line(follower, "cmdstat_multi:calls=2,");
     expect_line(follower, "cmdstat_exec:calls=2,");
     expect_line(follower, "cmdstat_set:calls=1,");
-    expect_line(follower, "cmdstat_get:calls=1,");
+    expect_line(follower, "cmdstat_get:calls=3,");
+    expect_line(follower, "cmdstat_incr:calls=2,");
     expect_line(follower, "cmdstat_strlen:calls=1,");
     expect_line(follower, "cmdstat_eval:calls=2,");
     expect_line(follower, "cmdstat_script|load:calls=1,");
-    expect_line(leader, "cmdstat_get:calls=2,");
-    expect_line(leader, "cmdstat_incr:calls=2,");
-    static const char *const ELSEWHERE[] = {"exec", "set", "strlen", "eval", "script"};
+    static const char *const ELSEWHERE[] = {"exec", "set", "strlen", "eval", "script", "get", "incr"};
     for (size_t i = 0; i < sizeof ELSEWHERE / sizeof *ELSEWHERE; i++) {
         char name[32];
         (void)snprintf(name, sizeof name, "cmdstat_%s", ELSEWHERE[i]);
         assert_null(strstr(cluster_ask(leader, "INFO commandstats"), name));
     }
-    assert_null(strstr(cluster_ask(follower, "INFO commandstats"), "cmdstat_incr"));
+    assert_null(strstr(cluster_ask(follower, "INFO commandstats"), "cmdstat_ping"));
     cluster_destroy(cluster);
+}
+
+static void run_failing_scripts(struct cluster *cluster, struct cluster_node *node)
+{
+    static const char *const REQUESTS[] = {
+        "AUTH app secret",
+        "EVAL \"redis.call('SET','k','v') redis.call('GET','k') redis.call('GET','k2') return 1\" 0",
+        "EVAL \"redis.pcall('XGROUP','CREATECONSUMER','k2','g','c') redis.pcall('GET')\" 0",
+        "EVAL \"return redis.call('LPUSH','k','x')\" 0",
+        "EVAL \"for i=1,3 do redis.pcall('GET','other') end redis.pcall('INCR','k')\" 0",
+        NULL};
+    (void)cluster_ask(cluster_find_leader(cluster), "ACL SETUSER app on >secret ~k* +@all -incr");
+    cluster_run(cluster, 500);
+    struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    for (size_t i = 0; REQUESTS[i] != NULL; i++) {
+        cluster_send(client, REQUESTS[i]);
+        cluster_run(cluster, 300);
+    }
+}
+
+static void test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_does(void **state)
+{
+    (void)state;
+    for (int is_follower = 0; is_follower <= 1; is_follower++) {
+        struct cluster *cluster = cluster_create_led(3, 13);
+        struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+        struct cluster_node *node = is_follower ? follower : leader, *other = is_follower ? leader : follower;
+        run_failing_scripts(cluster, node);
+        expect_line(node, "cmdstat_get:calls=2,usec=0,usec_per_call=0.00,rejected_calls=4,failed_calls=0");
+        expect_line(node, "cmdstat_lpush:calls=1,usec=0,usec_per_call=0.00,rejected_calls=0,failed_calls=1");
+        expect_line(node, "cmdstat_eval:calls=4,usec=0,usec_per_call=0.00,rejected_calls=0,failed_calls=1");
+        expect_line(node, "cmdstat_xgroup|createconsumer:calls=1,");
+        expect_line(node, "errorstat_WRONGTYPE:count=1\r");
+        expect_line(node, "total_error_replies:7\r");
+        expect_line(node, "keyspace_hits:1\r");
+        expect_line(node, "keyspace_misses:1\r");
+        expect_line(node, "acl_access_denied_key:3\r");
+        expect_line(node, "acl_access_denied_cmd:1\r");
+        const char *log = cluster_ask(node, "ACL LOG");
+        assert_non_null(strstr(log, ":3\r\n$6\r\nreason\r\n$3\r\nkey\r\n$7\r\ncontext\r\n$3\r\nlua\r\n"));
+        assert_non_null(strstr(log, "$4\r\nincr\r\n$8\r\nusername\r\n$3\r\napp\r\n"));
+        expect_line(other, "total_error_replies:0\r");
+        assert_null(strstr(cluster_ask(other, "ACL LOG"), "lua"));
+        cluster_destroy(cluster);
+    }
 }
 
 static void test_errors_are_counted_by_their_code_and_command(void **state)
@@ -141,6 +185,11 @@ static void test_keys_that_expire_are_counted_by_the_leader(void **state)
     expect_line(leader, "expired_keys:2");
     expect_line(leader, "db0:keys=1,expires=1,avg_ttl=0");
     expect_line(cluster_follower(cluster, 0), "expired_keys:0");
+    /* A standalone port is one server. */
+    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
+    cluster_send(client, "INFO stats");
+    cluster_run(cluster, 10);
+    assert_non_null(strstr(cluster_received(client), "\r\nexpired_keys:2\r\n"));
     cluster_destroy(cluster);
 }
 
@@ -335,6 +384,7 @@ int main(void)
         cmocka_unit_test(test_a_command_is_counted_once_by_the_node_that_answers_it),
         cmocka_unit_test(test_times_of_quick_successions_are_those_of_some),
         cmocka_unit_test(test_transactions_and_scripts_are_counted_once_in_a_cluster),
+        cmocka_unit_test(test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_does),
         cmocka_unit_test(test_errors_are_counted_by_their_code_and_command),
         cmocka_unit_test(test_looks_at_keys_are_hits_and_misses),
         cmocka_unit_test(test_keys_that_expire_are_counted_by_the_leader),

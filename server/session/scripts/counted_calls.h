@@ -1,0 +1,30 @@
+/* counted_calls.h: how INFO and ACL LOG at another node learn what a script has called.
+ *
+ * A script runs on the leader, but its calls count at the node of its client. The leader adds them up, and
+ * leaves the sums in a PING behind the script's writes. Only the client's node looks at it. An older node
+ * does not ask for this, and an older leader does not do it: then the leader counts.
+ */
+#ifndef COUNTED_CALLS_H
+#define COUNTED_CALLS_H
+
+#include "acl_log.h"
+#include "command_call.h"
+
+struct replica_client;
+struct scripting;
+
+/* At the leader, for the script that runs. `error`: the text of the reply, if it is one; else NULL. */
+void counted_calls_note_run(struct scripting *scripting, const struct command_context *run,
+                            const char *error);
+/* `command`: NULL for an unknown one. */
+void counted_calls_note_refusal(struct scripting *scripting, const struct command *command,
+                                const char *error);
+void counted_calls_note_denial(struct replica_client *client, struct acl_log_event event);
+/* The script has ended: the sums join its writes. `own_error`: that of a call, if the script answers with it;
+ * else NULL. */
+void counted_calls_record(struct scripting *scripting, const char *own_error);
+
+/* At the client's node. `done`: what the log has for its script or transaction. */
+void counted_calls_take(struct replica_client *client, const struct command_call *done);
+
+#endif
