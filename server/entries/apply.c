@@ -205,7 +205,7 @@ static void note_origin(struct replica *replica, const struct argument *argument
     }
 }
 
-/* For whoever tells of a crash. NULL: no command runs now. */
+/* If the process dies now, its next start names this command (crash_note.h). NULL: none runs. */
 static void note_running(const struct replica *replica, const struct command *command)
 {
     const struct application *application = replica->application;

@@ -178,10 +178,22 @@ static uint64_t bytes_for_followers(const struct replica *replica, const struct 
     return bytes < usage->map_bytes / 2 ? bytes : usage->map_bytes / 2;
 }
 
+static bool can_drop_unwanted(const struct replica *replica)
+{
+    const uint64_t index = replica->persist->unwanted_index;
+    return index >= raft_first_index(replica->raft) && index <= map_durable_index(replica->map) &&
+           index <= raft_get_durable(replica->raft) && replica->persist->reads_out == 0 && !replica->stopping;
+}
+
 /* Adds to the job the deletion of old entries that the map on disk has applied. It keeps what members still
  * lack and, while there is room on the disk, log_tail_bytes for members that may fall behind. */
 static void add_compaction(struct replica *replica, struct disk_job *job, uint32_t entries_max)
 {
+    if (can_drop_unwanted(replica)) {
+        job->write.compact_to = replica->persist->unwanted_index;
+        job->write.compact_entries_max = entries_max;
+        return;
+    }
     /* The state on disk counts: the Raft core may be ahead of it, while an install waits behind a write that
      * finds no room. The state is read before the usage. If a move of the journal ends in between, too little
      * is dropped, not too much. */
@@ -255,7 +267,8 @@ static struct disk_job *take_next_write(struct replica *replica)
 
 void persist_submit(struct replica *replica)
 {
-    if (replica->wants_commit_hint && replica->persist->gathering_job == NULL) {
+    const bool drops = replica->persist->unwanted_index != 0 && can_drop_unwanted(replica);
+    if ((replica->wants_commit_hint || drops) && replica->persist->gathering_job == NULL) {
         replica->persist->gathering_job = disk_job_create(DISK_JOB_LOG_WRITE, replica->options.log);
     }
     replica->wants_commit_hint = false;

@@ -4,6 +4,7 @@
 #include "checkpoint.h"
 #include "minimum.h"
 #include "peers.h"
+#include "persist.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "transaction_walk.h"
@@ -333,6 +334,7 @@ static void end_rule(struct replica *replica, struct skip_place place)
         }
     }
     replace_row(replica, &others);
+    replica->persist->unwanted_index = max_u64(replica->persist->unwanted_index, place.index);
     replica_log(replica, REPLICA_LOG_WARNING, "skipping-ended",
                 "entry=%" PRIu64 " number=%" PRIu32 " reason=\"the leader's skip-command does not name it\"",
                 place.index, place.number);

@@ -12,6 +12,7 @@
  *
  * The rule stays until a leader's setting does not name its place. That leader proposes its *end*: kvd.skip
  * with a minus sign before the rule. An end counts from where it stands in the log, so nobody waits for it.
+ * Then the log is dropped up to the command. So a new member gets a snapshot, and needs no setting.
  */
 #ifndef SKIPS_H
 #define SKIPS_H

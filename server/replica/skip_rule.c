@@ -13,7 +13,8 @@
 
 enum { FINGERPRINT_DIGITS = 16 };
 
-struct command_call skip_rule_request(const struct command_call *call, struct argument_list *arguments)
+/* Of the last command of an upload, the client's request without its value, if it has that. */
+static struct command_call find_request(const struct command_call *call, struct argument_list *arguments)
 {
     struct command_call inner;
     const bool has_inner =
@@ -22,22 +23,56 @@ struct command_call skip_rule_request(const struct command_call *call, struct ar
     return has_inner ? inner : *call;
 }
 
-/* What a retry does not share is left out: a transaction's first argument, which is a ticket or a reply, and
- * an upload's label but for its size. */
+/* Beside its writes, a script leaves notes for the node of its client: reads and local commands. */
+static void visit_writes(const struct command_call *script, skip_rule_visitor visit, void *context)
+{
+    FOR_EACH_COMMAND (walk, script) {
+        const uint64_t flags = walk.call.command->flags;
+        if ((flags & (COMMAND_READ | COMMAND_LOCAL)) == 0 || (flags & COMMAND_PUBLISHES) != 0) {
+            visit(context, &walk.call);
+        }
+    }
+}
+
+void skip_rule_visit(const struct command_call *call, skip_rule_visitor visit, void *context)
+{
+    struct argument_list arguments = {0};
+    const struct command_call request = find_request(call, &arguments);
+    if (request.command->opcode == COMMAND_OPCODE_EFFECTS) {
+        visit_writes(&request, visit, context);
+    } else {
+        FOR_EACH_COMMAND (walk, &request) {
+            visit(context, &walk.call);
+            if (walk.call.command->opcode == COMMAND_OPCODE_EFFECTS) {
+                visit_writes(&walk.call, visit, context);
+            }
+        }
+    }
+    argument_list_deinit(&arguments);
+}
+
+/* What a retry does not share is left out: a script's reply, and an upload's label. */
+static void add_to_hash(void *context, const struct command_call *call)
+{
+    uint64_t *hash = context;
+    const bool has_arguments =
+        !transaction_is(call->command) && call->command->opcode != COMMAND_OPCODE_UPLOADED;
+    *hash += (uint64_t)call->command->opcode << 8 | call->database;
+    for (uint32_t i = 1; has_arguments && i < call->count; i++) {
+        *hash = storage_hash_key(*hash, call->arguments[i].bytes, call->arguments[i].size);
+    }
+}
+
 struct skip_rule skip_rule_of(struct skip_place place, const struct command_call *call)
 {
     struct skip_rule rule = {.place = place};
-    uint64_t hash = (uint64_t)call->command->opcode << 8 | call->database;
-    uint32_t first = transaction_is(call->command) ? TRANSACTION_FIRST_COMMAND : 1;
+    uint64_t hash = 0;
     if (call->command->opcode == COMMAND_OPCODE_UPLOADED &&
         call->arguments[1].size == sizeof(struct upload_label)) {
         hash = storage_hash_key(hash, call->arguments[1].bytes + offsetof(struct upload_label, size),
                                 sizeof(uint64_t));
-        first = 2;
     }
-    for (uint32_t i = first; i < call->count; i++) {
-        hash = storage_hash_key(hash, call->arguments[i].bytes, call->arguments[i].size);
-    }
+    skip_rule_visit(call, add_to_hash, &hash);
     (void)snprintf(rule.what, sizeof rule.what, "%016" PRIx64, hash);
     return rule;
 }
@@ -121,16 +156,23 @@ bool skip_rule_check_list(const char *list, char *problem, size_t problem_bytes)
     return true;
 }
 
+struct search {
+    const char *name;
+    bool is_found;
+};
+
+static void compare_name(void *context, const struct command_call *call)
+{
+    struct search *search = context;
+    search->is_found = search->is_found || strcmp(search->name, call->command->name) == 0;
+}
+
 static bool has_command(const struct command_call *call, const char *name)
 {
-    struct argument_list arguments = {0};
-    const struct command_call request = skip_rule_request(call, &arguments);
-    bool is_found = strcmp(name, call->command->name) == 0;
-    FOR_EACH_COMMAND (walk, &request) {
-        is_found |= strcmp(name, walk.call.command->name) == 0;
-    }
-    argument_list_deinit(&arguments);
-    return is_found;
+    struct search search = {.name = name};
+    compare_name(&search, call);
+    skip_rule_visit(call, compare_name, &search);
+    return search.is_found;
 }
 
 bool skip_rule_covers(const struct skip_rule *rule, struct skip_place place, const struct command_call *call)

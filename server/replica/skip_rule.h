@@ -2,7 +2,8 @@
  *
  * A rule is the text ENTRY.NUMBER:WHAT, as in the setting skip-command. It covers the command with that
  * number in that entry, and later commands that are like it. WHAT says what is alike:
- * - 16 hexadecimal digits, a fingerprint: the same command with the same arguments, such as a client's retry;
+ * - 16 hexadecimal digits, a fingerprint: the same command with the same arguments, such as a client's retry.
+ *   Of a script, its writes count;
  * - a name: each command of that name, and each transaction or script that has one inside;
  * - SKIP_RULE_ROUND, which is not for the setting: the scripts that may have seen what this command wrote.
  *   The leader runs a round of scripts on one draft of the map, before any of their entries is applied.
@@ -31,9 +32,10 @@ struct skip_rule {
     char what[SKIP_RULE_WHAT_BYTES_MAX + 1]; /* lower case */
 };
 
-/* Of the last command of an upload, the client's request without its value, if it has that. Otherwise `call`.
- * The result may point into `arguments`. */
-struct command_call skip_rule_request(const struct command_call *call, struct argument_list *arguments);
+/* Visits what a command of the log does: itself, or else what it has inside, down to the writes of a
+ * transaction's scripts. Of an upload it visits the client's request without its value, if it has that. */
+typedef void (*skip_rule_visitor)(void *context, const struct command_call *call);
+void skip_rule_visit(const struct command_call *call, skip_rule_visitor visit, void *context);
 /* For this command, by its fingerprint. */
 struct skip_rule skip_rule_of(struct skip_place place, const struct command_call *call);
 void skip_rule_write(const struct skip_rule *rule, char text[SKIP_RULE_BYTES_MAX]);

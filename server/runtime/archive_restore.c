@@ -124,8 +124,8 @@ void archive_restore_deinit(struct archive_restore *restore)
 
 /* ---- the replay ---------------------------------------------------------------------------------- */
 
-/* A decision to skip a command follows it after the entries that were in flight, and one for each
- * election. */
+/* The entry that says to skip a command comes after that command: behind the entries that were in flight at
+ * the crash, and one more for each election since. The replay looks this far ahead for it. */
 enum { READ_AHEAD_ENTRIES = 100000 };
 
 struct replay_run {

@@ -32,14 +32,23 @@ static const char *name_of(const struct running_command *running)
 
 struct description {
     const struct running_command *of;
-    struct byte_buffer text;        /* names and first keys, but no values */
+    struct byte_buffer text; /* names and first keys, but no values */
+    uint32_t calls_count;
     char rule[SKIP_RULE_BYTES_MAX]; /* "": the log does not have the command */
 };
 
-static void describe_call(struct byte_buffer *text, const struct command_call *call)
+static void describe_call(void *context, const struct command_call *call)
 {
+    struct description *description = context;
+    struct byte_buffer *text = &description->text;
+    const uint32_t count = description->calls_count++;
+    if (count >= SHOWN_COMMANDS_MAX) {
+        command_text_append(text, "%s", count == SHOWN_COMMANDS_MAX ? ", ..." : "");
+        return;
+    }
     const uint32_t at = command_first_key(call->command, call->arguments, call->count);
-    command_text_append(text, "%s%s", call->command->name, at == 0 ? "" : " ");
+    const char *separator = count > 0 ? ", " : byte_buffer_size(text) > 0 ? ": " : "";
+    command_text_append(text, "%s%s%s", separator, call->command->name, at == 0 ? "" : " ");
     for (size_t i = 0; at != 0 && i < min_u64(call->arguments[at].size, SHOWN_KEY_BYTES_MAX); i++) {
         const uint8_t byte = call->arguments[at].bytes[i];
         command_text_append(text, byte >= ' ' && byte <= '~' ? "%c" : "\\x%02x", byte);
@@ -50,23 +59,9 @@ static void describe(struct description *description, const struct command_call 
 {
     const struct skip_rule rule =
         skip_rule_of((struct skip_place){description->of->index, description->of->number}, call);
-    struct argument_list arguments = {0};
-    const struct command_call request = skip_rule_request(call, &arguments);
-    uint32_t count = 0;
     skip_rule_write(&rule, description->rule);
     command_text_append(&description->text, "%s", transaction_is(call->command) ? call->command->name : "");
-    FOR_EACH_COMMAND (walk, &request) {
-        command_text_append(&description->text, "%s",
-                            count > 0                       ? ", "
-                            : transaction_is(call->command) ? ": "
-                                                            : "");
-        if (count++ == SHOWN_COMMANDS_MAX) {
-            command_text_append(&description->text, "...");
-            break;
-        }
-        describe_call(&description->text, &walk.call);
-    }
-    argument_list_deinit(&arguments);
+    skip_rule_visit(call, describe_call, description);
 }
 
 static void find_in_entry(void *context, const struct log_entry *entry)
@@ -157,18 +152,12 @@ struct running_command *crash_note_place(struct crash_note *note, uint64_t appli
     return applied_index < note->watched_index ? &note->file->running : &note->running;
 }
 
-static void say(const char *text, size_t size)
-{
-    const ssize_t written = write(STDERR_FILENO, text, size);
-    (void)written;
-}
-
 static size_t put(char *to, size_t size, const char *text)
 {
     return (size_t)(stpcpy(to + size, text) - to);
 }
 
-void crash_note_on_signal(void)
+void crash_note_on_signal(void (*say)(const char *line))
 {
     struct crash_note *note = of_thread;
     if (note == NULL) {
@@ -184,9 +173,10 @@ void crash_note_on_signal(void)
     size += number_write_uint64(line + size, running.index);
     size = put(line, size, " of the log, command number ");
     size += number_write_uint64(line + size, running.number);
-    say(line, put(line, put(line, put(line, size, ": "), name_of(&running)), ".\n"));
+    (void)put(line, put(line, put(line, size, ": "), name_of(&running)), ".\n");
+    say(line);
     if (note->file != NULL) {
-        say(note->advice, is_same(&running, &note->file->fatal) ? strlen(note->advice) : 0);
+        say(is_same(&running, &note->file->fatal) ? note->advice : "");
         note->file->running = running;
     }
 }

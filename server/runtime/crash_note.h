@@ -38,8 +38,8 @@ void crash_note_open(struct crash_note *note, const char *data, struct log_store
                      const struct log *log);
 /* Where the replica is to note its commands, when it has applied so much. Only the thread of the loop. */
 struct running_command *crash_note_place(struct crash_note *note, uint64_t applied_index);
-/* For a signal's handler. If its thread is applying a command: notes that, and says it on standard error. */
-void crash_note_on_signal(void);
+/* For a signal's handler. If its thread is applying a command: notes that, and says it. */
+void crash_note_on_signal(void (*say)(const char *line));
 /* Removes the file. */
 void crash_note_close(struct crash_note *note);
 

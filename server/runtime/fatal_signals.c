@@ -96,7 +96,7 @@ static void on_fatal(int number, siginfo_t *info, void *context)
         _exit(REPLICA_EXIT_CORRUPT);
     }
     say(line);
-    crash_note_on_signal();
+    crash_note_on_signal(say);
     if (info->si_code == SI_USER && getpid() == 1) {
         _exit(128 + number); /* as a shell reports it */
     }
