@@ -4,9 +4,9 @@
 #include "sim_check.h"
 #include "sim_node.h"
 #include "sim_promise.h"
-#include "sim_stream.h"
 
 #include "map_internal.h"
+#include "map_readers.h"
 #include "node_checkpoint.h"
 
 #include <inttypes.h>
@@ -75,8 +75,8 @@ static void on_report(void *target, uint64_t incarnation)
     }
 }
 
-/* A small map has no room for what a snapshot that is being sent keeps from being used again; and free pages
- * need not lie side by side, as a large value wants them (seeds 1795699385492, 1795701437975). */
+/* A small map has no room for the pages that a snapshot or a long read keeps from being used again; and free
+ * pages need not lie side by side, as a large value wants them. */
 static bool may_find_no_room(const struct sim_node *node, const struct disk_job *job)
 {
     struct map_usage usage;
@@ -87,7 +87,8 @@ static bool may_find_no_room(const struct sim_node *node, const struct disk_job 
     map_get_usage(job->map, &usage);
     map_get_room_wanted(job->map, &wanted);
     uint64_t run_bytes = wanted.run_pages * (uint64_t)sysconf(_SC_PAGESIZE);
-    return sim_stream_reads(node, job->map) || run_bytes > usage.map_bytes / 10;
+    return (node->replica != NULL && map_readers_has(node->replica, job->map)) ||
+           run_bytes > usage.map_bytes / 10;
 }
 
 static void run(struct sim_node *node, struct disk_job *job)

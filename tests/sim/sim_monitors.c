@@ -19,6 +19,7 @@ struct monitor {
     uint32_t number;
     bool is_on;
     uint32_t sent, shown;     /* the last probes */
+    uint32_t shown_again;     /* before its answer came */
     uint64_t elections_count; /* when the last one was sent */
     bool was_acknowledged[PROBES_MAX];
 };
@@ -78,12 +79,13 @@ static void take_line(struct monitor *monitor, const char *line)
         sim_routine_fail(&monitor->routine, "a monitor shows a password");
     }
     const uint32_t probe = found == NULL ? 0 : (uint32_t)strtoul(found + size, NULL, 10);
-    if (probe == 0 || (probe <= monitor->shown && !monitor->was_acknowledged[probe])) {
-        return; /* one of an earlier companion, or of unknown outcome, may be late */
-    }
     if (probe == monitor->shown && strstr(line, " lua] ") != NULL &&
         monitor->companion.sim->counts.elections > monitor->elections_count) {
         return; /* a leader shows a script while it runs. If its entry is lost, the next one runs it again */
+    }
+    if (probe == 0 || (probe <= monitor->shown && !monitor->was_acknowledged[probe])) {
+        monitor->shown_again = probe == monitor->shown ? probe : monitor->shown_again;
+        return; /* one of an earlier companion, or of unknown outcome, may be late */
     }
     if (probe <= monitor->shown) {
         sim_routine_fail(&monitor->routine, "a monitor shows command %u twice, or too late", probe);
@@ -115,6 +117,9 @@ static void on_companion_answer(void *owner, uint32_t probe, const struct answer
 {
     struct monitor *monitor = owner;
     monitor->was_acknowledged[probe] = is_heard && answer->type != ANSWER_ERROR;
+    if (monitor->was_acknowledged[probe] && probe == monitor->shown_again) {
+        sim_routine_fail(&monitor->routine, "a monitor shows command %u twice", probe);
+    }
 }
 
 void sim_monitors_start(struct sim *sim)
