@@ -345,7 +345,8 @@ static void make_script(struct sim_draft *draft, char kind, bool reads)
     }
 }
 
-/* A script that is refused room for one step goes on with the others, which the history cannot follow. */
+/* A script that is refused room for its first write goes on with the others, which the history cannot
+ * follow. */
 void sim_collections_make(struct sim_draft *draft, bool reads, bool only_reads_of_keys)
 {
     const char kind = draw_kind(draft);

@@ -43,14 +43,18 @@ static const char *refuse_script(void *context, uint32_t flags)
     return scripting->is_over_maxmemory ? ERROR_MAXMEMORY : NULL;
 }
 
-static const char *refuse_growth(const struct scripting *scripting)
+/* A full disk has to stop it. If it has written by then, nothing of it is carried out. */
+static const char *refuse_growth(struct scripting *scripting)
 {
-    const bool is_first_write =
-        (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 &&
-        scripting->writes.count == scripting->writes.messages_count + scripting->writes.reads_count;
-    return is_first_write && disk_space_is_over_maxmemory(scripting->replica)
-               ? ERROR_MAXMEMORY
-               : disk_space_refuses_growth(scripting->replica);
+    const struct script_output *writes = &scripting->writes;
+    const bool is_first_write = writes->count == writes->messages_count + writes->reads_count;
+    if (is_first_write && (scripting->script_flags & SCRIPT_SAYS_NOTHING) != 0 &&
+        disk_space_is_over_maxmemory(scripting->replica)) {
+        return ERROR_MAXMEMORY;
+    }
+    const char *refusal = disk_space_refuses_growth(scripting->replica);
+    scripting->excess = is_first_write ? NULL : refusal;
+    return refusal;
 }
 
 /* By itself it needs no rules, for it is not in the log. */

@@ -169,6 +169,27 @@ static void test_a_node_alone_refuses_what_grows_until_there_is_room(void **stat
     cluster_destroy(cluster);
 }
 
+static void test_a_script_that_finds_no_room_halfway_does_nothing(void **state)
+{
+    (void)state;
+    static const char *const MOVES[] = {
+        "EVAL \"return redis.call('RPUSH', 'done', redis.call('LPOP', 'jobs'))\" 0",
+        "EVAL \"redis.pcall('RPUSH', 'done', redis.call('LPOP', 'jobs')) return 1\" 0"};
+    struct cluster *cluster = cluster_create_led(1, 4);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    set_room(cluster, 1, CLUSTER_DISK_LOW);
+    assert_string_equal(cluster_ask(node, "RPUSH jobs a"), ":1\r\n");
+    for (size_t i = 0; i < sizeof MOVES / sizeof *MOVES; i++) {
+        cluster_tell_leader(cluster, MOVES[i], "-OOM command not allowed");
+        assert_string_equal(cluster_ask(node, "LLEN jobs"), ":1\r\n");
+    }
+    /* One that is refused its first write may make room instead. */
+    assert_string_equal(
+        cluster_ask(node, "EVAL \"redis.pcall('SET', 'k', 1) return redis.call('DEL', 'jobs')\" 0"),
+        ":1\r\n");
+    cluster_destroy(cluster);
+}
+
 static void test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_they_are_durable(void **state)
 {
     (void)state;
@@ -582,6 +603,7 @@ int main(void)
         cmocka_unit_test(test_pitfall_19_without_room_on_a_majority_growth_is_refused_and_deletions_go_on),
         cmocka_unit_test(test_a_follower_that_is_low_changes_nothing),
         cmocka_unit_test(test_a_node_alone_refuses_what_grows_until_there_is_room),
+        cmocka_unit_test(test_a_script_that_finds_no_room_halfway_does_nothing),
         cmocka_unit_test(test_pitfall_19_writes_without_room_wait_and_are_acknowledged_when_they_are_durable),
         cmocka_unit_test(test_a_node_is_low_as_long_as_a_write_waits_for_room),
         cmocka_unit_test(test_a_node_is_low_as_long_as_a_checkpoint_waits_for_room),
