@@ -141,6 +141,7 @@ static void raise_rules(struct replica *replica, const struct raft_entry *entry,
     uint32_t before = map_get_meta(replica->map)->rules_version;
     if (version > before) {
         map_set_rules_version(replica->map, version);
+        replica_wake(replica, WAKE_MEMBERS);
         replica_log(replica, REPLICA_LOG_INFO, "rules-in-force", "version=%u before=%u index=%llu",
                     (unsigned)version, (unsigned)before, (unsigned long long)entry->id.index);
     }

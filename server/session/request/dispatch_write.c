@@ -62,6 +62,9 @@ static inline enum begin_result propose(struct replica *replica, const struct re
     if (replica->caches->holds_writes && client->kind != CLIENT_INTERNAL && admission_grows(&request->call)) {
         return WAIT_ROOM;
     }
+    if (is_never_refused(request) && versions_needed(replica, &request->call) > versions_agreed(replica)) {
+        return WAIT_LEADER; /* a member has come since it was asked for. No entry could take it now */
+    }
     if (!replica_leads(replica)) {
         return dispatch_forward(replica, request);
     }
