@@ -158,6 +158,29 @@ static void note_removed_keys(struct replica *replica, const struct command_cont
     }
 }
 
+/* Only the slow log is this node's. `count`: NULL if the command is always timed. */
+static void run_for_other_node(struct replica *replica, struct command_context *context,
+                               const struct client_info *client, struct command_count *count)
+{
+    const uint64_t stands_for = count == NULL ? 1 : (uint64_t)count->untimed_elsewhere + 1;
+    const bool is_timed =
+        count == NULL || count->timed_elsewhere_ms != replica->now_ms || stands_for == COMMAND_TIMED_EVERY;
+    const uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
+    command_run(context);
+    const uint64_t nanoseconds = is_timed ? statistics_clock_ns(replica) - begun_ns : 0;
+    if (count != NULL) {
+        count->untimed_elsewhere = is_timed ? 0 : count->untimed_elsewhere + 1;
+        count->timed_elsewhere_ms = replica->now_ms;
+    }
+    if (is_timed) {
+        slow_commands_note(replica, &replica->statistics->commands, context, client, nanoseconds / 1000);
+    }
+    context->counts.nanoseconds = nanoseconds * stands_for;
+    if (!answers_keys(context)) {
+        context->counts.keys_found = context->counts.keys_missed = 0;
+    }
+}
+
 void statistics_run(struct replica *replica, struct command_context *context,
                     const struct client_info *client)
 {
@@ -172,10 +195,13 @@ void statistics_run(struct replica *replica, struct command_context *context,
     size_t before = byte_buffer_size(out);
     /* NULL: the command is always timed, and its count is looked up after it has run. Only then its
      * subcommand is known. */
-    struct command_count *count =
-        command->subcommands != NULL || context->counts.are_elsewhere || may_be_slow(replica, context)
-            ? NULL
-            : statistics_count(replica, command, NULL);
+    struct command_count *count = command->subcommands != NULL || may_be_slow(replica, context)
+                                      ? NULL
+                                      : statistics_count(replica, command, NULL);
+    if (context->counts.are_elsewhere) {
+        run_for_other_node(replica, context, client, count);
+        return;
+    }
     uint64_t stands_for = count == NULL ? 1 : (uint64_t)count->untimed + 1;
     bool is_timed = count == NULL || count->timed_ms != replica->now_ms || stands_for == COMMAND_TIMED_EVERY;
     uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
@@ -184,14 +210,6 @@ void statistics_run(struct replica *replica, struct command_context *context,
     if (context->read.met_due_key || context->trial.would_change || context->users.are_asked_for ||
         context->write.blocks || (context->map != NULL && map_has_missed(context->map))) {
         return; /* it will be run again */
-    }
-    if (context->counts.are_elsewhere) {
-        slow_commands_note(replica, &statistics->commands, context, client, nanoseconds / 1000);
-        context->counts.nanoseconds = nanoseconds;
-        if (!answers_keys(context)) {
-            context->counts.keys_found = context->counts.keys_missed = 0;
-        }
-        return;
     }
     if (count == NULL) {
         count = statistics_count(replica, command, context->counts.subcommand);

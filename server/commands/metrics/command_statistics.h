@@ -30,6 +30,8 @@ struct command_count {
     uint64_t calls;
     uint64_t timed_ms; /* when one was timed last */
     uint32_t untimed;
+    uint32_t untimed_elsewhere; /* the same two for calls that count at another node */
+    uint64_t timed_elsewhere_ms;
     uint64_t rejected;           /* refused before they ran: wrong arguments, sent to another node ... */
     uint64_t failed;             /* ran, and answered an error */
     struct time_histogram times; /* of all calls but the `untimed` last ones */
