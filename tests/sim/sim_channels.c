@@ -39,6 +39,7 @@ struct message {
     uint64_t moves, moves_then; /* of its gateway, when it was sent and when it was acknowledged */
     bool is_refused;
     bool is_in_log;
+    bool is_beside_write;                    /* so a gateway's node may put it into the log */
     const struct subscription *was_late_for; /* then it must not be acknowledged */
     int64_t receivers;                       /* that PUBLISH has answered */
 };
@@ -184,7 +185,7 @@ static void check_order(struct subscriber *subscriber, const struct subscription
         fail(sim, subscription, number, "was answered, and is overtaken by a later one");
     }
     last->any = number > last->any ? number : last->any;
-    last->of_bus = message->is_in_log ? last->of_bus : number;
+    last->of_bus = message->is_in_log || message->is_beside_write ? last->of_bus : number;
     subscriber->newest_us =
         message->sent_us > subscriber->newest_us ? message->sent_us : subscriber->newest_us;
 }
@@ -319,6 +320,20 @@ static uint32_t add_message(struct sim_caller *publisher, uint32_t first, uint64
     return number;
 }
 
+/* A gateway sends requests together that are open at the same time. `writes`: the last one does. */
+static void note_beside_write(const struct sim_caller *publisher, bool writes)
+{
+    const struct sim_channels *channels = publisher->sim->channels;
+    for (int pass = 0; pass < 2 && publisher->connection->gateway != NULL; pass++) {
+        for (size_t i = 0; i < channels->count; i++) {
+            struct message *message = &channels->messages[i];
+            if (message->connection == publisher->connection && message->answered_us == 0) {
+                writes = message->is_beside_write = writes || message->is_beside_write;
+            }
+        }
+    }
+}
+
 static void publish(struct sim_caller *publisher)
 {
     struct sim *sim = publisher->sim;
@@ -330,12 +345,14 @@ static void publish(struct sim_caller *publisher)
                             "INCR w"); /* the message takes a place behind it */
         }
         sim_caller_send(publisher, first, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
+        note_beside_write(publisher, form == 3);
         return;
     }
     const uint32_t second = add_message(publisher, first, other);
     const bool writes = percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_writers_wait(sim);
     sim->channels->messages[first].is_in_log = sim->channels->messages[second].is_in_log =
         form == 0 || writes;
+    note_beside_write(publisher, form == 0 || writes);
     if (form == 0) {
         sim_caller_send(publisher, first,
                         "EVAL \"redis.call('PUBLISH', ARGV[1], ARGV[2]) redis.call('%s', 'w') "
@@ -404,7 +421,7 @@ static void on_publisher_step(void *target, uint64_t is_once)
 static bool is_later(const struct message *message, const struct message *than)
 {
     const struct sim_connection *connection = message->connection;
-    if (message->is_in_log && !than->is_in_log) {
+    if ((message->is_in_log || message->is_beside_write) && !than->is_in_log) {
         return false; /* the log goes on while the link to that node is down */
     }
     if (connection->gateway != NULL || than->connection->gateway != NULL) {
