@@ -177,6 +177,13 @@ static void run_flush(const struct data_call *call)
 }
 
 /* It changes places with the one that is not there. */
+/* A reader that missed the key meanwhile may have looked where it was before. */
+static void move_key(const struct data_call *call, struct data_key *key, uint8_t database)
+{
+    key->database = database;
+    key->gone_us = key->gone_us < call->asker.asked_us ? key->gone_us : UINT64_MAX;
+}
+
 static void run_move(const struct data_call *call)
 {
     struct data_model *model = call->model;
@@ -187,7 +194,7 @@ static void run_move(const struct data_call *call)
     struct data_key *key = data_touch(call, 1);
     const bool moves = key->exists && !other->exists;
     if (moves) {
-        key->database = to;
+        move_key(call, key, to);
         other->database = from;
     }
     data_answer_integer(call, moves ? 1 : 0);
@@ -232,7 +239,9 @@ static void run_swapdb(const struct data_call *call)
 {
     const uint8_t left = (uint8_t)data_number_at(call, 1), right = (uint8_t)data_number_at(call, 2);
     for (struct data_key *key = call->model->keys; key != NULL; key = key->next) {
-        key->database = key->database == left ? right : key->database == right ? left : key->database;
+        if (key->database == left || key->database == right) {
+            move_key(call, key, key->database == left ? right : left);
+        }
     }
     data_answer_ok(call);
 }
