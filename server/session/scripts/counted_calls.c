@@ -128,6 +128,16 @@ void counted_calls_record(struct scripting *scripting, const char *own_error)
     if (byte_buffer_size(sums) > 0) {
         add_errors(scripting, own_error, -1); /* the other node counts it with the script's reply */
         script_output_add_note(scripting, command_by_opcode(OPCODE_ping), sums);
+        byte_buffer_append(&scripting->job.recorded_sums, byte_buffer_front(sums), byte_buffer_size(sums));
+    }
+    byte_buffer_deinit(sums);
+}
+
+void counted_calls_end_job(struct scripting *scripting)
+{
+    struct byte_buffer *sums = &scripting->job.recorded_sums;
+    if (scripting->was_stopped && byte_buffer_size(sums) > 0) {
+        script_output_add_note(scripting, command_by_opcode(OPCODE_ping), sums);
     }
     byte_buffer_deinit(sums);
 }

@@ -23,6 +23,8 @@ void counted_calls_note_denial(struct replica_client *client, struct acl_log_eve
 /* The script has ended: the sums join its writes. `own_error`: that of a call, if the script answers with it;
  * else NULL. */
 void counted_calls_record(struct scripting *scripting, const char *own_error);
+/* The writes of a job that was stopped are dropped by now. Its sums take their place. */
+void counted_calls_end_job(struct scripting *scripting);
 
 /* At the client's node. `done`: what the log has for its script or transaction. */
 void counted_calls_take(struct replica_client *client, const struct command_call *done);

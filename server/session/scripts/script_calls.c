@@ -43,7 +43,7 @@ static const char *refuse_script(void *context, uint32_t flags)
     return scripting->is_over_maxmemory ? ERROR_MAXMEMORY : NULL;
 }
 
-/* A full disk has to stop it. If it has written by then, nothing of it is carried out. */
+/* A full disk has to stop it: see end_script() in script_run.c. */
 static const char *refuse_growth(struct scripting *scripting)
 {
     const struct script_output *writes = &scripting->writes;
@@ -53,7 +53,7 @@ static const char *refuse_growth(struct scripting *scripting)
         return ERROR_MAXMEMORY;
     }
     const char *refusal = disk_space_refuses_growth(scripting->replica);
-    scripting->excess = is_first_write ? NULL : refusal;
+    scripting->lack_of_room = refusal != NULL ? refusal : scripting->lack_of_room;
     return refusal;
 }
 

@@ -5,6 +5,7 @@
 #include "access.h"
 #include "acl.h"
 #include "batch.h"
+#include "counted_calls.h"
 #include "gateway_table.h"
 #include "monitors.h"
 #include "patience.h"
@@ -206,6 +207,7 @@ void scripting_end_job(struct scripting *scripting)
     if (scripting->was_stopped) {
         script_output_clear(&scripting->writes);
     }
+    counted_calls_end_job(scripting);
     const bool keeps_texts = sent_scripts_are_due(scripting);
     /* Another node hears of it by the log. What depends on a draft is told when that is committed. */
     const bool is_proposed = !job->is_lost && (job->is_exec || job->saw_draft || is_for_other ||

@@ -10,6 +10,7 @@
 #include "storage_hash.h"
 
 #include <endian.h>
+#include <stdio.h>
 
 uint64_t script_run_next_seed(struct scripting *scripting)
 {
@@ -25,12 +26,28 @@ static const char *refuse_growth(const struct replica *replica, const struct arg
                : disk_space_refuses_growth(replica);
 }
 
+/* `error`: its reply, if that is one. In Redis no script fails halfway for want of room. So here nothing is
+ * carried out of one that does, nor of its transaction. */
+static void end_script(struct scripting *scripting, const char *error)
+{
+    if (error != NULL && scripting->lack_of_room != NULL && scripting->has_written &&
+        scripting->excess == NULL) {
+        (void)snprintf(scripting->output_error, sizeof scripting->output_error,
+                       "%s. Nothing was carried out.", scripting->lack_of_room);
+        scripting->excess = scripting->output_error;
+    }
+    const bool is_own_error = error != NULL && statistics_is_same_error(error, scripting->call_error);
+    counted_calls_record(scripting, is_own_error ? scripting->call_error : NULL);
+    shown_calls_record(scripting);
+}
+
 void scripting_run_one(struct scripting *scripting, const struct argument *arguments, uint32_t count,
                        struct reply *reply)
 {
     assert(scripting->running.count == 0); /* no script calls another one */
     script_output_clear(&scripting->writes);
     scripting->call_error[0] = '\0';
+    scripting->lack_of_room = NULL;
     scripting->script_selection = scripting->selection;
     const struct script_host host = script_calls_host(scripting);
     const struct script_commands commands = {
@@ -51,10 +68,7 @@ void scripting_run_one(struct scripting *scripting, const struct argument *argum
         script_commands_run(&commands, &request);
         scripting->running.count = 0;
         const char *text = (const char *)byte_buffer_front(reply->out) + begin;
-        const bool has_passed_error_on = byte_buffer_size(reply->out) > begin && text[0] == '-' &&
-                                         statistics_is_same_error(text + 1, scripting->call_error);
-        counted_calls_record(scripting, has_passed_error_on ? scripting->call_error : NULL);
-        shown_calls_record(scripting);
+        end_script(scripting, byte_buffer_size(reply->out) > begin && text[0] == '-' ? text + 1 : NULL);
         return;
     }
     script_commands_manage(&commands, &request, &change);

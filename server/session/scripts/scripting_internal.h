@@ -58,11 +58,12 @@ struct script_job {
     uint64_t term;      /* in which this node leads */
     bool records_reads; /* see script_reads.h */
     size_t read_records_bytes;
-    bool shows_calls;         /* to the monitors of another node: see shown_calls.c */
-    struct byte_buffer shown; /* the lines of the script that runs */
-    size_t shown_bytes;       /* of those that are in the output */
-    struct byte_buffer sums;  /* of the calls of the script that runs: see counted_calls.h */
-    size_t notes_bytes;       /* of lines and sums in the output */
+    bool shows_calls;                 /* to the monitors of another node: see shown_calls.c */
+    struct byte_buffer shown;         /* the lines of the script that runs */
+    size_t shown_bytes;               /* of those that are in the output */
+    struct byte_buffer sums;          /* of the calls of the script that runs: see counted_calls.h */
+    struct byte_buffer recorded_sums; /* of the scripts that have ended */
+    size_t notes_bytes;               /* of lines and sums in the output */
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;
     bool is_paused; /* then its slot is SLOT_READING. Between two turns only a paused job exists. */
@@ -117,8 +118,9 @@ struct scripting {
     bool was_stopped;                  /* nothing of it is kept */
     const char *excess; /* the error of one that wrote more than the log or the memory takes; or NULL */
     struct request_memory memory;
-    bool is_over_maxmemory; /* and so a script was refused before it ran */
-    uint32_t script_flags;  /* of the one that runs */
+    bool is_over_maxmemory;   /* and so a script was refused before it ran */
+    const char *lack_of_room; /* the error that a write of the script has got for that; or NULL */
+    uint32_t script_flags;    /* of the one that runs */
     bool changes_users, changes_scripts;
     char output_error[COMMAND_ERROR_BYTES_MAX];
     char call_error[64]; /* the last one that a command answered */

@@ -172,21 +172,26 @@ static void test_a_node_alone_refuses_what_grows_until_there_is_room(void **stat
 static void test_a_script_that_finds_no_room_halfway_does_nothing(void **state)
 {
     (void)state;
-    static const char *const MOVES[] = {
-        "EVAL \"return redis.call('RPUSH', 'done', redis.call('LPOP', 'jobs'))\" 0",
-        "EVAL \"redis.pcall('RPUSH', 'done', redis.call('LPOP', 'jobs')) return 1\" 0"};
     struct cluster *cluster = cluster_create_led(1, 4);
     struct cluster_node *node = cluster_node(cluster, 1);
     set_room(cluster, 1, CLUSTER_DISK_LOW);
     assert_string_equal(cluster_ask(node, "RPUSH jobs a"), ":1\r\n");
-    for (size_t i = 0; i < sizeof MOVES / sizeof *MOVES; i++) {
-        cluster_tell_leader(cluster, MOVES[i], "-OOM command not allowed");
-        assert_string_equal(cluster_ask(node, "LLEN jobs"), ":1\r\n");
-    }
-    /* One that is refused its first write may make room instead. */
-    assert_string_equal(
-        cluster_ask(node, "EVAL \"redis.pcall('SET', 'k', 1) return redis.call('DEL', 'jobs')\" 0"),
-        ":1\r\n");
+    cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'done', redis.call('LPOP', 'jobs'))\" 0",
+                        "-OOM command not allowed");
+    assert_string_equal(cluster_ask(node, "LLEN jobs"), ":1\r\n");
+
+    struct cluster_client *client = cluster_connect(node, 0);
+    cluster_send_lines(client,
+                       (const char *const[]){"MULTI", "LPOP jobs",
+                                             "EVAL \"redis.call('RPUSH', 'done', 'a')\" 0", "EXEC", NULL});
+    cluster_run(cluster, 100);
+    assert_non_null(strstr(cluster_received(client), "Nothing was carried out"));
+    assert_string_equal(cluster_ask(node, "LLEN jobs"), ":1\r\n");
+
+    /* One that deals with the error can make room. */
+    cluster_tell_leader(cluster,
+                        "EVAL \"redis.call('DEL', 'jobs') redis.pcall('SET', 'note', 1) return 1\" 0", ":1");
+    assert_string_equal(cluster_ask(node, "DBSIZE"), ":0\r\n");
     cluster_destroy(cluster);
 }
 

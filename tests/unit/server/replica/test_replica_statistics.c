@@ -140,6 +140,23 @@ static void test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_d
     }
 }
 
+static void test_a_follower_logs_the_denials_of_a_script_that_is_stopped(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 14);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    (void)cluster_ask(leader, "ACL SETUSER app on >secret ~k* +@all");
+    cluster_run(cluster, 500);
+    leader->clock_step_ns = 1000 * 1000;
+    struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
+    cluster_send(client, "AUTH app secret");
+    cluster_expect(client, "+OK\r\n");
+    cluster_send(client, "EVAL \"redis.pcall('GET','other') while true do end\" 0");
+    cluster_expect_prefix(client, "-ERR Script ran for too long");
+    expect_line(follower, "acl_access_denied_key:1\r");
+    cluster_destroy(cluster);
+}
+
 static void test_errors_are_counted_by_their_code_and_command(void **state)
 {
     (void)state;
@@ -385,6 +402,7 @@ int main(void)
         cmocka_unit_test(test_times_of_quick_successions_are_those_of_some),
         cmocka_unit_test(test_transactions_and_scripts_are_counted_once_in_a_cluster),
         cmocka_unit_test(test_a_follower_counts_and_logs_the_calls_of_scripts_as_the_leader_does),
+        cmocka_unit_test(test_a_follower_logs_the_denials_of_a_script_that_is_stopped),
         cmocka_unit_test(test_errors_are_counted_by_their_code_and_command),
         cmocka_unit_test(test_looks_at_keys_are_hits_and_misses),
         cmocka_unit_test(test_keys_that_expire_are_counted_by_the_leader),
