@@ -25,7 +25,8 @@ def requests(name, least):
 
 @pytest.mark.parametrize("joins", [False, True], ids=["forming", "joining"])
 def test_no_command_ends_a_node_without_data(joins):
-    with Cluster(start=False, plain=True, settings={"command-timeout": "200ms"}) as cluster:
+    # A node that knows no leader closes its standalone port some time after the election timeout.
+    with Cluster(start=False, plain=True, settings={"command-timeout": "200ms", "election-timeout": "30s"}) as cluster:
         node, absent = cluster.nodes[:2]
         node.start({"join": "%s:%d" % (absent.bus_host, absent.bus_port), "cluster": None} if joins else None)
         node.wait_for_administrator().close()
