@@ -417,6 +417,9 @@ void sim_verdict(struct sim *sim, bool canary)
         wait_until(sim, sim_consumers_settle, "clients of streams are not answered");
     }
     wait_until(sim, sim_feeds_are_done, "a reader of a feed does not catch up");
+    if (sim->knobs.subscribers > 0) { /* a node that is far behind serves them late. Publishers still write */
+        (void)comes_true(sim, all_equal);
+    }
     sim_channels_end(sim);
     wait_until(sim, sim_archive_has_caught_up, "an archive does not catch up");
     wait_until(sim, sim_compactions_are_over, "a compaction does not end");
