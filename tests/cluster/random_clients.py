@@ -318,12 +318,14 @@ class Round:
             mine, reference = (lines_between(side, mark[1].encode()) for side in (self.monitors[address].ours, self.monitors[address].theirs))
             assert mine == reference or not is_monitored(some, replies[-2]), f"the monitor of {client.name}\nkvd   {short(mine)}\nredis {short(reference)}"
 
-    def waits_at_other_type(self, client: Mirror) -> bool:
-        """Then its command gets -WRONGTYPE when it is sent again."""
+    def has_lost_its_key(self, client: Mirror) -> bool:
+        """Its key has another type now, or a stream without its consumer. So it shows that the command is sent again."""
         if not client.wait:
             return False
-        found = self.both.redis_probe.pipeline([("SELECT", self.database_of(client)), ("TYPE", client.wait.key), ("SELECT", 0)])[1]
-        return found not in ("none", {"group": "stream"}.get(client.wait.kind, client.wait.kind))
+        kind, key = client.wait.kind, client.wait.key
+        _, found, consumers, _ = self.both.redis_probe.pipeline([("SELECT", self.database_of(client)), ("TYPE", key),
+                                                                 ("XINFO", "CONSUMERS", key, "g"), ("SELECT", 0)])
+        return client.name not in str(consumers) if kind == "group" else found not in ("none", kind)
 
     def prepare_gateways(self) -> list[Mirror]:
         """For a failover, which a slow handover causes too. Returns their clients."""
@@ -334,7 +336,7 @@ class Round:
         clients = [client for client in self.clients if both.place(client.address) == "gateway"]
         for client in clients:  # a waiter queues up again: another worker may get the next job, and none is lost
             shares_key = client.wait and any(one.wait and one.wait.key == client.wait.key for one in both.waiters() if one is not client)
-            if shares_key or self.waits_at_other_type(client) or (client.subscriptions and FAILOVERS_LOSE_MESSAGES):
+            if shares_key or self.has_lost_its_key(client) or (client.subscriptions and FAILOVERS_LOSE_MESSAGES):
                 self.finish(client)
         both.settle()
         return clients
