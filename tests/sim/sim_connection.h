@@ -33,7 +33,7 @@ struct sim_connection {
     struct replica_client *handle; /* NULL: not accepted yet, or gone */
     bool accepted;
     bool is_plain;     /* came to the listener of clients that know no clusters */
-    bool is_sent_away; /* as a plain one, by a node that has known no leader for seconds */
+    bool is_sent_away; /* as a plain one, by a node that has known no leader or is behind for seconds */
     bool met_outage;   /* its node was in that state; it may be closed only after its last reply */
     bool is_from_gateway;
     bool is_killed; /* CLIENT KILL has been sent for it */

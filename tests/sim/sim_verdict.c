@@ -317,9 +317,9 @@ static void check_leader_stays(struct sim *sim)
     if (sim->knobs.link_bytes_per_ms == 0) {
         return;
     }
-    sim_priorities_settle(sim);
     uint64_t timeout_us = sim->knobs.election_timeout_ms * 1000;
-    sim_run_until(sim, sim->now_us + timeout_us * UNDISTURBED_TIMEOUTS);
+    sim_run_until(sim, sim->now_us + timeout_us * UNDISTURBED_TIMEOUTS); /* an election may be under way */
+    sim_priorities_settle(sim);
     wait_until(sim, is_led, "there is no leader while the links are slow");
     const struct sim_node *leader = sim_find_leader(sim);
     uint64_t term = raft_get_term(sim_node_raft(leader));
