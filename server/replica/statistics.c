@@ -1,9 +1,9 @@
 /* statistics.c: counts commands, their times and their errors.
  *
  * A command is counted once, by the node that answers it; so is each that stands in a transaction or that a
- * script calls (counted_calls.h). Entries that followers apply, or that are applied again
- * after a start, do not count. Times come from replica_io.clock_ns; without it they are 0. Only INFO and its
- * like depend on any of this.
+ * script calls (counted_calls.h). Entries that followers apply, or that are applied again after a start, do
+ * not count, but for the keys that expire or are evicted in them. Times come from replica_io.clock_ns;
+ * without it they are 0. Only INFO and its like depend on any of this.
  */
 #include "statistics.h"
 
