@@ -302,7 +302,7 @@ struct command_context {
         uint32_t capitals;                           /* in its name as it was sent: see command_spell() */
         const struct command *sent;                  /* by the client; NULL: this command */
         const char *counted_error; /* of a script's command: if the reply is the same, it counts once */
-        uint64_t nanoseconds;      /* out, if they are elsewhere */
+        uint64_t nanoseconds;      /* out, only with are_elsewhere: how long it took */
         bool are_elsewhere;        /* it counts on the node whose client gets the reply */
     } counts;
 

@@ -32,7 +32,7 @@ struct persistence {
     bool log_room_was_tried; /* an empty write has tried to make room since the first of them came back */
     uint64_t persisted_sequence;
     struct held_message *held_first, *held_last;
-    uint64_t unwanted_index; /* the log is to begin behind this entry, whoever still lacks it */
+    uint64_t unwanted_index; /* entries up to this one are dropped, even if a member lacks them */
     uint32_t reads_out;      /* LOG_READ jobs that are running */
 };
 

@@ -154,8 +154,8 @@ class MirroredCluster:
         """Sends them at once, and compares their replies."""
         self.log += [(f"{mirror.name} {'+' if place else '>'}", request) for place, request in enumerate(requests)]
         self.tally[f"requests at a {self.place(mirror.address)} in RESP{mirror.protocol}"] += len(requests)
-        # Redis counts the pop of a waiter as a write of the client that wakes it, and 7.0 invalidates nothing for that of a list.
-        # The second shows only if that client's transaction or script reads the list behind its push.
+        # Redis counts the pop of a waiter as a write of the client that wakes it. That matters with NOLOOP.
+        # Redis 7.0 also invalidates nothing when a waiter pops from a list. That matters if a transaction or script pushes and then reads.
         if mirror.cache and (mirror.cache.is_noloop or any(request[0].startswith(("EXEC", "EVAL", "FCALL")) for request in requests)):
             mirror.cache.loose |= {encode_argument(word) for waiter in self.waiters() for word in waiter.unanswered[0]}
         mirror.send(list(requests))

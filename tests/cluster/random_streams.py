@@ -106,7 +106,7 @@ class StreamCommands:
             return False
         if self.is_for_redis_7_0 and request[0] == "XSETID":  # it may go back behind a deleted entry
             return request[2:3] == (self.ms + 1,)
-        if self.is_for_redis_7_0 and request[0] == "XDEL":  # so no deleted entry is ahead of these
+        if self.is_for_redis_7_0 and request[0] == "XDEL":  # then XSETID never goes back behind a deleted entry
             return all(int(ms) <= self.ms for word in request[2:] for ms in re.findall(r"\d+", str(word))[:1])
         if self.is_for_redis_7_0 and request[0] == "XADD":  # it has another error when a sequence number overflows
             return not any(str(word).endswith(f"-{HIGHEST}") for word in request)

@@ -176,7 +176,6 @@ static void run_flush(const struct data_call *call)
     data_answer_ok(call);
 }
 
-/* It changes places with the one that is not there. */
 /* A reader that missed the key meanwhile may have looked where it was before. */
 static void move_key(const struct data_call *call, struct data_key *key, uint8_t database)
 {
@@ -184,6 +183,7 @@ static void move_key(const struct data_call *call, struct data_key *key, uint8_t
     key->gone_us = key->gone_us < call->asker.asked_us ? key->gone_us : UINT64_MAX;
 }
 
+/* It changes places with the one that is not there. */
 static void run_move(const struct data_call *call)
 {
     struct data_model *model = call->model;

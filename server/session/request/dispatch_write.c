@@ -63,7 +63,7 @@ static inline enum begin_result propose(struct replica *replica, const struct re
         return WAIT_ROOM;
     }
     if (is_never_refused(request) && versions_needed(replica, &request->call) > versions_agreed(replica)) {
-        return WAIT_LEADER; /* a member has come since it was asked for. No entry could take it now */
+        return WAIT_LEADER; /* a member that was added meanwhile may not know this command */
     }
     if (!replica_leads(replica)) {
         return dispatch_forward(replica, request);

@@ -11,7 +11,7 @@
 #include <endian.h>
 #include <string.h>
 
-/* When a script has so many sums, further denials go to the leader's ACL LOG. Only they have no bound. */
+/* A script can be denied any number of keys. Beyond this size of its sums, the leader logs the denials. */
 enum { DENIALS_BYTES_MAX = 16 * 1024 };
 
 enum sum_kind {

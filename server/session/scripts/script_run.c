@@ -26,8 +26,8 @@ static const char *refuse_growth(const struct replica *replica, const struct arg
                : disk_space_refuses_growth(replica);
 }
 
-/* `error`: its reply, if that is one. In Redis no script fails halfway for want of room. So here nothing is
- * carried out of one that does, nor of its transaction. */
+/* `error`: the script's reply if that is an error, else NULL. Redis never stops a script halfway for lack of
+ * room. kvd has to, so it undoes the script and its transaction. */
 static void end_script(struct scripting *scripting, const char *error)
 {
     if (error != NULL && scripting->lack_of_room != NULL && scripting->has_written &&
