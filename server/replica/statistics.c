@@ -158,24 +158,46 @@ static void note_removed_keys(struct replica *replica, const struct command_cont
     }
 }
 
+struct timing {
+    uint64_t nanoseconds;
+    uint64_t calls; /* that it stands for; 0: the call was not timed */
+};
+
+/* `sampling`: NULL if the command is always timed. */
+static inline struct timing run_timed(const struct replica *replica, struct command_context *context,
+                                      const struct command_sampling *sampling)
+{
+    const uint64_t calls = sampling == NULL ? 1 : (uint64_t)sampling->untimed + 1;
+    if (sampling != NULL && sampling->timed_ms == replica->now_ms && calls < COMMAND_TIMED_EVERY) {
+        command_run(context);
+        return (struct timing){0};
+    }
+    const uint64_t begun_ns = statistics_clock_ns(replica);
+    command_run(context);
+    return (struct timing){statistics_clock_ns(replica) - begun_ns, calls};
+}
+
+static void note_sample(const struct replica *replica, struct command_sampling *sampling,
+                        struct timing timing)
+{
+    sampling->untimed = timing.calls > 0 ? 0 : sampling->untimed + 1;
+    sampling->timed_ms = replica->now_ms;
+}
+
 /* Only the slow log is this node's. `count`: NULL if the command is always timed. */
 static void run_for_other_node(struct replica *replica, struct command_context *context,
                                const struct client_info *client, struct command_count *count)
 {
-    const uint64_t stands_for = count == NULL ? 1 : (uint64_t)count->untimed_elsewhere + 1;
-    const bool is_timed =
-        count == NULL || count->timed_elsewhere_ms != replica->now_ms || stands_for == COMMAND_TIMED_EVERY;
-    const uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
-    command_run(context);
-    const uint64_t nanoseconds = is_timed ? statistics_clock_ns(replica) - begun_ns : 0;
+    const struct timing timing =
+        run_timed(replica, context, count == NULL ? NULL : &count->sampling_elsewhere);
     if (count != NULL) {
-        count->untimed_elsewhere = is_timed ? 0 : count->untimed_elsewhere + 1;
-        count->timed_elsewhere_ms = replica->now_ms;
+        note_sample(replica, &count->sampling_elsewhere, timing);
     }
-    if (is_timed) {
-        slow_commands_note(replica, &replica->statistics->commands, context, client, nanoseconds / 1000);
+    if (timing.calls > 0) {
+        slow_commands_note(replica, &replica->statistics->commands, context, client,
+                           timing.nanoseconds / 1000);
     }
-    context->counts.nanoseconds = nanoseconds * stands_for;
+    context->counts.nanoseconds = timing.nanoseconds * timing.calls;
     if (!answers_keys(context)) {
         context->counts.keys_found = context->counts.keys_missed = 0;
     }
@@ -202,11 +224,7 @@ void statistics_run(struct replica *replica, struct command_context *context,
         run_for_other_node(replica, context, client, count);
         return;
     }
-    uint64_t stands_for = count == NULL ? 1 : (uint64_t)count->untimed + 1;
-    bool is_timed = count == NULL || count->timed_ms != replica->now_ms || stands_for == COMMAND_TIMED_EVERY;
-    uint64_t begun_ns = is_timed ? statistics_clock_ns(replica) : 0;
-    command_run(context);
-    uint64_t nanoseconds = is_timed ? statistics_clock_ns(replica) - begun_ns : 0;
+    const struct timing timing = run_timed(replica, context, count == NULL ? NULL : &count->sampling);
     if (context->read.met_due_key || context->trial.would_change || context->users.are_asked_for ||
         context->write.blocks || (context->map != NULL && map_has_missed(context->map))) {
         return; /* it will be run again */
@@ -214,12 +232,11 @@ void statistics_run(struct replica *replica, struct command_context *context,
     if (count == NULL) {
         count = statistics_count(replica, command, context->counts.subcommand);
     } else {
-        count->untimed = is_timed ? 0 : count->untimed + 1;
-        count->timed_ms = replica->now_ms;
+        note_sample(replica, &count->sampling, timing);
     }
     count->calls++;
-    if (is_timed) {
-        note_time(replica, context, client, count, nanoseconds, stands_for);
+    if (timing.calls > 0) {
+        note_time(replica, context, client, count, timing.nanoseconds, timing.calls);
     }
     if (byte_buffer_size(out) > before) {
         note_answer(statistics, context, count, (const char *)byte_buffer_front(out) + before);
@@ -243,7 +260,7 @@ static void reset_commands(struct command_statistics *commands)
         if (commands->counts_before[i] == NULL) {
             commands->counts_before[i] = allocate(sizeof *commands->counts_before[i]);
         }
-        commands->counts[i]->untimed = 0; /* no later call stands for them */
+        commands->counts[i]->sampling.untimed = 0; /* no later call stands for them */
         *commands->counts_before[i] = *commands->counts[i];
     }
     for (uint32_t i = 0; i < commands->errors_count; i++) {

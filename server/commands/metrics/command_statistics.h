@@ -26,12 +26,16 @@ enum {
 
 enum { COMMAND_TIMED_EVERY = 16 };
 
-struct command_count {
-    uint64_t calls;
+/* Quick calls are sampled: one that is timed stands for the untimed ones before it. */
+struct command_sampling {
     uint64_t timed_ms; /* when one was timed last */
     uint32_t untimed;
-    uint32_t untimed_elsewhere; /* the same two for calls that count at another node */
-    uint64_t timed_elsewhere_ms;
+};
+
+struct command_count {
+    uint64_t calls;
+    struct command_sampling sampling;
+    struct command_sampling sampling_elsewhere; /* of calls that count at another node */
     uint64_t rejected;           /* refused before they ran: wrong arguments, sent to another node ... */
     uint64_t failed;             /* ran, and answered an error */
     struct time_histogram times; /* of all calls but the `untimed` last ones */

@@ -29,7 +29,7 @@ static void append_reply(struct reply *reply, const struct byte_buffer *ready)
 static void write_count(void *text, const char *name, const struct command_count *count)
 {
     double microseconds = (double)count->times.nanoseconds / 1000;
-    uint64_t timed = count->calls - count->untimed;
+    uint64_t timed = count->calls - count->sampling.untimed;
     command_text_append(text, "cmdstat_%s:calls=%llu,usec=%.0f,usec_per_call=%.2f,", name, (ull)count->calls,
                         microseconds, timed == 0 ? 0 : microseconds / (double)timed);
     command_text_append(text, "rejected_calls=%llu,failed_calls=%llu\r\n", (ull)count->rejected,
@@ -201,7 +201,7 @@ static void write_histogram(void *histograms_pointer, const char *name, const st
     struct histograms *histograms = histograms_pointer;
     struct reply *reply = &histograms->reply;
     uint64_t powers[32], seen[32], before = 0;
-    uint64_t timed = count->calls - count->untimed;
+    uint64_t timed = count->calls - count->sampling.untimed;
     size_t used = 0;
     if (timed == 0) {
         return;
@@ -215,7 +215,7 @@ static void write_histogram(void *histograms_pointer, const char *name, const st
         before = below;
     }
     if (used > 0) {
-        seen[used - 1] += count->untimed;
+        seen[used - 1] += count->sampling.untimed;
     }
     histograms->count++;
     reply_bulk_text(reply, name);

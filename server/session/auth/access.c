@@ -156,8 +156,9 @@ void access_become(struct replica_client *client, struct user_account *account)
 
 /* ---- what it may do ------------------------------------------------------------------------------ */
 
-void access_log(struct replica_client *client, struct acl_log_event event, uint32_t count)
+void access_log(struct replica_client *client, struct acl_log_event event)
 {
+    const uint64_t count = 1 + (uint64_t)event.repeats;
     const struct replica *replica = client->replica;
     struct acl_log *log = &replica->sessions->access->log;
     struct byte_buffer text = {0};
@@ -171,7 +172,6 @@ void access_log(struct replica_client *client, struct acl_log_event event, uint3
     counts->denied_keys_total += event.reason == ACL_LOG_KEY ? count : 0;
     counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL ? count : 0;
     log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
-    event.repeats = count - 1;
     acl_log_add(log, &event);
     byte_buffer_deinit(&text);
 }
@@ -189,7 +189,7 @@ static void log_denial(struct replica_client *client, const struct rights_denial
     if (place == RIGHTS_IN_SCRIPT && client->access->log_script_denial != NULL) {
         client->access->log_script_denial(client, event);
     } else {
-        access_log(client, event, 1);
+        access_log(client, event);
     }
 }
 

@@ -68,8 +68,8 @@ struct user_account *access_find_login(const struct access *access, struct ticke
 /* The account is held. */
 bool access_allows_account(struct user_account *account, const struct command_call *call);
 
-/* For ACL LOG, which gets to know the client and the time here. It has happened `count` times. */
-void access_log(struct replica_client *client, struct acl_log_event event, uint32_t count);
+/* For ACL LOG, which gets to know the client and the time here. */
+void access_log(struct replica_client *client, struct acl_log_event event);
 
 /* In slot.judged, of a client's last request: it was refused when it came, and comes again (arrival.c). */
 #define ACCESS_COMES_AGAIN UINT32_MAX

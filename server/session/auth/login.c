@@ -35,7 +35,7 @@ static void log_failure(const struct command_context *context, const struct argu
         .object = argument_of_text(object),
         .user = *name,
     };
-    access_log(context->session.handle, event, 1);
+    access_log(context->session.handle, event);
 }
 
 enum command_login login_run(struct command_context *context, const struct argument *user,

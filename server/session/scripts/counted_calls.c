@@ -114,7 +114,7 @@ void counted_calls_note_denial(struct replica_client *client, struct acl_log_eve
 {
     struct scripting *scripting = client->replica->sessions->scripting;
     if (byte_buffer_size(&scripting->job.sums) > DENIALS_BYTES_MAX) {
-        access_log(client, event, 1);
+        access_log(client, event);
         return;
     }
     event.object.size = min_u64(event.object.size, ACL_LOG_TEXT_BYTES_MAX);
@@ -165,13 +165,13 @@ static void take_calls(struct replica *replica, const struct sum *sum, struct ar
 static void take_denials(struct replica_client *client, const struct sum *sum, struct argument object)
 {
     const struct user_account *account = client->access->account;
-    if (account != NULL && sum->subject <= ACL_LOG_CHANNEL) {
+    if (account != NULL && sum->count > 0 && sum->subject <= ACL_LOG_CHANNEL) {
         access_log(client,
                    (struct acl_log_event){.reason = (enum acl_log_reason)sum->subject,
                                           .context = ACL_LOG_LUA,
                                           .object = object,
-                                          .user = {(const uint8_t *)account->name, account->name_size}},
-                   sum->count);
+                                          .user = {(const uint8_t *)account->name, account->name_size},
+                                          .repeats = sum->count - 1});
     }
 }
 

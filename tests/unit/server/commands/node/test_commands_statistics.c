@@ -70,7 +70,7 @@ static void histograms_count_up_in_powers_of_two(void **state)
     count(testing, &get, "get", 2, 900);
     count(testing, &get, "get", 1, 5000);
     get.calls += 2; /* which were not timed */
-    get.untimed = 2;
+    get.sampling.untimed = 2;
     count(testing, &list, "client|list", 1, 1025);
     const char *of_get =
         "$3\r\nget\r\n*4\r\n$5\r\ncalls\r\n:5\r\n$14\r\nhistogram_usec\r\n*4\r\n:1\r\n:2\r\n:8\r\n:5\r\n";
