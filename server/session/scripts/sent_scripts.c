@@ -40,13 +40,22 @@ static bool leaves_room(const struct scripting *scripting)
            SCRIPT_OUTPUT_BYTES_MAX / 2;
 }
 
+/* The scripts of a library fit into the reserve of a full disk. Those that free room must stay known. */
+static bool disk_has_room(const struct scripting *scripting, const struct script_texts *unkept)
+{
+    enum { RESERVE_BYTES = 512 * 1024 };
+    const struct script_store *store = &scripting->state.store;
+    return (has_sent_texts(scripting) && store->sent.bytes + unkept->bytes <= RESERVE_BYTES) ||
+           disk_space_refuses_growth(scripting->replica) == NULL;
+}
+
 bool sent_scripts_are_due(struct scripting *scripting)
 {
     const struct script_texts *unkept = sent_scripts_unkept(scripting);
     const bool is_store_wrong =
         scripting->was_stopped && scripting->changes_scripts; /* until the next round */
     return unkept->count > 0 && !is_store_wrong && leaves_room(scripting) &&
-           disk_space_refuses_growth(scripting->replica) == NULL &&
+           disk_has_room(scripting, unkept) &&
            (has_sent_texts(scripting) ||
             scripting->state.store.bytes + unkept->bytes <= SCRIPT_STORE_SENT_BYTES_MAX);
 }

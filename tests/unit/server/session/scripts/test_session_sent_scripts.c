@@ -160,20 +160,38 @@ static void test_under_older_rules_texts_are_kept_as_loaded_ones_while_there_is_
     cluster_destroy(cluster);
 }
 
-static void test_a_text_that_met_full_disks_is_kept_when_there_is_room(void **state)
+static void set_room(struct cluster *cluster, enum cluster_disk_room room)
+{
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_node(cluster, id)->room = room;
+    }
+    (void)cluster_ask(cluster_find_leader(cluster), "SET k v");
+    cluster_run(cluster, 10000);
+    cluster_tell_leader(cluster, "SET k v", room == CLUSTER_DISK_LOW ? "-" : "+OK");
+}
+
+static void test_a_few_texts_are_kept_on_full_disks(void **state)
 {
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 1);
-    static const enum cluster_disk_room ROOMS[] = {CLUSTER_DISK_LOW, CLUSTER_DISK_ROOMY};
-    for (int i = 0; i < 2; i++) {
-        for (uint64_t id = 1; id <= 3; id++) {
-            cluster_node(cluster, id)->room = ROOMS[i];
-        }
-        (void)cluster_ask(cluster_find_leader(cluster), "SET k v");
-        cluster_run(cluster, 10000);
-        cluster_tell_leader(cluster, "SET k v", i == 0 ? "-" : "+OK");
-        cluster_tell_leader(cluster, i == 0 ? "EVAL \"return 1\" 0" : "EVAL \"return 2\" 0", ":");
-    }
+    set_room(cluster, CLUSTER_DISK_LOW);
+    cluster_tell_leader(cluster, "EVAL \"return 1\" 0", ":");
+    fail_over(cluster);
+    assert_string_equal(ask_exists(cluster, "return 1"), KNOWN);
+    cluster_destroy(cluster);
+}
+
+static void test_more_texts_that_met_full_disks_are_kept_when_there_is_room(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    flood(cluster, "DBSIZE");
+    set_room(cluster, CLUSTER_DISK_LOW);
+    const uint64_t index = raft_last_index(replica_raft(cluster_find_leader(cluster)->replica));
+    cluster_tell_leader(cluster, "EVAL \"return 1\" 0", ":");
+    assert_int_equal(raft_last_index(replica_raft(cluster_find_leader(cluster)->replica)), index);
+    set_room(cluster, CLUSTER_DISK_ROOMY);
+    cluster_tell_leader(cluster, "EVAL \"return 2\" 0", ":");
     fail_over(cluster);
     assert_string_equal(ask_exists(cluster, "return 1"), KNOWN);
     cluster_destroy(cluster);
@@ -187,7 +205,8 @@ int main(void)
         cmocka_unit_test(test_a_read_needs_an_entry_only_while_its_text_is_new),
         cmocka_unit_test(test_a_flood_of_texts_pushes_out_only_unused_ones_of_its_kind),
         cmocka_unit_test(test_under_older_rules_texts_are_kept_as_loaded_ones_while_there_is_room),
-        cmocka_unit_test(test_a_text_that_met_full_disks_is_kept_when_there_is_room),
+        cmocka_unit_test(test_a_few_texts_are_kept_on_full_disks),
+        cmocka_unit_test(test_more_texts_that_met_full_disks_are_kept_when_there_is_room),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
