@@ -55,5 +55,7 @@ void cluster_setting_change(struct map *map, enum cluster_setting setting, uint6
 /* A CONFIG that sets some of these, has no error, and changes nothing of one node alone. *has_only_defaults:
  * it sets them to what they are in a cluster that has never set any. */
 bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count, bool *has_only_defaults);
+/* A CONFIG SET that names settings of shared_row.h, and none that is about one machine. */
+bool command_config_is_shared(const struct argument *arguments, uint32_t count);
 
 #endif

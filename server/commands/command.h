@@ -47,6 +47,7 @@ enum {
     COMMAND_RULES_VERSION_OF_EVICTION = 9,
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
+    COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
     COMMAND_RULES_VERSION_OF_TICKET_USERS = 10, /* a blocking pop names its user */
     COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10, /* the row of scripts has those of EVAL apart */
     COMMAND_RULES_VERSION_MIN = 1,              /* the oldest that this kvd can go by */
@@ -90,7 +91,7 @@ enum command_flag {
     /* other commands are inside, which transaction_walk.h finds: EXEC as it is run, what a script did */
     COMMAND_TRANSACTION = 1 << 21,
     /* The session runs it on the leader, and only what it did goes into the log: EVAL and its like, SCRIPT,
-     * FUNCTION, and an EXEC or ACL that needs this */
+     * FUNCTION, and an EXEC, ACL, CLIENT or CONFIG that needs this */
     COMMAND_RUNS_SCRIPT = 1 << 22,
     COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets, sorted sets or streams */
     /* A write that may change many more elements than it names, if it has arguments behind its key. It is
@@ -216,6 +217,7 @@ struct command_upload {
     uint64_t memory_bytes_max;       /* request-memory of the node that took the request */
 };
 
+struct command_call;
 struct replica;
 struct replica_client;
 struct reply_stream;
@@ -320,6 +322,9 @@ struct command_context {
             struct command_context *context); /* runs a command of a transaction, and counts it */
         void (*run_script)(
             struct command_context *context); /* EVAL and its like; NULL: they cannot run here */
+        /* Gives the log a change for all nodes (shared_row.h). NULL: the command is about this node. */
+        void (*share)(struct command_context *context, const struct command_call *change);
+        uint64_t cluster; /* with `share`: a part of its id */
     } session;
 
     /* Commands with COMMAND_LOCAL. */
@@ -569,6 +574,9 @@ enum { COMMAND_OPCODE_GATEWAY = 919 };
 enum { COMMAND_OPCODE_EVICT = 920 };
 /* Internal: earlier commands of the log are skipped (server/entries/skips.h). */
 enum { COMMAND_OPCODE_SKIP = 921 };
+/* Internal: a CLIENT PAUSE or CONFIG SET for all nodes; what each leaves in the log (shared_row.h). */
+enum { COMMAND_OPCODE_LED_CLIENT = 922, COMMAND_OPCODE_LED_CONFIG = 923 };
+enum { COMMAND_OPCODE_SHARE_PAUSE = 924, COMMAND_OPCODE_SHARE_SETTING = 925 };
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

@@ -248,12 +248,12 @@ void forwarding_note_term(struct replica *replica, uint64_t term)
     }
 }
 
-void forwarding_judge_anew(struct replica *replica)
+void forwarding_judge_anew(struct replica *replica, bool also_scripts)
 {
     struct forwarding *forwarding = replica->forwarding;
     for (uint64_t n = forwarding->first; n < forwarding->end; n++) {
         if (n >= forwarding->first && find_forwarded(forwarding, n)->encoded != NULL &&
-            !find_forwarded(forwarding, n)->is_script) {
+            (also_scripts || !find_forwarded(forwarding, n)->is_script)) {
             return_forwarded(replica, n);
         }
     }

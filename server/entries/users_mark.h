@@ -8,6 +8,9 @@
  * - Commands that travel to the leader name the users that they were judged by, and the leader takes them
  *   only if its own are the same. So when their node applies a change, those of which nothing was heard are
  *   in no log, and are judged anew (forwarding_judge_anew()).
+ *
+ * A pause or a setting for all nodes (shared_row.h) decides who may do what, too. It counts as a change of
+ * users here.
  */
 #ifndef USERS_MARK_H
 #define USERS_MARK_H

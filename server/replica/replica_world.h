@@ -13,6 +13,7 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct argument;
 struct data_directory;
 struct replica_client;
 
@@ -103,6 +104,8 @@ struct replica_io {
     void (*fill_random)(void *context, uint8_t *bytes, size_t size);
     /* Gives memory that is free back to the system, for MEMORY PURGE. May be NULL. */
     void (*release_memory)(void *context);
+    /* Puts a name and a value in force that a client has set for all nodes. May be NULL. */
+    void (*take_setting)(void *context, const struct argument *pair);
     /* Remove all maps but the live one from the disk. May be NULL. */
     void (*map_replaced)(void *context);
 };

@@ -129,8 +129,8 @@ static bool has_fingerprint(const struct skip_rule *rule)
 
 static bool is_name(const char *what)
 {
-    for (int opcode = COMMAND_OPCODE_PURGE; opcode < COMMAND_OPCODE_SKIP; opcode++) {
-        if (strcmp(command_by_opcode((uint16_t)opcode)->name, what) == 0) {
+    for (uint16_t opcode = COMMAND_OPCODE_PURGE; command_by_opcode(opcode) != NULL; opcode++) {
+        if (opcode != COMMAND_OPCODE_SKIP && strcmp(command_by_opcode(opcode)->name, what) == 0) {
             return true;
         }
     }

@@ -83,6 +83,7 @@ void runtime_fill_changeable(const struct config *config, struct replica_options
 /* What members may prove, by the settings. */
 struct bus_ways runtime_bus_ways(const struct runtime *runtime);
 struct node_view_settings runtime_settings(struct runtime *runtime);
+void runtime_take_setting(void *context, const struct argument *pair); /* for replica_io */
 void runtime_put_in_force(struct runtime *runtime);
 /* If there may be fewer than was set. */
 void runtime_warn_of_clients(const struct runtime *runtime);

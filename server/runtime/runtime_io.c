@@ -242,6 +242,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .clock_ns = io_clock_ns,
         .wall_clock_us = io_wall_clock_us,
         .fill_random = io_fill_random,
+        .take_setting = runtime_take_setting,
         .release_memory = io_release_memory,
         .send_snapshot = io_send_snapshot,
         .start_backup = io_start_backup,

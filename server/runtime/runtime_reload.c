@@ -132,4 +132,5 @@ void runtime_reload(struct runtime *runtime)
         reload(runtime, &parts[i]);
     }
     runtime_put_in_force(runtime);
+    replica_take_settings_again(runtime->loop.replica);
 }

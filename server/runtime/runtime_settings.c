@@ -1,4 +1,4 @@
-/* runtime_settings.c: CONFIG GET and SET for kvd's own settings. */
+/* runtime_settings.c: CONFIG GET and SET for kvd's own settings, and values that were set for all nodes. */
 #include "allocate.h"
 #include "runtime_internal.h"
 
@@ -72,37 +72,78 @@ static uint32_t find_idle_password(const struct runtime *runtime, const struct c
     return i < count && replica_has_other_password(runtime->loop.replica, hidden + 1) ? i : count;
 }
 
-static bool make_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count,
-                         uint32_t *wrong, char *problem, size_t problem_bytes)
-{
-    const uint32_t idle = find_idle_password(runtime, changes, count);
+/* Each of the next three takes changes. False: `problem` says why not, and *wrong which one it is about. */
+typedef bool changes_function(struct runtime *runtime, const struct config_change *changes, uint32_t count,
+                              uint32_t *wrong, char *problem, size_t problem_bytes);
 
-    if (idle < count) {
-        *wrong = idle * 2;
+static bool check_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count,
+                          uint32_t *wrong, char *problem, size_t problem_bytes)
+{
+    *wrong = find_idle_password(runtime, changes, count);
+    if (*wrong < count) {
         (void)snprintf(problem, problem_bytes,
                        "only the passwords count that ACL has given the user default: change them by ACL "
                        "SETUSER default, and then requirepass");
         return false;
     }
-    for (uint32_t i = 0; i < count; i++) {
-        if (config_doubts_change(&changes[i], problem, problem_bytes)) {
-            *wrong = i * 2;
+    for (*wrong = 0; *wrong < count; ++*wrong) {
+        if (config_doubts_change(&changes[*wrong], problem, problem_bytes)) {
             return false;
         }
     }
-    const bool have_changed = config_change(runtime->config, changes, count, wrong, problem, problem_bytes);
-
-    *wrong *= 2;
-    if (have_changed) {
-        read_tls_if_changed(runtime, changes, count);
-        runtime_put_in_force(runtime);
-        log_changes(runtime, changes, count);
-    }
-    return have_changed;
+    return config_could_change(runtime->config, changes, count, wrong, problem, problem_bytes);
 }
 
-static bool change(void *context, const struct argument *pairs, uint32_t count, uint32_t *wrong,
-                   char *problem, size_t problem_bytes)
+static bool make_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count,
+                         uint32_t *wrong, char *problem, size_t problem_bytes)
+{
+    if (!check_changes(runtime, changes, count, wrong, problem, problem_bytes) ||
+        !config_change(runtime->config, changes, count, wrong, problem, problem_bytes)) {
+        return false;
+    }
+    read_tls_if_changed(runtime, changes, count);
+    runtime_put_in_force(runtime);
+    log_changes(runtime, changes, count);
+    return true;
+}
+
+/* Whoever wrote another value into this node's settings has to learn that it does not count. */
+static bool take_change(struct runtime *runtime, const struct config_change *change, uint32_t count,
+                        uint32_t *wrong, char *problem, size_t problem_bytes)
+{
+    char before[CONFIG_TEXT_BYTES_MAX], after[CONFIG_TEXT_BYTES_MAX];
+    struct log_fields fields = {0};
+    uint32_t place = 0;
+
+    while (config_name(place) != NULL && strcmp(config_name(place), change->name) != 0) {
+        place++;
+    }
+    if (config_name(place) != NULL) {
+        config_write_value(runtime->config, place, before);
+    }
+    if (!config_change(runtime->config, change, count, wrong, problem, problem_bytes)) {
+        return false;
+    }
+    config_write_value(runtime->config, place, after);
+    if (strcmp(before, after) == 0) {
+        return true;
+    }
+    const char *origin = runtime->config->origins[place];
+    runtime_put_in_force(runtime);
+    log_fields_add_text(&fields, "name", change->name);
+    log_fields_add_text(&fields, "value", after);
+    log_fields_add_text(&fields, "reason", "CONFIG SET: for the cluster");
+    if (origin != NULL) {
+        log_fields_add_text(&fields, "overrides", origin);
+    }
+    log_event(&runtime->log, origin != NULL ? REPLICA_LOG_WARNING : REPLICA_LOG_INFO, "setting-changed",
+              fields.text);
+    return true;
+}
+
+/* *wrong becomes the place of a name among the pairs. */
+static bool call_with_texts(changes_function *function, struct runtime *runtime, const struct argument *pairs,
+                            uint32_t count, uint32_t *wrong, char *problem, size_t problem_bytes)
 {
     char *words[2 * CHANGES_MAX] = {0};
     struct config_change changes[CHANGES_MAX] = {0};
@@ -111,22 +152,51 @@ static bool change(void *context, const struct argument *pairs, uint32_t count, 
     for (uint32_t i = 0; i < count && are_fine; i++) {
         are_fine = i < 2 * CHANGES_MAX && (words[i] = copy_word(&pairs[i])) != NULL;
         if (!are_fine) {
-            *wrong = i / 2 * 2;
+            *wrong = i / 2;
             (void)snprintf(problem, problem_bytes, "is too long");
         } else if (i % 2 == 1) {
             changes[i / 2] = (struct config_change){words[i - 1], words[i]};
         }
     }
-    are_fine = are_fine && make_changes(context, changes, count / 2, wrong, problem, problem_bytes);
+    are_fine = are_fine && function(runtime, changes, count / 2, wrong, problem, problem_bytes);
+    *wrong *= 2;
     for (uint32_t i = 0; i < 2 * CHANGES_MAX; i++) {
         free(words[i]);
     }
     return are_fine;
 }
 
+static bool change(void *context, const struct argument *pairs, uint32_t count, uint32_t *wrong,
+                   char *problem, size_t problem_bytes)
+{
+    return call_with_texts(make_changes, context, pairs, count, wrong, problem, problem_bytes);
+}
+
+static bool check(void *context, const struct argument *pairs, uint32_t count, uint32_t *wrong, char *problem,
+                  size_t problem_bytes)
+{
+    return call_with_texts(check_changes, context, pairs, count, wrong, problem, problem_bytes);
+}
+
+/* The leader has checked it, but by its own other settings. */
+void runtime_take_setting(void *context, const struct argument *pair)
+{
+    struct runtime *runtime = context;
+    char problem[CONFIG_TEXT_BYTES_MAX], name[CONFIG_TEXT_BYTES_MAX];
+    struct log_fields fields = {0};
+    uint32_t wrong = 0;
+
+    if (!call_with_texts(take_change, runtime, pair, 2, &wrong, problem, sizeof problem)) {
+        (void)snprintf(name, sizeof name, "%.*s", (int)pair[0].size, (const char *)pair[0].bytes);
+        log_fields_add_text(&fields, "name", name);
+        log_fields_add_text(&fields, "reason", problem);
+        log_event(&runtime->log, REPLICA_LOG_ERROR, "setting-refused", fields.text);
+    }
+}
+
 struct node_view_settings runtime_settings(struct runtime *runtime)
 {
-    return (struct node_view_settings){.context = runtime, .get = get, .change = change};
+    return (struct node_view_settings){.context = runtime, .get = get, .change = change, .check = check};
 }
 
 struct config_facts runtime_facts(const struct runtime *runtime)

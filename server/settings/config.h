@@ -191,6 +191,10 @@ struct config_change {
 /* Makes all changes, or none. False: `problem` says why not, and *wrong which change it is about. */
 bool config_change(struct config *config, const struct config_change *changes, uint32_t count,
                    uint32_t *wrong, char *problem, size_t problem_bytes) __attribute__((warn_unused_result));
+/* Answers the same, and makes none. */
+bool config_could_change(struct config *config, const struct config_change *changes, uint32_t count,
+                         uint32_t *wrong, char *problem, size_t problem_bytes)
+    __attribute__((warn_unused_result));
 /* True: the value may not be what was meant, and `problem` says why. CONFIG SET refuses it. A node still
  * starts with it, and warns. */
 bool config_doubts_change(const struct config_change *change, char *problem, size_t problem_bytes);

@@ -130,8 +130,8 @@ bool config_read_secrets_again(struct config *config, char *problem, size_t prob
     return wrong == NULL;
 }
 
-bool config_change(struct config *config, const struct config_change *changes, uint32_t count,
-                   uint32_t *wrong, char *problem, size_t problem_bytes)
+static bool try_changes(struct config *config, const struct config_change *changes, uint32_t count,
+                        uint32_t *wrong, char *problem, size_t problem_bytes, bool keeps)
 {
     struct config *changed = allocate_zeroed(1, sizeof *changed);
     bool is_right = true, has_new_secrets = false, has_new_tls = false;
@@ -149,11 +149,24 @@ bool config_change(struct config *config, const struct config_change *changes, u
         is_right = fit_together(changed, has_new_tls, problem, problem_bytes) &&
                    (!has_new_secrets || config_read_secrets_again(changed, problem, problem_bytes));
     }
-    free_texts(is_right ? config : changed, is_right ? changed : config);
-    if (is_right) {
+    keeps = keeps && is_right;
+    free_texts(keeps ? config : changed, keeps ? changed : config);
+    if (keeps) {
         *config = *changed;
     }
     explicit_bzero(changed, sizeof *changed);
     free(changed);
     return is_right;
+}
+
+bool config_change(struct config *config, const struct config_change *changes, uint32_t count,
+                   uint32_t *wrong, char *problem, size_t problem_bytes)
+{
+    return try_changes(config, changes, count, wrong, problem, problem_bytes, true);
+}
+
+bool config_could_change(struct config *config, const struct config_change *changes, uint32_t count,
+                         uint32_t *wrong, char *problem, size_t problem_bytes)
+{
+    return try_changes(config, changes, count, wrong, problem, problem_bytes, false);
 }

@@ -2,6 +2,7 @@
 #include "command.h"
 #include "command_categories.h"
 #include "config_internal.h"
+#include "shared_row.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -150,7 +151,12 @@ void config_print_table(const struct config *config, FILE *to)
                 i == 0 ? "" : "\n", setting->group);
         }
         format_range(setting, range);
-        (void)fprintf(to, "| `%s`%s | `", setting->name, setting->is_changeable ? " *" : "");
+        const struct argument name = argument_of_text(setting->name);
+        const bool is_shared = setting->is_changeable && shared_setting_name(&name) != NULL;
+        (void)fprintf(to, "| `%s`%s | `", setting->name,
+                      is_shared                ? " †"
+                      : setting->is_changeable ? " *"
+                                               : "");
         print_cell(to, setting->placeholder);
         (void)fprintf(to, "`%s%s | ", range[0] == '\0' ? "" : "<br>", range);
         if (setting->default_text[0] != '\0') {

@@ -37,6 +37,7 @@
 #include "scrub.h"
 #include "sealing.h"
 #include "sessions.h"
+#include "shared_state.h"
 #include "shutdown.h"
 #include "snapshot.h"
 #include "statistics.h"
@@ -122,6 +123,7 @@ static void work(struct replica *replica)
 {
     for (int round = 0; round < TURN_ROUNDS_MAX && !replica->stopping; round++) {
         access_follow(replica); /* a snapshot may have brought others */
+        shared_state_follow(replica);
         note_leader_change(replica);
         commit_times_tick(replica);
         membership_follow(replica);
@@ -154,6 +156,7 @@ static void work(struct replica *replica)
         bool applied = apply_committed(replica);
         finished_jobs_catch_up(replica);
         access_follow(replica);
+        shared_state_follow(replica);
         reads_serve(replica);
         const bool has_scripts = batch_has_scripts(replica); /* which ran as reads, and write */
         if (!applied && !has_scripts && replica->wakes == 0 && !raft_has_ready(replica->raft)) {

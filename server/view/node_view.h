@@ -184,6 +184,9 @@ struct node_view_settings {
      * `problem` tells why not, and *wrong is the place of the name that it is about. */
     bool (*change)(void *context, const struct argument *pairs, uint32_t count, uint32_t *wrong,
                    char *problem, size_t problem_bytes);
+    /* Answers as `change` does, and changes nothing. */
+    bool (*check)(void *context, const struct argument *pairs, uint32_t count, uint32_t *wrong, char *problem,
+                  size_t problem_bytes);
 };
 
 struct queue_name; /* queue_names.h */

@@ -54,6 +54,7 @@ enum map_chunk_kind {
     MAP_CHUNK_IMPORT = 10,
     MAP_CHUNK_GATEWAYS = 11,
     MAP_CHUNK_SKIPS = 12,
+    MAP_CHUNK_SHARED = 13,
     MAP_CHUNK_NODES = 32, /* leaves room for more rows */
 };
 

@@ -75,6 +75,7 @@ enum map_row_kind {
     MAP_ROW_IMPORT,    /* rules version 9 */
     MAP_ROW_GATEWAYS,  /* rules version 9 */
     MAP_ROW_SKIPS,     /* rules version 10 */
+    MAP_ROW_SHARED,    /* a pause and settings for all nodes; rules version 10 */
     MAP_ROWS_COUNT,
 };
 struct map_row {

@@ -144,7 +144,8 @@ const char *map_row_name(enum map_row_kind kind)
     static const char *const NAMES[MAP_ROWS_COUNT] = {
         [MAP_ROW_SCRIPTS] = "scripts",   [MAP_ROW_USERS] = "users",       [MAP_ROW_DATABASES] = "databases",
         [MAP_ROW_SETTINGS] = "settings", [MAP_ROW_WAITERS] = "waiters",   [MAP_ROW_FEEDS] = "feeds",
-        [MAP_ROW_IMPORT] = "import",     [MAP_ROW_GATEWAYS] = "gateways", [MAP_ROW_SKIPS] = "skips"};
+        [MAP_ROW_IMPORT] = "import",     [MAP_ROW_GATEWAYS] = "gateways", [MAP_ROW_SKIPS] = "skips",
+        [MAP_ROW_SHARED] = "shared"};
     assert(kind < MAP_ROWS_COUNT);
     return NAMES[kind];
 }

@@ -396,6 +396,7 @@ static enum storage_status map_stream_take(struct map_stream *stream, const uint
     case MAP_CHUNK_IMPORT:
     case MAP_CHUNK_GATEWAYS:
     case MAP_CHUNK_SKIPS:
+    case MAP_CHUNK_SHARED:
         return map_stream_take_row(stream, (enum map_row_kind)row, body, body_size, error);
     }
     abort();

@@ -127,12 +127,12 @@ KINDS = ("incr", "pipeline", "script", "multi", "watch", "pop", "ping", "pong")
 class Load:
     """A client of each kind. Any other reply than the right one fails the `with` statement."""
 
-    def __init__(self, address, tls=None, login=(), pause_s=0.0):
+    def __init__(self, address, tls=None, login=(), pause_s=0.0, database=3):
         self.counts, self.problems, self.longest_s, self.is_over = dict.fromkeys(KINDS, 0), [], 0.0, False
         self.pause_s, self.connections = pause_s, [Connection(address, 60, tls=tls) for _ in KINDS]
         for number, (kind, connection) in enumerate(zip(KINDS, self.connections)):
             connection.command("HELLO", 2 + number % 2, *(("AUTH", *login) if login else ()))
-            assert connection.pipeline([("SELECT", 3), ("SET", kind, 0)]) == ["OK", "OK"]
+            assert connection.pipeline([("SELECT", database), ("SET", kind, 0)]) == ["OK", "OK"]
         self.threads = [threading.Thread(target=self.work, args=pair, daemon=True) for pair in zip(KINDS, self.connections)]
 
     def work(self, kind, connection):

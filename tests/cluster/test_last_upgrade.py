@@ -20,6 +20,7 @@ from workload import Workload
 
 RULES_BEFORE, RULES_AFTER = 9, 10
 SETTINGS = {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "256KiB", "command-timeout": "10s"}
+LENGTHS = itertools.count(200)
 DOCUMENT = "d" * 5000
 ADD = "redis.call('INCR', KEYS[2]) return redis.call('XADD', KEYS[1], 'MINID', '~', ARGV[1], ARGV[2], 'body', ARGV[3])"
 
@@ -98,6 +99,16 @@ def try_streams(node):
         return client.command("XTRIM", "documents", "MINID", "~", 8), client.command("EVAL", count, 1, "events")
 
 
+def try_sharing(cluster, node):
+    """How many nodes get a setting of a standalone client. Its pause is a short one."""
+    length = str(next(LENGTHS)).encode()
+    with plain(node) as client:
+        assert client.pipeline([("CONFIG", "SET", "slowlog-max-len", length), ("CLIENT", "PAUSE", 20, "WRITE"), ("DEL", "token")])[:2] == ["OK"] * 2
+    index = node.status()["applied_index"]
+    wait_until(lambda: all(other.status()["applied_index"] >= index for other in cluster.nodes), 40, "all nodes to follow")
+    return sum(other.command("CONFIG", "GET", "slowlog-max-len")[1] == length for other in cluster.nodes)
+
+
 def begin_gateway(cluster, binary):
     gateway = Gateway(cluster)
     gateway.binary = binary
@@ -137,11 +148,14 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
             for binary in (kvd_binary(), released, kvd_binary()):
                 moments += roll(cluster, load, binary, while_mixed)
                 all_go_on()
-                assert try_streams(cluster.followers()[0]) == (0, 50000) and rules(cluster) == [RULES_BEFORE] * 3
+                assert try_streams(cluster.followers()[0]) == (0, 50000)
+                assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 1
+                assert rules(cluster) == [RULES_BEFORE] * 3
             finalize_with_a_member_down(cluster)
             assert kvcli(cluster.nodes, "finalize").stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, RULES_BEFORE)
             wait_for_rules(cluster, RULES_AFTER)
             assert try_streams(cluster.followers()[0]) == (7, 50001)
+            assert try_sharing(cluster, cluster.followers()[0]) == 3
             restart_with(cluster, cluster.leader(), kvd_binary())  # both gateways go through a failover by the new rules
             all_go_on()
             jobs.check()

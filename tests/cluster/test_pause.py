@@ -1,14 +1,17 @@
 """CLIENT PAUSE, as applications meet it at the leader, at a follower and through a gateway."""
 
+import contextlib
 import hashlib
+import threading
 import time
 
 import pytest
-from gateways import Gateway
+from gateways import Gateway, lossy_gateway
 from kvd_cluster import STEADY, Cluster, wait_until
 from redis_reference import RedisReference
 from resp import Connection
 from rights_requests import names_of_commands, request
+from test_backup import Restored, backup
 
 LONG_MS = 600_000
 
@@ -107,3 +110,111 @@ def test_a_pause_evicts_nothing():
         assert client.command("DBSIZE") == 100
         assert client.command("CLIENT", "UNPAUSE") == "OK"
         wait_until(lambda: info(client, "evicted_keys") > 0, 10, "an eviction")
+
+
+# ---- the whole cluster ------------------------------------------------------------------------------
+
+WRITES = [[("INCR", "n")], [("EVAL", "return redis.call('INCR', 'n')", 0)], [("MULTI",), ("INCR", "n"), ("EXEC",)]]
+
+
+@contextlib.contextmanager
+def writers(addresses):
+    """They never rest. In the end each of their writes has counted once."""
+    is_over, counts = threading.Event(), []
+
+    def write(address, requests):
+        with Connection(address) as client:
+            while not is_over.is_set():
+                replies = client.pipeline(requests * 5)
+                counts.extend(reply[0] if isinstance(reply, list) else reply for reply in replies if reply not in ("OK", "QUEUED"))
+
+    threads = [threading.Thread(target=write, args=(address, requests), daemon=True) for address in addresses for requests in WRITES]
+    for thread in threads:
+        thread.start()
+    try:
+        yield
+    finally:
+        is_over.set()
+    for thread in threads:
+        thread.join()
+    assert sorted(counts) == list(range(1, len(counts) + 1))
+
+
+def test_no_write_of_any_node_follows_the_reply(addresses, address):
+    with Connection(address) as operator, writers(addresses.values()):
+        for _ in range(10):
+            before = operator.command("GET", "n")
+            wait_until(lambda: operator.command("GET", "n") != before, 10, "a write", interval=0)
+            paused = operator.pipeline([("MULTI",), ("CLIENT", "PAUSE", LONG_MS, "WRITE"), ("GET", "n"), ("EXEC",)])[-1]
+            time.sleep(0.03)
+            assert paused == ["OK", operator.command("GET", "n")]
+            assert operator.command("CLIENT", "UNPAUSE") == "OK"
+
+
+def test_a_pause_at_a_follower_removes_no_keys(addresses):
+    with Connection(addresses["follower"]) as client:
+        before = info(client, "expired_keys")
+        assert client.pipeline([("MULTI",), ("SET", "k", "v", "PX", 10), ("CLIENT", "PAUSE", LONG_MS, "WRITE"), ("EXEC",)])[-1] == ["OK", "OK"]
+        time.sleep(0.2)
+        assert (client.command("GET", "k"), info(client, "expired_keys")) == (None, before)
+        assert client.command("CLIENT", "UNPAUSE") == "OK"
+        wait_until(lambda: info(client, "expired_keys") == before + 1, 10, "the removal")
+
+
+@pytest.mark.parametrize("mode", ["WRITE", "ALL"])
+def test_a_pause_outlives_a_failover_and_a_restart_until_the_admin_socket_ends_it(mode):
+    with Cluster(3, plain=True) as cluster, Gateway(cluster) as gateway, Connection(gateway.address) as client:
+        first = gateway.node()
+        assert client.pipeline([("SELECT", 1), ("CLIENT", "PAUSE", LONG_MS, mode)]) == ["OK", "OK"]
+        client.send("INCR", "n")
+        first.kill9()
+        assert not has_reply(client, 4)  # longer than outage-timeout
+        first.start()
+        wait_until(lambda: first.log_text().count("clients-paused") == 2, 20, "the pause at the restarted node")
+        with Connection("127.0.0.1:%d" % first.plain_port) as other, first.connect_as_administrator() as administrator:
+            other.send("INCR", "n")
+            assert not has_reply(other, 0.3)
+            assert administrator.command("CLIENT", "UNPAUSE") == "OK"
+            assert (client.read_reply(), other.read_reply()) == (1, 1)
+
+
+@pytest.mark.parametrize("leads", [True, False])
+def test_a_node_that_stops_lets_no_write_through(leads):
+    with Cluster(3, plain=True) as cluster:
+        node = cluster.wait_for_leader() if leads else cluster.followers()[0]
+        with Connection("127.0.0.1:%d" % node.plain_port) as operator, Connection("127.0.0.1:%d" % node.plain_port) as client:
+            assert operator.command("CLIENT", "PAUSE", LONG_MS, "WRITE") == "OK"
+            client.send("INCR", "n")
+            wait_until(lambda: blocked_count(operator) == 1, 10, "the write to wait")
+            node.terminate()
+            assert node.wait_exit() == 0
+        assert cluster.wait_for_leader().command("GET", "n") is None
+
+
+@pytest.mark.without_tls
+def test_the_job_of_a_worker_that_has_left_its_gateway_goes_back_after_the_pause():
+    with Cluster(3, STEADY, plain=True) as cluster:
+        leader = cluster.wait_for_leader()
+        with lossy_gateway(cluster, leader) as (gateway, proxy), Connection("127.0.0.1:%d" % leader.plain_port) as operator:
+            with gateway.connect() as worker:
+                worker.send("BLPOP", "jobs", 0)
+                wait_until(lambda: blocked_count(operator) == 1, 10, "the worker to wait")
+                proxy.loses_replies = True
+                assert operator.command("RPUSH", "jobs", "one") == 1
+                wait_until(lambda: operator.command("LLEN", "jobs") == blocked_count(operator) == 0, 10, "the pop")
+                assert operator.command("CLIENT", "PAUSE", LONG_MS, "WRITE") == "OK"
+            wait_until(lambda: gateway.metric("clients") <= 1, 10, "the gateway to see the close")
+            proxy.cut()
+            wait_until(lambda: gateway.metric("recovered_total") == 1, 20, "the failover")
+            time.sleep(0.3)
+            assert operator.command("CLIENT", "UNPAUSE") == "OK"
+            wait_until(lambda: operator.command("LRANGE", "jobs", 0, -1) == [b"one"], 10, "the job")
+
+
+def test_a_backup_brings_no_pause_along(tmp_path):
+    with Cluster(1, plain=True) as cluster, Connection("127.0.0.1:%d" % cluster.node(1).plain_port) as client:
+        assert client.pipeline([("SET", "n", 1), ("CLIENT", "PAUSE", LONG_MS, "WRITE")]) == ["OK", "OK"]
+        backup(cluster.nodes, str(tmp_path / "backup"))
+    with Restored(str(tmp_path / "backup")) as restored:
+        restored.node(1).start()
+        assert restored.wait_for_leader().command("INCR", "n", timeout=10) == 2

@@ -1,8 +1,8 @@
 # unit.tcl: runs one file of Redis' own tests against a server that is running. `check` calls it, and says how.
 #
-#   tclsh unit.tcl PORTS UNIT RESULTS [TEST TO LEAVE OUT...]       in a checkout of Redis 7.0.15
+#   tclsh unit.tcl PORT UNIT RESULTS [TEST TO LEAVE OUT...]       in a checkout of Redis 7.0.15
 #
-# PORTS is a list of ports on loopback: the server's, and perhaps its leader's, which gets some of its settings too.
+# PORT is the server's, on loopback.
 # The server's data is deleted. Nothing in the checkout is changed: what has to behave differently is replaced in memory,
 # after the suite's own helpers were loaded.
 #
@@ -71,15 +71,6 @@ proc unit::awaitReply {channel} {
     if {$::unit::ready eq "late"} {error "no reply within $::unit::replySeconds s"}
 }
 
-# Each node has its own settings, and the leader's decide what is evicted, what a script may write, and when it is busy.
-proc unit::setAtOtherNodes {words} {
-    foreach port $::unit::otherPorts {
-        set client [redis 127.0.0.1 $port]
-        catch {::redis::original_dispatch [regsub {\D+} $client ""] config {*}$words}
-        $client close
-    }
-}
-
 # In place of the suite's own commands. `unit::definition` is Tcl's proc.
 proc unit::replaceCommands {} {
     rename ::start_server ::original_start_server
@@ -144,7 +135,6 @@ proc unit::replaceCommands {} {
         if {!$::unit::inTest && $method eq "hello"} {set ::unit::protocol [lindex $args 0]}
         set status [catch {::redis::original_dispatch $id $method {*}$args} value]
         set request [expr {$method in {config client} ? [string tolower "$method [lrange $args 0 1]"] : ""}]
-        if {$status == 0 && [regexp {^config set (maxmemory|lua-time-limit|busy-reply-threshold)} $request]} {::unit::setAtOtherNodes $args}
         if {"$::unit::name: $request" in {"maxmemory: config set maxmemory" "pause: client unpause"}} {after 300} ;# for a commit
         if {$status == 1 && !$::unit::inTest} {
             ::unit::record between "" "$method [lrange $args 0 2]: $value"
@@ -166,8 +156,7 @@ proc unit::run {} {
     exit 0
 }
 
-set skipped [lassign $argv ports unit::name results]
-set unit::otherPorts [lassign $ports port]
+set skipped [lassign $argv port unit::name results]
 set unit::hasUsers [expr {$unit::name in {acl acl-v2 auth}}]
 set unit::results [open $results w]
 fconfigure $unit::results -encoding utf-8

@@ -31,6 +31,7 @@
 #include "sim_network.h"
 #include "sim_node.h"
 #include "sim_operator.h"
+#include "sim_pauses.h"
 #include "sim_promise.h"
 #include "sim_queues.h"
 #include "sim_scenario.h"
@@ -322,6 +323,7 @@ static void start_clients(struct sim *sim)
     sim_dumps_start(sim);
     sim_silence_start(sim);
     sim_kills_start(sim);
+    sim_pauses_start(sim);
     sim_compactions_start(sim);
     sim_archive_start(sim);
 }

@@ -97,6 +97,9 @@ static void walk_entry(struct sim *sim, const struct raft_entry *entry, struct g
         const uint8_t *encoded = entry->payload->bytes + at;
         struct sim_logged logged = {
             .place = {entry->id.index, i}, .term = entry->id.term, .mark = command_codec_mark(encoded)};
+        if ((header.clock_ms & ENTRY_CLOCK_IS_LOG_TIME) != 0) {
+            logged.log_time_ms = header.clock_ms & ~ENTRY_CLOCK_IS_LOG_TIME;
+        }
         at += command_call_read(encoded, entry->payload->size - at, &arguments, &logged.call);
         if (logged.call.command->opcode == COMMAND_OPCODE_GATEWAY) {
             logged.moved_gateway = gateway_table_change(gateways, logged.call.arguments[1]);

@@ -25,6 +25,7 @@ struct sim_logged {
     struct command_call call;
     struct sim_place place;
     uint64_t term;
+    uint64_t log_time_ms; /* 0: its entry has the wall clock */
     struct lane_mark mark;
     uint32_t moved_gateway; /* whose earlier generations it ends; 0: none */
 };

@@ -26,6 +26,7 @@
     X(DUMPS, "dumps")           /* a value was restored and compared */                                      \
     X(SILENCE, "client-reply")  /* writes without replies were counted */                                    \
     X(KILLS, "client-kill")     /* a connection was closed by it */                                          \
+    X(PAUSES, "client-pause")   /* one is committed */                                                       \
     X(SNAPSHOTS, "snapshots")   /* a node has loaded one */
 
 enum sim_feature {

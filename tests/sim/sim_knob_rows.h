@@ -98,6 +98,7 @@ SIM_KNOB(dumpers, 0, 1, 2, 90, "clients that copy the keys of others by DUMP and
 SIM_KNOB(monitors, 0, 1, 2, 90, "clients that send MONITOR")
 SIM_KNOB(archives, 0, 1, 2, 90, "clients that follow RAFT LOG")
 SIM_KNOB(kills_per_minute, 0, 30, 600, 90, "CLIENT KILL of any connection")
+SIM_KNOB(pausers, 0, 1, 2, 90, "clients that pause the cluster by CLIENT PAUSE")
 SIM_KNOB(compactions_per_minute, 0, 20, 200, 90, "RAFT COMPACT")
 SIM_KNOB(cache_fillers, 0, 2, 4, 90, "clients that write more than maxmemory into a cache")
 SIM_KNOB(eviction_policy, 7, 1, 7, 800, "of that cache, by enum eviction_policy")

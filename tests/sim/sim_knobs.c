@@ -77,7 +77,7 @@ static uint64_t chance_of(const struct sim_knobs *knobs, size_t knob)
         SIM_KNOB_script_clients, SIM_KNOB_dumpers,          SIM_KNOB_monitors,
         SIM_KNOB_archives,       SIM_KNOB_kills_per_minute, SIM_KNOB_compactions_per_minute,
         SIM_KNOB_cache_fillers,  SIM_KNOB_subscribers,      SIM_KNOB_key_listeners,
-        SIM_KNOB_caches};
+        SIM_KNOB_caches,         SIM_KNOB_pausers};
     for (size_t i = 0; i < sizeof features / sizeof *features; i++) {
         if (features[i] == knob && knobs->crowded != 0) {
             return CROWDED_PER_MILLE;
@@ -137,7 +137,7 @@ void sim_knobs_fit_rules(struct sim_knobs *knobs)
     if (sim_knobs_have_old_rules(knobs)) {
         knobs->gateway_percent = knobs->gateway_clients = knobs->importers = knobs->large_clients = 0;
         knobs->cache_fillers = knobs->consumers = knobs->feed_readers = knobs->script_clients =
-            knobs->key_listeners = 0;
+            knobs->key_listeners = knobs->pausers = 0;
     }
 }
 

@@ -22,6 +22,7 @@
 #include "sim_ledger.h"
 #include "sim_node.h"
 #include "sim_operator.h"
+#include "sim_pauses.h"
 #include "sim_queues.h"
 #include "sim_replay.h"
 #include "sim_users.h"
@@ -388,6 +389,7 @@ static void check_histories(struct sim *sim, bool canary)
     sim_history_check(sim, canary);
     sim_ledger_check(sim);
     sim_users_check(sim);
+    sim_pauses_check(sim);
     sim_replay_check(sim);
     sim_large_count(sim);
     sim_keyspace_check(sim);

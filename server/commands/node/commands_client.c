@@ -4,8 +4,10 @@
  * Redis 7.0 come last.
  */
 #include "command_text.h"
+#include "minimum.h"
 #include "node_rows.h"
 #include "number_parse.h"
+#include "shared_row.h"
 
 #include <assert.h>
 #include <string.h>
@@ -139,6 +141,17 @@ static void refuse_arguments(struct command_context *context)
                        (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
 }
 
+/* 0 ms: the pause ends. */
+static void change_pause(struct command_context *context, uint64_t ms, bool is_for_all)
+{
+    const uint64_t longest_ms = UINT64_C(365) * 24 * 3600 * 1000;
+    if (context->session.share != NULL) {
+        shared_row_ask_pause(context, min_u64(ms, longest_ms), is_for_all);
+    } else {
+        context->local.node->pause_clients(context->local.node->replica, min_u64(ms, longest_ms), is_for_all);
+    }
+}
+
 static void client_pause(struct command_context *context)
 {
     const struct argument *word = &context->arguments[2];
@@ -163,7 +176,7 @@ static void client_pause(struct command_context *context)
         reply_error(context->reply, "ERR timeout is out of range");
     } else {
         if (ms > 0) { /* none shortens one that is under way */
-            context->local.node->pause_clients(context->local.node->replica, (uint64_t)ms, is_for_all);
+            change_pause(context, (uint64_t)ms, is_for_all);
         }
         reply_simple(context->reply, "OK");
     }
@@ -171,7 +184,7 @@ static void client_pause(struct command_context *context)
 
 static void client_unpause(struct command_context *context)
 {
-    context->local.node->pause_clients(context->local.node->replica, 0, false);
+    change_pause(context, 0, false);
     reply_simple(context->reply, "OK");
 }
 
@@ -516,8 +529,7 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
     {"no-touch", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_no_touch,
      "The reads of this connection do not count as uses of keys in a cache.", "<ON | OFF>", NULL},
     {"pause", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
-     client_pause, "Lets the clients of this node wait, or only those that write.", "timeout [WRITE | ALL]",
-     NULL},
+     client_pause, "Lets clients wait, or only those that write.", "timeout [WRITE | ALL]", NULL},
     {"reply", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_reply,
      "Tells whether this connection wants answers.", "<ON | OFF | SKIP>", NULL},
     {"setinfo", 4, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_setinfo,

@@ -1,8 +1,8 @@
 /* commands_config.c: CONFIG. It knows two sorts of names: those of Redis, with what is true of kvd, and kvd's
  * own settings (server/settings/config_table.c).
  *
- * SET changes the settings of this node, until it restarts. Of any name it accepts the value that is in
- * force: many applications set at their start what they rely on.
+ * SET changes the settings of this node, until it restarts, or those of all nodes (shared_row.h). Of any name
+ * it accepts the value that is in force: many applications set at their start what they rely on.
  *
  * A SET of the cluster's settings (cluster_settings.h) is a write, with an opcode of its own.
  */
@@ -13,6 +13,7 @@
 #include "node_rows.h"
 #include "number_parse.h"
 #include "renamed_settings.h"
+#include "shared_row.h"
 
 #include <assert.h>
 #include <stdio.h>
@@ -215,20 +216,34 @@ static bool is_in_force(size_t place, const struct config_answer *answer, const 
     return value->size == strlen(answer->value) && memcmp(value->bytes, answer->value, value->size) == 0;
 }
 
-/* It comes here with a wrong value, or beside settings of the node. True: the value is in force. */
+/* It comes here with a wrong value, or beside other settings. True: the value is in force, or may be shared
+ * with them. */
 static bool check_cluster_value(struct command_context *context, const struct argument *name,
                                 const struct argument *text)
 {
     const enum cluster_setting setting = cluster_setting_find(name);
     uint64_t value;
     const char *problem = CLUSTER_SETTING_FORMS[setting].read(text, &value);
-    if (problem == NULL && value != cluster_setting(context->map, setting)) {
+    if (problem == NULL && context->session.share == NULL &&
+        value != cluster_setting(context->map, setting)) {
         problem = "it holds for the whole cluster: set it in a command of its own";
     }
     if (problem != NULL) {
         refuse(context, name, problem);
     }
     return problem == NULL;
+}
+
+/* After this command. */
+static bool has_caches(const struct command_context *context)
+{
+    uint64_t caches = cluster_setting(context->map, CLUSTER_SETTING_CACHES);
+    for (uint32_t i = 2; i < context->arguments_count; i += 2) {
+        if (cluster_setting_find(&context->arguments[i]) == CLUSTER_SETTING_CACHES) {
+            (void)CLUSTER_SETTING_FORMS[CLUSTER_SETTING_CACHES].read(&context->arguments[i + 1], &caches);
+        }
+    }
+    return caches != 0;
 }
 
 /* True: the value is in force, or *is_own: the node's own settings decide. */
@@ -247,7 +262,7 @@ static bool check_value(struct command_context *context, const struct argument *
     }
     /* An application that asks for eviction has to learn that it would get -OOM instead. */
     if (command_word_is(name, "maxmemory-policy") && !command_word_is(value, "noeviction") &&
-        cluster_setting(context->map, CLUSTER_SETTING_CACHES) == 0) {
+        !has_caches(context)) {
         refuse(context, name, "no database is a cache, so no key can be evicted: see cache-databases");
         return false;
     }
@@ -270,7 +285,18 @@ static struct argument own_name(const struct command_context *context, const str
     return argument_of_text(answer.name);
 }
 
-static void set_for_node(struct command_context *context)
+/* Also values that are in force here: other nodes may have other ones. */
+static void share(struct command_context *context)
+{
+    for (uint32_t i = 2; i < context->arguments_count; i += 2) {
+        const struct argument *name = &context->arguments[i];
+        if (shared_setting_name(name) != NULL || cluster_setting_find(name) < CLUSTER_SETTINGS_COUNT) {
+            shared_row_ask_setting(context, *name, context->arguments[i + 1]);
+        }
+    }
+}
+
+static void set_for_nodes(struct command_context *context)
 {
     const struct argument *pairs = context->arguments + 2;
     const uint32_t count = context->arguments_count - 2;
@@ -297,10 +323,14 @@ static void set_for_node(struct command_context *context)
             own[own_count++] = pairs[i + 1];
         }
     }
-    if (own_count > 0 &&
-        !settings->change(settings->context, own, own_count, &wrong, problem, sizeof problem)) {
+    const bool is_shared = context->session.share != NULL;
+    if (own_count > 0 && !(is_shared ? settings->check : settings->change)(settings->context, own, own_count,
+                                                                           &wrong, problem, sizeof problem)) {
         refuse(context, &own[wrong], problem);
         return;
+    }
+    if (is_shared) {
+        share(context);
     }
     reply_simple(context->reply, "OK");
 }
@@ -339,6 +369,20 @@ bool command_config_is_for_cluster(const struct argument *arguments, uint32_t co
     return has_one;
 }
 
+bool command_config_is_shared(const struct argument *arguments, uint32_t count)
+{
+    bool has_one = false;
+    for (uint32_t i = 2; i + 1 < count; i += 2) {
+        const bool is_shared = shared_setting_name(&arguments[i]) != NULL;
+        if (!is_shared && cluster_setting_find(&arguments[i]) == CLUSTER_SETTINGS_COUNT &&
+            !is_constant(&arguments[i], &arguments[i + 1])) {
+            return false;
+        }
+        has_one = has_one || is_shared;
+    }
+    return has_one && count % 2 == 0;
+}
+
 /* A draft has no settings of its own. */
 static void set_for_cluster(struct command_context *context)
 {
@@ -358,7 +402,7 @@ static void set_for_cluster(struct command_context *context)
 
 static void config_set(struct command_context *context)
 {
-    (context->command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ? set_for_cluster : set_for_node)(context);
+    (context->command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ? set_for_cluster : set_for_nodes)(context);
 }
 
 /* ---- the others ---- */

@@ -8,6 +8,7 @@
 #include "commands_pubsub.h"
 #include "evict.h"
 #include "item_draw.h"
+#include "shared_row.h"
 #include "upload.h"
 
 #include <assert.h>
@@ -285,13 +286,56 @@ static const struct command CLUSTER_CONFIG = {
     .rules_of = cluster_settings_rules,
 };
 
+/* Counted and shown as CLIENT. */
+static const struct command LED_CLIENT = {
+    .name = "client",
+    .opcode = COMMAND_OPCODE_LED_CLIENT,
+    .arity = -2,
+    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_RUNS_SCRIPT,
+    .group = GROUP_CONNECTION,
+    .subcommands = COMMAND_CLIENT_SUBCOMMANDS,
+    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
+};
+
+/* Counted and shown as CONFIG. */
+static const struct command LED_CONFIG = {
+    .name = "config",
+    .opcode = COMMAND_OPCODE_LED_CONFIG,
+    .arity = -4,
+    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_RUNS_SCRIPT,
+    .group = GROUP_SERVER,
+    .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
+    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
+};
+
+static const struct command SHARE_PAUSE = {
+    .name = "kvd.pause",
+    .opcode = COMMAND_OPCODE_SHARE_PAUSE,
+    .arity = 2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = command_share_pause,
+    .group = GROUP_SERVER,
+    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
+};
+
+static const struct command SHARE_SETTING = {
+    .name = "kvd.setting",
+    .opcode = COMMAND_OPCODE_SHARE_SETTING,
+    .arity = 3,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = command_share_setting,
+    .group = GROUP_SERVER,
+    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
+};
+
 static const struct command *const INTERNAL[] = {
-    &PURGE,           &CLOCK,     &TRANSACTION,   &READ_TRANSACTION,
-    &ORIGIN,          &EFFECTS,   &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
-    &LED_TRANSACTION, &ADD_USERS, &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP,       &SEED,          &SETTLE,
-    &PIECE,           &UPLOADED,  &DROP_UPLOAD,   &GATEWAY,
-    &EVICT,           &SKIP};
+    &PURGE,           &CLOCK,        &TRANSACTION,   &READ_TRANSACTION,
+    &ORIGIN,          &EFFECTS,      &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
+    &LED_TRANSACTION, &ADD_USERS,    &REPLACE_USERS, &LED_ACL,
+    &CLUSTER_CONFIG,  &POP,          &SEED,          &SETTLE,
+    &PIECE,           &UPLOADED,     &DROP_UPLOAD,   &GATEWAY,
+    &EVICT,           &SKIP,         &LED_CLIENT,    &LED_CONFIG,
+    &SHARE_PAUSE,     &SHARE_SETTING};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 
@@ -344,11 +388,12 @@ _Static_assert(COMMAND_ROWS_COUNT *(COMMAND_SUBCOMMANDS_MAX + 1) <= COMMAND_NUMB
 uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand)
 {
     const bool is_transaction = (command->flags & COMMAND_TRANSACTION) != 0;
-    const uint32_t row = command == &LED_ACL               ? COMMAND_ROW_acl
-                         : command == &CLUSTER_CONFIG      ? COMMAND_ROW_config
-                         : !is_transaction                 ? (uint32_t)(command - TABLE)
-                         : command->run == command_effects ? COMMAND_ROW_eval
-                                                           : COMMAND_ROW_exec;
+    const uint32_t row = command == &LED_ACL                                    ? COMMAND_ROW_acl
+                         : command == &LED_CLIENT                               ? COMMAND_ROW_client
+                         : command == &CLUSTER_CONFIG || command == &LED_CONFIG ? COMMAND_ROW_config
+                         : !is_transaction                                      ? (uint32_t)(command - TABLE)
+                         : command->run == command_effects                      ? COMMAND_ROW_eval
+                                                                                : COMMAND_ROW_exec;
     uint32_t place = subcommand == NULL ? 0 : (uint32_t)(subcommand - command->subcommands) + 1;
     assert(row < COMMAND_ROWS_COUNT && place <= COMMAND_SUBCOMMANDS_MAX);
     return row * (COMMAND_SUBCOMMANDS_MAX + 1) + place;

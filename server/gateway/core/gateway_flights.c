@@ -241,7 +241,7 @@ void flights_advance(struct gateway_lane *lane)
     maybe_tell_of_input(lane);
     /* When the gateway stops, applications still wait for their replies. Only their blocking commands end. */
     const bool gives_up = lane->gateway->life == GATEWAY_RUNS ? flight_is_on(flight) : flight_blocks(flight);
-    if (lane->has_left && !lane->has_hung_up && gives_up) {
+    if (lane->has_left && !lane->has_hung_up && !lane->puts_back && gives_up) {
         lane->has_hung_up = true;
         send_bytes(lane, FRAME_HANG_UP, NULL, 0);
     }

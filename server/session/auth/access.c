@@ -22,7 +22,6 @@
 #include "subscribers.h"
 #include "transaction_walk.h"
 #include "user_change.h"
-#include "users_mark.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -323,10 +322,11 @@ static void close_removed(struct replica *replica, struct replica_client *client
 void access_follow(struct replica *replica)
 {
     struct access *access = replica->sessions->access;
-    if (users_mark_is(users_mark(replica), access->mark)) {
+    const struct map_row row =
+        replica->map == NULL ? (struct map_row){0} : map_get_row(replica->map, MAP_ROW_USERS);
+    if (row.begun_index == access->mark.begun_index && row.size == access->mark.size) {
         return;
     }
-    const struct map_row row = map_get_row(replica->map, MAP_ROW_USERS);
     const bool was_open = access_is_open(access);
     follow_row(access, &row);
     if (was_open && !access_is_open(access)) {
@@ -348,7 +348,7 @@ void access_follow(struct replica *replica)
         }
     }
     batch_judge_anew(replica);
-    forwarding_judge_anew(replica);
+    forwarding_judge_anew(replica, false);
     CALL_FEATURES(note_users, replica);
     replica_wake(replica, WAKE_USERS);
 }

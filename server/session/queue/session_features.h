@@ -21,6 +21,8 @@
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \
     ROW(pause)                                                                                               \
+    ROW(shared_settings)                                                                                     \
+    ROW(shared_state)                                                                                        \
     ROW(reads)                                                                                               \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \

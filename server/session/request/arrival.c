@@ -22,6 +22,7 @@
 #include "scripting.h"
 #include "sentinel.h"
 #include "sentinel_access.h"
+#include "shared_state.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking_commands.h"
@@ -240,11 +241,45 @@ static void come_again(struct replica *replica, struct replica_client *client, c
     client_mark_parked(replica, client);
 }
 
+/* Before the rules for them are in force, the cluster's settings have their defaults. Whoever asks for
+ * these needs no newer rules. */
+static bool sets_for_cluster(const struct replica *replica, const struct argument *arguments, uint32_t count)
+{
+    const uint32_t rules =
+        command_rules_needed(command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG), arguments, count);
+    bool has_only_defaults;
+    return command_config_is_for_cluster(arguments, count, &has_only_defaults) &&
+           !(has_only_defaults && replica->map != NULL && rules_in_force(replica) < rules);
+}
+
+/* The leader runs an ACL that changes users, and what is set for all nodes. A CONFIG that changes settings of
+ * the cluster is a write. */
+static const struct command *find_led(const struct replica_client *client, const struct command_call *call)
+{
+    const uint16_t opcode = call->command->opcode;
+    if (opcode == OPCODE_config && sets_for_cluster(client->replica, call->arguments, call->count)) {
+        return command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG);
+    }
+    if (opcode == OPCODE_acl && acl_commands_changes(call->arguments, call->count)) {
+        return command_by_opcode(COMMAND_OPCODE_LED_ACL);
+    }
+    const struct command *led = shared_state_find_led(client, call);
+    return led != NULL ? led : call->command;
+}
+
 static void arrive(struct replica *replica, struct replica_client *client, const struct command *command,
                    const struct argument *arguments, uint32_t count, enum users_known users)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *answer = judge(replica, client, command, arguments, count, users, buffer);
+    const char *answer = NULL;
+    if (command != NULL && command->subcommands != NULL) {
+        const struct command_call call = {command, arguments, count, 0};
+        answer = users == USERS_OF_NOW && shared_state_is_undecided(client, &call) ? COMES_AGAIN : NULL;
+        command = answer == NULL ? find_led(client, &call) : command;
+    }
+    if (answer == NULL) {
+        answer = judge(replica, client, command, arguments, count, users, buffer);
+    }
     if (command != NULL && answer == COMES_AGAIN) {
         come_again(replica, client, command, arguments, count);
         return;
@@ -304,28 +339,6 @@ bool arrival_repeat(struct replica *replica, struct replica_client *client)
     return true;
 }
 
-/* Before the rules for them are in force, the cluster's settings have their defaults. Whoever asks for
- * these needs no newer rules. */
-static bool sets_for_cluster(const struct replica *replica, const struct argument *arguments, uint32_t count)
-{
-    const uint32_t rules =
-        command_rules_needed(command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG), arguments, count);
-    bool has_only_defaults;
-    return command_config_is_for_cluster(arguments, count, &has_only_defaults) &&
-           !(has_only_defaults && replica->map != NULL && rules_in_force(replica) < rules);
-}
-
-/* The leader runs an ACL that changes users. A CONFIG that changes settings of the cluster is a write. */
-static const struct command *find_led(const struct replica *replica, const struct command *command,
-                                      const struct argument *arguments, uint32_t count)
-{
-    if (command->opcode == OPCODE_config && sets_for_cluster(replica, arguments, count)) {
-        return command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG);
-    }
-    const bool is_led = command->opcode == OPCODE_acl && acl_commands_changes(arguments, count);
-    return is_led ? command_by_opcode(COMMAND_OPCODE_LED_ACL) : command;
-}
-
 bool replica_client_request(struct replica *replica, struct replica_client *client,
                             const struct argument *arguments, uint32_t count)
 {
@@ -359,7 +372,7 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
     const bool is_hidden = hidden_request_make(&hidden, arguments, count);
     arguments = is_hidden ? hidden.arguments : arguments;
     count = is_hidden ? hidden.count : count;
-    arrive(replica, client, find_led(replica, command, arguments, count), arguments, count, USERS_OF_NOW);
+    arrive(replica, client, command, arguments, count, USERS_OF_NOW);
     if (is_hidden) {
         hidden_request_deinit(&hidden);
     }

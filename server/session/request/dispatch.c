@@ -44,6 +44,7 @@
 #include "request_memory.h"
 #include "script_reads.h"
 #include "scripting.h"
+#include "shared_state.h"
 #include "statistics.h"
 #include "subscribers.h"
 #include "tracking_commands.h"
@@ -152,7 +153,7 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     if (disk_waits_hold(replica, client, &request->call)) {
         return WAIT_ORDER;
     }
-    if (old_rights_may_mislead(client, &request->call)) {
+    if (old_rights_may_mislead(client, &request->call) || shared_state_may_mislead(client, &request->call)) {
         return await_read_index(replica, request);
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];

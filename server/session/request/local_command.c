@@ -16,6 +16,7 @@
 #include "replica_state.h"
 #include "script_reads.h"
 #include "sentinel.h"
+#include "shared_settings.h"
 #include "statistics.h"
 #include "tracking.h"
 #include "tracking_commands.h"
@@ -53,6 +54,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
 {
     struct replica *replica = client->replica;
 
+    shared_settings_take(replica); /* the same transaction may have set some */
     if (client->first_slot < client->end_slot) {
         context->counts.capitals = client_begin_run(client, client->first_slot);
     }

@@ -1,29 +1,31 @@
 /* pause.c: CLIENT PAUSE, as in Redis: for all requests, or for those that may write.
  *
- * It is about the clients of this node. What other nodes have sent here for theirs goes on. A leader that is
- * paused removes no keys by itself (batches.is_paused).
+ * Each node holds its own clients, for a pause of the cluster (shared_state.c) or of that node alone. A
+ * leader that is paused removes no keys by itself (batches.is_paused).
  *
- * Writes that were on their way when the pause began go on. Reads wait for them, so that all reads during a
- * pause see the same data.
+ * Writes that were on their way when the pause of one node began go on. Reads wait for them, so that all
+ * reads during a pause see the same data.
  *
  * Requests wait in the queue of their client, behind which all later ones keep their order. That is not the
  * cluster's time: when they go on, they may wait for a leader as long as others. The requests of a client
  * that leaves meanwhile never run: it has timed out, and will send them again.
  *
- * The administrator's socket is not paused, so a pause can always be ended.
+ * The administrator's socket is not paused, so a pause can always be ended. And a failover goes on: gateways
+ * attach, and Sentinel's clients find the leader.
  */
 #include "pause.h"
 
 #include "batch.h"
 #include "client.h"
+#include "clocks.h"
 #include "command_rows.h"
 #include "minimum.h"
 #include "replica_state.h"
 #include "scripting.h"
+#include "shared_row.h"
 
 #include "transaction_walk.h"
 
-static const uint64_t LONGEST_MS = UINT64_C(365) * 24 * 3600 * 1000;
 enum { SETTLE_LOOK_MS = 10 };
 
 /* ---- which requests ------------------------------------------------------------------------------ */
@@ -68,21 +70,33 @@ static bool uses_data(const struct command_call *call)
 
 static bool is_meant(const struct replica_client *client)
 {
-    return client->kind == CLIENT_LOCAL && !client->info.is_administrator && !client->replica->shutting_down;
+    return client->kind == CLIENT_LOCAL && !client->info.is_administrator;
+}
+
+static bool holds_all(const struct pause *pause, const struct replica_client *client,
+                      const struct command *command)
+{
+    const bool is_for_failover = client->info.is_sentinel || command->opcode == OPCODE_gateway ||
+                                 (command->opcode == OPCODE_auth && !client_is_lane(client));
+    return (pause->own.is_for_all && !client->replica->shutting_down) ||
+           (pause->cluster.is_for_all && !is_for_failover);
 }
 
 bool pause_holds(struct replica *replica, struct replica_client *client, const struct command_call *call)
 {
     struct pause *pause = replica->sessions->pause;
-    if (pause->until_ms == 0 && !client->is_paused) {
+    if (!pause->is_on && !client->is_paused) {
         return false;
     }
-    const bool is_on = pause->until_ms != 0 && is_meant(client);
+    /* A node that stops ends its own pause, but not the cluster's. */
+    const bool is_on =
+        (replica->shutting_down ? pause->cluster.until_ms != 0 : pause->is_on) && is_meant(client);
     /* A follower sends clients that know the cluster to the leader. */
     const bool runs_here =
         client->info.is_plain || replica_leads(replica) || (call->command->flags & COMMAND_PUBLISHES) != 0;
-    const bool holds = is_on && (pause->is_for_all || (runs_here && may_write(replica, call)));
-    if (client->has_hung_up && (holds || client->is_paused)) {
+    const bool holds =
+        is_on && (holds_all(pause, client, call->command) || (runs_here && may_write(replica, call)));
+    if (client->has_hung_up && !client->lane.has_left_before && (holds || client->is_paused)) {
         client_cut_off(replica, client);
         return true;
     }
@@ -119,33 +133,92 @@ static bool is_settled(const struct replica *replica)
 
 /* ---- its time ------------------------------------------------------------------------------------ */
 
+/* Call it when one of the two has changed. */
+static void note_change(struct replica *replica)
+{
+    struct pause *pause = replica->sessions->pause;
+    const bool was_on = pause->is_on;
+    pause->is_on = replica->batches->is_paused = pause->own.until_ms != 0 || pause->cluster.until_ms != 0;
+    replica_wake(replica, WAKE_PAUSE);
+    if (was_on && !pause->is_on) {
+        replica_log(replica, REPLICA_LOG_INFO, "clients-go-on", "held=%u", (unsigned)pause->clients_held);
+    }
+}
+
+static void log_begin(struct replica *replica, struct pause_span span, const char *where)
+{
+    replica_log(replica, REPLICA_LOG_INFO, "clients-paused", "what=%s ms=%llu where=%s",
+                span.is_for_all ? "all" : "writes", (unsigned long long)(span.until_ms - replica->now_ms),
+                where);
+}
+
 void pause_begin(struct replica *replica, uint64_t ms, bool is_for_all)
 {
     struct pause *pause = replica->sessions->pause;
-    pause->until_ms = max_u64(pause->until_ms, replica->now_ms + min_u64(ms, LONGEST_MS));
-    pause->is_for_all = pause->is_for_all || is_for_all;
+    pause->own.until_ms = max_u64(pause->own.until_ms, replica->now_ms + ms);
+    pause->own.is_for_all = pause->own.is_for_all || is_for_all;
     pause->is_settling = !is_settled(replica);
-    replica->batches->is_paused = true;
-    replica_log(replica, REPLICA_LOG_INFO, "clients-paused", "what=%s ms=%llu",
-                pause->is_for_all ? "all" : "writes",
-                (unsigned long long)(pause->until_ms - replica->now_ms));
+    log_begin(replica, pause->own, "node");
+    note_change(replica);
 }
 
 void pause_end(struct replica *replica)
 {
     struct pause *pause = replica->sessions->pause;
-    if (pause->until_ms != 0) {
-        *pause = (struct pause){.clients_held = pause->clients_held};
-        replica->batches->is_paused = false;
-        replica_wake(replica, WAKE_PAUSE);
-        replica_log(replica, REPLICA_LOG_INFO, "clients-go-on", "held=%u", (unsigned)pause->clients_held);
+    pause->own = (struct pause_span){0};
+    pause->is_settling = false;
+    note_change(replica);
+}
+
+/* It counts from the entry that was applied last, unless that is old. This node's reckoning of log time may
+ * be a little ahead of the leader's, and must not end the pause early. */
+static uint64_t left_ms(const struct replica *replica, uint64_t until_ms)
+{
+    const uint64_t reckoned_ms = max_u64(clocks_stamp_ms(replica), CLOCK_SKEW_MS_MAX) - CLOCK_SKEW_MS_MAX;
+    const uint64_t now_ms = max_u64(map_get_meta(replica->map)->log_time_ms, reckoned_ms);
+    return until_ms > now_ms ? until_ms - now_ms : 0;
+}
+
+/* CLIENT UNPAUSE for the cluster ends the pauses of single nodes, too. */
+void pause_follow(struct replica *replica)
+{
+    struct pause *pause = replica->sessions->pause;
+    const struct shared_pause shared = shared_row_pause(replica->map);
+    if (shared.change == pause->change) {
+        return;
     }
+    const uint64_t ms =
+        shared.cluster == replica->identity.cluster_id[0] ? left_ms(replica, shared.until_ms) : 0;
+    pause->change = shared.change;
+    pause->cluster = (struct pause_span){0};
+    if (ms > 0) {
+        pause->cluster = (struct pause_span){replica->now_ms + ms, shared.is_for_all};
+        log_begin(replica, pause->cluster, "cluster");
+    }
+    if (shared.until_ms == 0) {
+        pause_end(replica);
+    } else {
+        note_change(replica);
+    }
+}
+
+bool pause_is_for_cluster(const struct replica *replica)
+{
+    return replica->sessions->pause->cluster.until_ms != 0;
 }
 
 static void tick(struct replica *replica)
 {
     struct pause *pause = replica->sessions->pause;
-    if (replica->now_ms >= pause->until_ms) {
+    if (!pause->is_on) {
+        return;
+    }
+    if (pause->cluster.until_ms != 0 && (replica->now_ms >= pause->cluster.until_ms ||
+                                         left_ms(replica, shared_row_pause(replica->map).until_ms) == 0)) {
+        pause->cluster = (struct pause_span){0};
+        note_change(replica);
+    }
+    if (pause->own.until_ms != 0 && replica->now_ms >= pause->own.until_ms) {
         pause_end(replica);
     } else if (pause->is_settling && is_settled(replica)) {
         pause->is_settling = false;
@@ -153,13 +226,16 @@ static void tick(struct replica *replica)
     }
 }
 
+static uint64_t end_ms(struct pause_span span)
+{
+    return span.until_ms != 0 ? span.until_ms : UINT64_MAX;
+}
+
 static uint64_t deadline_ms(const struct replica *replica)
 {
     const struct pause *pause = replica->sessions->pause;
-    if (pause->until_ms == 0) {
-        return UINT64_MAX;
-    }
-    return pause->is_settling ? min_u64(pause->until_ms, replica->now_ms + SETTLE_LOOK_MS) : pause->until_ms;
+    const uint64_t due_ms = min_u64(end_ms(pause->own), end_ms(pause->cluster));
+    return pause->is_settling ? min_u64(due_ms, replica->now_ms + SETTLE_LOOK_MS) : due_ms;
 }
 
 static void on_close(struct replica *replica, struct replica_client *client)

@@ -56,6 +56,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
     slot->ends_watch = transaction_is(command) && client->transaction.has_watched;
     slot->has_order = (command->flags & COMMAND_CLEARS) != 0 ||
                       command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
+                      command->opcode == COMMAND_OPCODE_LED_CONFIG ||
                       (transaction_is(command) && client->transaction.has_clear);
     slot->caching = client->caching;
     slot->selects = transaction_is(command) && client->transaction.has_select;

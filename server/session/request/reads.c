@@ -89,6 +89,28 @@ static void give_back(struct replica *replica, struct reader_list *list)
     list->first = list->count = 0;
 }
 
+static void requeue(struct replica *replica, struct reader_list *list)
+{
+    for (uint32_t i = list->first; i < list->count; i++) {
+        struct reader reader = list->readers[i];
+        if (!drop_if_closed(replica, reader.client, reader.slot)) {
+            client_requeue_slot(replica, reader.client, reader.slot, NULL);
+        }
+        cold_reads_forget(replica, &reader);
+    }
+    list->first = list->count = 0;
+}
+
+void reads_judge_anew(struct replica *replica)
+{
+    struct reads *reads = replica->sessions->reads;
+    requeue(replica, &reads->waiting_turn);
+    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
+        requeue(replica, &reads->rounds[i].list);
+    }
+    requeue(replica, &reads->gathering);
+}
+
 /* ---- asking -------------------------------------------------------------------------------------- */
 
 static struct read_round *find_free_round(struct replica *replica)

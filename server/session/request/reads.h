@@ -27,6 +27,8 @@ void reads_ask(struct replica *replica);
 void reads_on_result(struct replica *replica, const struct raft_read_result *result);
 void reads_serve(struct replica *replica);  /* serves what can be served in this turn */
 void reads_expire(struct replica *replica); /* once in a turn: ends what has waited too long */
+/* All reads and scripts that have not run yet go back to their clients' queues. */
+void reads_judge_anew(struct replica *replica);
 
 /* More reads could be served, but the budget of this turn is used up. */
 bool reads_are_left(const struct replica *replica);

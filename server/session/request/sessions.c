@@ -16,6 +16,7 @@
 #include "local_command.h"
 #include "minimum.h"
 #include "patience.h"
+#include "pause.h"
 #include "pipeline.h"
 #include "redirect.h"
 #include "replica.h"
@@ -176,7 +177,10 @@ bool sessions_are_busy(const struct replica *replica)
 bool sessions_have_requests(const struct replica *replica)
 {
     FOR_EACH_CLIENT (client, replica) {
-        if (client->first_slot != client->end_slot || byte_buffer_size(&client->output) > 0 ||
+        /* What a pause holds will not run here. */
+        const uint64_t end =
+            client->is_paused && pause_is_for_cluster(replica) ? client->next_slot : client->end_slot;
+        if (client->first_slot != end || byte_buffer_size(&client->output) > 0 ||
             client_mail_bytes(client) > 0) {
             return true;
         }

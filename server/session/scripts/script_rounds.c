@@ -192,6 +192,6 @@ void script_rounds_leave(struct replica *replica, bool is_proposed)
         /* The draft is not what the entry will do. */
         scripting->round.is_over = (scripting->was_stopped && scripting->has_written) || scripting->is_once ||
                                    scripting->is_step || scripting->job.is_lost ||
-                                   scripting->round.lacks_pops;
+                                   scripting->round.lacks_pops || scripting->has_shared;
     }
 }

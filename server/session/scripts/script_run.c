@@ -87,9 +87,24 @@ static void run_script(struct command_context *context)
                       context->reply);
 }
 
+static void share(struct command_context *context, const struct command_call *change)
+{
+    const struct replica_client *client = context->session.handle;
+    struct scripting *scripting = client->replica->sessions->scripting;
+    script_output_add(&scripting->writes, change);
+    scripting->has_written = scripting->changes_users = scripting->has_shared = true;
+}
+
 void script_run_counted(struct scripting *scripting, struct command_context *context)
 {
     const struct replica_client *client = scripting->client;
+    const uint16_t opcode = context->command->opcode;
+    if (opcode == COMMAND_OPCODE_LED_CLIENT || opcode == COMMAND_OPCODE_LED_CONFIG) {
+        script_output_clear(&scripting->writes);
+        scripting->replica->sessions->fill_local_command(scripting->client, context);
+        context->session.share = share;
+        context->session.cluster = scripting->replica->identity.cluster_id[0];
+    }
     context->session.run_script = run_script;
     context->counts.counted_error = scripting->call_error;
     context->counts.capitals = client->shown_capitals;

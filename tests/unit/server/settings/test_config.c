@@ -1,6 +1,7 @@
 /* test_config.c: settings from the file, the environment and flags; what is wrong with them; how they are
  * shown. */
 #include "config_internal.h"
+#include "shared_row.h"
 
 #include "offline.h"
 #include "temp_directory.h"
@@ -635,8 +636,12 @@ static void help_and_table_name_every_setting(void **state)
 
         snprintf(words, sizeof words, "\n    --%s ", config_settings[i].name);
         assert_non_null(strstr(help, words));
+        const struct argument name = argument_of_text(config_settings[i].name);
+        const bool is_shared = shared_setting_name(&name) != NULL;
         snprintf(words, sizeof words, "\n| `%s`%s | ", config_settings[i].name,
-                 config_settings[i].is_changeable ? " *" : "");
+                 is_shared                          ? " †"
+                 : config_settings[i].is_changeable ? " *"
+                                                    : "");
         assert_non_null(strstr(table, words));
     }
     assert_non_null(strstr(help, "Default: 0, here 5 (0 to 64)\n"));

@@ -62,7 +62,7 @@ static void config_set_changes_the_settings_of_the_node(void **state)
 {
     struct commands_testing *testing = *state;
     char values[3][32] = {"7", "100", "1s"};
-    testing->node.settings = (struct node_view_settings){values, get_setting, change_settings};
+    testing->node.settings = (struct node_view_settings){values, get_setting, change_settings, NULL};
     expect(testing, "CONFIG GET max-* id",
            "*4\r\n$2\r\nid\r\n$1\r\n7\r\n$11\r\nmax-clients\r\n$3\r\n100\r\n");
     expect(testing, "CONFIG SET Parking-Time 2s save \"\" max-clients 50", "+OK\r\n");

@@ -1,0 +1,115 @@
+/* shared_state.c: see shared_state.h.
+ *
+ * The leader runs such a command as it runs a script, and the log gets the change (shared_row.h). Like a
+ * change of users, it is the last one of its entry, and whatever was begun without it begins again
+ * (users_mark.h). So no write follows a pause in the log, and none passes an older maxmemory.
+ *
+ * Until the rules for it are in force, both commands stay with one node: an old command must not end the way
+ * back to an older kvd.
+ */
+#include "shared_state.h"
+
+#include "access.h"
+#include "batch.h"
+#include "client.h"
+#include "cluster_settings.h"
+#include "command_rows.h"
+#include "command_text.h"
+#include "forwarding.h"
+#include "old_rights.h"
+#include "pause.h"
+#include "reads.h"
+#include "remote_scripts.h"
+#include "replica_state.h"
+#include "rules.h"
+#include "shared_row.h"
+#include "shared_settings.h"
+#include "versions.h"
+
+struct shared_state {
+    uint64_t followed; /* changes of the row */
+};
+
+/* ---- which commands ------------------------------------------------------------------------------ */
+
+static bool sees_one_server(const struct replica_client *client)
+{
+    const struct client_info *info = &client->info;
+    return info->is_plain && !info->is_administrator && !info->is_sentinel && !info->expects_replica;
+}
+
+static bool has_subcommand(const struct command_call *call, uint16_t opcode, const char *name)
+{
+    return call->command->opcode == opcode && call->count > 1 && command_word_is(&call->arguments[1], name);
+}
+
+/* The admin socket can end every pause, and needs no majority for that of its node. */
+static const struct command *find_wanted(const struct replica_client *client, const struct command_call *call)
+{
+    const bool is_shared = sees_one_server(client);
+    if (has_subcommand(call, OPCODE_client, "unpause")
+            ? is_shared || (client->info.is_administrator && pause_is_for_cluster(client->replica))
+            : is_shared && has_subcommand(call, OPCODE_client, "pause")) {
+        return command_by_opcode(COMMAND_OPCODE_LED_CLIENT);
+    }
+    return is_shared && has_subcommand(call, OPCODE_config, "set") &&
+                   command_config_is_shared(call->arguments, call->count)
+               ? command_by_opcode(COMMAND_OPCODE_LED_CONFIG)
+               : NULL;
+}
+
+/* A new cluster takes the newest rules with its first entry. */
+static bool has_rules(const struct replica *replica, const struct command_call *led)
+{
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const uint32_t in_force = rules_in_force(replica);
+    return in_force >= led->command->rules ||
+           (in_force == COMMAND_RULES_VERSION_MIN &&
+            (versions_are_awaited(replica, led) || versions_refuse_command(replica, led, buffer) == NULL));
+}
+
+const struct command *shared_state_find_led(const struct replica_client *client,
+                                            const struct command_call *call)
+{
+    struct command_call led = *call;
+    led.command = find_wanted(client, call);
+    return led.command != NULL && has_rules(client->replica, &led) ? led.command : NULL;
+}
+
+bool shared_state_is_undecided(const struct replica_client *client, const struct command_call *call)
+{
+    const struct replica *replica = client->replica;
+    return replica->sessions->freshness.known_ms == 0 &&
+           rules_in_force(replica) < COMMAND_RULES_VERSION_OF_SHARED_STATE &&
+           find_wanted(client, call) != NULL && old_rights_may_lack_some(client, replica->now_ms);
+}
+
+bool shared_state_may_mislead(const struct replica_client *client, const struct command_call *call)
+{
+    const struct replica *replica = client->replica;
+    return has_subcommand(call, OPCODE_config, "get") && sees_one_server(client) && replica->raft != NULL &&
+           !replica_leads(replica) && replica_has_fresh_leader(replica);
+}
+
+/* ---- changes ------------------------------------------------------------------------------------- */
+
+/* The leader has run no script since the change, and drops those of other nodes. Each node finds its own
+ * ones missing at the same place in the log. */
+void shared_state_follow(struct replica *replica)
+{
+    struct shared_state *state = replica->sessions->shared_state;
+    const uint64_t changes = shared_row_changes(replica->map);
+    if (state->followed == changes) {
+        return;
+    }
+    state->followed = changes;
+    shared_settings_take(replica);
+    pause_follow(replica);
+    remote_scripts_forget(replica);
+    reads_judge_anew(replica);
+    batch_judge_anew(replica);
+    forwarding_judge_anew(replica, true);
+}
+
+const struct feature shared_state_feature = {.node_bytes = sizeof(struct shared_state),
+                                             .note_snapshot = shared_state_follow};
