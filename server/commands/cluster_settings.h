@@ -11,6 +11,8 @@
 #include "map.h"
 #include "resp_parser.h"
 
+struct command_call;
+
 /* On-disk numbers. A new setting, or a new value of one, needs a rules version. */
 enum cluster_setting {
     CLUSTER_SETTING_KEY_EVENTS, /* bits of enum key_event_class */
@@ -55,6 +57,8 @@ void cluster_setting_change(struct map *map, enum cluster_setting setting, uint6
 /* A CONFIG that sets some of these, has no error, and changes nothing of one node alone. *has_only_defaults:
  * it sets them to what they are in a cluster that has never set any. */
 bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count, bool *has_only_defaults);
+/* It is a CONFIG SET for the cluster with cache-databases. */
+bool command_config_names_caches(const struct command_call *call);
 /* A CONFIG SET that names settings of shared_row.h, and none that is about one machine. */
 bool command_config_is_shared(const struct argument *arguments, uint32_t count);
 

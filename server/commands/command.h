@@ -324,6 +324,7 @@ struct command_context {
             struct command_context *context); /* EVAL and its like; NULL: they cannot run here */
         /* Gives the log a change for all nodes (shared_row.h). NULL: the command is about this node. */
         void (*share)(struct command_context *context, const struct command_call *change);
+        bool sets_caches; /* with `share`: an earlier command of its transaction names cache-databases */
         uint64_t cluster; /* with `share`: a part of its id */
     } session;
 
@@ -580,6 +581,11 @@ enum { COMMAND_OPCODE_SHARE_PAUSE = 924, COMMAND_OPCODE_SHARE_SETTING = 925 };
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };
+
+static inline bool command_shares(const struct command *command)
+{
+    return command->opcode == COMMAND_OPCODE_LED_CLIENT || command->opcode == COMMAND_OPCODE_LED_CONFIG;
+}
 
 /* A node sends it for its own purposes. It is neither counted nor shown. */
 static inline bool command_is_errand(const struct command *command)

@@ -31,7 +31,6 @@ static const char *const NAMES[] = {
     "latency-monitor-threshold",
     "list-compress-depth",
     "list-max-listpack-size",
-    "max-clients",
     "maxmemory",
     "maxmemory-policy",
     "parking-time",
@@ -52,7 +51,7 @@ static const char *const NAMES[] = {
 
 const char *shared_setting_name(const struct argument *name)
 {
-    struct argument today = command_word_is(name, "maxclients") ? argument_of_text("max-clients") : *name;
+    struct argument today = *name;
     for (size_t i = 0; i < RENAMED_SETTINGS_COUNT; i++) {
         if (command_word_is(name, RENAMED_SETTINGS[i].old_name)) {
             today = argument_of_text(RENAMED_SETTINGS[i].name);

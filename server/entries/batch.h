@@ -66,6 +66,7 @@ struct batches {
     uint64_t work_seen;              /* of map_work_bytes(), when the last entry was committed */
     bool purge_in_flight;
     bool is_paused;        /* CLIENT PAUSE: no keys are removed because they are due, or to make room */
+    bool all_are_paused;   /* ... and the clients of other nodes write nothing either */
     bool has_only_scripts; /* since their round began: nothing else has left, and none was given back */
 };
 

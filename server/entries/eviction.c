@@ -92,7 +92,8 @@ static uint64_t wanted_bytes(const struct replica *replica)
 {
     const uint64_t excess = caches_excess_bytes(replica);
     /* The clients of other nodes may write during a pause, and need room then. */
-    const bool is_paused = replica->batches->is_paused && !replica->caches->holds_writes;
+    const bool is_paused =
+        replica->batches->all_are_paused || (replica->batches->is_paused && !replica->caches->holds_writes);
     if (excess == 0 || is_paused || !may_search(replica)) {
         return 0;
     }

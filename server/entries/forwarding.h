@@ -49,8 +49,8 @@ void forwarding_on_commands(struct replica *replica, const struct bus_commands *
 /* A committed entry of this term is about to be applied: what was sent in earlier terms, and has not come by
  * now, never will. */
 void forwarding_note_term(struct replica *replica, uint64_t term);
-/* Users have changed: what was judged by others, and has not come by now, is in no log. Scripts are
- * judged by the leader, so they stay unless it drops them, too. */
+/* Users have changed: what was judged by others, and has not come by now, is in no log. The leader judges
+ * scripts itself; `also_scripts`: it has dropped them. */
 void forwarding_judge_anew(struct replica *replica, bool also_scripts);
 /* The command with this number is decided. Perhaps nobody waits for it any more. The caller frees what is
  * encoded. */

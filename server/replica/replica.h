@@ -199,8 +199,8 @@ void replica_begin_shutdown(struct replica *replica);
 /* Those that are looked up each time they are needed may be changed between two inputs
  * (server/runtime/runtime_settings.c). */
 struct replica_options *replica_options(struct replica *replica);
-/* Calls replica_io.take_setting for each setting that clients have set for all nodes. */
-void replica_take_settings_again(struct replica *replica);
+/* Calls replica_io.take_setting if a client has set this setting for all nodes. */
+void replica_take_setting_again(struct replica *replica, const char *name);
 
 /* ---- looking ---- */
 

@@ -74,6 +74,7 @@ static bool read_settings(struct runtime *runtime, char *problem, size_t problem
     for (uint32_t i = 0; config_name(i) != NULL; i++) {
         if (news.has_changed[i]) {
             log_setting(runtime, i);
+            replica_take_setting_again(runtime->loop.replica, config_name(i)); /* the cluster's value wins */
         }
         if (news.waits[i]) {
             log_waiting(runtime, i);
@@ -132,5 +133,4 @@ void runtime_reload(struct runtime *runtime)
         reload(runtime, &parts[i]);
     }
     runtime_put_in_force(runtime);
-    replica_take_settings_again(runtime->loop.replica);
 }

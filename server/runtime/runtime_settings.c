@@ -178,7 +178,7 @@ static bool check(void *context, const struct argument *pairs, uint32_t count, u
     return call_with_texts(check_changes, context, pairs, count, wrong, problem, problem_bytes);
 }
 
-/* The leader has checked it, but by its own other settings. */
+/* The leader has checked it, but against its own settings. */
 void runtime_take_setting(void *context, const struct argument *pair)
 {
     struct runtime *runtime = context;

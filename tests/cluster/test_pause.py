@@ -4,10 +4,12 @@ import contextlib
 import hashlib
 import threading
 import time
+import urllib.request
 
 import pytest
 from gateways import Gateway, lossy_gateway
-from kvd_cluster import STEADY, Cluster, wait_until
+from kvcli import kvcli
+from kvd_cluster import STEADY, Cluster, free_ports, wait_until
 from redis_reference import RedisReference
 from resp import Connection
 from rights_requests import names_of_commands, request
@@ -209,6 +211,48 @@ def test_the_job_of_a_worker_that_has_left_its_gateway_goes_back_after_the_pause
             time.sleep(0.3)
             assert operator.command("CLIENT", "UNPAUSE") == "OK"
             wait_until(lambda: operator.command("LRANGE", "jobs", 0, -1) == [b"one"], 10, "the job")
+
+
+def test_operators_see_a_paused_cluster_and_end_the_pause_at_a_cluster_port(tmp_path):
+    http_port = free_ports(1)[0]
+    with Cluster(3, STEADY, plain=True, configure=lambda cluster: cluster.node(1).settings.update({"http-listen": http_port})) as cluster:
+        follower = cluster.followers()[0]
+        with Connection("127.0.0.1:%d" % follower.plain_port) as client, cluster.wait_for_leader().connect() as reader:
+            assert client.command("CLIENT", "PAUSE", LONG_MS) == "OK"
+            client.send("PING")
+            assert kvcli(cluster.nodes, "status").returncode == 0
+            reader.send("GET", "k")
+            backup(cluster.nodes, str(tmp_path / "backup"))
+            with urllib.request.urlopen("http://127.0.0.1:%d/metrics" % http_port, timeout=10) as page:
+                assert b"kvd_" in page.read()
+            assert not has_reply(client, 0.1) and not has_reply(reader, 0.1)
+            assert follower.command("CLIENT", "UNPAUSE") == "OK"
+            assert (client.read_reply(), reader.read_reply()) == ("PONG", None)
+
+
+def test_the_admin_socket_ends_a_pause_that_its_node_has_not_heard_of():
+    with Cluster(3, plain=True) as cluster, Connection("127.0.0.1:%d" % cluster.wait_for_leader().plain_port) as client:
+        late = cluster.followers()[0]
+        late.kill9()
+        assert client.command("CLIENT", "PAUSE", LONG_MS) == "OK"
+        client.send("INCR", "n")
+        late.start()
+        late.wait_for_administrator()
+        with late.connect_as_administrator() as administrator:
+            wait_until(lambda: administrator.command("CLIENT", "UNPAUSE") == "OK", 20, "a leader")
+        assert client.read_reply() == 1
+
+
+def test_a_pause_of_the_cluster_evicts_nothing_and_can_be_ended():
+    settings = {"maxmemory": "2mb", "maxmemory-policy": "allkeys-random"}
+    with Cluster(1, settings, plain=True) as cluster, Connection("127.0.0.1:%d" % cluster.node(1).plain_port) as client:
+        assert client.command("CONFIG", "SET", "cache-databases", 0) == "OK"
+        client.pipeline([("SET", "old%d" % n, "v" * 10000) for n in range(1000)])
+        writes = [("SET", n, "v" * 10000) for n in range(1200)]
+        keys_count = client.pipeline([("MULTI",), *writes, ("CLIENT", "PAUSE", LONG_MS, "WRITE"), ("DBSIZE",), ("EXEC",)])[-1][-1]
+        time.sleep(1)
+        assert client.pipeline([("DBSIZE",), ("CLIENT", "UNPAUSE")]) == [keys_count, "OK"]
+        wait_until(lambda: client.command("DBSIZE") < 1000, 20, "evictions")
 
 
 def test_a_backup_brings_no_pause_along(tmp_path):

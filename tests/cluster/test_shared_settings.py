@@ -77,8 +77,8 @@ def test_each_setting_that_the_manual_marks_is_shared(cluster, client):
 
 def test_old_names_and_settings_of_the_cluster_may_stand_in_one_command(cluster, client):
     assert client.command("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "cache-databases", 0, "appendonly", "yes",
-                          "LUA-TIME-LIMIT", 7000, "maxclients", 9000) == "OK"
-    for name, wanted in (("maxmemory-policy", "allkeys-lru"), ("cache-databases", "0"), ("busy-reply-threshold", "7000"), ("max-clients", "9000")):
+                          "LUA-TIME-LIMIT", 7000) == "OK"
+    for name, wanted in (("maxmemory-policy", "allkeys-lru"), ("cache-databases", "0"), ("busy-reply-threshold", "7000")):
         wait_for_values(cluster.nodes, name, wanted)
     assert client.command("CONFIG", "SET", "busy-reply-threshold", 0) == "OK"
     wait_for_values(cluster.nodes, "lua-time-limit", "0")
@@ -98,6 +98,23 @@ def test_a_transaction_sees_what_it_has_set(cluster, client):
     assert "is not a size" in replies.pop(1)
     assert replies == [1, "OK", [b"maxmemory", b"1073741824"], "OK", 2]
     wait_for_values(cluster.nodes, "maxmemory", "2147483648")
+
+
+def test_later_commands_of_a_transaction_go_by_its_settings(client):
+    replies = client.pipeline([("HSET", "h", "a", 1, "b", 2), ("MULTI",), ("CONFIG", "SET", "cache-databases", 0),
+                               ("CONFIG", "SET", "maxmemory-policy", "allkeys-lru"), ("CONFIG", "SET", "hash-max-listpack-entries", 1),
+                               ("OBJECT", "ENCODING", "h"), ("CONFIG", "SET", "hash-max-listpack-entries", 512), ("EXEC",)])[-1]
+    assert replies == ["OK", "OK", "OK", b"hashtable", "OK"]
+
+
+def test_scripts_get_their_turn_between_changes(cluster):
+    with standalone(cluster.wait_for_leader()) as operator, standalone(cluster.wait_for_leader()) as client:
+        for _ in range(2000):
+            operator.send("CONFIG", "SET", "slowlog-max-len", 128)
+        assert client.command("EVAL", "return 1", 0) == client.command("EVAL", "return 1", 0) == 1
+        before = cluster.wait_for_leader().status()["last_index"]
+        assert [operator.read_reply() for _ in range(2000)] == ["OK"] * 2000
+        assert cluster.wait_for_leader().status()["last_index"] > before
 
 
 def test_a_cluster_port_and_the_admin_socket_change_one_node(cluster, client):
@@ -140,6 +157,12 @@ def test_it_outlives_restarts_and_wins_over_the_file(tmp_path):
         late.process.send_signal(signal.SIGHUP)
         wait_for_values([late], "slowlog-max-len", "5")
         assert value(late, "maxmemory") == "1073741824"
+        for length in (6, 7):  # the first reload only takes the setting out of the file
+            assert late.command("CONFIG", "SET", "maxmemory", "2gb") == "OK"
+            path.write_text("slowlog-max-len %d\n" % length)
+            late.process.send_signal(signal.SIGHUP)
+            wait_for_values([late], "slowlog-max-len", str(length))
+        assert value(late, "maxmemory") == "2147483648"
 
 
 def test_a_node_that_has_just_started_shares_too():

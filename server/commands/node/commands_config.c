@@ -7,6 +7,7 @@
  * A SET of the cluster's settings (cluster_settings.h) is a write, with an opcode of its own.
  */
 #include "cluster_settings.h"
+#include "command_call.h"
 #include "command_text.h"
 #include "glob.h"
 #include "key_events.h"
@@ -234,7 +235,7 @@ static bool check_cluster_value(struct command_context *context, const struct ar
     return problem == NULL;
 }
 
-/* After this command. */
+/* Once this command has run. */
 static bool has_caches(const struct command_context *context)
 {
     uint64_t caches = cluster_setting(context->map, CLUSTER_SETTING_CACHES);
@@ -243,7 +244,7 @@ static bool has_caches(const struct command_context *context)
             (void)CLUSTER_SETTING_FORMS[CLUSTER_SETTING_CACHES].read(&context->arguments[i + 1], &caches);
         }
     }
-    return caches != 0;
+    return caches != 0 || context->session.sets_caches;
 }
 
 /* True: the value is in force, or *is_own: the node's own settings decide. */
@@ -369,6 +370,14 @@ bool command_config_is_for_cluster(const struct argument *arguments, uint32_t co
     return has_one;
 }
 
+bool command_config_names_caches(const struct command_call *call)
+{
+    const uint16_t opcode = call->command->opcode;
+    return (opcode == COMMAND_OPCODE_CLUSTER_CONFIG || opcode == COMMAND_OPCODE_LED_CONFIG) &&
+           command_has_word(call->arguments, 2, call->count,
+                            CLUSTER_SETTING_FORMS[CLUSTER_SETTING_CACHES].name);
+}
+
 bool command_config_is_shared(const struct argument *arguments, uint32_t count)
 {
     bool has_one = false;
@@ -417,7 +426,7 @@ static void config_rewrite(struct command_context *context)
 {
     reply_error(context->reply,
                 "ERR kvd does not write its configuration file: change the setting there, too, "
-                "if it is to outlive a restart");
+                "if it is to outlive a restart. Settings for all nodes do so anyway");
 }
 
 const struct command_subcommand COMMAND_CONFIG_SUBCOMMANDS[] = {

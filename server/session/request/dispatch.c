@@ -224,10 +224,11 @@ static bool waits_for_values(const struct request *request)
            request->client->proposed_count > 0;
 }
 
-/* Cluster clients send CONFIG SET to every node. */
+/* Cluster clients send CONFIG SET and CLIENT UNPAUSE to every node. */
 static bool may_travel(const struct request *request)
 {
-    return request->client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG;
+    return request->client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
+           command_shares(request->call.command);
 }
 
 /* The leader tries it first. */
@@ -417,7 +418,7 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     if (replica->raft == NULL) {
         return WAIT_LEADER;
     }
-    if (!replica_leads(replica) && !request->client->info.is_plain) {
+    if (!replica_leads(replica) && !may_travel(request)) {
         return redirect(replica, request);
     }
     if (request->number != request->client->first_slot &&
@@ -425,7 +426,7 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
         return WAIT_ORDER;
     }
     if (replica->caches->holds_writes && request->client->kind != CLIENT_REMOTE &&
-        (request->call.command->flags & COMMAND_ONLY_READS) == 0) {
+        (request->call.command->flags & COMMAND_ONLY_READS) == 0 && !command_shares(request->call.command)) {
         return WAIT_ROOM;
     }
     if (!replica_leads(replica)) {

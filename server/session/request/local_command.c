@@ -54,7 +54,6 @@ void local_command_fill(struct replica_client *client, struct command_context *c
 {
     struct replica *replica = client->replica;
 
-    shared_settings_take(replica); /* the same transaction may have set some */
     if (client->first_slot < client->end_slot) {
         context->counts.capitals = client_begin_run(client, client->first_slot);
     }
@@ -121,6 +120,7 @@ static void run_local(struct replica_client *client, struct command_context *con
 void local_command_run_inside(struct command_context *context)
 {
     struct replica_client *client = context->session.handle;
+    shared_settings_take(client->replica); /* the same transaction may have set some */
     context->counts.sent = NULL;
     const struct command_call call = command_call_of(context);
     if ((call.command->flags & COMMAND_READ) != 0 && context->reply->out == NULL) { /* it need not run */

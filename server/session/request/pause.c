@@ -10,8 +10,7 @@
  * cluster's time: when they go on, they may wait for a leader as long as others. The requests of a client
  * that leaves meanwhile never run: it has timed out, and will send them again.
  *
- * The administrator's socket is not paused, so a pause can always be ended. And a failover goes on: gateways
- * attach, and Sentinel's clients find the leader.
+ * The administrator's socket is not paused, so it can end a pause.
  */
 #include "pause.h"
 
@@ -73,13 +72,21 @@ static bool is_meant(const struct replica_client *client)
     return client->kind == CLIENT_LOCAL && !client->info.is_administrator;
 }
 
-static bool holds_all(const struct pause *pause, const struct replica_client *client,
-                      const struct command *command)
+/* Operators, monitoring and failovers need commands that use no data. A backup begins with DBSIZE. */
+static bool is_spared(const struct replica_client *client, const struct command_call *call)
 {
-    const bool is_for_failover = client->info.is_sentinel || command->opcode == OPCODE_gateway ||
-                                 (command->opcode == OPCODE_auth && !client_is_lane(client));
+    const uint16_t opcode = call->command->opcode;
+    if (!client->info.is_plain || client->info.is_sentinel) {
+        return !uses_data(call) || opcode == OPCODE_dbsize;
+    }
+    return !client_is_lane(client) && (opcode == OPCODE_gateway || opcode == OPCODE_auth);
+}
+
+static bool holds_all(const struct pause *pause, const struct replica_client *client,
+                      const struct command_call *call)
+{
     return (pause->own.is_for_all && !client->replica->shutting_down) ||
-           (pause->cluster.is_for_all && !is_for_failover);
+           (pause->cluster.is_for_all && !is_spared(client, call));
 }
 
 bool pause_holds(struct replica *replica, struct replica_client *client, const struct command_call *call)
@@ -94,8 +101,7 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
     /* A follower sends clients that know the cluster to the leader. */
     const bool runs_here =
         client->info.is_plain || replica_leads(replica) || (call->command->flags & COMMAND_PUBLISHES) != 0;
-    const bool holds =
-        is_on && (holds_all(pause, client, call->command) || (runs_here && may_write(replica, call)));
+    const bool holds = is_on && (holds_all(pause, client, call) || (runs_here && may_write(replica, call)));
     if (client->has_hung_up && !client->lane.has_left_before && (holds || client->is_paused)) {
         client_cut_off(replica, client);
         return true;
@@ -139,6 +145,7 @@ static void note_change(struct replica *replica)
     struct pause *pause = replica->sessions->pause;
     const bool was_on = pause->is_on;
     pause->is_on = replica->batches->is_paused = pause->own.until_ms != 0 || pause->cluster.until_ms != 0;
+    replica->batches->all_are_paused = pause->cluster.until_ms != 0;
     replica_wake(replica, WAKE_PAUSE);
     if (was_on && !pause->is_on) {
         replica_log(replica, REPLICA_LOG_INFO, "clients-go-on", "held=%u", (unsigned)pause->clients_held);
@@ -184,12 +191,8 @@ void pause_follow(struct replica *replica)
 {
     struct pause *pause = replica->sessions->pause;
     const struct shared_pause shared = shared_row_pause(replica->map);
-    if (shared.change == pause->change) {
-        return;
-    }
     const uint64_t ms =
         shared.cluster == replica->identity.cluster_id[0] ? left_ms(replica, shared.until_ms) : 0;
-    pause->change = shared.change;
     pause->cluster = (struct pause_span){0};
     if (ms > 0) {
         pause->cluster = (struct pause_span){replica->now_ms + ms, shared.is_for_all};

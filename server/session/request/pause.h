@@ -18,16 +18,15 @@ struct pause_span {
 struct pause {
     struct pause_span own;     /* of this node alone */
     struct pause_span cluster; /* of all nodes */
-    uint64_t change;           /* of the shared row, that set it */
     bool is_on;                /* one of them */
-    bool is_settling;          /* writes from before the own one are still on their way */
+    bool is_settling;          /* writes from before this node's pause are still on their way */
     uint32_t clients_held;     /* whose next request waits for its end */
 };
 
 /* Of this node. One that is under way gets no shorter, and holds no less than before. */
 void pause_begin(struct replica *replica, uint64_t ms, bool is_for_all);
 void pause_end(struct replica *replica);
-/* The cluster's pause may have changed (shared_row.h). */
+/* The cluster's pause has changed (shared_row.h). */
 void pause_follow(struct replica *replica);
 bool pause_is_for_cluster(const struct replica *replica);
 /* The client's next request has to wait. Call it each time before that begins. */

@@ -2,7 +2,7 @@
  *
  * The leader runs such a command as it runs a script, and the log gets the change (shared_row.h). Like a
  * change of users, it is the last one of its entry, and whatever was begun without it begins again
- * (users_mark.h). So no write follows a pause in the log, and none passes an older maxmemory.
+ * (users_mark.h). So no write follows a pause in the log, and none is admitted under an old maxmemory.
  *
  * Until the rules for it are in force, both commands stay with one node: an old command must not end the way
  * back to an older kvd.
@@ -43,13 +43,20 @@ static bool has_subcommand(const struct command_call *call, uint16_t opcode, con
     return call->command->opcode == opcode && call->count > 1 && command_word_is(&call->arguments[1], name);
 }
 
-/* The admin socket can end every pause, and needs no majority for that of its node. */
+/* A pause of the cluster can be ended at every port. The admin socket does not rely on this node having
+ * heard of it, but needs no majority to end its own node's pause. */
+static bool ends_pause_of_cluster(const struct replica_client *client)
+{
+    const struct pause *pause = client->replica->sessions->pause;
+    return sees_one_server(client) || (pause_is_for_cluster(client->replica) && !client->info.is_sentinel) ||
+           (client->info.is_administrator && pause->own.until_ms == 0);
+}
+
 static const struct command *find_wanted(const struct replica_client *client, const struct command_call *call)
 {
     const bool is_shared = sees_one_server(client);
-    if (has_subcommand(call, OPCODE_client, "unpause")
-            ? is_shared || (client->info.is_administrator && pause_is_for_cluster(client->replica))
-            : is_shared && has_subcommand(call, OPCODE_client, "pause")) {
+    if ((is_shared && has_subcommand(call, OPCODE_client, "pause")) ||
+        (has_subcommand(call, OPCODE_client, "unpause") && ends_pause_of_cluster(client))) {
         return command_by_opcode(COMMAND_OPCODE_LED_CLIENT);
     }
     return is_shared && has_subcommand(call, OPCODE_config, "set") &&
@@ -93,8 +100,9 @@ bool shared_state_may_mislead(const struct replica_client *client, const struct 
 
 /* ---- changes ------------------------------------------------------------------------------------- */
 
-/* The leader has run no script since the change, and drops those of other nodes. Each node finds its own
- * ones missing at the same place in the log. */
+/* Reads and scripts meet the settings when they run, but a pause only when they begin. The leader has run no
+ * script since the pause, and drops those of other nodes. Each node notices at the same place in the log that
+ * its own are missing. */
 void shared_state_follow(struct replica *replica)
 {
     struct shared_state *state = replica->sessions->shared_state;
@@ -102,13 +110,16 @@ void shared_state_follow(struct replica *replica)
     if (state->followed == changes) {
         return;
     }
+    const bool has_new_pause = shared_row_pause(replica->map).change > state->followed;
     state->followed = changes;
     shared_settings_take(replica);
-    pause_follow(replica);
-    remote_scripts_forget(replica);
-    reads_judge_anew(replica);
+    if (has_new_pause) {
+        pause_follow(replica);
+        remote_scripts_forget(replica);
+        reads_judge_anew(replica);
+    }
     batch_judge_anew(replica);
-    forwarding_judge_anew(replica, true);
+    forwarding_judge_anew(replica, has_new_pause);
 }
 
 const struct feature shared_state_feature = {.node_bytes = sizeof(struct shared_state),

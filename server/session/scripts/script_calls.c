@@ -303,7 +303,7 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     request_memory_init(&scripting->memory, replica_request_bytes_max(replica), 0);
     scripting->memory.draft_before = map_draft_bytes(replica->map);
     scripting->is_over_maxmemory = scripting->changes_users = scripting->changes_scripts = false;
-    scripting->has_shared = false;
+    scripting->has_shared = scripting->sets_caches = false;
     script_output_clear(&scripting->writes);
 }
 

@@ -136,7 +136,8 @@ bool scripting_follows_scripts(const struct replica *replica, const struct repli
      * others wait meanwhile. */
     enum { TRAVELLING_SCRIPTS_MAX = 100 };
     const struct command *command = client_slot(client, number)->command;
-    if (number == client->first_slot || !command_runs_script(command)) {
+    /* What is shared takes an entry of its own, so others would wait for a long pipeline of it. */
+    if (number == client->first_slot || !command_runs_script(command) || command_shares(command)) {
         return false;
     }
     const struct slot *before = client_slot(client, number - 1);

@@ -15,6 +15,7 @@
 #include "disk_space.h"
 #include "monitors.h"
 
+#include "cluster_settings.h"
 #include "command_cost.h"
 #include "command_rows.h"
 #include "commands_databases.h"
@@ -85,6 +86,7 @@ static const char *run_next(struct scripting *scripting, const struct transactio
         }
     }
     (void)command_selects(&walk->call, &scripting->selection);
+    scripting->sets_caches |= command_config_names_caches(&walk->call); /* which a draft does not show */
     script_time_maybe_pause(scripting);
     if (scripting->is_over_maxmemory) {
         return scripting->is_once ? ERROR_MAXMEMORY : ERROR_EXEC_MAXMEMORY;

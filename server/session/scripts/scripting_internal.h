@@ -122,7 +122,8 @@ struct scripting {
     const char *lack_of_room; /* the error that a write of the script has got for that; or NULL */
     uint32_t script_flags;    /* of the one that runs */
     bool changes_users, changes_scripts;
-    bool has_shared; /* a pause or a setting for all nodes: no job may follow before that is applied */
+    bool sets_caches; /* a command of its transaction has named cache-databases */
+    bool has_shared;  /* a pause or a setting for all nodes: no job may follow before that is applied */
     char output_error[COMMAND_ERROR_BYTES_MAX];
     char call_error[64]; /* the last one that a command answered */
     bool is_step;        /* of an import; its position is not in the draft */
