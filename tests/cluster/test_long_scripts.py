@@ -157,18 +157,20 @@ def test_others_are_told_that_the_leader_is_busy_if_they_want_that(cluster, busy
 @pytest.mark.parametrize("request_, kind", [(("EVAL", ENDLESS, 0), "SCRIPT"), (("FCALL", "endless", 0), "FUNCTION")])
 def test_the_plain_clients_of_a_follower_are_told_so_too(cluster, busy_leader, request_, kind):
     busy = "BUSY Redis is busy running a script. You can only call %s KILL." % kind
-    follower, unaware = cluster.followers()
-    with connect(follower) as runner, connect(follower) as other, connect(unaware) as elsewhere:
+    follower, second = cluster.followers()
+    with connect(follower) as runner, connect(follower) as other, connect(second) as elsewhere:
         load_endless_function(runner)
         assert other.command("CONFIG", "SET", "lua-time-limit", 10) == "OK"
         runner.send(*request_)
         wait_until(lambda: other.command("PING") == busy, 30, "-BUSY")
+        wait_until(lambda: elsewhere.command("PING") == busy, 30, "-BUSY at the other follower")
         runner.send("PING")
-        assert [other.command("SET", "b", 1), elsewhere.command("PING"), follower.command("PING")] == [busy, "PONG", "PONG"]
+        assert [other.command("SET", "b", 1), follower.command("PING")] == [busy, "PONG"]
         assert other.command(kind, "KILL") == "OK"
         assert other.command("CONFIG", "GET", "lua-time-limit") == [b"lua-time-limit", b"10"]
         assert "killed" in runner.read_reply() and runner.read_reply() == "PONG"
-        assert other.pipeline([("EXISTS", "a", "b"), ("CONFIG", "SET", "lua-time-limit", 0)]) == [0, "OK"]
+        assert other.command("EXISTS", "a", "b") == 0
+    assert [node.command("CONFIG", "SET", "lua-time-limit", 0) for node in (follower, second)] == ["OK", "OK"]
 
 
 def test_each_node_tells_which_function_runs(cluster):
