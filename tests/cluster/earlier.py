@@ -53,6 +53,7 @@ def build(commit, path):
 def released(name):
     """The path of its server, which is built once. A clone without that commit skips the test."""
     path = os.path.join(REPOSITORY, "build", "kvd-" + name)
+    os.makedirs(os.path.dirname(path), exist_ok=True)  # a clone may have only another variant
     with open(path + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # another test file may be building it
         if not os.path.exists(path):
