@@ -281,7 +281,7 @@ void sim_connection_on_ready(struct sim_connection *connection)
     }
     connection->met_outage |= !plain_clients_are_taken(connection->node->replica);
     if (connection->is_plain && replica_client_is_closing(connection->handle) &&
-        (!plain_clients_are_taken(connection->node->replica) || connection->drops_invalidations)) {
+        (connection->met_outage || connection->drops_invalidations)) {
         connection->is_sent_away = true;
     }
     if (connection->client_is_slow && !connection->slow && sim_random_chance(&sim->random, 200)) {
