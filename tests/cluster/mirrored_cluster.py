@@ -6,6 +6,7 @@ has left. The barriers here wait for that, by asking the nodes.
 
 import contextlib
 import itertools
+import threading
 from collections import Counter
 from collections.abc import Iterator
 from typing import Any
@@ -104,6 +105,20 @@ class MirroredCluster:
         yield mirror
         self.mirrors.remove(mirror)
         mirror.close()
+
+    @contextlib.contextmanager
+    def lagging(self, mirror: Mirror) -> Iterator[None]:
+        """If the client is at a follower, that stands still for a moment. So it applies the next entry after messages that follow it."""
+        nodes = [node for node in self.cluster.nodes if plain(node) == mirror.address and node is not self.leader]
+        timers = [threading.Timer(0.05, node.resume) for node in nodes]
+        for node, timer in zip(nodes, timers):
+            node.pause()
+            timer.start()
+        try:
+            yield
+        finally:
+            for timer in timers:
+                timer.join()
 
     def disconnect(self, mirror: Mirror) -> None:
         self.log.append(f"{mirror.name} closes")

@@ -1,5 +1,6 @@
 """random_clients.py: one round of clients that use a random set of features, step by step, in kvd and in redis-server."""
 
+import contextlib
 import hashlib
 import itertools
 import random
@@ -289,7 +290,9 @@ class Round:
                 both.redis_probe.command("CLIENT", "UNBLOCK", client.id.theirs)
                 for _ in client.unanswered:
                     client.theirs.next_reply()
-            both.send(administrator, ("ACL", "DELUSER", client.user) if rules is None else ("ACL", "SETUSER", client.user, *ALL_RIGHTS, *rules), *behind)
+            change: Request = ("ACL", "DELUSER", client.user) if rules is None else ("ACL", "SETUSER", client.user, *ALL_RIGHTS, *rules)
+            with both.lagging(client) if client.subscriptions and not client.wait else contextlib.nullcontext():
+                both.send(administrator, change, *behind)
             if asks_again:
                 client.theirs.send_raw(encoded(list(client.unanswered), 1))
             both.expect_closed()
