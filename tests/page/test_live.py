@@ -86,8 +86,9 @@ def test_the_leader_that_served_the_page_dies(browser: Browser, cluster: Cluster
         node.start()
         wait_until(lambda: browser.text("h1") == "All 3 nodes are well.", 60, "all nodes")
         assert heading in browser.text("#story")
-    # The browser tells of each connection that a dead node does not take. Nothing else is on its mind.
-    assert [message for message in browser.messages() if "ERR_CONNECTION_REFUSED" not in message] == []
+    # The browser tells of each connection that a dead node does not take, or that its death cuts. Nothing else is on its mind.
+    of_deaths = ("ERR_CONNECTION_REFUSED", "ERR_CONNECTION_RESET", "ERR_EMPTY_RESPONSE")
+    assert [message for message in browser.messages() if not any(error in message for error in of_deaths)] == []
     ports = {node.http_port for node in cluster.nodes}
     addresses = {address.split("?")[0] for address in browser.requested() if address.startswith("http")}
     assert addresses <= {f"http://127.0.0.1:{port}/{path}" for port in ports for path in ("", "status.json")}
