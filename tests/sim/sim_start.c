@@ -5,6 +5,7 @@
 #include "sim_collections.h"
 #include "sim_eviction.h"
 #include "sim_promise.h"
+#include "sim_workload.h"
 
 #include "command.h"
 
@@ -30,10 +31,9 @@ void sim_start_refused(struct sim_node *node, const struct storage_error *error)
 
 /* Each time that a checkpoint writes pages out early, it uses up a page or two. A small map has no room for
  * that after every eight pages. kvd does it after thousands. */
-static uint64_t dirty_bytes_max(const struct sim_knobs *knobs)
+static uint64_t dirty_bytes_max(const struct sim *sim)
 {
-    const bool is_small = knobs->map_kib != sim_knob_neutral(SIM_KNOB_map_kib);
-    return knobs->cold_data == 0 ? 0 : (is_small ? UINT64_C(256) : 32) * 1024;
+    return sim->knobs.cold_data == 0 ? 0 : (sim_workload_has_small_map(sim) ? UINT64_C(256) : 32) * 1024;
 }
 
 static enum storage_status open_map(void *context, uint64_t hash_seed, struct map **map,
@@ -49,7 +49,7 @@ static enum storage_status open_map(void *context, uint64_t hash_seed, struct ma
         .map_bytes = node->sim->knobs.map_kib << 10,
         .hash_seed = hash_seed,
         .buffer_bytes_max = node->sim->knobs.write_buffer_bytes,
-        .dirty_bytes_max = dirty_bytes_max(&node->sim->knobs),
+        .dirty_bytes_max = dirty_bytes_max(node->sim),
         .checks = node->sim->knobs.cold_data != 0 ? PAGE_CHECKS_SIMULATED : PAGE_CHECKS_NEVER,
         .node_bytes = (uint32_t)node->sim->knobs.node_bytes,
     };
