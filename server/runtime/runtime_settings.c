@@ -72,12 +72,13 @@ static uint32_t find_idle_password(const struct runtime *runtime, const struct c
     return i < count && replica_has_other_password(runtime->loop.replica, hidden + 1) ? i : count;
 }
 
-/* Each of the next three takes changes. False: `problem` says why not, and *wrong which one it is about. */
+/* Each of the next four takes changes. False: `problem` says why not, and *wrong which one it is about. */
 typedef bool changes_function(struct runtime *runtime, const struct config_change *changes, uint32_t count,
                               uint32_t *wrong, char *problem, size_t problem_bytes);
 
-static bool check_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count,
-                          uint32_t *wrong, char *problem, size_t problem_bytes)
+/* What a file may say, but CONFIG SET would only say by mistake. */
+static bool check_intent(struct runtime *runtime, const struct config_change *changes, uint32_t count,
+                         uint32_t *wrong, char *problem, size_t problem_bytes)
 {
     *wrong = find_idle_password(runtime, changes, count);
     if (*wrong < count) {
@@ -91,13 +92,20 @@ static bool check_changes(struct runtime *runtime, const struct config_change *c
             return false;
         }
     }
-    return config_could_change(runtime->config, changes, count, wrong, problem, problem_bytes);
+    return true;
+}
+
+static bool check_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count,
+                          uint32_t *wrong, char *problem, size_t problem_bytes)
+{
+    return check_intent(runtime, changes, count, wrong, problem, problem_bytes) &&
+           config_could_change(runtime->config, changes, count, wrong, problem, problem_bytes);
 }
 
 static bool make_changes(struct runtime *runtime, const struct config_change *changes, uint32_t count,
                          uint32_t *wrong, char *problem, size_t problem_bytes)
 {
-    if (!check_changes(runtime, changes, count, wrong, problem, problem_bytes) ||
+    if (!check_intent(runtime, changes, count, wrong, problem, problem_bytes) ||
         !config_change(runtime->config, changes, count, wrong, problem, problem_bytes)) {
         return false;
     }

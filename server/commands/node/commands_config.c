@@ -235,7 +235,7 @@ static bool check_cluster_value(struct command_context *context, const struct ar
     return problem == NULL;
 }
 
-/* Once this command has run. */
+/* Will there be a cache database after this command? */
 static bool has_caches(const struct command_context *context)
 {
     uint64_t caches = cluster_setting(context->map, CLUSTER_SETTING_CACHES);
@@ -425,8 +425,8 @@ static void config_resetstat(struct command_context *context)
 static void config_rewrite(struct command_context *context)
 {
     reply_error(context->reply,
-                "ERR kvd does not write its configuration file: change the setting there, too, "
-                "if it is to outlive a restart. Settings for all nodes do so anyway");
+                "ERR kvd does not write its configuration file. Settings for the whole cluster "
+                "outlive a restart without it; change the others in the file, too");
 }
 
 const struct command_subcommand COMMAND_CONFIG_SUBCOMMANDS[] = {

@@ -289,7 +289,7 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     client->lane.logged_end = client->end_slot + flight.logged_count;
     client->lane.state_end = (flight.flags & FLIGHT_ASKS_STATE) != 0 ? client->end_slot + flight.count : 0;
     client->lane.waited_ms = flight.waited_ms;
-    client->lane.has_left_before = client->has_hung_up;
+    client->lane.may_return_job = client->has_hung_up;
     wait_in(lane, flight.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? &links_of(lane->link)->asking : NULL);
     return true;
 }

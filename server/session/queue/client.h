@@ -107,7 +107,7 @@ struct client_lane {
     uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
     uint64_t ticket;             /* the number of its last blocking pop; 0: none */
     bool is_unanswered;          /* it closes, and its blocking command gets no reply */
-    bool has_left_before;        /* this flight began. It may put a job back, so no pause drops it */
+    bool may_return_job;         /* it had left when this flight began, so no pause drops the flight */
     uint32_t waited_ms;          /* by its blocking command, at other nodes */
 };
 

@@ -92,17 +92,18 @@ static bool holds_all(const struct pause *pause, const struct replica_client *cl
 bool pause_holds(struct replica *replica, struct replica_client *client, const struct command_call *call)
 {
     struct pause *pause = replica->sessions->pause;
-    if (!pause->is_on && !client->is_paused) {
+    if (!replica->batches->is_paused && !client->is_paused) {
         return false;
     }
     /* A node that stops ends its own pause, but not the cluster's. */
     const bool is_on =
-        (replica->shutting_down ? pause->cluster.until_ms != 0 : pause->is_on) && is_meant(client);
+        (replica->shutting_down ? pause_is_for_cluster(replica) : replica->batches->is_paused) &&
+        is_meant(client);
     /* A follower sends clients that know the cluster to the leader. */
     const bool runs_here =
         client->info.is_plain || replica_leads(replica) || (call->command->flags & COMMAND_PUBLISHES) != 0;
     const bool holds = is_on && (holds_all(pause, client, call) || (runs_here && may_write(replica, call)));
-    if (client->has_hung_up && !client->lane.has_left_before && (holds || client->is_paused)) {
+    if (client->has_hung_up && !client->lane.may_return_job && (holds || client->is_paused)) {
         client_cut_off(replica, client);
         return true;
     }
@@ -142,12 +143,12 @@ static bool is_settled(const struct replica *replica)
 /* Call it when one of the two has changed. */
 static void note_change(struct replica *replica)
 {
-    struct pause *pause = replica->sessions->pause;
-    const bool was_on = pause->is_on;
-    pause->is_on = replica->batches->is_paused = pause->own.until_ms != 0 || pause->cluster.until_ms != 0;
-    replica->batches->all_are_paused = pause->cluster.until_ms != 0;
+    const struct pause *pause = replica->sessions->pause;
+    const bool was_on = replica->batches->is_paused;
+    replica->batches->all_are_paused = pause_is_for_cluster(replica);
+    replica->batches->is_paused = pause->own.until_ms != 0 || pause_is_for_cluster(replica);
     replica_wake(replica, WAKE_PAUSE);
-    if (was_on && !pause->is_on) {
+    if (was_on && !replica->batches->is_paused) {
         replica_log(replica, REPLICA_LOG_INFO, "clients-go-on", "held=%u", (unsigned)pause->clients_held);
     }
 }
@@ -213,11 +214,11 @@ bool pause_is_for_cluster(const struct replica *replica)
 static void tick(struct replica *replica)
 {
     struct pause *pause = replica->sessions->pause;
-    if (!pause->is_on) {
+    if (!replica->batches->is_paused) {
         return;
     }
-    if (pause->cluster.until_ms != 0 && (replica->now_ms >= pause->cluster.until_ms ||
-                                         left_ms(replica, shared_row_pause(replica->map).until_ms) == 0)) {
+    if (pause_is_for_cluster(replica) && (replica->now_ms >= pause->cluster.until_ms ||
+                                          left_ms(replica, shared_row_pause(replica->map).until_ms) == 0)) {
         pause->cluster = (struct pause_span){0};
         note_change(replica);
     }

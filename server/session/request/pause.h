@@ -18,7 +18,6 @@ struct pause_span {
 struct pause {
     struct pause_span own;     /* of this node alone */
     struct pause_span cluster; /* of all nodes */
-    bool is_on;                /* one of them */
     bool is_settling;          /* writes from before this node's pause are still on their way */
     uint32_t clients_held;     /* whose next request waits for its end */
 };
