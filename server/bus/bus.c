@@ -358,6 +358,13 @@ void bus_send(struct bus *bus, uint64_t node_id, const struct bus_message *messa
     bus_link_queue(link, message);
 }
 
+size_t bus_queued_bytes(struct bus *bus, uint64_t node_id)
+{
+    const struct bus_peer *peer = bus == NULL ? NULL : bus_find_peer(bus, node_id);
+
+    return peer == NULL || !peer->ready ? 0 : byte_buffer_size(&peer->dialled.link->output);
+}
+
 static void hand_snapshot_over(struct bus *bus)
 {
     struct bus_link *link = bus->arriving;

@@ -61,6 +61,8 @@ void bus_destroy(struct bus *bus); /* NULL is allowed */
 
 /* io.send. */
 void bus_send(struct bus *bus, uint64_t peer, const struct bus_message *message);
+/* io.queued_bytes. */
+size_t bus_queued_bytes(struct bus *bus, uint64_t peer);
 /* io.send_now: writes what the sockets take, and calls nobody back. */
 void bus_send_now(struct bus *bus);
 /* From the end of the turn on. Connections are renewed, and go on meanwhile. Those that are not allowed any

@@ -33,6 +33,7 @@ enum {
     MESSAGE_BYTES = 1024 * 1024, /* of one message, but for a larger command */
     /* Without a sign of the first one all are sent again, when a slow link would have carried them. */
     AGAIN_MS = 200,
+    LINK_LOOK_MS = 1, /* while the link to the leader is busy */
 };
 
 /* Stands for a read, and for a command that need not be sent again: an origin with an empty argument. */
@@ -201,6 +202,13 @@ static bool can_send(const struct replica *replica)
            replica_has_fresh_leader(replica);
 }
 
+/* What is on the link may be void already: users have changed since it left. More copies behind it would be
+ * void too by the time they arrive, and keep the link busy for ever. */
+static bool link_is_busy(const struct replica *replica)
+{
+    return replica->io.queued_bytes(replica->io.context, raft_leader(replica->raft)) > MESSAGE_BYTES;
+}
+
 void forwarding_tick(struct replica *replica)
 {
     struct forwarding *forwarding = replica->forwarding;
@@ -212,7 +220,7 @@ void forwarding_tick(struct replica *replica)
         forwarding->moved_ms = replica->now_ms;
         forwarding->sent_end = forwarding->begin;
     }
-    while (forwarding->sent_end < forwarding->end) {
+    while (forwarding->sent_end < forwarding->end && !link_is_busy(replica)) {
         forwarding->sent_end = send(replica, forwarding->sent_end);
     }
 }
@@ -223,8 +231,12 @@ uint64_t forwarding_deadline_ms(const struct replica *replica)
     if (forwarding->first == forwarding->end) {
         return UINT64_MAX;
     }
-    const uint64_t send_ms = can_send(replica) ? again_ms(forwarding) : UINT64_MAX;
-    return send_ms < forwarding->look_ms ? send_ms : forwarding->look_ms;
+    if (!can_send(replica)) {
+        return forwarding->look_ms;
+    }
+    const bool waits_for_link = forwarding->sent_end < forwarding->end;
+    return min_u64(waits_for_link ? replica->now_ms + LINK_LOOK_MS : again_ms(forwarding),
+                   forwarding->look_ms);
 }
 
 /* ---- what the log says --------------------------------------------------------------------------- */

@@ -73,6 +73,8 @@ struct replica_io {
     /* Sends a message to a peer, or drops it if there is no connection. The message stays the caller's:
      * encode or copy it now. Raft messages to one peer must arrive in order, but some may be lost. */
     void (*send)(void *context, uint64_t peer, const struct bus_message *message);
+    /* Bytes of messages to this peer that the network has not taken yet. */
+    size_t (*queued_bytes)(void *context, uint64_t peer);
     /* The messages sent so far should leave now, because the turn will take longer. May be NULL. */
     void (*send_now)(void *context);
     /* Takes a job, and gives it back with replica_on_disk_job_done(). */

@@ -21,6 +21,11 @@ static void io_send(void *context, uint64_t peer, const struct bus_message *mess
     bus_send(((struct runtime *)context)->bus, peer, message);
 }
 
+static size_t io_queued_bytes(void *context, uint64_t peer)
+{
+    return bus_queued_bytes(((struct runtime *)context)->bus, peer);
+}
+
 static void io_send_now(void *context)
 {
     struct bus *bus = ((struct runtime *)context)->bus;
@@ -233,6 +238,7 @@ struct replica_io runtime_io(struct runtime *runtime)
     return (struct replica_io){
         .context = runtime,
         .send = io_send,
+        .queued_bytes = io_queued_bytes,
         .send_now = io_send_now,
         .submit = io_submit,
         .client_ready = io_client_ready,

@@ -199,6 +199,12 @@ void sim_network_send(struct sim_node *from, uint64_t to, const struct bus_messa
     }
 }
 
+size_t sim_network_queued_bytes(const struct sim_node *from, uint64_t to)
+{
+    const struct link *link = get_link(from->sim, from->number, (uint32_t)to - 1);
+    return link->connected ? link->bytes : 0;
+}
+
 bool sim_network_has_input(const struct sim_node *node, uint32_t from)
 {
     return get_link(node->sim, from, node->number)->arrived.first != NULL;

@@ -20,6 +20,7 @@ void sim_network_destroy(struct sim *sim);
 void sim_network_forget(const struct sim_event *event);
 
 void sim_network_send(struct sim_node *from, uint64_t to, const struct bus_message *message);
+size_t sim_network_queued_bytes(const struct sim_node *from, uint64_t to);
 /* Hands in what has arrived from this node; within a turn. */
 void sim_network_deliver(struct sim_node *node, uint32_t from);
 bool sim_network_has_input(const struct sim_node *node, uint32_t from);

@@ -97,6 +97,11 @@ static void send_message(void *context, uint64_t to, const struct bus_message *m
     sim_network_send(node, to, message);
 }
 
+static size_t queued_bytes(void *context, uint64_t to)
+{
+    return sim_network_queued_bytes(context, to);
+}
+
 static void submit_job(void *context, struct disk_job *job)
 {
     struct sim_node *node = context;
@@ -234,6 +239,7 @@ void sim_node_start(struct sim_node *node)
     struct replica_io io = {
         .context = node,
         .send = send_message,
+        .queued_bytes = queued_bytes,
         .submit = submit_job,
         .client_ready = client_ready,
         .stop = stop_node,

@@ -120,14 +120,47 @@ static void test_a_large_command_is_not_sent_again_while_it_is_on_its_way(void *
     link->held = true;
     cluster_send_set(client, "k", VALUE_BYTES);
     cluster_run(cluster, 1000);
-    size_t bytes = 0;
-    for (const struct world_frame *frame = link->frames.first; frame != NULL; frame = frame->next) {
-        bytes += frame->size;
-    }
-    assert_in_range(bytes, VALUE_BYTES, VALUE_BYTES * 3 / 2);
+    assert_in_range(cluster_link_bytes(link), VALUE_BYTES, VALUE_BYTES * 3 / 2);
     link->held = false;
     cluster_expect(client, "+OK\r\n");
     cluster_destroy(cluster);
+}
+
+/* After each of these changes, the leader drops what was sent before it. */
+static void test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link(void **state)
+{
+    (void)state;
+    enum { VALUE_BYTES = 2000 * 1000 };
+    static const char *const changes[] = {"ACL SETUSER u on ~", "CLIENT PAUSE "};
+    static const char *const heads[] = {
+        "*3\r\n$6\r\nAPPEND\r\n$1\r\nk\r\n",
+        "*4\r\n$4\r\nEVAL\r\n$40\r\nreturn redis.call('APPEND', 'k',ARGV[1])\r\n$1\r\n0\r\n"};
+    for (int way = 0; way < 4; way++) {
+        struct cluster *cluster = cluster_create_led(3, 5);
+        struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+        struct cluster_link *link = cluster_link(cluster, node->id, leader->id);
+        struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+        char *request = calloc(VALUE_BYTES + 200, 1);
+        cluster_send(client, "SET k 1");
+        cluster_expect(client, "+OK\r\n");
+        link->held = true;
+        const int size = snprintf(request, VALUE_BYTES + 200, "%s$%d\r\n%0*d\r\n", heads[way / 2],
+                                  VALUE_BYTES, VALUE_BYTES, 0);
+        cluster_send_bytes(client, request, (size_t)size);
+        for (int i = 1; i <= 8; i++) {
+            char change[40];
+            cluster_run(cluster, 40);
+            (void)snprintf(change, sizeof change, "%s%d", changes[way % 2], i);
+            cluster_send(cluster_connect(leader, CLUSTER_PLAIN_LISTENER), change);
+        }
+        cluster_run(cluster, 40);
+        assert_in_range(cluster_link_bytes(link), VALUE_BYTES, VALUE_BYTES * 3 / 2);
+        link->held = false;
+        cluster_expect(client, ":2000001\r\n");
+        cluster_assert_equal(cluster);
+        free(request);
+        cluster_destroy(cluster);
+    }
 }
 
 /* A script whose entry cannot leave, and one that has seen what it wrote. */
@@ -265,6 +298,7 @@ int main(void)
         cmocka_unit_test(test_a_follower_without_room_sends_on_what_grows),
         cmocka_unit_test(test_commands_of_others_stay_whole_when_one_before_them_is_refused),
         cmocka_unit_test(test_a_large_command_is_not_sent_again_while_it_is_on_its_way),
+        cmocka_unit_test(test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link),
         cmocka_unit_test(test_what_a_script_wrote_stays_for_those_that_saw_it),
         cmocka_unit_test(test_a_script_sees_earlier_writes_of_its_connection),
         cmocka_unit_test(test_reads_between_writes_wait_for_one_entry_only),

@@ -234,6 +234,7 @@ bool cluster_start_node(struct cluster_node *node)
     struct replica_io io = {
         .context = node,
         .send = cluster_send_message,
+        .queued_bytes = cluster_queued_bytes,
         .send_now = note_send_now,
         .submit = cluster_submit_job,
         .client_ready = client_ready,

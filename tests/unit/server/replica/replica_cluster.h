@@ -169,6 +169,7 @@ void cluster_settle(struct cluster *cluster);
 /* ---- the network ---- */
 
 struct cluster_link *cluster_link(struct cluster *cluster, uint64_t from, uint64_t to);
+size_t cluster_link_bytes(const struct cluster_link *link);            /* that have not arrived */
 void cluster_cut(struct cluster *cluster, uint64_t from, uint64_t to); /* one way, silently */
 void cluster_hold_links_to(struct cluster *cluster, uint64_t id);      /* what is sent to it waits */
 void cluster_isolate(struct cluster *cluster, uint64_t id); /* both ways, from everybody, silently */

@@ -12,6 +12,7 @@ void cluster_close_node(struct cluster_node *node);
 
 /* replica_cluster_links.c */
 void cluster_send_message(void *context, uint64_t to, const struct bus_message *message);
+size_t cluster_queued_bytes(void *context, uint64_t to);
 void cluster_drop_messages(struct cluster_link *link);
 bool cluster_are_apart(struct cluster *cluster, uint64_t a, uint64_t b); /* one way is cut, or both are */
 bool cluster_can_talk(const struct cluster_node *node);

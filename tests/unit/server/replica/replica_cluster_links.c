@@ -30,6 +30,21 @@ void cluster_send_message(void *context, uint64_t to, const struct bus_message *
     world_frames_append(&link->frames, frame);
 }
 
+size_t cluster_link_bytes(const struct cluster_link *link)
+{
+    size_t bytes = 0;
+    for (const struct world_frame *frame = link->frames.first; frame != NULL; frame = frame->next) {
+        bytes += frame->size;
+    }
+    return bytes;
+}
+
+size_t cluster_queued_bytes(void *context, uint64_t to)
+{
+    const struct cluster_node *node = context;
+    return cluster_link_bytes(cluster_link(node->cluster, node->id, to));
+}
+
 void cluster_drop_messages(struct cluster_link *link)
 {
     while (link->frames.first != NULL) {
