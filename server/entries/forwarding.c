@@ -166,6 +166,16 @@ static struct forwarded take_out(struct forwarding *forwarding, uint64_t number)
     return forwarded;
 }
 
+/* A change of users gives other commands back, but not scripts. One that nobody waits for would be sent again
+ * and again, and hold up all others. If the leader has it already, the log still brings what it did. */
+static void keep_only_place(struct replica *replica, struct forwarded *script)
+{
+    replica->forwarding->bytes -= command_codec_whole_size(script->encoded) - sizeof PLACE;
+    free(script->encoded);
+    script->encoded = memcpy(allocate(sizeof PLACE), PLACE, sizeof PLACE);
+    replica_wake(replica, WAKE_LOG_ROOM);
+}
+
 static void expire(struct replica *replica)
 {
     struct forwarding *forwarding = replica->forwarding;
@@ -183,6 +193,9 @@ static void expire(struct replica *replica)
         if (due_ms <= replica->now_ms) {
             forwarded->requester.client = NULL;
             replica->requesters->leave_unknown(replica, requester, forwarded->is_read, forwarded->encoded);
+            if (forwarded->is_script) {
+                keep_only_place(replica, forwarded);
+            }
         } else {
             forwarding->look_ms = due_ms < forwarding->look_ms ? due_ms : forwarding->look_ms;
         }

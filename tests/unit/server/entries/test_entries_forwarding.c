@@ -163,6 +163,39 @@ static void test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link(void **
     }
 }
 
+/* Each copy of it arrives after the next change of users. */
+static void test_a_large_script_that_has_timed_out_holds_up_nobody(void **state)
+{
+    (void)state;
+    enum { VALUE_BYTES = 5000 * 1000 };
+    struct cluster *cluster = cluster_create_led(3, 5);
+    struct cluster_node *leader = cluster_find_leader(cluster), *node = cluster_follower(cluster, 0);
+    struct cluster_link *link = cluster_link(cluster, node->id, leader->id);
+    struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    char *request = calloc(VALUE_BYTES + 200, 1);
+    cluster_send(client, "SET k 1");
+    cluster_expect(client, "+OK\r\n");
+    link->held = true;
+    const int size = snprintf(request, VALUE_BYTES + 200,
+                              "*4\r\n$4\r\nEVAL\r\n$8\r\nreturn 1\r\n$1\r\n0\r\n$%d\r\n%0*d\r\n", VALUE_BYTES,
+                              VALUE_BYTES, 0);
+    cluster_send_bytes(client, request, (size_t)size);
+    cluster_run(cluster, 20 * 1000);
+    cluster_expect_prefix(client, "-UNKNOWN ");
+    cluster_send(client, "INCR k");
+    while (link->frames.first != NULL) {
+        free(world_frames_take(&link->frames));
+    }
+    cluster_send(cluster_connect(leader, 0), "ACL SETUSER u on");
+    cluster_run(cluster, 300);
+    assert_in_range(cluster_link_bytes(link), 1, 100 * 1000);
+    link->held = false;
+    cluster_expect(client, ":2\r\n");
+    cluster_assert_equal(cluster);
+    free(request);
+    cluster_destroy(cluster);
+}
+
 /* A script whose entry cannot leave, and one that has seen what it wrote. */
 static void test_what_a_script_wrote_stays_for_those_that_saw_it(void **state)
 {
@@ -299,6 +332,7 @@ int main(void)
         cmocka_unit_test(test_commands_of_others_stay_whole_when_one_before_them_is_refused),
         cmocka_unit_test(test_a_large_command_is_not_sent_again_while_it_is_on_its_way),
         cmocka_unit_test(test_copies_of_a_large_command_do_not_pile_up_on_a_slow_link),
+        cmocka_unit_test(test_a_large_script_that_has_timed_out_holds_up_nobody),
         cmocka_unit_test(test_what_a_script_wrote_stays_for_those_that_saw_it),
         cmocka_unit_test(test_a_script_sees_earlier_writes_of_its_connection),
         cmocka_unit_test(test_reads_between_writes_wait_for_one_entry_only),
