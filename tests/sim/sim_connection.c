@@ -3,6 +3,7 @@
 
 #include "plain_clients.h"
 #include "sim_gateway.h"
+#include "sim_witness.h"
 
 #include "command.h"
 
@@ -280,7 +281,7 @@ void sim_connection_on_ready(struct sim_connection *connection)
         return;
     }
     connection->met_outage |= !plain_clients_are_taken(connection->node->replica);
-    if (connection->is_plain && replica_client_is_closing(connection->handle) &&
+    if (connection->is_plain && sim_witness_closes(connection->handle) &&
         (connection->met_outage || connection->drops_invalidations)) {
         connection->is_sent_away = true;
     }

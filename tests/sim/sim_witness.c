@@ -41,3 +41,8 @@ void sim_witness_begin(struct replica *replica)
     functions.answer_in_parts = answer_in_parts;
     replica->requesters = &functions;
 }
+
+bool sim_witness_closes(const struct replica_client *client)
+{
+    return client->closing;
+}

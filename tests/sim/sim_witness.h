@@ -4,6 +4,7 @@
 #ifndef SIM_WITNESS_H
 #define SIM_WITNESS_H
 
+#include <stdbool.h>
 #include <stdint.h>
 
 struct replica;
@@ -20,5 +21,10 @@ void sim_witness_begin(struct replica *replica);
 
 /* sim_connection: this request, the first one is 0, was carried out there. */
 void sim_connection_note_place(struct sim_connection *connection, uint64_t request, struct sim_place place);
+
+struct replica_client;
+
+/* Its node has decided to close it. Requests may still be in flight. */
+bool sim_witness_closes(const struct replica_client *client);
 
 #endif
