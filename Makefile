@@ -187,7 +187,8 @@ libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 link = $(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
 SERVER_LIBRARIES := $(call libraries,$(sort $(SEES_server/runtime) $(SEES_server/turn)))
 STORAGE_LINK := -llmdb -lsodium -lxxhash
-NODE_LINK := -llua5.1 -lcrypto -lm $(STORAGE_LINK)
+# Lua is linked statically, so that one of its functions can be replaced: server/scripts/lua/script_strings.h.
+NODE_LINK := -Wl,--wrap=luaS_newlstr -l:liblua5.1.a -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 

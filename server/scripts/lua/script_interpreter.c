@@ -9,6 +9,7 @@
 #include "script_libraries.h"
 #include "script_protect.h"
 #include "script_steps.h"
+#include "script_strings.h"
 
 #include <assert.h>
 #include <lua5.1/lualib.h>
@@ -78,6 +79,7 @@ static void protect_libraries(lua_State *L)
 
 static int build(lua_State *L)
 {
+    script_strings_check(L);
     open_libraries(L);
     protect_libraries(L);
     lua_pushvalue(L, LUA_GLOBALSINDEX);
