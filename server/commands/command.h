@@ -47,6 +47,8 @@ enum {
     COMMAND_RULES_VERSION_OF_EVICTION = 9,
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
+    COMMAND_RULES_VERSION_OF_LONG_WATCHES = 10, /* older nodes refuse a gateway that brings one along */
+    COMMAND_RULES_VERSION_OF_FAN_OUT = 10,      /* what a write multiplies has a bound */
     COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
     COMMAND_RULES_VERSION_OF_TICKET_USERS = 10, /* a blocking pop names its user */
     COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10, /* the row of scripts has those of EVAL apart */

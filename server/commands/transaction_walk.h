@@ -19,7 +19,8 @@
 
 enum {
     TRANSACTION_FIRST_COMMAND = 2,
-    TRANSACTION_WATCHED_BYTES_MAX = 128 * 1024 /* of one connection: the longest key, and more */
+    TRANSACTION_WATCHED_BYTES_MAX = 8 * 1024 * 1024, /* of one connection */
+    TRANSACTION_OLD_WATCHED_BYTES_MAX = 128 * 1024,  /* before COMMAND_RULES_VERSION_OF_LONG_WATCHES */
 };
 
 static inline bool transaction_is(const struct command *command)

@@ -92,6 +92,8 @@ struct replica_io {
     /* Nanoseconds since some moment, to measure commands. Nothing else depends on it. May be NULL: all times
      * are 0. */
     uint64_t (*clock_ns)(void *context);
+    /* The same, but it only goes on while this thread runs. May be NULL: as clock_ns. */
+    uint64_t (*processor_ns)(void *context);
     /* Unix time in microseconds, at this moment and not at the beginning of the turn. Only clients are told.
      */
     uint64_t (*wall_clock_us)(void *context);
@@ -166,7 +168,7 @@ struct replica_options {
     uint64_t leader_priority, leader_priority_delay_ms; /* see priorities.c */
     uint64_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
     uint64_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
-    uint64_t script_timeout_ms;     /* how long a script may run, or an EXEC with some. 0: kvd's own */
+    uint64_t script_timeout_ms;     /* how long a script may run, or an EXEC with some */
     uint64_t tracked_keys_max;      /* for CLIENT TRACKING. 0: any number */
     uint64_t busy_reply_ms;         /* a script that runs longer makes others get -BUSY. 0: never */
     uint64_t entries_in_flight_max; /* proposed by this leader and not committed yet */

@@ -112,13 +112,24 @@ static void io_release_memory(void *context)
     runtime->resident_read_ms = 0; /* the next INFO shows it */
 }
 
-static uint64_t io_clock_ns(void *context)
+static uint64_t read_clock_ns(clockid_t clock)
 {
     struct timespec now;
 
-    (void)context;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
+    (void)clock_gettime(clock, &now);
     return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
+}
+
+static uint64_t io_clock_ns(void *context)
+{
+    (void)context;
+    return read_clock_ns(CLOCK_MONOTONIC);
+}
+
+static uint64_t io_processor_ns(void *context)
+{
+    (void)context;
+    return read_clock_ns(CLOCK_THREAD_CPUTIME_ID);
 }
 
 static uint64_t io_wall_clock_us(void *context)
@@ -246,6 +257,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .log = io_log,
         .fill_view = io_fill_view,
         .clock_ns = io_clock_ns,
+        .processor_ns = io_processor_ns,
         .wall_clock_us = io_wall_clock_us,
         .fill_random = io_fill_random,
         .take_setting = runtime_take_setting,

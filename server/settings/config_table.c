@@ -249,7 +249,7 @@ const struct setting config_settings[] = {
      10 * MINUTE, NULL, "TIME",
      "How long a command normally waits at most. It then gets -UNKNOWN if it may have been executed, and "
      "-CLUSTERDOWN if not. Keep it at least 500ms above 1.2 times election-timeout."},
-    {GROUP_TIMING, "script-timeout", LIVE, SETTING_DURATION, AT(replica.script_timeout_ms), "5s", 10,
+    {GROUP_TIMING, "script-timeout", LIVE, SETTING_DURATION, AT(replica.script_timeout_ms), "60s", 10,
      10 * MINUTE, NULL, "TIME",
      "How long a script, or an EXEC with scripts, may run. Then it is stopped, and none of its writes are "
      "kept. The leader's setting applies."},

@@ -69,8 +69,10 @@ def test_scripts(plain_cluster):
 def test_a_script_without_end_is_stopped_and_leaves_nothing(plain_cluster):
     cluster, connect = plain_cluster
     client = connect(cluster.wait_for_leader())
+    client.config_set("script-timeout", "1s")
     with pytest.raises(redis.ResponseError):
         client.eval("redis.call('SET', KEYS[1], 1); while true do end", 1, "s:endless")
+    client.config_set("script-timeout", "60s")
     assert client.get("s:endless") is None and client.ping()
 
 

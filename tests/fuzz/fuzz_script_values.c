@@ -68,7 +68,8 @@ int LLVMFuzzerTestOneInput(const uint8_t *data, size_t size)
         {.bytes = rest, .size = (size_t)((parted == NULL ? end : parted) - rest)},
         {.bytes = parted == NULL ? end : parted + 1, .size = parted == NULL ? 0 : (size_t)(end - parted) - 1},
     };
-    struct script_host host = {.call = call, .may_go_on = may_go_on};
+    struct script_host host = {
+        .call = call, .may_go_on = may_go_on, .memory_bytes_max = 64 << 20, .reply_bytes_max = 16 << 20};
     struct script_run run = {.host = &host, .values = values, .values_count = 3};
     struct argument text = {.bytes = (const uint8_t *)SCRIPT, .size = strlen(SCRIPT)};
     struct byte_buffer out = {0};

@@ -79,13 +79,8 @@ const struct command_subcommand COMMAND_MEMORY_SUBCOMMANDS[] = {
 
 void command_time(struct command_context *context)
 {
-    struct byte_buffer text = {0};
-    uint64_t now_us = context->local.node->wall_clock_us;
+    const uint64_t now_us = context->local.node->wall_clock_us;
     reply_array(context->reply, 2);
-    command_text_append(&text, "%llu", (unsigned long long)(now_us / 1000000));
-    reply_bulk(context->reply, byte_buffer_front(&text), byte_buffer_size(&text));
-    byte_buffer_consume(&text, byte_buffer_size(&text));
-    command_text_append(&text, "%llu", (unsigned long long)(now_us % 1000000));
-    reply_bulk(context->reply, byte_buffer_front(&text), byte_buffer_size(&text));
-    byte_buffer_deinit(&text);
+    reply_unsigned_text(context->reply, now_us / 1000000);
+    reply_unsigned_text(context->reply, now_us % 1000000);
 }

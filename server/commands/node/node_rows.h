@@ -133,9 +133,8 @@ CONTAINER_ROW(sentinel, 330, COMMAND_SENTINEL_SUBCOMMANDS, COMMAND_LOCAL | COMMA
               .summary = "Describes the cluster the way Redis Sentinel does.")
 CONTAINER_ROW(slowlog, 311, COMMAND_SLOWLOG_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
               .group = GROUP_SERVER, .since = "2.2.12", .summary = "About commands that took long.")
-COMMAND_ROW(time, 307, command_time,
-            COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST, .arity = 1,
-            .group = GROUP_SERVER, .since = "2.6.0", .complexity = "O(1)",
+COMMAND_ROW(time, 307, command_time, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST,
+            .arity = 1, .group = GROUP_SERVER, .since = "2.6.0", .complexity = "O(1)",
             .summary = "Tells this node's clock.", .syntax = "", .tips = "nondeterministic_output")
 COMMAND_ROW(wait, 415, command_wait, COMMAND_LOCAL | COMMAND_CONNECTION, .arity = 3, .group = GROUP_GENERIC,
             .since = "3.0.0", .complexity = "O(1)",

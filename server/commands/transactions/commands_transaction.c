@@ -3,6 +3,7 @@
  */
 #include "transaction_walk.h"
 
+#include "allocate.h"
 #include "command_cost.h"
 #include "commands_import.h"
 #include "import_row.h"
@@ -14,6 +15,7 @@
 #include "transaction_rows.h"
 
 #include <endian.h>
+#include <stdlib.h>
 #include <string.h>
 
 /* ---- the commands inside ------------------------------------------------------------------------- */
@@ -44,7 +46,8 @@ enum {
     DATABASE_SHIFT = 16,      /* behind the key's size */
 };
 _Static_assert(COMMAND_KEY_BYTES_MAX < 1 << DATABASE_SHIFT, "its size is in front");
-_Static_assert(COMMAND_KEY_BYTES_MAX + WATCHED_FIXED_BYTES <= TRANSACTION_WATCHED_BYTES_MAX, "any key fits");
+_Static_assert(COMMAND_KEY_BYTES_MAX + WATCHED_FIXED_BYTES <= TRANSACTION_OLD_WATCHED_BYTES_MAX,
+               "any key fits");
 
 static const struct map_version HAS_CHANGED = {0};
 /* In version.command; version.index is a moment. */
@@ -122,17 +125,13 @@ static struct map_version version_now(struct command_context *context, const str
     return key_has_due_fields(context, &value) ? HAS_CHANGED : value.version;
 }
 
-/* `key`: NULL for the database itself. */
-static bool is_watched(const struct byte_buffer *list, const struct argument *key, uint8_t database)
+/* Its entry comes before its keys, so the usual one is found at once. */
+static bool is_database_watched(const struct byte_buffer *list, uint8_t database)
 {
     struct watched_key watched;
-    size_t at = 0;
     bool is = false;
-    while (!is && read_watched(list, &at, &watched)) {
-        const bool is_key = watched.version.command != IS_DATABASE;
-        is = watched.database == database && is_key == (key != NULL) &&
-             (!is_key ||
-              (watched.key.size == key->size && memcmp(watched.key.bytes, key->bytes, key->size) == 0));
+    for (size_t at = 0; !is && read_watched(list, &at, &watched);) {
+        is = watched.database == database && watched.version.command == IS_DATABASE;
     }
     return is;
 }
@@ -153,7 +152,7 @@ static void append_watched(struct byte_buffer *list, const struct watched_key *w
 static void watch_database(struct command_context *context)
 {
     const bool has_others = map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_DATABASES;
-    if (has_others && !is_watched(context->session.watched, NULL, context->database)) {
+    if (has_others && !is_database_watched(context->session.watched, context->database)) {
         append_watched(context->session.watched,
                        &(struct watched_key){
                            .key = {.bytes = (const uint8_t *)""},
@@ -163,45 +162,81 @@ static void watch_database(struct command_context *context)
     }
 }
 
-/* A bit for some of a key's hash: few of thousands of keys have to be compared with all others. */
-enum { FILTER_WORDS = 2048 };
+/* A hash table of where keys begin in the list, from 1. It is at most half full. */
+struct watched_places {
+    uint32_t *at;
+    size_t mask;
+};
 
-/* False: the key was not added before. */
-static bool add_to_filter(const struct map *map, uint64_t filter[FILTER_WORDS], const struct argument *key)
+/* The place of the key, or else the free one for it. */
+static uint32_t *find_place(const struct command_context *context, struct watched_places places,
+                            const struct watched_key *wanted)
 {
-    const uint64_t hash = map_hash_key(map, key->bytes, key->size);
-    uint64_t *word = &filter[hash / 64 % FILTER_WORDS];
-    const uint64_t bit = UINT64_C(1) << hash % 64;
-    const bool has_it = (*word & bit) != 0;
-    *word |= bit;
-    return has_it;
+    const struct argument *key = &wanted->key;
+    for (uint64_t i = map_hash_key(context->map, key->bytes, key->size);; i++) {
+        uint32_t *place = &places.at[i & places.mask];
+        size_t at = *place - 1;
+        struct watched_key known;
+        if (*place == 0 ||
+            (read_watched(context->session.watched, &at, &known) && known.database == wanted->database &&
+             known.key.size == key->size && memcmp(known.key.bytes, key->bytes, key->size) == 0)) {
+            return place;
+        }
+    }
+}
+
+/* To watch a key twice only wastes room. So a long list is not looked through for a few new keys: that would
+ * take quadratic time. */
+static struct watched_places find_places(const struct command_context *context)
+{
+    enum { BYTES_PER_NEW_KEY = 1024 };
+    const struct byte_buffer *list = context->session.watched;
+    const size_t size = byte_buffer_size(list);
+    const bool looks =
+        size <= TRANSACTION_OLD_WATCHED_BYTES_MAX + (size_t)context->arguments_count * BYTES_PER_NEW_KEY;
+    size_t count = 16;
+    while (count / 2 < context->arguments_count + (looks ? size / WATCHED_FIXED_BYTES : 0)) {
+        count *= 2;
+    }
+    const struct watched_places places = {allocate_zeroed(count, sizeof *places.at), count - 1};
+    struct watched_key known;
+    for (size_t at = 0, begin = 0; looks && read_watched(list, &at, &known); begin = at) {
+        if (known.version.command != IS_DATABASE) {
+            *find_place(context, places, &known) = (uint32_t)begin + 1;
+        }
+    }
+    return places;
 }
 
 /* What counts for a key is its first WATCH. */
 void command_watch(struct command_context *context)
 {
-    uint64_t filter[FILTER_WORDS] = {0};
-    struct watched_key known;
-    for (size_t at = 0; read_watched(context->session.watched, &at, &known);) {
-        (void)add_to_filter(context->map, filter, &known.key);
-    }
     struct byte_buffer *watched = context->session.watched;
     const size_t before = byte_buffer_size(watched);
+    const uint32_t rules =
+        map_get_meta(context->map)->rules_version; /* 0: the first write brings the newest */
+    const bool is_new = rules == 0 || rules >= COMMAND_RULES_VERSION_OF_LONG_WATCHES;
+    const size_t bytes_max = is_new ? TRANSACTION_WATCHED_BYTES_MAX : TRANSACTION_OLD_WATCHED_BYTES_MAX;
+    const struct watched_places places = find_places(context);
     watch_database(context);
-    for (uint32_t i = 1; i < context->arguments_count && !context->read.met_due_key &&
-                         byte_buffer_size(watched) <= TRANSACTION_WATCHED_BYTES_MAX;
+    for (uint32_t i = 1;
+         i < context->arguments_count && !context->read.met_due_key && byte_buffer_size(watched) <= bytes_max;
          i++) {
-        const struct argument *key = &context->arguments[i];
-        if (add_to_filter(context->map, filter, key) && is_watched(watched, key, context->database)) {
-            continue;
+        struct watched_key wanted = {.key = context->arguments[i], .database = context->database};
+        uint32_t *place = find_place(context, places, &wanted);
+        if (*place == 0) {
+            *place = (uint32_t)byte_buffer_size(watched) + 1;
+            wanted.version = version_now(context, &wanted.key);
+            append_watched(watched, &wanted);
         }
-        append_watched(watched, &(struct watched_key){*key, context->database, version_now(context, key)});
     }
+    free(places.at);
     if (context->read.met_due_key) {
         watched->end = watched->start + before; /* it will be run again */
-    } else if (byte_buffer_size(watched) > TRANSACTION_WATCHED_BYTES_MAX) {
+    } else if (byte_buffer_size(watched) > bytes_max) {
         watched->end = watched->start + before;
-        reply_error(context->reply, "ERR too many keys are watched: 128 KiB of them are possible");
+        reply_error_format(context->reply, "ERR too many keys are watched: %s of them are possible",
+                           is_new ? "8 MiB" : "until kvcli finalize, 128 KiB");
     } else {
         reply_simple(context->reply, "OK");
     }

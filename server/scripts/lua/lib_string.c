@@ -18,7 +18,7 @@ static int string_rep(lua_State *L)
     int times = luaL_checkint(L, 2);
     struct byte_buffer *result = script_scratch_begin(L);
     if (size > 0 && times > 0) {
-        size_t all = size > SCRIPT_SCRATCH_BYTES_MAX ? SIZE_MAX : size * (size_t)times;
+        size_t all = size > UINT32_MAX ? SIZE_MAX : size * (size_t)times;
         uint8_t *to = script_scratch_reserve(L, all);
         memcpy(to, text, size);
         for (size_t done = size; done < all; done *= 2) {

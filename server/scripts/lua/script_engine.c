@@ -256,8 +256,9 @@ static int run_protected(lua_State *L)
     if (status == LUA_ERRMEM) {
         const size_t bytes_max = script_machine_of(L)->heap.bytes_max;
         reply_error_format(
-            job->reply, "ERR Error running script %s, not enough memory: its values may take %zu MiB%s",
-            job->name, bytes_max >> 20, bytes_max < SCRIPT_MEMORY_BYTES_MAX ? " (request-memory)" : "");
+            job->reply,
+            "ERR Error running script %s, not enough memory: its values may take %zu MiB (request-memory)",
+            job->name, bytes_max >> 20);
     } else if (status != 0) {
         script_error_answer(L, job->name, job->reply);
     }

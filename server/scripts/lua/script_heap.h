@@ -38,7 +38,7 @@ struct script_heap_state {
 struct script_heap {
     uint8_t *arena;
     size_t arena_bytes;
-    size_t bytes_max; /* of the interpreter; at most the size of the arena */
+    size_t bytes_max; /* of the interpreter */
     struct script_heap_state state;
     LIST_HEAD(, script_heap_link) large; /* the blocks from malloc() */
     bool is_for_image;                   /* then large blocks lie in the arena, too */

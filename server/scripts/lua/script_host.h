@@ -37,8 +37,11 @@ struct script_host {
      * began. A step takes some nanoseconds. But a few kinds, on tables and strings of many megabytes, take
      * up to some milliseconds: who has to be punctual also sets a timer for script_engine_interrupt(). */
     enum script_verdict (*may_go_on)(void *context, uint64_t steps);
-    uint64_t memory_bytes_max; /* of a run, if that is less than SCRIPT_MEMORY_BYTES_MAX; 0: it is not */
-    const char *time_over;     /* told of a run that took too long; NULL: that it did */
+    /* Of one run: its tables, strings and code. The process can need four times as much for it, with what is
+     * free between them, the reply, and what is being encoded. */
+    uint64_t memory_bytes_max;
+    uint64_t reply_bytes_max; /* of the value that a script returns */
+    const char *time_over;    /* told of a run that took too long; NULL: that it did */
     /* os.clock(): nanoseconds since some moment; NULL: there is no clock */
     uint64_t (*clock_ns)(void *context);
     /* redis.acl_check_cmd(): whether the client may run a command that there is; NULL: it may. */

@@ -101,7 +101,7 @@ static int build(lua_State *L)
 void script_interpreter_init(struct script_machine *machine)
 {
     *machine = (struct script_machine){0};
-    script_heap_init(&machine->heap, SCRIPT_MEMORY_BYTES_MAX);
+    script_heap_init(&machine->heap, SCRIPT_ARENA_BYTES);
     machine->heap.is_for_image = true;
     machine->lua = lua_newstate(allocate_for_lua, machine);
     assert(machine->lua != NULL);
@@ -128,8 +128,7 @@ static void begin_run(struct script_machine *machine, const uint8_t *image, cons
     assert(machine->running == NULL);
     machine->host = host;
     machine->protocol = 2;
-    const bool has_less = host->memory_bytes_max != 0 && host->memory_bytes_max < SCRIPT_MEMORY_BYTES_MAX;
-    machine->heap.bytes_max = has_less ? host->memory_bytes_max : SCRIPT_MEMORY_BYTES_MAX;
+    machine->heap.bytes_max = host->memory_bytes_max;
     machine->heap.is_for_image = false;
     script_heap_restore(&machine->heap, image != NULL ? image : byte_buffer_front(&machine->fresh));
     script_steps_begin(machine);

@@ -199,8 +199,12 @@ static int64_t whole_part(lua_Number number)
 void script_reply_write(lua_State *L, struct reply *reply)
 {
     script_steps_spend(L, 1);
-    if (reply->out != NULL && byte_buffer_size(reply->out) > SCRIPT_REPLY_BYTES_MAX) {
-        script_error_raise(L, "The script's reply is too large: at most 16 MiB are possible");
+    const uint64_t bytes_max = script_machine_of(L)->host->reply_bytes_max;
+    if (reply->out != NULL && byte_buffer_size(reply->out) > bytes_max) {
+        script_error_raise(
+            L, lua_pushfstring(
+                   L, "The script's reply is too large: at most %d MiB are possible (request-memory)",
+                   (int)(bytes_max >> 20)));
     }
     if (lua_checkstack(L, STACK_SLOTS) == 0) {
         reply_error(reply, "ERR reached lua stack limit");

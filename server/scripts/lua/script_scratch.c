@@ -16,8 +16,9 @@ struct byte_buffer *script_scratch_begin(lua_State *L)
 uint8_t *script_scratch_reserve(lua_State *L, size_t size)
 {
     struct byte_buffer *buffer = &script_machine_of(L)->scratch;
-    if (size > script_machine_of(L)->heap.bytes_max - byte_buffer_size(buffer)) {
-        (void)lua_newuserdata(L, SCRIPT_SCRATCH_BYTES_MAX); /* fails, as every other lack of memory does */
+    const size_t bytes_max = script_machine_of(L)->heap.bytes_max;
+    if (size > bytes_max - byte_buffer_size(buffer)) {
+        (void)lua_newuserdata(L, bytes_max); /* fails, as every other lack of memory does */
         abort();
     }
     return byte_buffer_reserve(buffer, size);

@@ -1,14 +1,12 @@
 /* script_scratch.h: bytes that a function puts together before they become a string of Lua.
  *
  * There is one such buffer. It is for functions that call nothing of the script while they write. It lies
- * outside of the interpreter's memory and may take as much again, SCRIPT_SCRATCH_BYTES_MAX at most.
+ * outside of the interpreter's memory and may take as much again.
  */
 #ifndef SCRIPT_SCRATCH_H
 #define SCRIPT_SCRATCH_H
 
 #include "script_machine.h"
-
-enum { SCRIPT_SCRATCH_BYTES_MAX = SCRIPT_MEMORY_BYTES_MAX };
 
 /* The buffer, empty. */
 struct byte_buffer *script_scratch_begin(lua_State *L);

@@ -3,10 +3,7 @@
 #define SCRIPT_LIMITS_H
 
 enum {
-    /* Of one run: its tables, strings and code. The process can need four times as much for it, with what is
-     * free between them, the reply, and what is being encoded. */
-    SCRIPT_MEMORY_BYTES_MAX = 64 * 1024 * 1024,
-    SCRIPT_REPLY_BYTES_MAX = 16 * 1024 * 1024, /* of the value that a script returns */
+    SCRIPT_ARENA_BYTES = 64 * 1024 * 1024, /* see script_heap.h */
     /* Compiled scripts that an engine keeps */
     SCRIPT_COMPILED_COUNT_MAX = 1000,
     SCRIPT_COMPILED_BYTES_MAX = 16 * 1024 * 1024,

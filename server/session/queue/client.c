@@ -185,7 +185,8 @@ void client_count_slot(struct replica *replica, struct replica_client *client, s
 void client_count_gathered(struct replica *replica, struct replica_client *client)
 {
     replica->sessions->gathered_bytes -= client->gathered_counted;
-    client->gathered_counted = byte_buffer_size(&client->transaction.commands);
+    client->gathered_counted = byte_buffer_size(&client->transaction.commands) +
+                               (client->open ? byte_buffer_size(&client->transaction.watched) : 0);
     replica->sessions->gathered_bytes += client->gathered_counted;
 }
 
@@ -206,6 +207,9 @@ static void drop_front_slot(struct replica_client *client)
     /* However it went. Not when it is answered: an earlier EXEC may still have to compare its keys. */
     if (client_slot(client, client->first_slot)->ends_watch) {
         byte_buffer_deinit(&client->transaction.watched);
+    }
+    if (client->gathered_counted != byte_buffer_size(&client->transaction.watched)) {
+        client_count_gathered(client->replica, client);
     }
     if (client_is_lane(client)) {
         client_note_answered(client);

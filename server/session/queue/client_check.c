@@ -58,7 +58,7 @@ void client_check(const struct replica_client *client)
     assert(client->open && (client->closing || !client->cut_off));
     assert(client->kind == CLIENT_LOCAL || client->connection == NULL);
     assert(client->kind == CLIENT_REMOTE || client->origin.process_id == 0);
-    assert(client->gathered_counted == byte_buffer_size(&client->transaction.commands));
+    assert(client->gathered_counted >= byte_buffer_size(&client->transaction.commands));
     assert(client->output_counted == byte_buffer_size(&client->output));
     assert(!client->cut_off || client->output_counted + client_mail_bytes(client) == 0);
     check_requests(client);

@@ -14,7 +14,9 @@
 #include "request_sizes.h"
 #include "transaction_walk.h"
 
-enum { COMMANDS_MAX = 100 * 1000 }; /* they are applied without a pause */
+enum {
+    MEMORY_PER_COMMAND = 256
+}; /* of request-memory, beside its bytes: its places in lists, and its reply */
 
 void transaction_reset(struct transaction *transaction)
 {
@@ -52,10 +54,11 @@ static const char *add(struct transaction *transaction, const struct command *co
     }
     if (byte_buffer_size(commands) + size >
             request_whole_bytes_max(transaction->memory_bytes_max) + REQUEST_OTHER_BYTES ||
-        transaction->count == COMMANDS_MAX) {
-        return abort_with(transaction,
-                          "ERR the transaction is too large: 100000 commands are possible, and 16 to 72 MiB, "
-                          "depending on request-memory");
+        transaction->count >= transaction->memory_bytes_max / MEMORY_PER_COMMAND) {
+        return abort_with(
+            transaction,
+            "ERR the transaction is too large: 4096 commands are possible for each MiB of request-memory, "
+            "and 16 to 72 MiB");
     }
     command_codec_write(byte_buffer_reserve(commands, size), command->opcode, arguments + 1, count - 1);
     byte_buffer_commit(commands, size);

@@ -192,8 +192,12 @@ static const char *judge(struct replica *replica, struct replica_client *client,
         return command != NULL && command->opcode == OPCODE_exec ? refuse_exec(replica, client, error, buffer)
                                                                  : error;
     }
-    if (client->transaction.is_open &&
-        replica->sessions->gathered_bytes > replica->options.pending_bytes_max) {
+    /* The client's own bytes have a limit of their own, which may be higher. */
+    const bool is_full =
+        replica->sessions->gathered_bytes - client->gathered_counted > replica->options.pending_bytes_max;
+    if (is_full && command->opcode == OPCODE_watch && !client->transaction.is_open) {
+        error = "ERR too much waits for EXEC on this node: no more keys are watched";
+    } else if (is_full && client->transaction.is_open) {
         transaction_reset(&client->transaction); /* there is room for others at once */
         client->transaction.is_open = client->transaction.is_aborted = true;
         error = "ERR too much waits for EXEC on this node: the transaction is refused";

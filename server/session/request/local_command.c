@@ -90,6 +90,9 @@ void local_command_fill(struct replica_client *client, struct command_context *c
     } else if (context->command->opcode == OPCODE_sentinel) { /* the whole view walks all clients */
         sentinel_fill_view(replica, &client->info, &replica->sessions->view.sentinel);
         context->local.node = &replica->sessions->view;
+    } else if (context->command->opcode == OPCODE_time) {
+        replica->sessions->view.wall_clock_us = replica->io.wall_clock_us(replica->io.context);
+        context->local.node = &replica->sessions->view;
     }
 }
 

@@ -7,6 +7,7 @@
 #include "counted_calls.h"
 #include "databases.h"
 #include "disk_space.h"
+#include "minimum.h"
 #include "monitors.h"
 #include "replica_state.h"
 #include "script_reads.h"
@@ -307,6 +308,13 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     script_output_clear(&scripting->writes);
 }
 
+/* Lua may need four times its limit (script_host.h). Small nodes count on scripts that need less. */
+static uint64_t find_lua_bytes_max(uint64_t request_bytes_max)
+{
+    enum { USUAL_BYTES = 64 * 1024 * 1024 };
+    return max_u64(min_u64(request_bytes_max, USUAL_BYTES), request_bytes_max / 4);
+}
+
 struct script_host script_calls_host(struct scripting *scripting)
 {
     return (struct script_host){
@@ -314,7 +322,8 @@ struct script_host script_calls_host(struct scripting *scripting)
         .refuses = refuse_script,
         .call = run_call,
         .may_go_on = may_go_on,
-        .memory_bytes_max = scripting->memory.bytes_max,
+        .memory_bytes_max = find_lua_bytes_max(scripting->memory.bytes_max),
+        .reply_bytes_max = script_output_bytes_max(scripting->replica),
         .time_over = SCRIPT_TIME_OVER,
         .clock_ns = read_clock_ns,
         .allows = allows,

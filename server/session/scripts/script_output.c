@@ -71,7 +71,7 @@ void script_output_clear(struct script_output *output)
 }
 
 /* Older members take no larger entry. */
-static uint64_t find_bytes_max(const struct replica *replica)
+uint64_t script_output_bytes_max(const struct replica *replica)
 {
     enum { PARTS = 8 };
     const uint64_t room =
@@ -85,10 +85,11 @@ const char *script_output_refuse(struct scripting *scripting, size_t bytes, cons
                                  const char *behind)
 {
     const size_t notes_bytes = scripting->job.notes_bytes;
-    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN || bytes <= find_bytes_max(scripting->replica) + notes_bytes) {
+    if (bytes <= SCRIPT_OUTPUT_BYTES_MIN ||
+        bytes <= script_output_bytes_max(scripting->replica) + notes_bytes) {
         return NULL;
     }
     (void)snprintf(scripting->output_error, sizeof scripting->output_error, "ERR %s %u MiB%s", before,
-                   (unsigned)(find_bytes_max(scripting->replica) >> 20), behind);
+                   (unsigned)(script_output_bytes_max(scripting->replica) >> 20), behind);
     return scripting->output_error;
 }

@@ -19,7 +19,6 @@
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "sealing.h"
-#include "statistics.h"
 
 #include <assert.h>
 
@@ -103,14 +102,16 @@ static void run_part(struct scripting *scripting, bool is_first)
     if (sees_draft) {
         map_draft_on(replica->map);
     }
-    job->resumed_ns = statistics_clock_ns(replica);
+    script_time_begin_part(scripting, is_first);
     if (scripting->wait.locks_map) {
-        job->used_ns += (job->resumed_ns - job->paused_ns) / DISK_WAIT_PARTS;
+        const uint64_t waited_ns = (job->resumed_ns - job->paused_ns) / DISK_WAIT_PARTS;
+        job->used_ns += waited_ns;
+        job->counted_ns += waited_ns;
     }
     scripting->wait.gives_up = job->is_lost || (scripting->wait.locks_map && !script_time_is_left(scripting));
     job->is_paused =
         is_first ? !fiber_begin(scripting->fiber, run_job, scripting) : !fiber_go_on(scripting->fiber);
-    const uint64_t ns = script_time_part_ns(scripting);
+    const uint64_t ns = script_time_end_part(scripting, is_first);
     if (!has_client) {
         access->account = NULL;
     }
@@ -137,7 +138,7 @@ void script_turns_begin(struct scripting *scripting)
 {
     struct script_job *job = &scripting->job;
     assert(!job->is_paused);
-    job->used_ns = 0;
+    job->used_ns = job->counted_ns = 0;
     job->term = raft_get_term(scripting->replica->raft);
     job->is_lost = job->is_killed = false;
     page_wait_init(scripting->replica, &scripting->wait, scripting->fiber);

@@ -66,9 +66,11 @@ struct script_job {
     size_t notes_bytes;               /* of lines and sums in the output */
     /* Its time: */
     uint64_t used_ns, resumed_ns, paused_ns;
-    bool is_paused; /* then its slot is SLOT_READING. Between two turns only a paused job exists. */
-    bool is_lost;   /* this node leads no more, or ends; such a job never pauses */
-    bool is_killed; /* SCRIPT KILL */
+    uint64_t counted_ns;   /* against script-timeout, in the parts that have ended */
+    uint64_t processor_ns; /* of the thread, when this part began */
+    bool is_paused;        /* then its slot is SLOT_READING. Between two turns only a paused job exists. */
+    bool is_lost;          /* this node leads no more, or ends; such a job never pauses */
+    bool is_killed;        /* SCRIPT KILL */
 };
 
 /* The EVAL, FCALL or their like that the job is in. */
@@ -184,6 +186,9 @@ void script_turns_begin(struct scripting *scripting);
 
 /* ---- script_time.c ---- */
 
+void script_time_begin_part(struct scripting *scripting, bool is_first);
+/* Returns how long it took. */
+uint64_t script_time_end_part(struct scripting *scripting, bool is_first);
 /* For how long the job has run in this turn. */
 uint64_t script_time_part_ns(const struct scripting *scripting);
 /* Called by the job, at any place where it holds nothing of the map: lets others go on if it is time. */
@@ -236,6 +241,8 @@ void script_output_add_note(struct scripting *scripting, const struct command *c
                             const struct byte_buffer *note);
 /* In the log, as arguments of one command. */
 size_t script_output_size(const struct script_output *output);
+/* Of what a script writes, with its reply. */
+uint64_t script_output_bytes_max(const struct replica *replica);
 /* NULL: the log takes so many bytes. Else an error, with these words before and behind the limit. */
 const char *script_output_refuse(struct scripting *scripting, size_t bytes, const char *before,
                                  const char *behind);

@@ -349,6 +349,7 @@ struct cluster *cluster_create(uint32_t nodes_count, uint64_t seed)
         .unreachable_delay_ms = 20,
         .parking_ms = 1000,
         .command_timeout_ms = 5000,
+        .script_timeout_ms = 5000,
         .entries_in_flight_max = 4,
         .acl_log_entries_max = 100,
         .slow_command_us = 10000,

@@ -64,8 +64,13 @@ int scripts_testing_setup(void **state)
     struct scripts_testing *testing = calloc(1, sizeof *testing);
     assert_non_null(testing);
     testing->engine = script_engine_create();
-    testing->host = (struct script_host){
-        .context = testing, .call = call_command, .may_go_on = may_go_on, .allows = allows, .log = log_line};
+    testing->host = (struct script_host){.memory_bytes_max = 64 << 20,
+                                         .reply_bytes_max = 16 << 20,
+                                         .context = testing,
+                                         .call = call_command,
+                                         .may_go_on = may_go_on,
+                                         .allows = allows,
+                                         .log = log_line};
     testing->steps_max = 50 * 1000 * 1000;
     testing->verdict = SCRIPT_TIMED_OUT;
     testing->protocol = 2;

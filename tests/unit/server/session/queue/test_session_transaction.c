@@ -147,15 +147,24 @@ static void test_a_key_that_is_watched_again_takes_no_more_room(void **state)
     assert_string_equal(cluster_ask(leader, "SET a 1"), "+OK\r\n");
     cluster_send_lines(client, (const char *const[]){"WATCH a", "MULTI", "SET a 2", "EXEC", "GET a", NULL});
     cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n$1\r\n1\r\n");
-    for (int i = 0; i < 256;
+    for (int i = 0; i < 16384;
          i++) { /* of 512 bytes, with what is kept beside them and, once, of the database */
         char line[600];
         (void)snprintf(line, sizeof line, "WATCH %0*d", i == 0 ? 480 : 496, i);
+        cluster_run(cluster, i % 100 == 0);
         cluster_send(client, line);
         cluster_expect(client, "+OK\r\n");
     }
     cluster_send(client, "WATCH a");
-    cluster_expect(client, "-ERR too many keys are watched: 128 KiB of them are possible\r\n");
+    cluster_expect(client, "-ERR too many keys are watched: 8 MiB of them are possible\r\n");
+    struct cluster_client *other = cluster_connect(leader, 0);
+    replica_options(leader->replica)->pending_bytes_max = 4 << 20;
+    cluster_send(other, "WATCH a");
+    cluster_expect_prefix(other, "-ERR too much waits for EXEC on this node");
+    cluster_send(client, "UNWATCH");
+    cluster_expect(client, "+OK\r\n");
+    cluster_send(other, "WATCH a");
+    cluster_expect(other, "+OK\r\n");
     cluster_destroy(cluster);
 }
 
