@@ -14,6 +14,7 @@ from mirrors import OK, Cache, Mirror, Racing, Side, Silent, Wait, Wrapped, enco
 from random_collections import ALL_KEYS, KEYS, Commands, Request
 from random_pops import any_pop
 from random_streams import KEYS as STREAMS, StreamCommands
+from resp import encode_argument
 from two_servers import CALL, short
 
 FEATURES = ("strings", "collections", "streams", "transactions", "watch", "scripts", "functions", "blocking", "pubsub", "events", "tracking",
@@ -116,9 +117,16 @@ class Round:
         call.inner = request
         return call
 
+    def stores_to_awaited_key(self, request: Request) -> bool:
+        """If that replaces a key of another type, Redis forgets to wake the waiter."""
+        words = [encode_argument(word) for word in request]
+        return any(word.upper().endswith(b"STORE") for word in words) and \
+            any(encode_argument(waiter.wait.key) in words for waiter in self.both.waiters() if waiter.wait)
+
     def requests(self, client: Mirror, most: int = 1) -> list[Request]:
         count = self.choose.randint(1, 12 if self.has("pipelines", 0.5) else most)
         requests = [self.wrapped(client, request) for _ in range(count) for request in self.data_requests()]
+        requests = [("PING",) if self.stores_to_awaited_key(request) else request for request in requests]
         if client.cache and self.choose.random() < 0.4:
             requests.insert(0, ("CLIENT", "CACHING", self.choose.choice(["YES", "NO"])))
         return requests
