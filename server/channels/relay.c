@@ -28,6 +28,7 @@
 
 #include "channels_codec.h"
 #include "minimum.h"
+#include "peers.h"
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "storage_bytes.h"
@@ -37,7 +38,9 @@ enum {
     UNHANDED_BYTES_MAX = 1024 * 1024, /* for one member: then publishers wait */
     SILENCE_MS = 500,                 /* and an election timeout: by default less than 2 s in all */
     GRACE_MS = 2 * RELAY_ANSWER_MS,   /* ... and then this, in case both nodes stood still */
-    PROBE_MS = 100,                   /* after a message that went to nobody */
+    SLOW_LINK_MS_MAX = 30 * 1000,     /* that an answer may wait behind other traffic */
+    BUSY_LINK_BYTES = 64 * 1024,
+    PROBE_MS = 100, /* after a message that went to nobody */
 };
 
 _Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
@@ -61,6 +64,7 @@ static bool owes_answer(const struct relay_link *link)
 
 static void renew_patience(const struct replica *replica, struct relay_link *link)
 {
+    link->asked_ms = replica->now_ms;
     link->due_ms = replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms;
     link->is_overdue = false;
 }
@@ -475,9 +479,30 @@ void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_
 
 /* ---- the turn ------------------------------------------------------------------------------------ */
 
+/* A large entry may take seconds, and our frames or the member's answer are behind it. Then the member's time
+ * counts from its last sign of life. */
+static void allow_for_slow_link(const struct replica *replica, struct relay_link *link)
+{
+    const struct peer *peer = peers_find_const(replica, link->node_id);
+    if (peer == NULL || replica->now_ms - link->asked_ms > SLOW_LINK_MS_MAX) {
+        return;
+    }
+    const bool sends_much = replica->io.queued_bytes(replica->io.context, link->node_id) > BUSY_LINK_BYTES;
+    const uint64_t due_ms =
+        (sends_much ? peer->heard_ms : peer->part_ms) + SILENCE_MS + replica->options.election_timeout_ms;
+    if (due_ms > link->due_ms) {
+        link->due_ms = due_ms;
+        link->is_overdue = false;
+    }
+}
+
 static void look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link)
 {
-    if (!owes_answer(link) || replica->now_ms < link->due_ms) {
+    if (!owes_answer(link)) {
+        return;
+    }
+    allow_for_slow_link(replica, link);
+    if (replica->now_ms < link->due_ms) {
         return;
     }
     if (!link->is_overdue) {

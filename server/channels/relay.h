@@ -30,6 +30,7 @@ struct relay_link {
     uint32_t breaks;     /* of struct peer, when it was looked at last */
     uint64_t session;    /* the newest that either side has begun */
     bool is_awaited;     /* no subscription is confirmed without it */
+    uint64_t asked_ms;   /* since when it owes an answer, and says nothing */
     uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
     bool is_overdue;     /* that time has come once */
     uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */

@@ -299,6 +299,10 @@ bool peers_has_failed(const struct replica *replica, const struct peer *peer)
 
 void replica_on_peer_contact(struct replica *replica, uint64_t node_id)
 {
+    struct peer *peer = peers_find(replica, node_id);
+    if (peer != NULL) {
+        peer->part_ms = replica->now_ms;
+    }
     peers_note_heard(replica, node_id);
     if (replica->raft != NULL) {
         raft_peer_contact(replica->raft, node_id);

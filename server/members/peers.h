@@ -58,6 +58,7 @@ struct peer {
     uint64_t rival_process_id, rival_since_ms;
     bool has_forgotten; /* it was refused because its disk has lost something that it had confirmed */
     uint64_t heard_ms;  /* when its last message came, or when it became a peer */
+    uint64_t part_ms;   /* when a part of a long one came last */
     bool clock_known;
     int64_t clock_ahead_ms;      /* its wall clock less our monotonic clock */
     bool refused_us, removed_us; /* it refused us as a removed member (removed_us), or for another reason */

@@ -20,6 +20,7 @@
 #include "sim_large.h"
 #include "sim_learner.h"
 #include "sim_ledger.h"
+#include "sim_network.h"
 #include "sim_node.h"
 #include "sim_operator.h"
 #include "sim_pauses.h"
@@ -351,6 +352,20 @@ static void settle_members(struct sim *sim)
     }
 }
 
+/* Large writes of clients that have left may fill a slow link for seconds. */
+static bool links_are_free(struct sim *sim)
+{
+    enum { BYTES_MAX = 64 * 1024 };
+    for (uint32_t from = 0; from < sim->nodes_count; from++) {
+        for (uint32_t to = 0; to < sim->nodes_count; to++) {
+            if (from != to && sim_network_queued_bytes(sim->nodes[from], sim->nodes[to]->id) > BYTES_MAX) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
 static bool queues_rest(struct sim *sim)
 {
     return sim_queues_find_waiting(sim) == NULL;
@@ -362,6 +377,9 @@ static void settle_queues(struct sim *sim)
         char what[160];
         (void)snprintf(what, sizeof what, "%s goes on waiting", sim_queues_find_waiting(sim));
         fail_waiting(sim, what);
+    }
+    if (sim->knobs.workers > 0 && sim_knobs_have_old_rules(&sim->knobs)) {
+        (void)comes_true(sim, all_equal); /* a snapshot that is still to come may lose jobs */
     }
     sim_queues_end(sim);
 }
@@ -420,6 +438,7 @@ void sim_verdict(struct sim *sim, bool canary)
     }
     wait_until(sim, sim_feeds_are_done, "a reader of a feed does not catch up");
     if (sim->knobs.subscribers > 0) { /* a node that is far behind serves them late. Publishers still write */
+        (void)comes_true(sim, links_are_free);
         (void)comes_true(sim, all_equal);
     }
     sim_channels_end(sim);

@@ -498,6 +498,35 @@ static void publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers
 }
 
 /* Frames are lost and connections break. What a subscriber gets from its confirmation on has no gap. */
+/* It takes five seconds. The leader's messages and answers are behind it. */
+static void a_large_entry_on_a_slow_link_disconnects_no_subscriber(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 3);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    struct cluster_client *subscribers[] = {subscriber_at(leader), subscriber_at(follower)};
+    struct cluster_client *publishers[] = {cluster_connect(leader, 0), cluster_connect(follower, 0)};
+    struct cluster_link *link = cluster_link(cluster, leader->id, follower->id);
+    cluster_run(cluster, 500);
+    link->held = true;
+    cluster_send_set(cluster_connect(leader, 0), "large", 1000 * 1000);
+    for (int step = 0; step < 100; step++) {
+        cluster_run(cluster, 50);
+        replica_on_peer_contact(follower->replica, leader->id);
+        if (step < 2) {
+            cluster_send(publishers[step], "PUBLISH c m");
+        }
+    }
+    link->held = false;
+    cluster_run(cluster, 1000);
+    for (int i = 0; i < 2; i++) {
+        assert_false(subscribers[i]->ended_by_node);
+        cluster_expect(subscribers[i], MESSAGE("c", "m") MESSAGE("c", "m"));
+        cluster_expect(publishers[i], ":2\r\n");
+    }
+    cluster_destroy(cluster);
+}
+
 static void no_gap_goes_unnoticed(void **state)
 {
     unsigned closed = 0, received = 0;
@@ -560,6 +589,7 @@ int main(void)
         cmocka_unit_test(writes_and_messages_of_a_pipeline_share_entries),
         cmocka_unit_test(publishers_wait_for_a_slow_member_and_entries_do_not),
         cmocka_unit_test(publishers_wait_while_a_node_has_no_time_to_write_to_its_subscribers),
+        cmocka_unit_test(a_large_entry_on_a_slow_link_disconnects_no_subscriber),
         cmocka_unit_test(no_gap_goes_unnoticed),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
