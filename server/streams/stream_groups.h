@@ -88,8 +88,15 @@ bool stream_find_pending(struct stream *stream, const struct stream_group *group
 /* Adds or replaces it. */
 void stream_put_pending(struct stream *stream, const struct stream_group *group,
                         const struct stream_pending *pending);
+/* Sets the flags of those among some ascending IDs that are pending. */
+void stream_mark_pending(struct stream *stream, const struct stream_group *group, const struct stream_id *ids,
+                         size_t count, bool *are_pending);
 /* True: it was there. */
 bool stream_remove_pending(struct stream *stream, const struct stream_group *group, struct stream_id id);
+/* Removes all of this owner, who has more than fit into one node. It passes all of the group, and
+ * keeps an ID of each that goes. */
+void stream_sift_pendings(struct stream *stream, const struct stream_group *group, uint64_t owner,
+                          struct stream_pause pause);
 
 /* Those of an owner, or of STREAM_ANY_OWNER, sorted by ID. */
 struct stream_range stream_pendings(struct stream *stream, const struct stream_group *group, uint64_t owner);

@@ -1,6 +1,8 @@
 /* stream_items.c: see stream_items.h. */
 #include "stream_items.h"
 
+#include "collection_bulk.h"
+
 #include "tree_change.h"
 
 /* How many numbers each kind has. */
@@ -72,12 +74,18 @@ bool stream_item_find(struct stream *stream, struct stream_item *item)
            read_value(stream->items, found.b, item);
 }
 
+/* False: it is of another kind. */
+static bool read_key(struct argument a, struct stream_item *item)
+{
+    return a.size > 0 && a.bytes[0] == item->kind &&
+           read_part((struct argument){a.bytes + 1, a.size - 1}, item->key, NUMBERS[item->kind].of_key,
+                     &item->name);
+}
+
 bool stream_item_next(struct collection_walk *walk, struct stream_item *item)
 {
     struct item found;
-    if (!collection_walk_next(walk, &found) || found.a.size == 0 || found.a.bytes[0] != item->kind ||
-        !read_part((struct argument){found.a.bytes + 1, found.a.size - 1}, item->key,
-                   NUMBERS[item->kind].of_key, &item->name)) {
+    if (!collection_walk_next(walk, &found) || !read_key(found.a, item)) {
         return tree_nodes_damaged(&walk->it->nodes);
     }
     return read_value(walk->it, found.b, item);
@@ -153,4 +161,37 @@ struct stream_range stream_items_of(struct stream *stream, enum stream_item_kind
                              next_number = {.kind = kind, .key = {number + 1}};
     return range_until(stream, &(struct stream_item){.kind = kind, .key = {number}},
                        number == 0 ? &next_kind : &next_number);
+}
+
+/* ---- many at a time ---- */
+
+struct sifting {
+    struct stream *stream;
+    struct stream_item item; /* that is looked at */
+    uint64_t left;           /* of the range */
+    const struct stream_sieve *sieve;
+};
+
+static bool goes(void *context, const struct item *found)
+{
+    struct sifting *sifting = context;
+    if (sifting->left == 0) {
+        return false;
+    }
+    sifting->left--;
+    if (!read_key(found->a, &sifting->item)) {
+        return tree_nodes_damaged(&sifting->stream->items->nodes);
+    }
+    return read_value(sifting->stream->items, found->b, &sifting->item) &&
+           sifting->sieve->goes(sifting->sieve->context, &sifting->item);
+}
+
+void stream_items_sift(struct stream *stream, enum stream_item_kind kind, struct stream_range range,
+                       const struct stream_sieve *sieve)
+{
+    struct sifting sifting = {stream, {.kind = kind}, range.count, sieve};
+    for (uint64_t at = range.first; sifting.left > 0 && !collection_is_damaged(stream->items);) {
+        at = collection_sift(stream->items, COLLECTION_ITEMS, at, goes, &sifting);
+        sieve->pause.maybe(sieve->pause.context);
+    }
 }

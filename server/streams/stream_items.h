@@ -50,6 +50,16 @@ struct stream_range stream_items_between(struct stream *stream, const struct str
 /* Those of a kind whose key begins with this number; 0: all of the kind. */
 struct stream_range stream_items_of(struct stream *stream, enum stream_item_kind kind, uint64_t number);
 
+struct stream_sieve {
+    bool (*goes)(const void *context, const struct stream_item *item);
+    const void *context;
+    struct stream_pause pause;
+};
+
+/* Removes the items of the range that the sieve names, a leaf at a time. The stream must be a tree. */
+void stream_items_sift(struct stream *stream, enum stream_item_kind kind, struct stream_range range,
+                       const struct stream_sieve *sieve);
+
 /* One that the stream has never used. It is at least 2. */
 static inline uint64_t stream_new_number(struct stream *stream)
 {

@@ -1,8 +1,11 @@
 /* stream_pending.c: pending entries. Each is three items, to find it by ID, by owner and by time. See
  * stream_groups.h. */
+#include "allocate.h"
 #include "minimum.h"
 #include "stream_groups.h"
 #include "stream_items.h"
+
+#include <stdlib.h>
 
 enum { OWNER, TIME, ORDER, DELIVERIES }; /* in the value of ITEM_PENDING */
 #define ASIDE UINT64_MAX                 /* as its order; in the index also as its time */
@@ -87,6 +90,52 @@ bool stream_remove_pending(struct stream *stream, const struct stream_group *gro
     return remove_indexes(stream, &item) && stream_item_remove(stream, &item);
 }
 
+struct owned {
+    uint64_t owner;
+    struct stream_id *ids; /* ascending */
+    size_t count;
+};
+
+static int compare_ids(const void *left, const void *right)
+{
+    const struct stream_id *one = left, *other = right;
+    return stream_id_is_below(*other, *one) - stream_id_is_below(*one, *other);
+}
+
+static bool is_owned(const void *context, const struct stream_item *item)
+{
+    const struct owned *owned = context;
+    if (item->kind != ITEM_PENDING_BY_TIME) {
+        return item->kind == ITEM_PENDING_BY_OWNER || item->value[OWNER] == owned->owner;
+    }
+    const struct stream_id id = {item->key[3], item->key[4]};
+    return bsearch(&id, owned->ids, owned->count, sizeof id, compare_ids) != NULL;
+}
+
+void stream_sift_pendings(struct stream *stream, const struct stream_group *group, uint64_t owner,
+                          struct stream_pause pause)
+{
+    enum { WALK_STEP = 256 };
+    const struct stream_range range = stream_pendings(stream, group, owner);
+    struct owned owned = {owner, allocate(range.count * sizeof *owned.ids), 0};
+    const struct stream_sieve sieve = {is_owned, &owned, pause};
+    struct stream_item item = {.kind = ITEM_PENDING_BY_OWNER};
+    struct collection_walk walk;
+    while (owned.count < range.count && !collection_is_damaged(stream->items)) {
+        if (owned.count % WALK_STEP == 0) {
+            pause.maybe(pause.context);
+            collection_walk_begin(&walk, stream->items, range.first + owned.count, false);
+        }
+        (void)stream_item_next(&walk, &item);
+        owned.ids[owned.count++] = (struct stream_id){item.key[2], item.key[3]};
+    }
+    stream_items_sift(stream, ITEM_PENDING_BY_OWNER, range, &sieve);
+    stream_items_sift(stream, ITEM_PENDING, stream_pendings(stream, group, STREAM_ANY_OWNER), &sieve);
+    stream_items_sift(stream, ITEM_PENDING_BY_TIME,
+                      stream_items_of(stream, ITEM_PENDING_BY_TIME, group->number), &sieve);
+    free(owned.ids);
+}
+
 struct stream_range stream_pendings_between(struct stream *stream, const struct stream_group *group,
                                             uint64_t owner, struct stream_id from, struct stream_id to)
 {
@@ -120,6 +169,26 @@ bool stream_pending_at(struct stream *stream, uint64_t owner, uint64_t position,
 {
     return owner == STREAM_ANY_OWNER ? read_at(stream, position, ITEM_PENDING, 1, pending)
                                      : read_at(stream, position, ITEM_PENDING_BY_OWNER, 2, pending);
+}
+
+void stream_mark_pending(struct stream *stream, const struct stream_group *group, const struct stream_id *ids,
+                         size_t count, bool *are_pending)
+{
+    const struct stream_range range =
+        stream_pendings_between(stream, group, STREAM_ANY_OWNER, ids[0], ids[count - 1]);
+    struct stream_item item = {.kind = ITEM_PENDING};
+    struct collection_walk walk;
+    if (range.count == 0) {
+        return;
+    }
+    collection_walk_begin(&walk, stream->items, range.first, false);
+    for (uint64_t left = range.count, at = 0; left > 0 && stream_item_next(&walk, &item); left--) {
+        const struct stream_id id = pending_of(&item).id;
+        while (at + 1 < count && stream_id_is_below(ids[at], id)) {
+            at++;
+        }
+        are_pending[at] |= stream_id_is(ids[at], id);
+    }
 }
 
 bool stream_next_pending(struct stream *stream, const struct stream_group *group, uint64_t owner,

@@ -29,4 +29,10 @@ struct stream_range {
     uint64_t first, count;
 };
 
+/* Long work calls it now and then, at places where others may have their turn. */
+struct stream_pause {
+    void (*maybe)(void *context);
+    void *context;
+};
+
 #endif

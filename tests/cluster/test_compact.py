@@ -66,6 +66,17 @@ def test_it_waits_for_a_backup_and_can_be_interrupted() -> None:
         assert cluster.wait_for_leader().command("STRLEN", "key") == 6000000 and not has_copy(node)
 
 
+def test_it_does_not_wait_long_for_a_client_that_reads_nothing() -> None:
+    with Cluster(1, STEADY) as cluster:
+        node = cluster.wait_for_leader()
+        assert node.command("SET", "key", b"x" * 60000000) == "OK"
+        with node.connect() as reader:
+            reader.send("GET", "key")
+            reader.read_exactly(10)
+            assert node.command("RAFT", "COMPACT") == "OK"
+            wait_until(lambda: node.status()["compaction"] == "done", 30, "the compaction")
+
+
 def test_the_other_nodes_are_left_alone_when_one_dies_in_its_turn() -> None:
     with Cluster(settings={**STEADY, "snapshot-rate": "64KiB"}) as cluster:
         assert cluster.wait_for_leader().command("SET", "key", b"x" * 6000000) == "OK"

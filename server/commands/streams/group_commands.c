@@ -139,6 +139,19 @@ static void xgroup_createconsumer(struct command_context *context)
     }
 }
 
+static void maybe_pause(void *open)
+{
+    open_key_maybe_pause(open);
+}
+
+/* To remove one by itself takes as long as to pass dozens. The tree gets another form that way. */
+static bool are_worth_sifting(struct open_stream *open, const struct stream_group *group, uint64_t count)
+{
+    enum { PASSED_FOR_ONE = 32 };
+    return open_key_are_many(open->context->map, count) && stream_work_is_whole(open->context) &&
+           stream_pendings(&open->it, group, STREAM_ANY_OWNER).count / PASSED_FOR_ONE <= count;
+}
+
 static void xgroup_delconsumer(struct command_context *context)
 {
     struct stream_group group;
@@ -149,7 +162,13 @@ static void xgroup_delconsumer(struct command_context *context)
     }
     const bool is_there = stream_find_consumer(&open.it, &group, context->arguments[CONSUMER_AT], &consumer);
     const uint64_t count = is_there ? stream_pendings(&open.it, &group, consumer.number).count : 0;
-    if (items_may_remove(context, count) && is_there) {
+    const bool sifts = are_worth_sifting(&open, &group, count);
+    if (items_may_remove(context, count) && is_there &&
+        (!sifts || items_may_keep(context, 0, count * sizeof(struct stream_id)))) {
+        if (sifts) {
+            stream_sift_pendings(&open.it, &group, consumer.number,
+                                 (struct stream_pause){maybe_pause, &open.key});
+        }
         remove_pendings(&open, &group, consumer.number, STREAM_ID_MAX);
         stream_remove_consumer(&open.it, &group, &consumer);
         open_stream_save(&open, STREAM_PENDING_CHANGED, "xgroup-delconsumer");

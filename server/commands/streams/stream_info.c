@@ -1,6 +1,7 @@
 /* stream_info.c: XINFO. */
 #include "cluster_settings.h"
 #include "item_limits.h"
+#include "large_replies.h"
 #include "stream_replies.h"
 #include "stream_rows.h"
 #include "stream_tokens.h"
@@ -24,6 +25,7 @@ static void tell_id(struct reply *reply, const char *field, struct stream_id id)
 /* A map of so many fields, of which the name is the first. */
 static void begin_named(struct command_context *context, size_t fields_count, struct argument name)
 {
+    large_reply_maybe_send(context);
     reply_map(context->reply, fields_count);
     reply_bulk_text(context->reply, "name");
     stream_reply_name(context, name);
@@ -108,6 +110,7 @@ static void tell_pendings(struct open_stream *open, const struct stream_group *g
         }
         reply_integer(context->reply, (int64_t)stream_wall_clock_ms(context, pending.delivered_ms));
         reply_integer(context->reply, (int64_t)pending.deliveries_count);
+        large_reply_maybe_send(context);
     }
 }
 

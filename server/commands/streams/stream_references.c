@@ -49,6 +49,30 @@ uint64_t stream_references_leap(struct open_stream *open, uint64_t index)
     return count;
 }
 
+uint64_t stream_references_pass(struct open_stream *open, uint64_t index, uint64_t count)
+{
+    enum { IDS_MAX = 512 };
+    struct stream *stream = &open->it;
+    struct stream_id ids[IDS_MAX];
+    bool are_pending[IDS_MAX] = {false};
+    struct collection_walk walk;
+    struct stream_entry entry;
+    struct stream_group group;
+    size_t found = 0, passed = 1;
+    collection_walk_begin(&walk, stream->items, stream_entries(stream).first + index, false);
+    while (found < min_u64(count, IDS_MAX) && stream_walk_next(&walk, &entry)) {
+        ids[found++] = entry.id;
+    }
+    for (struct stream_range left = stream_groups(stream);
+         found > 0 && stream_next_group(stream, &left, &group);) {
+        stream_mark_pending(stream, &group, ids, found, are_pending);
+    }
+    while (passed < found && are_pending[passed]) {
+        passed++;
+    }
+    return passed;
+}
+
 bool stream_references_need(struct open_stream *open, struct stream_id id)
 {
     struct stream_group group;

@@ -14,6 +14,8 @@ uint64_t stream_references_distance(struct open_stream *open, struct stream_id f
 /* The entry at this index is pending. Returns how many from there on are, at least. It goes by counts, so a
  * pending entry whose entry was deleted may hide one that is not pending. */
 uint64_t stream_references_leap(struct open_stream *open, uint64_t index);
+/* The same where different groups have them. It walks over up to `count`, which must be there. */
+uint64_t stream_references_pass(struct open_stream *open, uint64_t index, uint64_t count);
 /* True: a group has not passed this ID, or has it pending. */
 bool stream_references_need(struct open_stream *open, struct stream_id id);
 

@@ -167,6 +167,16 @@ static uint64_t count_candidates(struct open_stream *open, const struct stream_t
                                 : count;
 }
 
+/* How many entries from this pending one on are pending, at least. `before`: so many in front of it were. */
+static uint64_t count_pending(struct open_stream *open, uint64_t index, uint64_t end, uint64_t before)
+{
+    enum { EXACT_MAX = 100, SHORT_LEAP = 64 };
+    const uint64_t leap = before < EXACT_MAX ? 1 : stream_references_leap(open, index);
+    return before == 0 || leap >= SHORT_LEAP
+               ? leap
+               : stream_references_pass(open, index, min_u64(before, end - index));
+}
+
 /* Finds up to `due` entries that no group needs, as runs of indexes. Returns how many they are. It leaps
  * over long runs of pending entries. Under older rules, all but an exact XTRIM give up early. */
 static uint64_t find_acked(struct open_stream *open, const struct stream_trim *trim, uint64_t due,
@@ -179,7 +189,7 @@ static uint64_t find_acked(struct open_stream *open, const struct stream_trim *t
     const bool may_give_up = !stream_work_is_whole(open->context) &&
                              (trim->is_approximate || open->context->command->opcode != OPCODE_xtrim);
     const uint64_t lookups_max = may_give_up ? LOOKUPS_MAX : UINT64_MAX;
-    uint64_t count = 0, bytes = 0;
+    uint64_t count = 0, bytes = 0, pending_from = 0;
     for (uint64_t index = 0, lookups = 0;
          index < end && count < due && lookups < lookups_max && !collection_is_damaged(stream->items) &&
          stream_references_may_look(open, 1);
@@ -190,9 +200,11 @@ static uint64_t find_acked(struct open_stream *open, const struct stream_trim *t
             byte_buffer_append(runs, &run, sizeof run);
         }
         count += run.count;
-        index += run.count > 0                    ? run.count
-                 : lookups < LOOKUPS_BEFORE_LEAPS ? 1
-                                                  : stream_references_leap(open, index);
+        pending_from = run.count > 0 ? index + run.count : pending_from;
+        index += run.count > 0                         ? run.count
+                 : stream_work_is_whole(open->context) ? count_pending(open, index, end, index - pending_from)
+                 : lookups < LOOKUPS_BEFORE_LEAPS      ? 1
+                                                       : stream_references_leap(open, index);
         open_key_maybe_pause(&open->key);
     }
     return count;

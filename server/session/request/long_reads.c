@@ -5,6 +5,7 @@
 
 #include "allocate.h"
 #include "client.h"
+#include "compaction.h"
 #include "disk_space.h"
 #include "fiber.h"
 #include "invalidations.h"
@@ -365,7 +366,8 @@ static struct long_read *find_next(const struct replica *replica)
 static bool others_wait(const struct replica *replica)
 {
     bool wait = replica->sessions->long_reads->is_awaited || !long_reads_have_room(replica) ||
-                disk_space_refuses_growth(replica) != NULL || replica->disk_space->checkpoint_is_full;
+                disk_space_refuses_growth(replica) != NULL || replica->disk_space->checkpoint_is_full ||
+                replica->compaction->state == COMPACTION_WAITING;
     FOR_EACH_LONG_READ (read, replica) {
         wait = wait || waits_for_memory(replica, read);
     }
