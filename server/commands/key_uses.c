@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "cluster_settings.h"
 #include "minimum.h"
+#include "prefetch.h"
 #include "storage_bytes.h"
 
 #include <stdlib.h>
@@ -114,6 +115,11 @@ uint64_t key_uses_draw(struct key_uses *uses)
     uint64_t number = ++uses->draws * GOLDEN;
     number = (number ^ number >> 32) * GOLDEN;
     return (number ^ number >> 32) * GOLDEN >> 16;
+}
+
+void key_uses_prefetch(const struct key_uses *uses, uint32_t tag)
+{
+    prefetch_line(bucket_of(uses, tag));
 }
 
 struct key_use key_uses_get(const struct key_uses *uses, uint32_t tag)

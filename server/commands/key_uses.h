@@ -59,6 +59,7 @@ void key_uses_take_news(struct key_uses *uses, const uint8_t *bytes, size_t size
 void key_uses_set(struct key_uses *uses, uint32_t tag, struct key_use use);
 void key_uses_forget(struct key_uses *uses, uint32_t tag);
 struct key_use key_uses_get(const struct key_uses *uses, uint32_t tag);
+void key_uses_prefetch(const struct key_uses *uses, uint32_t tag); /* that call follows soon */
 /* A random number, which is this node's own affair. */
 uint64_t key_uses_draw(struct key_uses *uses);
 

@@ -10,8 +10,9 @@
  *
  * Clients can write faster than the leader evicts. So a node holds its clients' writes back while the data is
  * well above its *floor*: the least size that it had, or maxmemory if that is more. A limit that is lowered
- * thus stops nobody. If the data does not shrink meanwhile, its size is the new floor: the leader may have a
- * higher limit.
+ * thus stops nobody. If the data does not shrink meanwhile, there are two cases. Either nothing was evicted,
+ * so the leader may have a higher limit: then the data's size is the new floor. Or the leader has evicted all
+ * that it may: then the node refuses writes, until a key is evicted again or the data is within the limit.
  */
 #include "caches.h"
 
@@ -26,11 +27,11 @@
 enum {
     NEWS_INTERVAL_MS = 100,
     STALL_MS = 5000,
+    HOLD_MS = 2000,
     STALL_ENTRIES = 64,    /* time alone also passes while nobody leads */
     USES_SHARES = 4,       /* of request-memory: one is for the table of uses */
     SLACK_BYTES = 1 << 20, /* the data may exceed its floor by this ... */
     SLACK_SHARES = 16,     /* ... and by one such share of maxmemory */
-    HOLD_LOOK_MS = 1000,
 };
 
 uint64_t caches_keys(const struct replica *replica, unsigned database)
@@ -62,15 +63,22 @@ uint64_t caches_excess_bytes(const struct replica *replica)
 bool caches_make_room(const struct replica *replica)
 {
     const struct caches *caches = replica->caches;
-    return caches_all_keys(replica) > 0 &&
+    return caches_all_keys(replica) > 0 && !caches->is_stalled &&
            (replica->now_ms - caches->well_ms < STALL_MS ||
             map_get_meta(replica->map)->applied_index - caches->well_index < STALL_ENTRIES);
 }
 
-void caches_note_eviction(struct replica *replica)
+static void note_well(struct replica *replica, bool has_evicted)
 {
+    replica->caches->has_evicted = has_evicted;
+    replica->caches->is_stalled = false;
     replica->caches->well_ms = replica->now_ms;
     replica->caches->well_index = map_get_meta(replica->map)->applied_index;
+}
+
+void caches_note_eviction(struct replica *replica)
+{
+    note_well(replica, true);
 }
 
 static bool should_hold_writes(struct replica *replica)
@@ -78,25 +86,26 @@ static bool should_hold_writes(struct replica *replica)
     struct caches *caches = replica->caches;
     const uint64_t limit = replica->options.data_bytes_max;
     uint64_t bytes;
-    if (limit == 0 || !caches_make_room(replica) || !map_exact_bytes(replica->map, &bytes)) {
+    if (limit == 0 || !map_exact_bytes(replica->map, &bytes)) {
         caches->floor_bytes = 0;
         return false;
     }
     caches->floor_bytes =
         max_u64(limit, caches->floor_bytes == 0 ? bytes : min_u64(caches->floor_bytes, bytes));
-    if (bytes <= caches->floor_bytes + SLACK_BYTES + limit / SLACK_SHARES) {
+    if (!caches_make_room(replica) || bytes <= caches->floor_bytes + SLACK_BYTES + limit / SLACK_SHARES) {
         return false;
     }
-    if (caches->holds_writes && replica->now_ms < caches->look_ms) {
+    const bool has_leader = replica_leads(replica) || replica_has_fresh_leader(replica);
+    if (!caches->holds_writes || bytes < caches->looked_bytes || !has_leader) {
+        caches->look_ms = replica->now_ms + (caches->has_evicted ? STALL_MS : HOLD_MS);
+    }
+    caches->looked_bytes = bytes;
+    if (replica->now_ms < caches->look_ms) {
         return true;
     }
-    if (caches->holds_writes && bytes >= caches->looked_bytes) {
-        caches->floor_bytes = bytes;
-        return false;
-    }
-    caches->looked_bytes = caches->holds_writes ? bytes : UINT64_MAX; /* at first more writes arrive */
-    caches->look_ms = replica->now_ms + HOLD_LOOK_MS;
-    return true;
+    caches->is_stalled = caches->has_evicted;
+    caches->floor_bytes = caches->has_evicted ? caches->floor_bytes : bytes;
+    return false;
 }
 
 static void decide_on_writes(struct replica *replica)
@@ -132,8 +141,11 @@ void caches_follow(struct replica *replica)
         keys_count += map_keys(replica->map, (unsigned)__builtin_ctzll(left));
     }
     key_uses_reserve(uses, keys_count, replica_request_bytes_max(replica) / USES_SHARES);
+    if (is_new) {
+        replica->caches->uncounted_index = map_get_meta(replica->map)->applied_index;
+    }
     if (is_new || caches_excess_bytes(replica) == 0 || caches_all_keys(replica) == 0) {
-        caches_note_eviction(replica); /* none is missing */
+        note_well(replica, false); /* no eviction is missing */
     }
     decide_on_writes(replica);
 }

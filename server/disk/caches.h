@@ -9,16 +9,20 @@ struct replica;
 
 struct caches {
     struct key_uses uses;
+    uint64_t uncounted_index;       /* changes up to this entry count only when a checkpoint has them */
     uint64_t news_ms;               /* when the next news may leave */
     uint64_t well_ms, well_index;   /* when eviction last had nothing to do, or took keys */
     bool holds_writes;              /* those that may add to the data wait for WAKE_LOG_ROOM */
     uint64_t floor_bytes;           /* 0: not known */
-    uint64_t look_ms, looked_bytes; /* they wait on if the data is smaller than this by then */
+    uint64_t look_ms, looked_bytes; /* they wait on if the data shrinks by then; its size at the last look */
+    bool is_stalled;                /* it has not: they are refused */
+    bool has_evicted;               /* the leader, since the data has exceeded the limit */
     /* Of the leader: see eviction.c. */
     uint64_t cursors[CACHE_DATABASES_MAX];
     uint32_t *marks;
-    uint32_t choice;    /* the number of the last one */
-    uint64_t search_ms; /* it looks for no keys before this */
+    uint32_t choice;         /* the number of the last one */
+    uint32_t evicted_shares; /* of each sample, while much has to go */
+    uint64_t search_ms;      /* it looks for no keys before this */
 };
 
 /* Takes over the time and the settings. Called before commands run. */

@@ -19,8 +19,10 @@
 #include "checkpoint.h"
 
 #include "backup.h"
+#include "caches.h"
 #include "disk_space.h"
 #include "gateway_row.h"
+#include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "snapshot.h"
@@ -96,7 +98,8 @@ static bool has_grown(const struct replica *replica)
 
 static bool is_urgent(const struct replica *replica)
 {
-    return map_durable_index(replica->map) < replica->checkpointing->urgent_index;
+    return map_durable_index(replica->map) <
+           max_u64(replica->checkpointing->urgent_index, replica->caches->uncounted_index);
 }
 
 static bool has_work(const struct replica *replica)

@@ -31,6 +31,7 @@ enum {
     SAMPLE_NAMES_BYTES_MAX = 256 * 1024,
     SAMPLED_FOR_ONE = 10,    /* so many keys are looked at for each that goes, ... */
     SAMPLED_FOR_ONE_MIN = 4, /* ... or so many, when much has to go */
+    SHARES = 16,             /* of a sample */
     KEYS_ON_WAY_MAX = 16384,
     MARKS = 4 * KEYS_ON_WAY_MAX,
     FRUITLESS_PAUSE_MS = 20,
@@ -39,7 +40,7 @@ enum {
 struct candidate {
     uint64_t worth; /* the lowest goes first; of equal ones, that which was written first */
     struct map_version version;
-    uint64_t bytes;
+    uint64_t bytes, expiry_ms;
     uint32_t tag, name_at, name_size;
     uint8_t database;
 };
@@ -142,7 +143,7 @@ static void consider(void *context, const uint8_t *bytes, size_t size, const str
         return;
     }
     const struct candidate candidate = {
-        .worth = find_worth(sample, tag, expiry_ms),
+        .expiry_ms = expiry_ms,
         .tag = tag,
         .version = value->version,
         .bytes = map_key_bytes(bytes, size, value),
@@ -150,6 +151,7 @@ static void consider(void *context, const uint8_t *bytes, size_t size, const str
         .name_size = (uint32_t)size,
         .database = sample->database,
     };
+    key_uses_prefetch(&caches->uses, tag);
     sample->list = allocate_reserve(sample->list, &sample->capacity, sample->count + 1, sizeof *sample->list);
     sample->list[sample->count++] = candidate;
     sample->bytes += candidate.bytes;
@@ -248,12 +250,29 @@ static void propose(const struct sample *sample, uint32_t count, uint8_t databas
     free(arguments);
 }
 
+/* If half of the caches has to go, so has the worse half of each sample, and one round is enough. The share
+ * stays while the excess shrinks, for the keys ahead have not been passed yet. */
+static uint32_t find_count_max(const struct sample *sample)
+{
+    struct caches *caches = sample->replica->caches;
+    const uint64_t all_bytes = caches_all_keys(sample->replica) * (sample->bytes / sample->count);
+    const uint64_t shares =
+        min_u64(caches_excess_bytes(sample->replica) * SHARES / (all_bytes + 1) + 1, SHARES - 1);
+    caches->evicted_shares = (uint32_t)max_u64(shares, shares == 1 ? 0 : caches->evicted_shares);
+    return (uint32_t)((sample->count * max_u64(caches->evicted_shares, SHARES / SAMPLED_FOR_ONE_MIN) +
+                       SHARES - 1) /
+                      SHARES);
+}
+
 static void choose(struct sample *sample, uint64_t wanted)
 {
     struct caches *caches = sample->replica->caches;
-    const uint32_t count_max = (sample->count + SAMPLED_FOR_ONE_MIN - 1) / SAMPLED_FOR_ONE_MIN;
+    const uint32_t count_max = find_count_max(sample);
     uint64_t bytes = 0, databases = 0;
     uint32_t count = 0;
+    for (struct candidate *one = sample->list; one < sample->list + sample->count; one++) {
+        one->worth = find_worth(sample, one->tag, one->expiry_ms);
+    }
     qsort(sample->list, sample->count, sizeof *sample->list, compare_worth);
     caches->choice++;
     for (uint32_t i = 0; i < count_max && bytes < wanted; i++) {

@@ -56,7 +56,8 @@ static void test_keys_on_their_way_are_not_chosen_again(void **state)
     fill(leader, 0, 200);
     const uint64_t before = cluster_last_index(leader);
     cluster_hold_links_to(cluster, leader->id);
-    replica_options(leader->replica)->data_bytes_max = 30 * KEY_BYTES;
+    replica_options(leader->replica)->data_bytes_max =
+        5 * KEY_BYTES; /* more has to go than one choice takes */
     (void)cluster_ask(leader, "PING");
     cluster_run(cluster, 50);
     cluster_heal(cluster);
@@ -139,6 +140,47 @@ static void test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit(voi
     cluster_destroy(cluster);
 }
 
+/* Each key of the cache is evicted soon, but its feed stays. */
+static void test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit(void **state)
+{
+    (void)state;
+    struct cluster *cluster = create_cache(false);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *producer = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    struct cluster_client *user = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    uint64_t bytes = 0;
+    replica_options(leader->replica)->data_bytes_max = 100 * KEY_BYTES;
+    cluster_tell_leader(cluster, "FEED CREATE changes PREFIX user:", "+OK");
+    cluster_send(producer, "SELECT 1");
+    for (int i = 0; i < 300; i++) {
+        char key[16];
+        (void)snprintf(key, sizeof key, "job%d", i);
+        cluster_send_set(producer, key, 20 * 1000);
+        cluster_send(user, "SET page 1");
+        cluster_run(cluster, 100);
+    }
+    assert_true(map_exact_bytes(replica_map(leader->replica), &bytes));
+    assert_in_range(bytes, 100 * KEY_BYTES, 1300 * 1000);
+    assert_non_null(strstr(cluster_received(producer), "-OOM "));
+    cluster_tell_leader(cluster, "FLUSHALL", "+OK");
+    cluster_tell_leader(cluster, "SET page 1", "+OK");
+    cluster_destroy(cluster);
+}
+
+static void test_the_size_of_a_new_cache_is_soon_counted_with_each_write(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    uint64_t bytes;
+    fill(cluster_find_leader(cluster), 100, 1);
+    cluster_tell_leader(cluster, "CONFIG SET cache-databases 0", "+OK");
+    for (int i = 0; i < 10; i++) { /* never idle */
+        fill(cluster_find_leader(cluster), i, 1);
+    }
+    assert_true(map_exact_bytes(replica_map(cluster_find_leader(cluster)->replica), &bytes));
+    cluster_destroy(cluster);
+}
+
 static void test_no_touch_holds_for_a_read_behind_a_write(void **state)
 {
     (void)state;
@@ -171,6 +213,8 @@ int main(void)
         cmocka_unit_test(test_keys_that_are_only_on_the_disk_are_evicted),
         cmocka_unit_test(test_writes_cannot_outrun_eviction),
         cmocka_unit_test(test_a_write_does_not_wait_long_for_a_leader_with_a_higher_limit),
+        cmocka_unit_test(test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit),
+        cmocka_unit_test(test_the_size_of_a_new_cache_is_soon_counted_with_each_write),
         cmocka_unit_test(test_no_touch_holds_for_a_read_behind_a_write),
         cmocka_unit_test(test_there_is_no_cache_while_a_member_is_too_old),
     };
