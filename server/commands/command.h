@@ -47,8 +47,7 @@ enum {
     COMMAND_RULES_VERSION_OF_EVICTION = 9,
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
-    COMMAND_RULES_VERSION_OF_LONG_WATCHES = 10, /* older nodes refuse a gateway that brings one along */
-    COMMAND_RULES_VERSION_OF_FAN_OUT = 10,      /* what a write multiplies has a bound */
+    COMMAND_RULES_VERSION_OF_BUDGETS = 10, /* room for replies of pops; the least memory; 8 MiB of WATCH */
     COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
     COMMAND_RULES_VERSION_OF_TICKET_USERS = 10, /* a blocking pop names its user */
     COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10, /* the row of scripts has those of EVAL apart */
@@ -580,6 +579,7 @@ enum { COMMAND_OPCODE_SKIP = 921 };
 /* Internal: a CLIENT PAUSE or CONFIG SET for all nodes; what each leaves in the log (shared_row.h). */
 enum { COMMAND_OPCODE_LED_CLIENT = 922, COMMAND_OPCODE_LED_CONFIG = 923 };
 enum { COMMAND_OPCODE_SHARE_PAUSE = 924, COMMAND_OPCODE_SHARE_SETTING = 925 };
+enum { COMMAND_OPCODE_SHARE_MEMORY = 926 }; /* internal: the members' least request-memory (shared_row.h) */
 /* Internal: says who is to answer the commands behind it. Its argument: u64 process id | u64 number of the
  * first command, as that process counts | u32 how many; little-endian. */
 enum { COMMAND_OPCODE_ORIGIN = 904, COMMAND_ORIGIN_BYTES = 20 };

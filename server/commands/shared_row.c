@@ -17,7 +17,8 @@ enum {
     PAUSE_ALL_AT = 16,
     PAUSE_BYTES = 17,
     PAUSE_AT = 2 * CHANGES_BYTES,
-    HEAD_BYTES = PAUSE_AT + PAUSE_BYTES,
+    MEMORY_AT = PAUSE_AT + PAUSE_BYTES,
+    HEAD_BYTES = MEMORY_AT + sizeof(uint64_t),
 };
 
 /* They decide what a command does, or what a client is told. */
@@ -94,6 +95,11 @@ struct shared_pause shared_row_pause(const struct map *map)
     return pause;
 }
 
+uint64_t shared_row_least_memory(const struct map *map)
+{
+    return storage_get_u64(find_row(map).bytes + MEMORY_AT);
+}
+
 static bool read_text(struct argument all, size_t *at, struct argument *text)
 {
     if (all.size < *at + sizeof(uint32_t)) {
@@ -153,6 +159,7 @@ static void change_row(struct map *map, struct shared_pause pause, struct argume
     storage_put_u64(head, change);
     storage_put_u64(head + CHANGES_BYTES, name.size == 0 ? change : pause.change);
     write_pause(head + PAUSE_AT, pause);
+    storage_put_u64(head + MEMORY_AT, shared_row_least_memory(map));
     byte_buffer_append(&row, head, sizeof head);
     for (size_t at = 0; shared_row_next_setting(map, &at, &old);) {
         if (old.name.size != name.size || memcmp(old.name.bytes, name.bytes, name.size) != 0) {
@@ -196,6 +203,19 @@ void command_share_setting(struct command_context *context)
         if (context->write.events != NULL) {
             key_events_follow(context->write.events, context->map);
         }
+    }
+}
+
+/* It counts as no change: writes in flight were admitted under the old limit, and go on. */
+void command_share_memory(struct command_context *context)
+{
+    const struct map_row old = find_row(context->map);
+    struct byte_buffer row = {0};
+    if (context->arguments[1].size == sizeof(uint64_t)) {
+        byte_buffer_append(&row, old.bytes, old.size);
+        memcpy(row.bytes + MEMORY_AT, context->arguments[1].bytes, sizeof(uint64_t));
+        map_replace_row(context->map, MAP_ROW_SHARED, byte_buffer_front(&row), byte_buffer_size(&row));
+        byte_buffer_deinit(&row);
     }
 }
 

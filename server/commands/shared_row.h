@@ -6,6 +6,7 @@
  *
  *   u64 changes so far
  *   | u64 number of the change that set the pause | u64 its end | u64 its cluster | u8 it holds all commands
+ *   | u64 the least request-memory of any member, or 0 (server/members/least_memory.h)
  *   | { u64 number of the change that set it | u32 size | name | u32 size | value }*
  */
 #ifndef SHARED_ROW_H
@@ -28,6 +29,7 @@ struct shared_setting {
 /* `map` may be NULL: the node has none yet. */
 uint64_t shared_row_changes(const struct map *map);
 struct shared_pause shared_row_pause(const struct map *map);
+uint64_t shared_row_least_memory(const struct map *map);
 /* Begin with *at = 0. False: there are no more. */
 bool shared_row_next_setting(const struct map *map, size_t *at, struct shared_setting *setting);
 
@@ -42,5 +44,7 @@ void shared_row_ask_setting(struct command_context *context, struct argument nam
 void command_share_pause(struct command_context *context);
 /* kvd.setting name value. The name may also be one of cluster_settings.h. */
 void command_share_setting(struct command_context *context);
+/* kvd.memory: u64 bytes. */
+void command_share_memory(struct command_context *context);
 
 #endif

@@ -20,7 +20,7 @@
 enum {
     TRANSACTION_FIRST_COMMAND = 2,
     TRANSACTION_WATCHED_BYTES_MAX = 8 * 1024 * 1024, /* of one connection */
-    TRANSACTION_OLD_WATCHED_BYTES_MAX = 128 * 1024,  /* before COMMAND_RULES_VERSION_OF_LONG_WATCHES */
+    TRANSACTION_OLD_WATCHED_BYTES_MAX = 128 * 1024,  /* before COMMAND_RULES_VERSION_OF_BUDGETS */
 };
 
 static inline bool transaction_is(const struct command *command)
@@ -61,6 +61,8 @@ bool transaction_can_compare(const struct map *map, const struct byte_buffer *wa
 /* Looks at those that were absent, and notes that this holds until `moment` at least. */
 void transaction_note_puts(const struct map *map, struct byte_buffer *watched, uint64_t moment);
 uint32_t transaction_count_watched(const struct byte_buffer *watched);
+/* Some of these watched keys need COMMAND_RULES_VERSION_OF_DATABASES. */
+bool transaction_watches_databases(struct argument list);
 bool transaction_watches(const struct command *command); /* WATCH */
 
 /* The arguments of `transaction`, from `count` encoded commands that stand back to back. They point into

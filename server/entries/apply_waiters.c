@@ -39,8 +39,12 @@ bool apply_waiters_begin_pop(struct replica *replica, struct command_context *co
     pop->has_command = pop_ticket_read(&pop->content, &call) == NULL;
     pop->content.mark = replica->application->mark;
     pop->is_void = pop->content.news.is_v8 && rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS;
-    pop->runs = pop->has_command && !pop->is_void &&
-                (pop->content.news.is_v8 || hand_over_admit(replica->waiters, context, &pop->content));
+    pop->runs = pop->has_command && !pop->is_void;
+    if (pop->runs && !pop->content.news.is_v8) {
+        const enum pop_admission admission = hand_over_admit(replica->waiters, context, &pop->content);
+        pop->runs = admission == POP_RUNS;
+        pop->is_void = admission == POP_COMES_AGAIN;
+    }
     return pop->runs;
 }
 

@@ -11,7 +11,8 @@ struct replica;
 struct applied_pop {
     struct pop_content content;
     bool has_command;
-    bool is_void; /* its ticket is of rules that are over: it does nothing, and its node sends it again */
+    /* It does nothing, and its node sends it again: its ticket is of old rules, or its node has no room. */
+    bool is_void;
     bool runs;
     const struct byte_buffer *reply; /* NULL: there was nothing to pop */
 };

@@ -65,9 +65,10 @@ struct batches {
     uint64_t busy_ms;                /* when a large entry was committed last: see patience.c */
     uint64_t work_seen;              /* of map_work_bytes(), when the last entry was committed */
     bool purge_in_flight;
-    bool is_paused;        /* CLIENT PAUSE: no keys are removed because they are due, or to make room */
-    bool all_are_paused;   /* ... and the clients of other nodes write nothing either */
-    bool has_only_scripts; /* since their round began: nothing else has left, and none was given back */
+    uint64_t memory_again_ms; /* no kvd.memory is proposed before this */
+    bool is_paused;           /* CLIENT PAUSE: no keys are removed because they are due, or to make room */
+    bool all_are_paused;      /* ... and the clients of other nodes write nothing either */
+    bool has_only_scripts;    /* since their round began: nothing else has left, and none was given back */
 };
 
 /* False: so many commands of this node's clients wait to be proposed that others have to wait with them. */

@@ -2,7 +2,7 @@
  *
  * Keys expire by log time, which moves only with entries. So when the earliest expiry is due, the leader
  * proposes a command that removes expired keys. And when the difference between the wall clock and log time
- * has changed, it proposes the new one.
+ * has changed, it proposes the new one. Likewise the least request-memory of the members.
  */
 #include "leader_commands.h"
 
@@ -11,6 +11,8 @@
 #include "import_row.h"
 #include "page_reads.h"
 #include "replica_state.h"
+#include "rules.h"
+#include "shared_row.h"
 
 #include <endian.h>
 
@@ -28,6 +30,18 @@ void leader_commands_set_clock(struct replica *replica)
     int64_t offset_ms;
     if (clocks_take_offset(replica, &offset_ms)) {
         propose(replica, COMMAND_OPCODE_CLOCK, (uint64_t)offset_ms);
+    }
+}
+
+void leader_commands_store_memory(struct replica *replica)
+{
+    enum { AGAIN_MS = 1000 };
+    const uint64_t bytes = replica->least_request_bytes;
+    if (bytes != shared_row_least_memory(replica->map) && replica_leads(replica) &&
+        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_BUDGETS &&
+        replica->now_ms >= replica->batches->memory_again_ms) {
+        replica->batches->memory_again_ms = replica->now_ms + AGAIN_MS;
+        propose(replica, COMMAND_OPCODE_SHARE_MEMORY, bytes);
     }
 }
 

@@ -10,6 +10,7 @@ struct replica;
  * behind the change in the log. */
 void leader_commands_set_clock(struct replica *replica);
 void leader_commands_purge(struct replica *replica);
+void leader_commands_store_memory(struct replica *replica);
 uint64_t leader_commands_deadline_ms(const struct replica *replica);
 
 #endif

@@ -71,6 +71,7 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     memcpy(hello->bus_host, self->bus_host, sizeof hello->bus_host);
     hello->bus_port = self->bus_port;
     hello->process_id = replica->process_id;
+    hello->request_bytes_max = replica_request_bytes_max(replica);
     report_fill_hello_state(replica, &hello->state);
 }
 

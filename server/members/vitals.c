@@ -1,7 +1,7 @@
 /* vitals.c: how each member is: its version, its room on disk, its clients, and what it answered.
  *
  * At the end of each second, each member tells all others. Members with a bus version before 8 get nothing,
- * and say nothing. All this is for people, except for what priorities.c adds.
+ * and say nothing. All this is for people, except for request-memory and what priorities.c adds.
  *
  * All remember when the last backup of any of them was begun. So a node that was restarted hears of it again.
  *
@@ -105,6 +105,9 @@ static void tell(struct replica *replica)
             peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_VITALS) {
             const bool knows_priority = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_PRIORITY;
             message.vitals.priority = knows_priority ? priority : (struct bus_priority){0};
+            message.vitals.request_bytes_max = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY
+                                                   ? replica_request_bytes_max(replica)
+                                                   : 0;
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }
@@ -189,6 +192,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     const uint64_t commit = raft_get_commit(replica->raft);
     show(vitals, &peer->vitals.said);
     peer->vitals.said.lag_entries = commit > vitals->applied_index ? commit - vitals->applied_index : 0;
+    peer->hello.request_bytes_max = vitals->request_bytes_max; /* it may be set at run time */
     peer->vitals.heard_ms = replica->now_ms;
     peer->vitals.clock_ahead_ms = (int64_t)(vitals->wall_clock_ms - replica->now_ms);
 }

@@ -20,7 +20,7 @@ enum {
      * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
      * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER. 12: hellos
      * tell the replica ports; uses of keys */
-    BUS_PROTOCOL_VERSION = 12,
+    BUS_PROTOCOL_VERSION = 13,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_STATES = 5,  /* the same */
@@ -31,6 +31,7 @@ enum {
     BUS_PROTOCOL_VERSION_OF_ORDER = 11,    /* ... in the order of one server */
     BUS_PROTOCOL_VERSION_OF_PRIORITY = 12, /* vitals tell the leader-priority */
     BUS_PROTOCOL_VERSION_OF_USES = 12,     /* sent to nodes of this version and later */
+    BUS_PROTOCOL_VERSION_OF_MEMORY = 13,   /* hellos and vitals tell request-memory */
     BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
@@ -156,6 +157,7 @@ struct bus_hello {
     uint64_t process_id;              /* random, new with each start */
     struct bus_state state;           /* its index: the last entry on the disk, committed or not */
     struct bus_plain_listeners plain; /* since version 10; none from an older node */
+    uint64_t request_bytes_max;       /* since version 13; 0 from an older node */
 };
 
 enum bus_refusal {
@@ -245,6 +247,7 @@ struct bus_vitals {
     /* About its settings: names, separated by commas. Older versions do not say it. */
     char warnings[BUS_WARNINGS_BYTES_MAX + 1];
     struct bus_priority priority;
+    uint64_t request_bytes_max; /* since version 13; 0 from an older node */
 };
 
 /* Tells one state of the users from any other: server/entries/users_mark.h. 0, 0: nobody has changed them. */

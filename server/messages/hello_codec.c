@@ -10,6 +10,7 @@
  *   | since version 10: u8 plain listeners | { u8 flags (1 TLS, 2 Sentinel) | u8 host bytes | host
  *     | u16 port }*
  *   | since version 12: the replica ports, in the same form
+ *   | since version 13: u64 request-memory
  *
  * A HELLO of a newer protocol version may be longer than ours: what follows is skipped here, and only here,
  * so that an old node can answer a new one with "version" instead of silence.
@@ -97,6 +98,9 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
     if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS) {
         encode_plain(out, &hello->plain, true);
     }
+    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
+        put_number(out, hello->request_bytes_max, 8);
+    }
 }
 
 static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain, bool replicas)
@@ -180,6 +184,9 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
     if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS &&
         !decode_plain(cursor, &hello->plain, true)) {
         return false;
+    }
+    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
+        hello->request_bytes_max = take_number(cursor, 8);
     }
     if (hello->rules_version_min > hello->rules_version) {
         return false;

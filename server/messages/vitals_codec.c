@@ -4,11 +4,13 @@
  *   | u64 free room | u64 data | u64 clients | u64 applied index | u64 wall clock | u64 last backup
  *   | u8 damaged (0, 1) | answers to reads | answers to writes
  *   | u8 warnings bytes | warnings
- *   | u32 priority | u8 voters in touch | u64 fit | u64 chosen term | what later versions add
+ *   | u32 priority | u8 voters in touch | u64 fit | u64 chosen term
+ *   | u64 request-memory | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
  *
- * The body ends after the warnings if priority and chosen term are 0.
+ * The body ends before request-memory if that is 0, or after the warnings if priority and chosen term
+ * are 0, too.
  *
  * What follows is skipped. So a field that is added at the end needs no other message.
  */
@@ -53,11 +55,15 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
     put_answers(out, &vitals->reads);
     put_answers(out, &vitals->writes);
     put_text(out, vitals->warnings, BUS_WARNINGS_BYTES_MAX);
-    if (vitals->priority.priority != 0 || vitals->priority.chosen_term != 0) {
+    if (vitals->priority.priority != 0 || vitals->priority.chosen_term != 0 ||
+        vitals->request_bytes_max != 0) {
         put_number(out, vitals->priority.priority, 4);
         put_number(out, vitals->priority.voters_in_touch, 1);
         put_number(out, vitals->priority.fit_ms, 8);
         put_number(out, vitals->priority.chosen_term, 8);
+    }
+    if (vitals->request_bytes_max != 0) {
+        put_number(out, vitals->request_bytes_max, 8);
     }
 }
 
@@ -107,6 +113,9 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
         vitals->priority.voters_in_touch = (uint8_t)take_number(cursor, 1);
         vitals->priority.fit_ms = take_number(cursor, 8);
         vitals->priority.chosen_term = take_number(cursor, 8);
+    }
+    if (cursor->left > 0) {
+        vitals->request_bytes_max = take_number(cursor, 8);
     }
     cursor->left = 0; /* words of a later version */
     return !cursor->failed;

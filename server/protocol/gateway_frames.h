@@ -18,6 +18,7 @@ enum {
     GATEWAY_SECRET_BYTES = 32,
     GATEWAY_CHUNK_BYTES = 64 * 1024,        /* of one lane, before others have their turn */
     GATEWAY_WINDOW_BYTES = 512 * 1024,      /* of replies that a lane gets without FRAME_CREDIT */
+    GATEWAY_NARROW_BYTES = 16 * 1024,       /* see FLIGHT_IS_NARROW */
     GATEWAY_SMALL_FLIGHT_BYTES = 32 * 1024, /* a larger one waits for FRAME_GO */
     GATEWAY_FLIGHT_REQUESTS_MAX = 4096,
     GATEWAY_KEPT_BYTES_MAX = 64 << 20, /* of all replies that a node keeps */
@@ -66,6 +67,9 @@ struct frame_open {
 enum {
     FLIGHT_ASKS_STATE = 1, /* its last request is answered with NOTE_STATE */
     FLIGHT_RESTORES = 2,   /* it repeats answered requests, and must not touch any data */
+    /* The node sends only GATEWAY_NARROW_BYTES more until the next FRAME_CREDIT or flight. That saves the
+     * gateway memory, and nothing depends on it: nodes of 0.4.0 take no notice. */
+    FLIGHT_IS_NARROW = 4,
 };
 
 struct frame_flight {

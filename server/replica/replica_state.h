@@ -66,6 +66,7 @@ struct replica {
     bool has_blocked_clients;       /* one of any node has waited for items: see turns.h */
     uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
     uint32_t wakes;                 /* see replica_wake() */
+    uint64_t least_request_bytes;   /* see least_memory.h; 0: this node's own */
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
 
     bool is_within_entry;       /* only a part of an entry is applied: the map is between two states */
@@ -134,6 +135,13 @@ static inline void replica_wake(struct replica *replica, enum wake_reason reason
 static inline uint64_t replica_request_bytes_max(const struct replica *replica)
 {
     return replica->options.request_bytes_max != 0 ? replica->options.request_bytes_max : 256 << 20;
+}
+
+/* The same for what all members have to carry out. */
+static inline uint64_t replica_write_bytes_max(const struct replica *replica)
+{
+    const uint64_t own = replica_request_bytes_max(replica), least = replica->least_request_bytes;
+    return least != 0 && least < own ? least : own;
 }
 
 /* Gives a job to the disk. */

@@ -188,6 +188,7 @@ struct replica_options {
     uint64_t pending_bytes_max; /* ... of all clients */
     /* Memory that one request may take: for its reply, or for what it changes. 0: kvd's own. */
     uint64_t request_bytes_max;
+    uint64_t pop_room_bytes;   /* for tests: see pop_room.h. 0: kvd's own */
     uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: no limit */
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     uint64_t follower_reads_stale;

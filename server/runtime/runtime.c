@@ -308,7 +308,7 @@ static bool make_loop(struct runtime *runtime)
     watch_signals(runtime);
     loop->log = &runtime->log;
     loop_set_memory();
-    runtime_set_heaps();
+    process_memory_set_heaps();
     process_memory_lock_code();
     loop->base = loop_make_base();
     startup_random(&loop->random_state, sizeof loop->random_state);

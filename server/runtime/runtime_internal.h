@@ -98,8 +98,6 @@ void runtime_open_to_clients(struct runtime *runtime);
 void runtime_follow_plain_clients(struct runtime *runtime);
 
 /* runtime_memory.c */
-/* Before there are other threads. */
-void runtime_set_heaps(void);
 /* Each turn. */
 void runtime_watch_memory(struct runtime *runtime);
 

@@ -9,7 +9,6 @@
 #include "process_memory.h"
 #include "replica_memory.h"
 
-#include <malloc.h>
 #include <time.h>
 
 enum {
@@ -18,22 +17,7 @@ enum {
     QUIET_PARTS = 20,                  /* it has used less than one of so many parts of a processor */
     WORK_US_MIN = 2000,                /* with less since the last time, there is nothing new to give */
     GROWN_BYTES_MIN = 4 * 1024 * 1024, /* since the start */
-    HEAP_END_BYTES_MAX = 4 * 1024 * 1024,
-    HEAP_BLOCK_BYTES_MAX = 32 * 1024 * 1024,
-    HEAP_BLOCK_PARTS = 256, /* of the memory */
 };
-
-/* Each thread has a heap, and malloc_trim() leaves what is free at the end of it. By itself the C library
- * lets that grow to 64 MiB for each. Who sets the first limit must set the second, to where it would grow.
- * A node with little memory takes large blocks from the system and gives them back at once: in a heap they
- * would leave holes that it cannot afford. */
-void runtime_set_heaps(void)
-{
-    const uint64_t part = process_memory_limit_bytes() / HEAP_BLOCK_PARTS;
-
-    (void)mallopt(M_TRIM_THRESHOLD, HEAP_END_BYTES_MAX);
-    (void)mallopt(M_MMAP_THRESHOLD, part < HEAP_BLOCK_BYTES_MAX ? (int)part : HEAP_BLOCK_BYTES_MAX);
-}
 
 static uint64_t processor_us(void)
 {

@@ -6,6 +6,8 @@
 
 #include <sys/mman.h>
 
+#define MIB (UINT64_C(1) << 20)
+
 /* True if this much address space can be had. Nothing is used of it. */
 static bool address_space_has(uint64_t bytes)
 {
@@ -20,13 +22,12 @@ static bool address_space_has(uint64_t bytes)
 
 static bool is_default(const struct config *config, const struct setting *setting)
 {
-    return config->origins[setting - config_settings] == NULL;
+    return config->origins[setting - config_table_of(config)->rows] == NULL;
 }
 
-/* So much at most, if nobody has set it. */
-static void fit_size(struct config *config, const char *name, uint64_t most)
+void config_fit_size(struct config *config, const char *name, uint64_t most)
 {
-    const struct setting *setting = config_find_setting(name);
+    const struct setting *setting = config_find_in(config_table_of(config), name);
     uint64_t *size = config_number(config, setting);
 
     if (is_default(config, setting) && *size > most) {
@@ -54,23 +55,41 @@ static void fit_address_space(struct config *config)
         }
     }
     if (config->log_map_bytes < log_map_before) {
-        fit_size(config, "log-tail-bytes", config->log_map_bytes / 4);
+        config_fit_size(config, "log-tail-bytes", config->log_map_bytes / 4);
     }
 }
 
+/* Three quarters of the memory above `from`. */
+static uint64_t most_of(uint64_t memory_bytes, uint64_t from)
+{
+    return memory_bytes > from ? (memory_bytes - from) / 4 * 3 : 0;
+}
+
+/* Small nodes need room for what any release took: half a million elements, or 64 MiB. Larger ones leave
+ * more for their clients. */
+static uint64_t choose_request_bytes(uint64_t memory_bytes)
+{
+    const uint64_t of_small = min_u64(32 * MIB + most_of(memory_bytes, 256 * MIB), 384 * MIB);
+    return max_u64(of_small, most_of(memory_bytes, 512 * MIB));
+}
+
+/* One request gets its share first. Clients get parts of the rest, and pending-bytes counts several times:
+ * docs/memory.md has the sum. */
 void config_fit_memory(struct config *config, uint64_t memory_bytes)
 {
-    enum { MEMORY_PARTS = 32, PIPELINE_PARTS = 8, REQUEST_PARTS = 8 };
-    uint64_t part = memory_bytes / MEMORY_PARTS >> 20 << 20;
-    uint64_t log_part = config->log_map_bytes / 4;
-    uint64_t map_part = config->data_map_bytes / MEMORY_PARTS; /* what is buffered must fit into the map */
+    enum { MEMORY_PARTS = 32, PIPELINE_PARTS = 8, PENDING_PARTS = 20, INPUT_PARTS = 10 };
+    const uint64_t part = memory_bytes / MEMORY_PARTS / MIB * MIB;
 
-    fit_size(config, "pipeline-memory", memory_bytes / PIPELINE_PARTS >> 20 << 20);
-    fit_size(config, "write-buffer-bytes", part < map_part ? part : map_part);
-    fit_size(config, "checkpoint-log-bytes", part < log_part ? part : log_part);
-    const uint64_t own_bytes = UINT64_C(512) << 20; /* that a node needs for everything else */
-    const uint64_t spare = memory_bytes > own_bytes ? (memory_bytes - own_bytes) / 4 * 3 : 0;
-    fit_size(config, "request-memory", max_u64(spare, memory_bytes / REQUEST_PARTS) >> 20 << 20);
+    config_fit_size(config, "write-buffer-bytes", min_u64(part, config->data_map_bytes / MEMORY_PARTS));
+    config_fit_size(config, "checkpoint-log-bytes", min_u64(part, config->log_map_bytes / 4));
+    config_fit_size(config, "pipeline-memory", memory_bytes / PIPELINE_PARTS / MIB * MIB);
+    config_fit_size(config, "request-memory", choose_request_bytes(memory_bytes) / MIB * MIB);
+    const uint64_t rest_mib =
+        (memory_bytes - min_u64(config->replica.request_bytes_max, memory_bytes / 4 * 3)) / MIB;
+    config_fit_size(config, "pending-bytes",
+                    max_u64(rest_mib / PENDING_PARTS * MIB, config->replica.client_pending_bytes_max));
+    config_fit_size(config, "client-memory",
+                    max_u64(rest_mib / INPUT_PARTS, 32) * MIB); /* a request of 16 MiB fits */
 }
 
 /* The other half is for the thread that carries out commands, for those of the disk, and for the kernel. Four

@@ -148,11 +148,13 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "pending-bytes", LIVE, SETTING_SIZE, AT(replica.pending_bytes_max), "256MiB", 1 * MIB,
      64 * GIB, NULL, "SIZE",
      "The same for all clients together, for requests and for replies each; replies to writes may reach "
-     "twice this. Clients that do not read their replies are disconnected when others need this memory."},
+     "twice this. Clients that do not read their replies are disconnected when others need this memory. Not "
+     "set: at most a 20th of the memory beside request-memory."},
     {GROUP_CLIENTS, "client-memory", LIVE, SETTING_SIZE, AT(client_memory_bytes), "256MiB", 1 * MIB, 64 * GIB,
      NULL, "SIZE",
      "Memory for the incomplete requests of all clients. With less than 32MiB, the largest requests may not "
-     "fit even alone."},
+     "fit even alone. Not set: at most a tenth of the memory beside request-memory, or 32MiB if that is "
+     "more."},
     {GROUP_CLIENTS, "pipeline-memory", LIVE, SETTING_SIZE, AT(pipeline_memory_bytes), "1GiB", 1 * MIB,
      1024 * GIB, NULL, "SIZE",
      "Memory for long pipelines whose clients send everything before they read. Not set: at most an eighth "
@@ -160,8 +162,8 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "request-memory", LIVE, SETTING_SIZE, AT(replica.request_bytes_max), "4GiB", 32 * MIB,
      64 * GIB, NULL, "SIZE",
      "Memory that one command, transaction or script may take for its reply and its changes. It also "
-     "limits the size of values. Not set: three quarters of the memory beyond 512MiB, but at least an "
-     "eighth of all."},
+     "limits the size of values. Not set: it follows the memory, from 32MiB with 256MiB to 1152MiB with "
+     "2GiB. Writes keep to the smallest member's."},
     {GROUP_CLIENTS, "tracking-table-max-keys", LIVE, SETTING_NUMBER, AT(replica.tracked_keys_max), "1000000",
      0, INT64_MAX, NULL, "NUMBER",
      "How many keys this node tracks for client-side caches. Beyond that, the oldest are invalidated. 0: "

@@ -18,6 +18,7 @@
 #include "late_nodes.h"
 #include "leader_commands.h"
 #include "leader_story.h"
+#include "least_memory.h"
 #include "locked_read.h"
 #include "long_reads.h"
 #include "lost_files.h"
@@ -130,8 +131,10 @@ static void work(struct replica *replica)
         shutdown_if_removed(replica);
         membership_tick(replica);
         snapshot_tick(replica, persist_is_idle(replica));
+        least_memory_follow(replica);
         sessions_dispatch(replica);
         leader_commands_purge(replica);
+        leader_commands_store_memory(replica);
         caches_follow(replica);
         eviction_propose(replica);
         late_nodes_tick(replica);

@@ -10,15 +10,18 @@
 enum {
     DRAFT_ITEMS_MAX = 1000,   /* that one script's waiters may ask for */
     POP_BYTES_MAX = 16 << 20, /* that a waiter takes without asking its node */
-    ITEM_BYTES = 128,         /* that an item takes beside its own */
+    COMMAND_ROOMS = 8,        /* so many times the room for one process' replies is there for all commands */
+    SMALL_REPLY_PARTS = 256,  /* of that room */
+    COMMAND_BYTES_MIN = 64 * 1024, /* ... also in the tiny rooms of tests */
+    ITEM_BYTES = 128,              /* that an item takes beside its own */
 };
 
 /* ---- a pop of a client ---- */
 
-bool hand_over_admit(struct waiters *waiters, struct command_context *context,
-                     const struct pop_content *content)
+enum pop_admission hand_over_admit(struct waiters *waiters, struct command_context *context,
+                                   const struct pop_content *content)
 {
-    _Static_assert(WAITERS_BYTES_MAX == 512 << 20, "as the text says");
+    const uint64_t room_bytes = content->news.room_bytes;
     const struct ticket confirmed = {content->ticket.process_id, content->news.confirmed};
     struct pop_waiter *answered = waiters_find(waiters, confirmed);
     if (answered != NULL && answered->state == POP_CLAIMED) {
@@ -26,17 +29,27 @@ bool hand_over_admit(struct waiters *waiters, struct command_context *context,
         waiters->note_ticket(waiters->listener, confirmed);
     }
     context->reply->protocol = content->news.protocol;
+    _Static_assert(WAITERS_BYTES_MAX == 512 << 20, "as the text says");
     if (waiters->bytes >= waiters->bytes_max) {
         reply_error(
             context->reply,
             "OOM blocking commands and their unsent replies take 512 MiB in this cluster: try again later");
-        return false;
+        return POP_IS_REFUSED;
+    }
+    if (room_bytes != 0 && waiters->command_bytes >= max_u64(COMMAND_ROOMS * room_bytes, COMMAND_BYTES_MIN)) {
+        reply_error_format(
+            context->reply,
+            "OOM blocking commands take %u MiB in this cluster (request-memory): try again later",
+            (unsigned)(waiters->command_bytes >> 20));
+        return POP_IS_REFUSED;
     }
     if (waiters_find(waiters, content->ticket) != NULL) { /* two processes have drawn the same id */
         reply_error(context->reply, "TRYAGAIN another blocking command has the same id");
-        return false;
+        return POP_IS_REFUSED;
     }
-    return true;
+    return waiters_have_room(waiters_find_process(waiters, content->ticket.process_id), room_bytes)
+               ? POP_RUNS
+               : POP_COMES_AGAIN;
 }
 
 /* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its
@@ -65,13 +78,19 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
     struct byte_buffer *reply = context->reply->out;
     const bool waits = context->write.blocks || byte_buffer_size(reply) == 0; /* the map may be broken */
     const bool is_too_large = context->write.deferred != NULL && context->write.deferred->end > 0;
-    if (is_too_large || (!waits && !pop_ticket_reply_has_items(content, byte_buffer_front(reply)))) {
+    /* Other replies need not be held. But large ones take the room, so that not all come at once. */
+    const bool takes_room = content->news.room_bytes != 0 &&
+                            byte_buffer_size(reply) > content->news.room_bytes / SMALL_REPLY_PARTS;
+    if (is_too_large ||
+        (!waits && !takes_room && !pop_ticket_reply_has_items(content, byte_buffer_front(reply)))) {
         return reply;
     }
     struct pop_waiter *waiter = waiters_add(waiters, &call, content);
     waiters_set_state(waiters, waiter, content, waits ? POP_WAITING : POP_CLAIMED, reply);
     if (waits) {
         claim_oldest_offer(waiters, waiter->process);
+    } else {
+        waiter->is_flushed = !pop_ticket_reply_has_items(content, byte_buffer_front(&waiter->reply));
     }
     return waits ? NULL : &waiter->reply;
 }
@@ -243,7 +262,9 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
-    bool is_too_large = waiters->bytes >= waiters->bytes_max || takes_too_much(context, &content);
+    bool is_too_large = waiters->bytes >= waiters->bytes_max ||
+                        !waiters_have_room(waiter->process, content.news.room_bytes) ||
+                        takes_too_much(context, &content);
     enum pop_state state = is_too_large ? POP_WAITING : run_pop(context, &content, &reply, &is_too_large);
     if (is_too_large) {
         byte_buffer_deinit(&reply);
@@ -290,7 +311,9 @@ static bool serve_on_draft(const struct command_context *context, struct pop_wai
     struct pop_content content;
     struct byte_buffer reply = {0};
     waiters_read(waiter, &content);
-    const bool is_served = content.pop.count <= *items_left && !takes_too_much(context, &content) &&
+    const uint64_t room_bytes = content.news.room_bytes;
+    const bool is_served = (room_bytes == 0 || waiter->process->reply_bytes + draft->bytes < room_bytes) &&
+                           content.pop.count <= *items_left && !takes_too_much(context, &content) &&
                            run_pop(context, &content, &reply, &(bool){false}) != POP_WAITING;
     *items_left -= is_served ? content.pop.count : 0;
     waiter->draft = draft->number;

@@ -7,9 +7,15 @@
 
 #include "waiters.h"
 
-/* Before a pop runs. False: it must not, and context->reply has the error. */
-bool hand_over_admit(struct waiters *waiters, struct command_context *context,
-                     const struct pop_content *content);
+enum pop_admission {
+    POP_RUNS,
+    POP_IS_REFUSED,  /* context->reply has the error */
+    POP_COMES_AGAIN, /* its process has no room for a reply, and will send it again */
+};
+
+/* Before a pop runs. */
+enum pop_admission hand_over_admit(struct waiters *waiters, struct command_context *context,
+                                   const struct pop_content *content);
 /* After it has run. Returns its reply, which the table may have taken from the context. NULL: it waits. */
 const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct command_context *context,
                                          const struct pop_content *content);

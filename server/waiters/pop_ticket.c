@@ -24,27 +24,30 @@ bool pop_ticket_is_needed_inside(const struct command_call *call)
     return is_needed;
 }
 
-/* Returns the size of the ticket. */
-static size_t write_login(uint8_t *ticket, struct ticket_login login)
+/* What version 10 adds. Returns the size of the ticket. */
+static size_t write_rest(uint8_t *ticket, const struct ticket_news *news)
 {
-    if (login.kind == TICKET_LOGIN_UNKNOWN) {
+    const struct argument name = news->login.name;
+    if (news->room_bytes == 0) {
         return POP_TICKET_BYTES;
     }
-    assert(login.name.size <= POP_TICKET_NAME_BYTES_MAX);
-    ticket[POP_TICKET_BYTES] = (uint8_t)login.kind;
-    if (login.name.size > 0) {
-        memcpy(ticket + POP_TICKET_BYTES + 1, login.name.bytes, login.name.size);
+    assert(name.size <= POP_TICKET_NAME_BYTES_MAX);
+    storage_put_u32(ticket + POP_TICKET_BYTES, news->room_bytes);
+    ticket[POP_TICKET_LOGIN_AT] = (uint8_t)news->login.kind;
+    if (name.size > 0) {
+        memcpy(ticket + POP_TICKET_LOGIN_AT + 1, name.bytes, name.size);
     }
-    return POP_TICKET_BYTES + 1 + login.name.size;
+    return POP_TICKET_LOGIN_AT + 1 + name.size;
 }
 
 struct ticket_login pop_ticket_login(struct argument ticket)
 {
-    if (ticket.size <= POP_TICKET_BYTES || ticket.bytes[POP_TICKET_BYTES] > TICKET_LOGIN_USER) {
+    if (ticket.size <= POP_TICKET_LOGIN_AT || ticket.bytes[POP_TICKET_LOGIN_AT] > TICKET_LOGIN_USER) {
         return (struct ticket_login){.kind = TICKET_LOGIN_UNKNOWN};
     }
-    return (struct ticket_login){(enum ticket_login_kind)ticket.bytes[POP_TICKET_BYTES],
-                                 {ticket.bytes + POP_TICKET_BYTES + 1, ticket.size - POP_TICKET_BYTES - 1}};
+    return (struct ticket_login){
+        (enum ticket_login_kind)ticket.bytes[POP_TICKET_LOGIN_AT],
+        {ticket.bytes + POP_TICKET_LOGIN_AT + 1, ticket.size - POP_TICKET_LOGIN_AT - 1}};
 }
 
 void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const struct ticket_news *news,
@@ -59,9 +62,8 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
     pop->ticket[33] = news->protocol;
     storage_put_u64(pop->ticket + 34, news->node_id);
     pop->arguments[0] = command_name_argument(command);
-    pop->arguments[1] =
-        (struct argument){.bytes = pop->ticket,
-                          .size = news->is_v8 ? POP_TICKET_V8_BYTES : write_login(pop->ticket, news->login)};
+    pop->arguments[1] = (struct argument){
+        .bytes = pop->ticket, .size = news->is_v8 ? POP_TICKET_V8_BYTES : write_rest(pop->ticket, news)};
     pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND,
                                       call == NULL ? 0 : call->database};
     if (call != NULL && transaction_is(call->command)) {
@@ -84,6 +86,7 @@ static struct ticket_news read_news(const uint8_t *ticket, size_t size)
         news.confirmed = storage_get_u64(ticket + 24);
         news.protocol = ticket[33] == 3 ? 3 : 2;
         news.node_id = storage_get_u64(ticket + 34);
+        news.room_bytes = size < POP_TICKET_LOGIN_AT ? 0 : storage_get_u32(ticket + POP_TICKET_BYTES);
     }
     return news;
 }

@@ -1,8 +1,8 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
  * The ticket's size tells its form. Numbers are little-endian:
- * - from rules version 10 on: that of version 9 | u8 kind of login | the user's name;
- * - under version 9, and for the administrator: u64 process id | u64 number | u64 led_term | u64 confirmed |
+ * - from rules version 10 on: that of version 9 | u32 room | u8 kind of login | the user's name;
+ * - under version 9: u64 process id | u64 number | u64 led_term | u64 confirmed |
  *   u8 puts_back | u8 protocol | u64 node id;
  * - under version 8: u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 puts_back. Without a
  *   command, its client waits no more. With the number 0, it only settles pops of its process (doubts.h).
@@ -17,7 +17,12 @@
 #include "stream_read.h"
 #include "transaction_walk.h"
 
-enum { POP_TICKET_BYTES = 42, POP_TICKET_V8_BYTES = 33, POP_TICKET_NAME_BYTES_MAX = 510 };
+enum {
+    POP_TICKET_BYTES = 42,
+    POP_TICKET_LOGIN_AT = 46,
+    POP_TICKET_V8_BYTES = 33,
+    POP_TICKET_NAME_BYTES_MAX = 510
+};
 
 /* Names one blocking command in the whole cluster. */
 struct ticket {
@@ -41,8 +46,10 @@ struct ticket_news {
     /* From version 9 on: */
     uint8_t protocol; /* of its client */
     uint64_t node_id;
-    uint64_t led_term;         /* its process leads in this term; 0: it does not */
-    uint64_t confirmed;        /* the number of an earlier ticket whose reply has left; 0: none */
+    uint64_t led_term;  /* its process leads in this term; 0: it does not */
+    uint64_t confirmed; /* the number of an earlier ticket whose reply has left; 0: none */
+    /* From version 10 on, else 0: */
+    uint32_t room_bytes;       /* for the replies that the table holds for its process */
     struct ticket_login login; /* only to write it: see pop_ticket_login() */
     /* Under version 8: */
     uint64_t left_ms;        /* that its client may still wait */
@@ -53,7 +60,7 @@ struct ticket_news {
 struct ticketed_pop {
     struct command_call call;
     struct argument arguments[TRANSACTION_FIRST_COMMAND + 2];
-    uint8_t ticket[POP_TICKET_BYTES + 1 + POP_TICKET_NAME_BYTES_MAX];
+    uint8_t ticket[POP_TICKET_LOGIN_AT + 1 + POP_TICKET_NAME_BYTES_MAX];
 };
 
 /* What is in one. It borrows the bytes of its arguments. */

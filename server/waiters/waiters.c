@@ -56,6 +56,12 @@ uint64_t waiters_bytes_of(const struct pop_waiter *waiter)
     return WAITER_HEAD_BYTES + command_codec_whole_size(waiter->encoded) + byte_buffer_size(&waiter->reply);
 }
 
+uint64_t waiters_command_bytes_of(const struct pop_waiter *waiter)
+{
+    const uint64_t places_count = waiter->member.places == NULL ? 0 : waiter->member.places_count;
+    return command_codec_whole_size(waiter->encoded) + places_count * WAITERS_PLACE_BYTES;
+}
+
 static void add_offer(struct pop_process *process, struct pop_waiter *waiter)
 {
     struct pop_waiter *older = TAILQ_LAST(&process->offers, pop_offers);
@@ -72,6 +78,8 @@ static void add_offer(struct pop_process *process, struct pop_waiter *waiter)
 static void enter_state(struct waiters *waiters, struct pop_waiter *waiter)
 {
     waiters->bytes += waiters_bytes_of(waiter);
+    waiters->command_bytes += waiters_command_bytes_of(waiter);
+    waiter->process->reply_bytes += byte_buffer_size(&waiter->reply);
     waiter->process->counts[waiter->state]++;
     waiter->process->in_doubt_count += waiter->is_in_doubt;
     if (waiter->state == POP_OFFERED) {
@@ -85,6 +93,8 @@ static void leave_state(struct waiters *waiters, struct pop_waiter *waiter)
     assert(waiter->process->in_doubt_count >= waiter->is_in_doubt);
     waiters->has_changed = true;
     waiters->bytes -= waiters_bytes_of(waiter);
+    waiters->command_bytes -= waiters_command_bytes_of(waiter);
+    waiter->process->reply_bytes -= byte_buffer_size(&waiter->reply);
     waiter->process->counts[waiter->state]--;
     waiter->process->in_doubt_count -= waiter->is_in_doubt;
     if (waiter->state == POP_OFFERED) {

@@ -9,8 +9,10 @@
 #include "gateway_table.h"
 #include "ready_keys.h"
 
-/* Of commands and replies. Beyond that, nobody else is taken or served. */
-enum { WAITERS_BYTES_MAX = 512 << 20 };
+enum {
+    WAITERS_BYTES_MAX = 512 << 20, /* of commands and replies. Beyond that, nobody else is taken or served */
+    WAITERS_PLACE_BYTES = 160,     /* that each key of a command takes in the lines */
+};
 
 /* On-disk numbers. */
 enum pop_state {
@@ -31,7 +33,8 @@ struct pop_waiter {
      * claimed. */
     struct byte_buffer reply;
     bool is_in_doubt; /* it is claimed, and its items go back if its node fails */
-    bool is_flushed;  /* its database was flushed since it got its items: they never go back */
+    /* Nothing of it goes back: its database was flushed since, or its reply only takes room. */
+    bool is_flushed;
     TAILQ_ENTRY(pop_waiter) of_offers;
     uint64_t draft;    /* not replicated: it was served on this draft (hand_over.h) */
     uint8_t encoded[]; /* its COMMAND_OPCODE_POP */
@@ -43,6 +46,7 @@ struct pop_process {
     uint64_t seen; /* it has claimed its offers up to this sequence */
     uint64_t late; /* until it has seen this sequence, the waiters of others go first */
     uint32_t counts[POP_STATES], in_doubt_count; /* of its waiters */
+    uint64_t reply_bytes;                        /* ... */
     TAILQ_HEAD(pop_offers, pop_waiter) offers;   /* those in POP_OFFERED, by `taken` */
     TAILQ_ENTRY(pop_process) of_all;
     /* Not replicated: what the leader notes (late_nodes.c). */
@@ -58,6 +62,7 @@ struct waiters {
     TAILQ_HEAD(, pop_process) processes;
     uint64_t sequence;              /* counts what happens to waiters; none in the table is higher */
     uint64_t bytes;                 /* of the waiters, as the row has them */
+    uint64_t command_bytes;         /* of their commands, with their places */
     uint64_t bytes_max;             /* WAITERS_BYTES_MAX; tests lower it */
     struct gateway_table *gateways; /* keeps the claimed replies of marked pops */
                                     /* Not replicated: */
@@ -90,6 +95,9 @@ void waiters_check(const struct waiters *waiters);
 /* In the row. */
 uint64_t waiters_bytes_of(const struct pop_waiter *waiter);
 
+/* In `command_bytes`. */
+uint64_t waiters_command_bytes_of(const struct pop_waiter *waiter);
+
 /* Both: NULL if there is none. */
 struct pop_waiter *waiters_find(const struct waiters *waiters, struct ticket ticket);
 struct pop_process *waiters_find_process(const struct waiters *waiters, uint64_t id);
@@ -104,6 +112,12 @@ static inline bool waiters_are_in_line(const struct waiters *waiters)
 static inline bool waiters_are_late(const struct pop_process *process)
 {
     return process->seen < process->late;
+}
+
+/* It may get another reply, of any size. `process` may be NULL. `room_bytes`: as in a ticket. */
+static inline bool waiters_have_room(const struct pop_process *process, uint64_t room_bytes)
+{
+    return process == NULL || room_bytes == 0 || process->reply_bytes < room_bytes;
 }
 
 struct pop_process *waiters_add_process(struct waiters *waiters, uint64_t id, uint64_t node_id);

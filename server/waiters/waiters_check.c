@@ -32,15 +32,17 @@ static void check_offers(const struct pop_process *process)
 static void check_process(const struct waiters *waiters, const struct pop_process *process)
 {
     uint32_t counts[POP_STATES] = {0}, in_doubt_count = 0;
+    uint64_t reply_bytes = 0;
     FOR_EACH_WAITER (waiter, waiters) {
         counts[waiter->state] += waiter->process == process;
         in_doubt_count += waiter->process == process && waiter->is_in_doubt;
+        reply_bytes += waiter->process == process ? byte_buffer_size(&waiter->reply) : 0;
     }
     for (int state = 0; state < POP_STATES; state++) {
         assert(counts[state] == process->counts[state]);
     }
     assert(counts[POP_WAITING] + counts[POP_OFFERED] + counts[POP_CLAIMED] > 0);
-    assert(in_doubt_count == process->in_doubt_count);
+    assert(in_doubt_count == process->in_doubt_count && reply_bytes == process->reply_bytes);
     assert(process->seen <= waiters->sequence && process->late <= waiters->sequence);
     check_offers(process);
 }
@@ -48,15 +50,17 @@ static void check_process(const struct waiters *waiters, const struct pop_proces
 void waiters_check(const struct waiters *waiters)
 {
     struct lines_tally tally = {0};
-    uint64_t count = 0, bytes = 0, order = 0;
+    uint64_t count = 0, bytes = 0, command_bytes = 0, order = 0;
     FOR_EACH_WAITER (waiter, waiters) {
         check_waiter(waiters, waiter);
         waiting_lines_check_member(&waiters->lines, &waiter->member, &tally);
         assert(waiter->member.order > order);
         order = waiter->member.order;
         bytes += waiters_bytes_of(waiter);
+        command_bytes += waiters_command_bytes_of(waiter);
         count++;
     }
+    assert(command_bytes == waiters->command_bytes);
     assert(bytes == waiters->bytes && count == waiters->lines.by_ticket.count);
     waiting_lines_check_tally(&waiters->lines, &tally);
     FOR_EACH_PROCESS (process, waiters) {

@@ -60,7 +60,9 @@ struct map_view *map_view_open(struct map *map)
         keep_table(map, view->parts[i].frozen);
     }
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
-        shown->rows[kind] = map_row_share(&map->rows[kind]);
+        /* These two are only kept for checkpoints. They may be large, and each view would hold its own. */
+        const bool is_shown = kind != MAP_ROW_WAITERS && kind != MAP_ROW_GATEWAYS;
+        shown->rows[kind] = is_shown ? map_row_share(&map->rows[kind]) : (struct map_row_share){0};
     }
     return view;
 }

@@ -1,6 +1,6 @@
 """Three nodes of 256 MiB with default settings: no single request ends a node or unseats the leader.
 
-KVD_TEST_PATTERNS: only those requests whose names match this regular expression.
+KVD_TEST_PATTERNS: only those requests whose names match this regular expression. KVD_TEST_MEMORY_MIB: another size.
 """
 
 import os
@@ -15,7 +15,7 @@ from memory_watch import MemoryWatch
 from pings import Pings
 from resp import Connection, ErrorReply, encode_command
 
-MEMORY_MIB = 256
+MEMORY_MIB = int(os.environ.get("KVD_TEST_MEMORY_MIB", "256"))
 WANTED = re.compile(os.environ.get("KVD_TEST_PATTERNS", ""))
 
 

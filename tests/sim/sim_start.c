@@ -115,6 +115,7 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->client_pending_bytes_max = knobs->client_pending_bytes;
     options->pending_bytes_max = 64 << 20;
     options->request_bytes_max = UINT64_C(64) << 30; /* the history knows no command that becomes an EXEC */
+    options->pop_room_bytes = knobs->tight_pops;
     options->append_bytes_max = (uint32_t)knobs->append_bytes;
     options->inflight_messages_max = (uint32_t)knobs->inflight_messages;
     options->cache_bytes_max = knobs->cache_bytes;

@@ -124,6 +124,23 @@ static struct sim_waiter *oldest_offer(const struct sim_waiters *table, uint64_t
     return oldest;
 }
 
+/* The simulator gives a process either room for all its replies, or for one. */
+static bool has_room_for_one(const struct sim_waiter *waiter)
+{
+    return waiter->news.room_bytes == 1;
+}
+
+static bool lacks_room(const struct sim_waiters *table, const struct sim_waiter *waiter)
+{
+    for (size_t i = 0; i < table->count && has_room_for_one(waiter); i++) {
+        if (table->all[i].ticket.process_id == waiter->ticket.process_id &&
+            table->all[i].state != POP_WAITING) {
+            return true;
+        }
+    }
+    return false;
+}
+
 void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const struct pop_content *content,
                      const struct sim_logged *logged)
 {
@@ -134,14 +151,16 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     if (waiter.news.confirmed != 0) {
         remove_in_state(table, find(table, waiter.ticket.process_id, waiter.news.confirmed), POP_CLAIMED);
     }
-    if (has_token(&waiter)) {
+    if (lacks_room(table, &waiter)) {
         return;
     }
-    waiter.state = waiter.functions->take(waiter.owner, &waiter);
+    waiter.state = has_token(&waiter) ? POP_CLAIMED : waiter.functions->take(waiter.owner, &waiter);
+    const bool has_items = waiter.state == POP_OFFERED && waiter.is_only_in_reply;
+    waiter.is_flushed = waiter.state != POP_WAITING && !has_items;
     if (waiter.state == POP_OFFERED) {
         claim(table, &waiter);
     }
-    if (!waiter.news.is_v8 && (waiter.state == POP_WAITING || waiter.is_only_in_reply)) {
+    if (!waiter.news.is_v8 && (waiter.state == POP_WAITING || has_items || has_room_for_one(&waiter))) {
         const struct sim_waiter *sibling = find(table, waiter.ticket.process_id, 0);
         waiter.taken = ++table->sequence;
         waiter.seen = sibling == NULL ? table->sequence : sibling->seen;
@@ -162,6 +181,11 @@ static void serve_key(struct sim_waiters *table, const char *key, bool takes_lat
         struct sim_waiter *waiter = &table->all[i];
         if (!waits_for(waiter, key) || is_late(waiter) != takes_late ||
             !waiter->functions->is_due(waiter->owner, waiter, key)) {
+            continue;
+        }
+        if (lacks_room(table, waiter)) {
+            remove_in_state(table, waiter, POP_WAITING);
+            i--;
             continue;
         }
         waiter->taken = ++table->sequence;

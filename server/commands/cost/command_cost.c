@@ -53,8 +53,13 @@ static uint64_t reach_of_sources(struct map *map, const struct command_call *cal
 /* A pop of a few bytes answers or moves a whole element. A pipeline of them must not all be on their way. */
 static uint64_t reach_of_large_item(struct map *map, const struct command_call *call)
 {
-    const bool may_have_one = (call->command->flags & (COMMAND_COLLECTION | COMMAND_TELLS_VALUE)) != 0 &&
-                              map != NULL && map_large_nodes_bytes(map) > MAP_VALUE_BYTES_MAX;
+    const struct command *command = call->command;
+    /* Any number of these may answer the same one. */
+    const bool may_repeat = (command->flags & COMMAND_TELLS_VALUE) != 0 || command->cost == COST_DELIVERY ||
+                            command->cost == COST_FIELDS;
+    const bool may_have_one =
+        (may_repeat || (command->flags & COMMAND_COLLECTION) != 0) && map != NULL &&
+        map_large_nodes_bytes(map) > (may_repeat ? LARGE_ITEM_BYTES : MAP_VALUE_BYTES_MAX);
     const uint64_t bytes = may_have_one ? write_cost_taken_item(map, call) : 0;
     return bytes < LARGE_ITEM_BYTES ? 0 : bytes;
 }

@@ -14,6 +14,7 @@
 #include "command_categories.h"
 #include "command_cost.h"
 #include "commands_databases.h"
+#include "feeds.h"
 #include "item_limits.h"
 #include "map_copy_cost.h"
 #include "map_pages.h"
@@ -34,6 +35,7 @@ enum {
     TRIAL_ITEMS_MAX = 4096,       /* a trial that comes to more ends at once */
     TRIAL_BYTES_MAX = 1024 * 1024,
     COPIES_OF_LARGE_ITEM = 2, /* in the reply, whose buffer grows by doubling */
+    COPIES_IN_FEED = 2,       /* its leaves may be half empty */
     MOVED_PARTS = 16,         /* of the limit: less than that may move without notice */
 };
 
@@ -48,6 +50,7 @@ struct guess {
     uint64_t large, large_max; /* bytes of large elements: that commands may come to, and that there are */
     bool may_try;
     bool has_reply_limit; /* a transaction, whose replies are dropped if they are too large */
+    bool is_pop;          /* a blocking one, which cannot be tried first */
     bool is_once;         /* all nodes make the replies */
 };
 
@@ -276,6 +279,9 @@ static void add_command(struct guess *guess, const struct command_call *call)
         guess->moved = guess->moved < MADE_VALUE_BYTES ? MADE_VALUE_BYTES : guess->moved;
     } else if (command_swaps(call, pair)) {
         guess->moved = ANY_COST;
+    } else if (guess->is_pop &&
+               call->command->cost == COST_MOVE) { /* a guess that is too high would refuse it */
+        guess->cost += write_cost_taken_item(guess->map, call);
     } else if ((flags & COMMAND_BLOCKS) != 0 && call->command->cost != COST_MOVE) {
         guess->cost += cost_of_pop(guess, call);
     } else if (command_cost_has_any_items(call)) {
@@ -302,14 +308,17 @@ static void add_command(struct guess *guess, const struct command_call *call)
 struct write_cost write_cost_guess(struct map *map, const struct command_call *call, uint64_t pending_bytes,
                                    uint64_t bytes_max, bool may_try)
 {
-    struct guess guess = {
-        .map = map, .may_try = may_try, .bytes_max = bytes_max, .added = pending_bytes * COPIES_OF_BYTES};
+    struct guess guess = {.map = map,
+                          .is_pop = call->command->opcode == COMMAND_OPCODE_POP,
+                          .may_try = may_try,
+                          .bytes_max = bytes_max,
+                          .added = pending_bytes * COPIES_OF_BYTES};
     if (!transaction_is(call->command)) {
         add_command(&guess, call);
     } else {
         struct transaction_walk walk = transaction_begin_walk(call->arguments, call->count);
         const bool may_copy_much = (uint64_t)walk.left * MAP_VALUE_BYTES_MAX > bytes_max;
-        if (call->command->opcode != COMMAND_OPCODE_POP) { /* that has one pop, and cannot be tried first */
+        if (!guess.is_pop) {
             guess.large_max = map_large_nodes_bytes(map);
             guess.has_reply_limit = true;
         }
@@ -320,6 +329,9 @@ struct write_cost write_cost_guess(struct map *map, const struct command_call *c
         if (may_copy_much && guess.cost <= bytes_max) {
             guess.cost += transaction_copied_bytes(map, call->arguments, call->count);
         }
+    }
+    if (feeds_exist(map) && !guess.is_pop) { /* that changes one key or two */
+        guess.cost += feeds_added_bytes(map, call) * COPIES_IN_FEED;
     }
     return (struct write_cost){.may_exceed = guess.cost + guess.large * COPIES_OF_LARGE_ITEM > bytes_max,
                                .moves_much = guess.moved > bytes_max / MOVED_PARTS};

@@ -5,6 +5,7 @@
 #include "feed_entries.h"
 #include "key_access.h"
 #include "open_string.h"
+#include "request_memory.h"
 
 /* ---- before a command ---- */
 
@@ -126,6 +127,17 @@ static struct stream_id append_change(struct open_stream *open, const struct fee
     return id;
 }
 
+/* Then the request is refused as a whole. In the log nothing is. */
+static bool outgrows_draft(const struct command_context *cause)
+{
+    const bool outgrows =
+        cause->memory != NULL && !cause->memory->is_in_log && request_memory_left(cause) == 0;
+    if (outgrows) {
+        (void)request_memory_exceed(cause->memory);
+    }
+    return outgrows;
+}
+
 static void append_to(const struct command_context *cause, const struct feed_walk *walk,
                       const struct item *changes, size_t count)
 {
@@ -137,7 +149,7 @@ static void append_to(const struct command_context *cause, const struct feed_wal
     if (!open_stream_begin(&open, &context, &walk->feed.key)) {
         return;
     }
-    for (size_t i = 0; i < count && !collection_is_damaged(open.it.items); i++) {
+    for (size_t i = 0; i < count && !collection_is_damaged(open.it.items) && !outgrows_draft(cause); i++) {
         if (is_for(&changes[i], &walk->feed)) {
             const bool has_first = (fed->has_first_ids & bit) != 0;
             const struct stream_id id =

@@ -328,14 +328,24 @@ static const struct command SHARE_SETTING = {
     .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
 };
 
+static const struct command SHARE_MEMORY = {
+    .name = "kvd.memory",
+    .opcode = COMMAND_OPCODE_SHARE_MEMORY,
+    .arity = 2,
+    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
+    .run = command_share_memory,
+    .group = GROUP_SERVER,
+    .rules = COMMAND_RULES_VERSION_OF_BUDGETS,
+};
+
 static const struct command *const INTERNAL[] = {
-    &PURGE,           &CLOCK,        &TRANSACTION,   &READ_TRANSACTION,
-    &ORIGIN,          &EFFECTS,      &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
-    &LED_TRANSACTION, &ADD_USERS,    &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP,          &SEED,          &SETTLE,
-    &PIECE,           &UPLOADED,     &DROP_UPLOAD,   &GATEWAY,
-    &EVICT,           &SKIP,         &LED_CLIENT,    &LED_CONFIG,
-    &SHARE_PAUSE,     &SHARE_SETTING};
+    &PURGE,           &CLOCK,         &TRANSACTION,   &READ_TRANSACTION,
+    &ORIGIN,          &EFFECTS,       &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
+    &LED_TRANSACTION, &ADD_USERS,     &REPLACE_USERS, &LED_ACL,
+    &CLUSTER_CONFIG,  &POP,           &SEED,          &SETTLE,
+    &PIECE,           &UPLOADED,      &DROP_UPLOAD,   &GATEWAY,
+    &EVICT,           &SKIP,          &LED_CLIENT,    &LED_CONFIG,
+    &SHARE_PAUSE,     &SHARE_SETTING, &SHARE_MEMORY};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 

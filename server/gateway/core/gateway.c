@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "gateway_internal.h"
+#include "minimum.h"
 #include "request_sizes.h"
 
 #include <assert.h>
@@ -34,6 +35,8 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->all);
     TAILQ_INIT(&gateway->due);
     TAILQ_INIT(&gateway->sending);
+    TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
+    TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
     return gateway;
 }
@@ -187,20 +190,6 @@ static void release_replies(struct gateway *gateway)
     gateway->release_ms = gateway->now_ms + RELEASE_MS;
 }
 
-static void drop_largest(struct gateway *gateway)
-{
-    struct gateway_lane *largest = TAILQ_FIRST(&gateway->all);
-    FOR_EACH_LANE (lane, gateway) {
-        largest = lane->counted_bytes > largest->counted_bytes ? lane : largest;
-    }
-    assert(largest != NULL);
-    gateway->io.log(gateway->io.context, true, "client-dropped", NULL,
-                    "client-memory is full, and it took the most");
-    lane_drop(largest);
-    byte_buffer_deinit(&largest->output);
-    lane_count_memory(largest);
-}
-
 static void advance(struct gateway *gateway, struct gateway_lane *lane)
 {
     if (lane->connection == NULL) {
@@ -212,14 +201,13 @@ static void advance(struct gateway *gateway, struct gateway_lane *lane)
         flights_advance(lane);
     }
     lane_count_memory(lane);
+    (void)memory_admits(lane, LINE_OF_REQUESTS);
     if (lane->connection != NULL) {
         gateway->io.client_ready(gateway->io.context, lane->connection);
     } else if (lane->is_over && lane->at_node == LANE_CLOSED) {
         lane_free(lane);
     }
-    if (gateway->numbers.memory_bytes > gateway->options.memory_bytes_max) {
-        drop_largest(gateway);
-    }
+    memory_enforce(gateway);
 }
 
 /* NULL: there is nothing to do. */
@@ -237,6 +225,7 @@ void gateway_end_turn(struct gateway *gateway)
         gateway->outage_ms = gateway->now_ms + OUTAGE_LOOK_MS;
         failover_time_out(gateway);
     }
+    memory_tick(gateway);
     for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
         advance(gateway, lane);
     }
@@ -255,9 +244,8 @@ void gateway_end_turn(struct gateway *gateway)
 
 uint64_t gateway_deadline_ms(const struct gateway *gateway)
 {
-    return find_next(gateway) != NULL  ? gateway->now_ms
-           : gateway->numbers.is_ready ? gateway->ping_ms
-                                       : gateway->now_ms + SEARCH_TURN_MS;
+    const uint64_t due_ms = gateway->numbers.is_ready ? gateway->ping_ms : gateway->now_ms + SEARCH_TURN_MS;
+    return find_next(gateway) != NULL ? gateway->now_ms : min_u64(due_ms, memory_deadline_ms(gateway));
 }
 
 void gateway_begin_stop(struct gateway *gateway)

@@ -13,6 +13,10 @@ static void pass_whole(struct gateway_lane *lane)
 {
     assert(lane->whole_bytes <= byte_buffer_size(&lane->replies));
     const size_t size = lane->whole_bytes;
+    if (byte_buffer_size(&lane->output) == 0) {
+        lane->client_moved_ms = lane->gateway->now_ms;
+    }
+    lane_end_turn(lane);
     if (size > GATEWAY_WINDOW_BYTES && byte_buffer_size(&lane->output) == 0) {
         byte_buffer_move(&lane->output, &lane->replies);
         byte_buffer_append(&lane->replies, byte_buffer_front(&lane->output) + size,
@@ -224,6 +228,8 @@ bool answers_take(struct gateway_lane *lane, struct argument data)
 {
     byte_buffer_append(&lane->replies, data.bytes, lane->is_over ? 0 : data.size);
     lane->credit_bytes += (uint32_t)data.size;
+    lane->narrow_bytes += lane->is_narrow ? (uint32_t)data.size : 0;
+    lane->arrival_ms = lane->gateway->now_ms;
     while (byte_buffer_size(&lane->replies) > lane->whole_bytes) {
         struct argument next = {byte_buffer_front(&lane->replies) + lane->whole_bytes,
                                 byte_buffer_size(&lane->replies) - lane->whole_bytes};

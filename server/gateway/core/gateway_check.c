@@ -73,7 +73,7 @@ static void check_nodes(const struct gateway *gateway)
 
 void gateway_check(const struct gateway *gateway)
 {
-    uint64_t slots_count = 0, clients = 0, memory_bytes = 0;
+    uint64_t slots_count = 0, clients = 0, memory_bytes = 0, promised_bytes = 0;
     check_nodes(gateway);
     assert(TAILQ_EMPTY(&gateway->due) && byte_buffer_size(&gateway->frames) == 0);
     assert(gateway->released_count <= gateway->flights_count);
@@ -82,11 +82,12 @@ void gateway_check(const struct gateway *gateway)
         slots_count++;
         clients += lane->connection != NULL;
         memory_bytes += lane->counted_bytes;
+        promised_bytes += lane->is_promised ? GATEWAY_WINDOW_BYTES : 0;
     }
     for (uint32_t next = gateway->first_free; next != 0; next = gateway->slots[next - 1].next_free) {
         assert(gateway->slots[next - 1].lane == NULL && slots_count < gateway->slots_count);
         slots_count++;
     }
     assert(slots_count == gateway->slots_count && clients == gateway->numbers.clients);
-    assert(memory_bytes == gateway->numbers.memory_bytes);
+    assert(memory_bytes == gateway->numbers.memory_bytes && promised_bytes == gateway->promised_bytes);
 }

@@ -42,7 +42,7 @@ void failover_begin(struct gateway *gateway)
     failover_flush_caches(gateway);
     FOR_EACH_LANE (lane, gateway) {
         lane->at_node = LANE_CLOSED;
-        lane->has_hung_up = lane->has_error = lane->needs_restore = false;
+        lane->has_hung_up = lane->has_error = lane->needs_restore = lane->is_narrow = false;
         lane->whole_bytes = lane->credit_bytes = 0;
         lane->scanner = (struct reply_scanner){0};
         byte_buffer_deinit(&lane->replies);

@@ -189,6 +189,11 @@ static void announce(struct gateway_lane *lane)
         gateway->slots[lane->number].kept_flight = flight->head.number;
         lane->open.has_written = true;
     }
+    /* Thousands of workers may wait, and a window for each would leave none for others. */
+    lane->is_narrow = flight_blocks(flight) || !memory_has_window(gateway);
+    lane->narrow_bytes = 0;
+    flight->head.flags =
+        (uint16_t)((flight->head.flags & ~FLIGHT_IS_NARROW) | (lane->is_narrow ? FLIGHT_IS_NARROW : 0));
     flight->stage = flight->head.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? FLIGHT_AWAITS_GO : FLIGHT_HAS_LEFT;
     send_bytes(lane, FRAME_FLIGHT, &flight->head, sizeof flight->head);
 }
@@ -245,9 +250,10 @@ void flights_advance(struct gateway_lane *lane)
         lane->has_hung_up = true;
         send_bytes(lane, FRAME_HANG_UP, NULL, 0);
     }
-    if (lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2 &&
-        byte_buffer_size(&lane->output) < GATEWAY_WINDOW_BYTES) {
+    if (lane_needs_credit(lane) && byte_buffer_size(&lane->output) < GATEWAY_WINDOW_BYTES &&
+        memory_admits(lane, LINE_OF_REPLIES)) {
         send_bytes(lane, FRAME_CREDIT, &lane->credit_bytes, sizeof lane->credit_bytes);
         lane->credit_bytes = 0;
+        lane->is_narrow = false;
     }
 }

@@ -12,6 +12,8 @@
 
 enum { REQUESTS_THAT_END_A_FLIGHT = REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS };
 
+enum memory_line { LINE_OF_REPLIES, LINE_OF_REQUESTS, MEMORY_LINES };
+
 struct flight_request {
     uint32_t size;
     uint16_t traits;
@@ -63,6 +65,8 @@ struct gateway_lane {
     size_t whole_bytes;    /* of those: whole ones, which wait for their note */
     bool has_error;        /* among these */
     uint32_t credit_bytes; /* that the node is owed */
+    bool is_narrow;        /* see FLIGHT_IS_NARROW */
+    uint32_t narrow_bytes; /* that have come since */
     struct byte_buffer output;
 
     /* What the answered requests have left: */
@@ -79,11 +83,23 @@ struct gateway_lane {
     struct byte_buffer is_asked;  /* a bool for each of its commands: it is sent again */
 
     size_t counted_bytes;
+    bool is_promised;         /* its window counts in `promised_bytes` */
+    uint64_t arrival_ms;      /* when bytes came for it last, from either side */
+    uint64_t client_moved_ms; /* when its application last sent or took some, or had none to take */
+    bool is_in_line[MEMORY_LINES];
+    TAILQ_ENTRY(gateway_lane) of_line[MEMORY_LINES];
     struct lanes *list; /* `due` or `sending`; NULL: neither */
     TAILQ_ENTRY(gateway_lane) of_list, of_all;
 };
 
 TAILQ_HEAD(lanes, gateway_lane);
+
+/* Lanes that wait for memory: see gateway_memory.c. */
+struct line_of_lanes {
+    struct gateway_lane *first; /* it has its turn, and is not among those that wait; NULL: none */
+    struct lanes waiting;
+    uint64_t turn_ms; /* when the last turn ended */
+};
 
 /* What belongs to a lane's number, and outlives the lane. */
 struct lane_slot {
@@ -134,6 +150,8 @@ struct gateway {
     enum { GATEWAY_RUNS, GATEWAY_STOPS, GATEWAY_HAS_LEFT } life;
 
     struct lanes all, due, sending; /* none is due after a turn; the last ones wait for room at the node */
+    struct line_of_lanes lines[MEMORY_LINES];
+    uint64_t promised_bytes; /* the windows of flights that are not narrow */
     struct lane_slot *slots;
     uint32_t slots_count, slots_capacity, first_free;
     struct resp_parser parser; /* to look at a request again */
@@ -171,11 +189,20 @@ static inline bool flight_blocks(const struct flight *flight)
            (flight->requests[flight->head.count - 1].traits & REQUEST_BLOCKS) != 0;
 }
 
+static inline bool lane_needs_credit(const struct gateway_lane *lane)
+{
+    return (lane->is_narrow && lane->narrow_bytes >= GATEWAY_NARROW_BYTES) ||
+           lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2;
+}
+
 /* ---- gateway_lane.c ---- */
 
 void lane_move_to(struct gateway_lane *lane, struct lanes *list);
 /* It is looked at when the turn ends. */
 void lane_mark_due(struct gateway_lane *lane);
+void lane_leave_line(struct gateway_lane *lane, enum memory_line kind);
+/* If it is the first of a line, the next one may have its turn. */
+void lane_end_turn(struct gateway_lane *lane);
 /* Its unanswered requests will be parsed again. */
 void lane_drop_flight(struct gateway_lane *lane);
 /* Drops all but its output. */
@@ -184,6 +211,17 @@ void lane_end(struct gateway_lane *lane);
 void lane_drop(struct gateway_lane *lane);
 void lane_count_memory(struct gateway_lane *lane);
 void lane_free(struct gateway_lane *lane);
+
+/* ---- gateway_memory.c ---- */
+
+/* False: the next flight has to be narrow. */
+bool memory_has_window(const struct gateway *gateway);
+/* Whether more of its reply, or of its requests, may come in. False: it waits for its turn. */
+bool memory_admits(struct gateway_lane *lane, enum memory_line kind);
+/* Above client-memory, disconnects the client that takes the most. */
+void memory_enforce(struct gateway *gateway);
+void memory_tick(struct gateway *gateway);
+uint64_t memory_deadline_ms(const struct gateway *gateway);
 
 /* ---- gateway_state.c: what a connection needs at the next node ---- */
 

@@ -32,6 +32,26 @@ void lane_mark_due(struct gateway_lane *lane)
     }
 }
 
+void lane_leave_line(struct gateway_lane *lane, enum memory_line kind)
+{
+    if (lane->is_in_line[kind]) {
+        lane->is_in_line[kind] = false;
+        TAILQ_REMOVE(&lane->gateway->lines[kind].waiting, lane, of_line[kind]);
+    }
+}
+
+void lane_end_turn(struct gateway_lane *lane)
+{
+    for (int kind = 0; kind < MEMORY_LINES; kind++) {
+        struct line_of_lanes *line = &lane->gateway->lines[kind];
+        if (line->first == lane) {
+            line->first = NULL;
+            line->turn_ms = lane->gateway->now_ms;
+            lane_mark_due(lane);
+        }
+    }
+}
+
 struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port, void *connection)
 {
     if (gateway->numbers.clients >= gateway->options.clients_max || gateway->life != GATEWAY_RUNS ||
@@ -65,9 +85,11 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port,
  * replies. A worker is always read, to notice when it leaves. */
 bool gateway_client_wants_input(const struct gateway_lane *lane)
 {
-    return !lane->has_left &&
-           (!flight_is_on(&lane->flight) || flight_blocks(&lane->flight) ||
-            byte_buffer_size(&lane->output) > 0 ||
+    if (lane->has_left || flight_blocks(&lane->flight)) {
+        return !lane->has_left;
+    }
+    return !lane->is_in_line[LINE_OF_REQUESTS] &&
+           (!flight_is_on(&lane->flight) || byte_buffer_size(&lane->output) > 0 ||
             byte_buffer_size(&lane->input) < (size_t)lane->flight.unanswered_bytes + INPUT_AHEAD_BYTES);
 }
 
@@ -75,6 +97,7 @@ void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_
 {
     if (!lane->is_over && !lane->has_left) {
         byte_buffer_append(&lane->input, bytes, size);
+        lane->arrival_ms = lane->client_moved_ms = lane->gateway->now_ms;
         lane_mark_due(lane);
     }
 }
@@ -96,8 +119,9 @@ struct argument gateway_client_output(const struct gateway_lane *lane)
 void gateway_client_sent(struct gateway_lane *lane, size_t size)
 {
     byte_buffer_consume(&lane->output, size);
+    lane->client_moved_ms = lane->gateway->now_ms;
     lane_count_memory(lane);
-    if (lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2) {
+    if (lane_needs_credit(lane)) {
         lane_mark_due(lane);
     }
 }
@@ -140,6 +164,9 @@ void lane_end(struct gateway_lane *lane)
     byte_buffer_deinit(&lane->login);
     byte_buffer_deinit(&lane->prepared);
     subscription_set_clear(&lane->subscriptions);
+    lane_end_turn(lane);
+    lane_leave_line(lane, LINE_OF_REPLIES);
+    lane_leave_line(lane, LINE_OF_REQUESTS);
     lane_mark_due(lane);
 }
 
@@ -169,6 +196,9 @@ void lane_count_memory(struct gateway_lane *lane)
     }
     lane->gateway->numbers.memory_bytes += bytes - lane->counted_bytes;
     lane->counted_bytes = bytes;
+    const bool is_promised = !is_idle && lane->flight.stage != FLIGHT_IS_NEW && !lane->is_narrow;
+    lane->gateway->promised_bytes += ((uint64_t)is_promised - lane->is_promised) * GATEWAY_WINDOW_BYTES;
+    lane->is_promised = is_promised;
 }
 
 void lane_free(struct gateway_lane *lane)
@@ -182,6 +212,7 @@ void lane_free(struct gateway_lane *lane)
     gateway->slots[lane->number].next_free = gateway->first_free;
     gateway->first_free = lane->number + 1u;
     gateway->numbers.memory_bytes -= lane->counted_bytes;
+    gateway->promised_bytes -= lane->is_promised ? GATEWAY_WINDOW_BYTES : 0;
     resp_parser_deinit(&lane->parser);
     byte_buffer_deinit(&lane->output);
     free(lane);

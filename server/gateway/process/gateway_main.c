@@ -9,6 +9,7 @@
 #include "listener.h"
 #include "log_line.h"
 #include "minimum.h"
+#include "process_memory.h"
 #include "service_manager.h"
 #include "socket.h"
 
@@ -258,6 +259,7 @@ int gateway_main(int arguments_count, char **arguments, char *const *environment
     struct gateway_process *process = allocate_zeroed(1, sizeof *process);
     int code;
     if (gateway_settings_read(&process->settings, arguments_count, arguments, environment, &code)) {
+        process_memory_set_heaps();
         code = run(process);
     }
     config_deinit(&process->settings.config);

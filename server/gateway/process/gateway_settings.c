@@ -3,6 +3,7 @@
 
 #include "config_internal.h"
 #include "number_parse.h"
+#include "process_memory.h"
 #include "typed_text.h"
 
 #include <errno.h>
@@ -50,8 +51,9 @@ static const struct setting ROWS[] = {
     ROW("max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 60000, NULL, "NUMBER",
         "Further clients get an error."),
     ROW("client-memory", SETTING_SIZE, AT(client_memory_bytes), "1GiB", 1 << 20, INT64_MAX, NULL, "SIZE",
-        "For all requests and replies in the gateway. Above it, the client that takes the most is "
-        "disconnected."),
+        "For all requests and replies in the gateway. Above half of it, large ones wait for their turn. "
+        "Above all "
+        "of it, the client that takes the most is disconnected. Not set: at most half of the memory."),
     ROW("tls-nodes", SETTING_CHOICE, AT(gateway.has_tls_to_nodes), "no", 0, 0, yes_choices, "yes|no",
         "Whether the ports of `nodes` use TLS."),
     ROW("tls-node-name", SETTING_TEXT, AT(gateway.node_name), "", 0, 0, NULL, "NAME",
@@ -207,6 +209,7 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
     const char *mode = config->gateway.unix_socket_mode;
     const bool has_host_name = gethostname(settings->name, sizeof settings->name) == 0 &&
                                gateway_name_is_valid(argument_of_text(settings->name));
+    config_fit_size(config, "client-memory", process_memory_limit_bytes() / 2 >> 20 << 20);
     settings->options =
         (struct gateway_options){.name = config->gateway.name[0] != '\0' ? config->gateway.name
                                          : has_host_name                 ? settings->name

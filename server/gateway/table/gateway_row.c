@@ -1,6 +1,7 @@
 /* gateway_row.c: see gateway_row.h. */
 #include "gateway_row.h"
 
+#include <assert.h>
 #include <stdio.h>
 #include <string.h>
 
@@ -13,21 +14,33 @@ void gateway_row_write_flights(const struct known_gateway *gateway, struct byte_
     }
 }
 
+static size_t find_row_size(const struct gateway_table *table)
+{
+    size_t size = sizeof table->last_id;
+    FOR_EACH_GATEWAY (gateway, table) {
+        size += sizeof(struct frame_head) + sizeof gateway->is;
+        FOR_EACH_FLIGHT (flight, gateway) {
+            size += sizeof(struct frame_head) + sizeof flight->number + byte_buffer_size(&flight->replies);
+        }
+    }
+    return size;
+}
+
 void gateway_row_store(struct gateway_table *table, struct map *map)
 {
-    struct byte_buffer row = {0};
     if (!table->has_changed) {
         return;
     }
+    const size_t size = find_row_size(table);
+    struct byte_buffer row = {.bytes = map_renew_row(map, MAP_ROW_GATEWAYS, size),
+                              .capacity = size}; /* borrowed */
     table->has_changed = false;
     byte_buffer_append(&row, &table->last_id, sizeof table->last_id);
     FOR_EACH_GATEWAY (gateway, table) {
         frame_write(&row, FRAME_ATTACHED, 0, &gateway->is, sizeof gateway->is);
         gateway_row_write_flights(gateway, &row);
     }
-    memcpy(map_renew_row(map, MAP_ROW_GATEWAYS, byte_buffer_size(&row)), byte_buffer_front(&row),
-           byte_buffer_size(&row));
-    byte_buffer_deinit(&row);
+    assert(row.end == size && row.capacity == size);
 }
 
 static bool read_gateway(struct gateway_table *table, struct argument body, struct gateway_record *record)

@@ -20,6 +20,7 @@ void gateway_table_init(struct gateway_table *table)
 {
     TAILQ_INIT(&table->gateways);
     TAILQ_INIT(&table->by_age);
+    table->bytes_max = GATEWAY_KEPT_BYTES_MAX;
 }
 
 /* The hashes of different items differ. */
@@ -256,8 +257,8 @@ void gateway_table_keep(struct gateway_table *table, const struct lane_mark *mar
     if (flight == NULL || mark->place < flight->end) {
         return;
     }
-    reply.size = bytes_of(flight) + reply.size <= GATEWAY_KEPT_BYTES_MAX ? reply.size : 0;
-    while (table->replies_bytes + reply.size > GATEWAY_KEPT_BYTES_MAX) {
+    reply.size = bytes_of(flight) + reply.size <= table->bytes_max ? reply.size : 0;
+    while (table->replies_bytes + reply.size > table->bytes_max) {
         cut_flight(table, TAILQ_FIRST(&table->by_age), UINT32_MAX, false);
     }
     add_reply(table, flight, mark->place, reply);

@@ -46,7 +46,8 @@ struct gateway_table {
     struct hash_chains by_id, by_lane;
     uint32_t last_id;
     uint64_t replies_count, replies_bytes;
-    bool has_changed; /* since the row was written */
+    uint64_t bytes_max; /* of replies, on this node. At most GATEWAY_KEPT_BYTES_MAX, which a row may bring */
+    bool has_changed;   /* since the row was written */
 };
 
 /* The argument of COMMAND_OPCODE_GATEWAY is one of these in a byte, and a struct gateway_record. */

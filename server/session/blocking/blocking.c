@@ -14,16 +14,17 @@
 #include "membership.h"
 #include "minimum.h"
 #include "monitors.h"
+#include "pop_room.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "snapshot.h"
 #include "tickets.h"
 #include "turns.h"
+#include "waiters.h"
 
 enum {
     KEYS_MAX = 10 * 1000, /* that one command waits for */
-    PLACE_BYTES = 160,    /* that each of them takes in the lines */
     SHED_LOOK_MS = 100,
 };
 
@@ -95,7 +96,8 @@ static bool begin_wait_for_items(struct replica *replica, struct replica_client 
                             error != NULL ? error : "ERR too many keys: a command can wait for 10000");
         return false;
     }
-    client_count_slot(replica, client, slot, slot->bytes + (size_t)content.pop.keys_count * PLACE_BYTES);
+    client_count_slot(replica, client, slot,
+                      slot->bytes + (size_t)content.pop.keys_count * WAITERS_PLACE_BYTES);
     struct blocked *blocked = begin_wait(replica, client, content.pop.timeout_ms);
     blocked->awaits_idle = content.read.has_group && content.read.wish.claim_idle_ms != STREAM_CLAIMS_NOTHING;
     if ((call->command->flags & COMMAND_READ) != 0) {
@@ -136,12 +138,16 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         replica->sessions->blocking->holds_pops = true;
         return BLOCKING_AWAITS_CLUSTER;
     }
+    if (pop_room_holds(replica)) {
+        return BLOCKING_AWAITS_ROOM;
+    }
     struct ticket_news news;
     const uint64_t number = rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS
                                 ? tickets_draw(blocked, &news)
                                 : turns_draw(blocked, &news);
     if (rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TICKET_USERS) {
         news.login = login;
+        news.room_bytes = pop_room_bytes(replica);
     }
     pop_ticket_write(pop, (struct ticket){replica->process_id, number}, &news, call,
                      client_slot(client, client->first_slot)->encoded);

@@ -7,6 +7,7 @@
 #include "membership.h"
 #include "minimum.h"
 #include "peers.h"
+#include "pop_room.h"
 #include "replica_state.h"
 #include "settling.h"
 
@@ -196,7 +197,7 @@ static uint64_t deadline_ms(const struct replica *replica)
     }
     const bool has_confirmed = !TAILQ_EMPTY(&reports->confirmed);
     if (sequence_to_report(replica) > reports->seen || !TAILQ_EMPTY(&reports->ended) ||
-        (has_confirmed && replica->shutting_down)) {
+        (has_confirmed && (replica->shutting_down || pop_room_is_full(replica)))) {
         return replica->now_ms;
     }
     return min_u64(has_confirmed ? reports->confirm_ms : UINT64_MAX, again_ms(replica));

@@ -29,6 +29,8 @@ struct node_lane {
     uint32_t missing_bytes;  /* of the flight */
     uint32_t reserved_bytes; /* none, or all of the flight */
     uint64_t credit_bytes;
+    uint64_t
+        narrow_bytes; /* that may still be sent under FLIGHT_IS_NARROW; without it, more than ever will */
     struct byte_buffer input;
     struct resp_parser parser;
     char *refusal;              /* of the request that is being skipped; it is answered at its end */
@@ -255,7 +257,8 @@ static bool open_lane(struct gateway_link *link, uint16_t number, struct argumen
     memset(link->lanes + capacity, 0, (link->lanes_capacity - capacity) * sizeof(struct node_lane *));
     struct node_lane *lane = link->lanes[number] = allocate(sizeof *lane);
     struct replica_client *client = replica_client_open(replica, &info, NULL);
-    *lane = (struct node_lane){.link = link, .client = client, .credit_bytes = GATEWAY_WINDOW_BYTES};
+    *lane = (struct node_lane){
+        .link = link, .client = client, .credit_bytes = GATEWAY_WINDOW_BYTES, .narrow_bytes = UINT64_MAX};
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     client->lane = (struct client_lane){
         .own = lane,
@@ -283,6 +286,11 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     reserve(lane, 0);
     lane->flight = flight;
     lane->missing_bytes = flight.bytes;
+    lane->narrow_bytes = (flight.flags & FLIGHT_IS_NARROW) != 0 ? GATEWAY_NARROW_BYTES : UINT64_MAX;
+    if (byte_buffer_size(&client->output) > 0 ||
+        client_mail_bytes(client) > 0) { /* it may have been narrow */
+        lanes_mark_ready(lane);
+    }
     client->info.last_command_ms = client->replica->now_ms;
     client->lane.mark.flight = flight.number;
     client->lane.first_slot = client->end_slot;
@@ -327,6 +335,7 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
         client_mark_ready(client->replica, client);
     } else if (frame.kind == FRAME_CREDIT && frame_take_fixed(&frame.body, &credit, sizeof credit)) {
         lane->credit_bytes += credit;
+        lane->narrow_bytes = UINT64_MAX;
         lanes_mark_ready(lane);
     } else {
         return false;
@@ -336,16 +345,22 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
 
 /* ---- replies ---- */
 
+static uint64_t allowed_bytes(const struct node_lane *lane)
+{
+    return min_u64(lane->credit_bytes, lane->narrow_bytes);
+}
+
 /* Returns how many bytes are left. */
 static size_t send_replies(struct node_lane *lane)
 {
     struct replica_client *client = lane->client;
     const struct byte_buffer *output = replica_client_output(client);
-    const size_t size = min_u64(min_u64(byte_buffer_size(output), lane->credit_bytes), GATEWAY_CHUNK_BYTES);
+    const size_t size = min_u64(min_u64(byte_buffer_size(output), allowed_bytes(lane)), GATEWAY_CHUNK_BYTES);
     if (size > 0) {
         frame_write(&lane->link->client->output, FRAME_DATA, client->lane.mark.lane,
                     byte_buffer_front(output), size);
         lane->credit_bytes -= size;
+        lane->narrow_bytes -= size;
         replica_client_sent(client->replica, client, size);
     }
     return byte_buffer_size(replica_client_output(client));
@@ -366,7 +381,7 @@ static void flush(struct node_lane *lane)
         replica_client_close(client->replica, client);
         return;
     }
-    if (left > 0 && lane->credit_bytes > 0) {
+    if (left > 0 && allowed_bytes(lane) > 0) {
         lanes_mark_ready(lane);
     }
     if (lane->is_held && replica_client_wants_input(client->replica, client)) {

@@ -11,10 +11,11 @@
 #include <string.h>
 
 enum {
-    OUTPUT_LIMIT_FACTOR = 16,  /* times client_pending_bytes_max: beyond that, a client is cut off */
-    OUTPUT_STUCK_MS_MAX = 500, /* others wait so long for a client that takes nothing */
-    OUTPUT_GRACE_MS = 100,     /* ... and then so long again, in case this node itself stood still */
-    OUTPUT_FULL_MS_MAX = 5000, /* others wait so long for clients that take their replies slowly */
+    OUTPUT_LIMIT_FACTOR = 16,        /* times client_pending_bytes_max: beyond that, a client is cut off */
+    OUTPUT_SPARED_BYTES = 64 * 1024, /* with less, nobody is cut off for the replies of all */
+    OUTPUT_STUCK_MS_MAX = 500,       /* others wait so long for a client that takes nothing */
+    OUTPUT_GRACE_MS = 100,           /* ... and then so long again, in case this node itself stood still */
+    OUTPUT_FULL_MS_MAX = 5000,       /* others wait so long for clients that take their replies slowly */
 };
 
 struct output_limits {
@@ -88,11 +89,15 @@ void client_limit_output(struct replica *replica, struct replica_client *client)
 {
     size_t size = byte_buffer_size(&client->output);
     bool too_much = size > replica->options.client_pending_bytes_max * OUTPUT_LIMIT_FACTOR;
-    /* Replies of others must not have to wait for monitors. */
-    const uint64_t limit_together = client->info.is_monitor ? replica->options.pending_bytes_max / 2
-                                                            : 2 * replica->options.pending_bytes_max;
+    /* Replies of others must not have to wait for monitors. Writes begin up to twice pending-bytes, so their
+     * replies need room beyond that. */
+    const uint64_t limit_together = client->info.is_monitor
+                                        ? replica->options.pending_bytes_max / 2
+                                        : 2 * (replica->options.pending_bytes_max +
+                                               request_whole_bytes_max(replica_request_bytes_max(replica)));
     bool too_much_together =
-        size > replica->options.client_pending_bytes_max && replica->sessions->output_bytes > limit_together;
+        size > (client->info.is_monitor ? replica->options.client_pending_bytes_max : OUTPUT_SPARED_BYTES) &&
+        replica->sessions->output_bytes > limit_together;
     if (too_much || too_much_together) {
         replica_client_cut_off(replica, client);
     }

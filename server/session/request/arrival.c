@@ -112,7 +112,7 @@ static const char *refuse_sizes(const struct replica_client *client, struct comm
         call.count -= 3;
         call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
     }
-    return request_sizes_refuse(replica_request_bytes_max(client->replica), &call,
+    return request_sizes_refuse(replica_write_bytes_max(client->replica), &call,
                                 has_inner || client->transaction.is_open, buffer);
 }
 
@@ -203,7 +203,7 @@ static const char *judge(struct replica *replica, struct replica_client *client,
         error = "ERR too much waits for EXEC on this node: the transaction is refused";
     }
     if (error == NULL) {
-        client->transaction.memory_bytes_max = replica_request_bytes_max(replica);
+        client->transaction.memory_bytes_max = replica_write_bytes_max(replica);
         error = transaction_take(&client->transaction, command, arguments, count);
     }
     client_count_gathered(replica, client);

@@ -235,7 +235,7 @@ static bool may_travel(const struct request *request)
 static enum begin_result begin_large_write(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
-    struct request_memory memory = {.bytes_max = replica_request_bytes_max(replica)};
+    struct request_memory memory = {.bytes_max = replica_write_bytes_max(replica)};
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *refusal = !large_writes_can_be_led(replica, &request->call)
                               ? request_memory_exceed(&memory)
@@ -299,7 +299,7 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
     if (step == BLOCKING_POPS) {
         return begin_write(replica, &(struct request){client, request->number, pop.call});
     }
-    return step == BLOCKING_IS_OVER ? BEGUN : WAIT_LEADER;
+    return step == BLOCKING_IS_OVER ? BEGUN : step == BLOCKING_AWAITS_ROOM ? WAIT_ORDER : WAIT_LEADER;
 }
 
 static enum begin_result await_read_index(struct replica *replica, const struct request *request)

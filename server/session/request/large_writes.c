@@ -9,6 +9,7 @@
 
 #include "client.h"
 #include "command_cost.h"
+#include "feeds.h"
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "rules.h"
@@ -26,7 +27,7 @@ const struct feature large_writes_feature = {.client_bytes = sizeof(struct clien
 bool large_writes_can_be_led(const struct replica *replica, const struct command_call *call)
 {
     const uint64_t bytes_max =
-        request_whole_bytes_max(replica_request_bytes_max(replica)) + REQUEST_OTHER_BYTES;
+        request_whole_bytes_max(replica_write_bytes_max(replica)) + REQUEST_OTHER_BYTES;
     return call->command->opcode != COMMAND_OPCODE_POP &&
            command_call_size(call) <= bytes_max + COMMAND_CODEC_HEADER_BYTES + call->count * sizeof(uint32_t);
 }
@@ -35,7 +36,7 @@ enum large_write large_writes_judge(struct replica_client *client, uint64_t numb
                                     const struct command_call *call)
 {
     const struct replica *replica = client->replica;
-    if (!write_cost_depends_on_keys(call) || client->kind == CLIENT_INTERNAL ||
+    if (!(write_cost_depends_on_keys(call) || feeds_exist(replica->map)) || client->kind == CLIENT_INTERNAL ||
         rules_in_force(replica) < command_by_opcode(COMMAND_OPCODE_LED_TRANSACTION)->rules) {
         return LARGE_WRITE_NO;
     }
@@ -48,7 +49,7 @@ enum large_write large_writes_judge(struct replica_client *client, uint64_t numb
     }
     const uint64_t before = number == client->first_slot ? 0 : client->pending_bytes;
     const struct write_cost cost = write_cost_guess(
-        replica->map, call, before, replica_request_bytes_max(replica), !replica->is_within_command);
+        replica->map, call, before, replica_write_bytes_max(replica), !replica->is_within_command);
     if (cost.moves_much) {
         client->large_writes->moves_end = number + 1;
     }

@@ -123,7 +123,7 @@ static struct upload *begin(struct replica_client *client, const struct command_
         .number = client->first_slot,
         .database = call->database,
         .size = command_call_size(call),
-        .label = {.lane = NO_LANE, .memory_bytes_max = replica_request_bytes_max(client->replica)},
+        .label = {.lane = NO_LANE, .memory_bytes_max = replica_write_bytes_max(client->replica)},
     };
     maybe_leave_value_out(upload, call);
     TAILQ_INSERT_TAIL(&client->replica->sessions->uploads->all, upload, link);

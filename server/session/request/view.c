@@ -271,7 +271,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     view->scrubs_total = replica->scrub->passes_total;
     const struct map_meta *meta = map_get_meta(replica->map);
     view->key_count = map_all_keys(replica->map);
-    view->value_bytes_max = request_value_bytes_max(replica_request_bytes_max(replica));
+    view->value_bytes_max = request_value_bytes_max(replica_write_bytes_max(replica));
     fill_databases(replica->map, view);
     view->digest = replica->shown_digest;
     view->log_time_ms = meta->log_time_ms;

@@ -301,7 +301,7 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     scripting->client = client;
     scripting->was_stopped = scripting->has_written = scripting->is_once = scripting->is_step = false;
     scripting->excess = NULL;
-    request_memory_init(&scripting->memory, replica_request_bytes_max(replica), 0);
+    request_memory_init(&scripting->memory, replica_write_bytes_max(replica), 0);
     scripting->memory.draft_before = map_draft_bytes(replica->map);
     scripting->is_over_maxmemory = scripting->changes_users = scripting->changes_scripts = false;
     scripting->has_shared = scripting->sets_caches = false;
@@ -322,7 +322,7 @@ struct script_host script_calls_host(struct scripting *scripting)
         .refuses = refuse_script,
         .call = run_call,
         .may_go_on = may_go_on,
-        .memory_bytes_max = find_lua_bytes_max(scripting->memory.bytes_max),
+        .memory_bytes_max = find_lua_bytes_max(replica_request_bytes_max(scripting->replica)),
         .reply_bytes_max = script_output_bytes_max(scripting->replica),
         .time_over = SCRIPT_TIME_OVER,
         .clock_ns = read_clock_ns,

@@ -75,7 +75,7 @@ uint64_t script_output_bytes_max(const struct replica *replica)
 {
     enum { PARTS = 8 };
     const uint64_t room =
-        min_u64(replica_request_bytes_max(replica), replica->disk_space->log_map_bytes) / PARTS;
+        min_u64(replica_write_bytes_max(replica), replica->disk_space->log_map_bytes) / PARTS;
     return versions_agreed(replica) < COMMAND_RULES_VERSION_OF_LARGE_THINGS
                ? SCRIPT_OUTPUT_BYTES_MIN
                : max_u64(SCRIPT_OUTPUT_BYTES_MIN, min_u64(room, SCRIPT_OUTPUT_BYTES_MAX));

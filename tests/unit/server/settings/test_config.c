@@ -543,6 +543,32 @@ static void buffers_fit_memory_and_maps_unless_they_were_set(void **state)
     expect_buffers("--write-buffer-bytes=700MiB", 8, 700, 256);
 }
 
+static void expect_budgets(const char *flag, uint64_t memory_mib, uint64_t request_mib, uint64_t pending_mib,
+                           uint64_t input_mib)
+{
+    const char *const flags[] = {flag, NULL};
+    struct reading reading = read_with(flags, NULL);
+    struct config *config = &reading.config;
+
+    assert_true(reading.fine);
+    config_fit_memory(config, memory_mib << 20);
+    assert_int_equal(config->replica.request_bytes_max, request_mib << 20);
+    assert_int_equal(config->replica.pending_bytes_max, pending_mib << 20);
+    assert_int_equal(config->client_memory_bytes, input_mib << 20);
+    end(&reading);
+}
+
+static void the_budgets_of_clients_follow_the_memory_unless_they_were_set(void **state)
+{
+    (void)state;
+    expect_budgets(NULL, 256, 32, 11, 32);
+    expect_budgets(NULL, 512, 224, 14, 32);
+    expect_budgets(NULL, 1024, 384, 32, 64);
+    expect_budgets(NULL, 2048, 1152, 44, 89);
+    expect_budgets("--pending-bytes=200MiB", 256, 32, 200, 32);
+    expect_budgets("--client-pending-bytes=64MiB", 256, 32, 64, 32);
+}
+
 static void expect_io_threads(const char *flag, uint64_t processors, uint64_t threads)
 {
     const char *const flags[] = {flag, NULL};
@@ -721,6 +747,7 @@ int main(void)
         cmocka_unit_test(values_are_checked_against_each_other),
         cmocka_unit_test(defaults_fit_where_address_space_is_scarce),
         cmocka_unit_test(buffers_fit_memory_and_maps_unless_they_were_set),
+        cmocka_unit_test(the_budgets_of_clients_follow_the_memory_unless_they_were_set),
         cmocka_unit_test(io_threads_fit_the_processors_unless_they_were_set),
         cmocka_unit_test(help_and_table_name_every_setting),
         cmocka_unit_test(lines_for_programs_have_all_tables),
