@@ -77,6 +77,10 @@ void priorities_tell_own(struct replica *replica, struct bus_priority *own)
 {
     struct priorities *priorities = replica->priorities;
     priorities->told_priority = replica->options.leader_priority;
+    if (priorities->told_priority == 0 && priorities->chosen_term == 0) {
+        *own = (struct bus_priority){0}; /* so its delay begins when it gets a priority */
+        return;
+    }
     *own = (struct bus_priority){
         .priority = (uint32_t)replica->options.leader_priority,
         .fit_ms = has_trouble(replica) ? 0 : replica->now_ms - priorities->unfit_ms,

@@ -218,7 +218,9 @@ static void run_found(struct commands_testing *testing, const struct command *co
         .write.keeps_reply = testing->keeps_reply,
         .write.events = writes ? &testing->events : NULL,
         .session.client = has_map ? NULL : &testing->client,
-        .local.node = (command->flags & COMMAND_NEEDS_VIEW) != 0 ? &testing->node : NULL,
+        .local.node = (command->flags & COMMAND_NEEDS_VIEW) != 0 || strcmp(command->name, "time") == 0
+                          ? &testing->node
+                          : NULL,
         .users.log_in = log_in,
         .session.handle = (struct replica_client *)testing,
     };

@@ -20,6 +20,7 @@ static struct bus_message vitals_message(void)
         .writes = {.per_second = 6, .times = {[100] = 7}},
         .warnings = "bus-unprotected,tls-is-optional",
         .priority = {.priority = UINT32_MAX, .voters_in_touch = 5, .fit_ms = 8, .chosen_term = 9},
+        .request_bytes_max = 10,
     };
     return message;
 }
@@ -35,6 +36,7 @@ enum {
     AT_CLASSES = AT_READS + 8,
     AT_SECOND_CLASS = AT_CLASSES + 1 + 5,
     PRIORITY_BYTES = 4 + 1 + 8 + 8,
+    MEMORY_BYTES = 8,
 };
 
 static void vitals_come_back_whole(void **state)
@@ -64,6 +66,7 @@ static void vitals_come_back_whole(void **state)
     assert_int_equal(got.vitals.priority.voters_in_touch, 5);
     assert_int_equal(got.vitals.priority.fit_ms, 8);
     assert_int_equal(got.vitals.priority.chosen_term, 9);
+    assert_int_equal(got.vitals.request_bytes_max, 10);
     byte_buffer_deinit(&frame);
 }
 
@@ -95,7 +98,8 @@ static void what_a_later_version_adds_is_skipped(void **state)
 static void a_body_cut_anywhere_is_refused(void **state)
 {
     struct byte_buffer whole = bus_frame_encode(vitals_message());
-    const size_t end_of_warnings = byte_buffer_size(&whole) - PRIORITY_BYTES;
+    const size_t end_of_priority = byte_buffer_size(&whole) - MEMORY_BYTES;
+    const size_t end_of_warnings = end_of_priority - PRIORITY_BYTES;
     const size_t end_of_older_ones = end_of_warnings - strlen(vitals_message().vitals.warnings) - 1;
 
     (void)state;
@@ -104,15 +108,16 @@ static void a_body_cut_anywhere_is_refused(void **state)
         struct bus_message got;
 
         byte_buffer_append(&frame, byte_buffer_front(&whole), cut);
-        if (cut != end_of_older_ones && cut != end_of_warnings) {
+        if (cut != end_of_older_ones && cut != end_of_warnings && cut != end_of_priority) {
             bus_frame_expect_refused(&frame);
             continue;
         }
         bus_frame_seal(&frame);
         assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
         assert_string_equal(got.vitals.warnings,
-                            cut == end_of_warnings ? vitals_message().vitals.warnings : "");
-        assert_int_equal(got.vitals.priority.priority, 0);
+                            cut >= end_of_warnings ? vitals_message().vitals.warnings : "");
+        assert_int_equal(got.vitals.priority.priority, cut == end_of_priority ? UINT32_MAX : 0);
+        assert_int_equal(got.vitals.request_bytes_max, 0);
         byte_buffer_deinit(&frame);
     }
     byte_buffer_deinit(&whole);

@@ -17,7 +17,8 @@ static enum script_verdict may_go_on(void *context, uint64_t steps)
     return SCRIPT_GOES_ON;
 }
 
-static const struct script_host HOST = {.may_go_on = may_go_on};
+static const struct script_host HOST = {
+    .may_go_on = may_go_on, .memory_bytes_max = 64 << 20, .reply_bytes_max = 16 << 20};
 
 /* A bit of everything that takes memory. */
 static const char SCRIPT[] =

@@ -177,14 +177,15 @@ static void test_a_script_removes_one_key_after_the_other(void **state)
     cluster_destroy(cluster);
 }
 
-/* Each look at the clock takes a millisecond, and each command needs some. */
+/* Each look at the clock takes over a millisecond, and each command needs some. */
 #define LONG_SCRIPT                                                                                          \
     "EVAL \"for i = 1, 1000 do redis.call('SET', 'k' .. i, i) end return redis.call('INCR', 'n')\" 0"
 
 static struct cluster_client *begin_long_script(struct cluster *cluster, struct cluster_node *node)
 {
     struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
-    cluster_find_leader(cluster)->clock_step_ns = 1000 * 1000;
+    cluster_find_leader(cluster)->clock_step_ns = 1500 * 1000;
+    replica_options(cluster_find_leader(cluster)->replica)->script_timeout_ms = 60 * 1000;
     cluster_send(client, LONG_SCRIPT);
     cluster_expect_nothing(client, 100);
     return client;
