@@ -304,8 +304,8 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
                turns_go_first(replica, reader.client, slot, replica->sessions->reads->known_index) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
     }
-    if (reader.client->kind == CLIENT_REMOTE && !replica_leads(replica)) {
-        return true;
+    if (!replica_leads(replica)) { /* a busy follower's log is never quiet */
+        return reader.client->kind == CLIENT_REMOTE || reader.slot != reader.client->first_slot;
     }
     return !scripting_can_run(replica, reader.client, reader.slot) ||
            (reader.slot != reader.client->first_slot &&
@@ -430,8 +430,9 @@ static void serve_blocked(struct replica *replica)
 
 static void serve_all(struct replica *replica)
 {
-    replica->scripts_wait = false; /* who waits still says so again */
-    serve_waiting(replica);        /* first: they have waited longest */
+    /* A script that still waits says so again, if it is asked. */
+    replica->scripts_wait &= share_is_used_up(replica) && replica->sessions->reads->waiting_turn.count > 0;
+    serve_waiting(replica); /* first: they have waited longest */
     int number;
     while (!share_is_used_up(replica) && (number = find_served_round(replica)) >= 0) {
         struct read_round *round = &replica->sessions->reads->rounds[number];

@@ -377,11 +377,41 @@ static void test_a_command_may_be_given_up_at_any_page(void **state)
     cluster_destroy(cluster);
 }
 
+/* Otherwise it would never run while such writes keep coming. */
+static void test_a_script_keeps_its_place_while_a_write_waits_for_the_disk(void **state)
+{
+    (void)state;
+    struct cluster *cluster = make(1, 2, true);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *cold = cluster_connect(leader, 0), *script = cluster_connect(leader, 0),
+                          *later = cluster_connect(leader, 0);
+    cluster_hold_disk(leader, DISK_QUEUE_LOG, true);
+    cluster_hold_disk(leader, DISK_QUEUE_PAGES, true);
+    cluster_send(cold, "ZPOPMIN z");
+    cluster_run(cluster, 50);
+    cluster_send(script, "EVAL \"return redis.call('INCR', 'n')\" 0");
+    cluster_run(cluster, 10);
+    cluster_hold_disk(leader, DISK_QUEUE_LOG, false);
+    cluster_run(cluster, 10);
+    for (int jobs = 0; jobs < 20 && !leader->replica->is_within_command; jobs++) {
+        (void)cluster_run_job(leader, DISK_QUEUE_PAGES, STORAGE_OK);
+        cluster_run(cluster, 1);
+    }
+    assert_true(leader->replica->is_within_command);
+    cluster_send(later, "INCR n");
+    cluster_run(cluster, 10);
+    cluster_hold_disk(leader, DISK_QUEUE_PAGES, false);
+    cluster_expect(script, ":1\r\n");
+    cluster_expect(later, ":2\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_commands_answer_the_same_as_from_memory),
         cmocka_unit_test(test_a_cold_read_holds_up_nobody_and_sees_what_was_written_meanwhile),
+        cmocka_unit_test(test_a_script_keeps_its_place_while_a_write_waits_for_the_disk),
         cmocka_unit_test(test_large_reads_and_pipelines_ask_for_many_pages_at_once),
         cmocka_unit_test(test_nobody_gets_an_error_while_a_slow_disk_makes_progress),
         cmocka_unit_test(test_a_disk_that_hangs_ends_reads_and_the_leadership),

@@ -1,5 +1,6 @@
 /* test_session_scripting.c: scripts as the leader runs them for clients. */
 #include "replica_cluster.h"
+#include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -476,6 +477,29 @@ static void test_a_script_finds_no_key_gone_before_log_time_says_so(void **state
     cluster_destroy(cluster);
 }
 
+static void test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 47);
+    struct cluster_node *former = cluster_find_leader(cluster), *next = cluster_follower(cluster, 0);
+    struct cluster_client *script = cluster_connect(former, CLUSTER_PLAIN_LISTENER);
+    cluster_hold_disk(next, DISK_QUEUE_LOG, true);
+    struct cluster_node *third = cluster_follower(cluster, 1);
+    cluster_hold_disk(third, DISK_QUEUE_LOG, true);
+    cluster_send(cluster_connect(former, 0), "SET k v");
+    cluster_run(cluster, 10);
+    cluster_send(script, COUNTING_SCRIPT);
+    cluster_run(cluster, 30);
+    assert_true(former->replica->scripts_wait);
+    raft_transfer_leadership(former->replica->raft, next->id);
+    cluster_run(cluster, 10);
+    assert_false(former->replica->scripts_wait); /* it does not wait for a quiet log here */
+    cluster_hold_disk(next, DISK_QUEUE_LOG, false);
+    cluster_hold_disk(third, DISK_QUEUE_LOG, false);
+    cluster_expect(script, ":1\r\n");
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -497,6 +521,7 @@ int main(void)
         cmocka_unit_test(test_a_long_script_can_be_killed),
         cmocka_unit_test(test_a_script_whose_leader_is_replaced_runs_once),
         cmocka_unit_test(test_a_former_leader_does_not_tell_the_next_one_to_wait),
+        cmocka_unit_test(test_a_script_that_waited_at_a_former_leader_goes_to_the_new_one),
         cmocka_unit_test(test_a_script_whose_client_has_gone_runs_to_its_end),
         cmocka_unit_test(test_a_node_may_end_in_the_middle_of_a_script),
         cmocka_unit_test(test_scripts_wait_for_each_other_as_long_as_it_takes),
