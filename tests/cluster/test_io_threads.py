@@ -176,7 +176,7 @@ class Visitors(Workload):
 
     def reads_nothing(self, connection, source):
         """Replies of writes do not wait: they go beyond the limit, if this node leads."""
-        connection.send_raw(encode_command("GETEX", LARGE, "PERSIST") * 20)
+        connection.send_raw(encode_command("MULTI") + encode_command("GETEX", LARGE, "PERSIST") * 20 + encode_command("EXEC"))
         self._stay(connection)
 
     SHORT_WAYS = (is_idle, says_nothing, leaves_within_a_request, resets, ends_its_side, quits, is_killed)

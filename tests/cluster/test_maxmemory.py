@@ -169,8 +169,9 @@ def test_what_is_overwritten_does_not_count(cluster):
 def test_members_with_different_limits_have_the_same_data(cluster):
     strict = cluster.followers()[0]
     set_limit(addresses_of(cluster), 0)
-    set_limit([strict.address], 1)
     with connect(strict) as refused, connect(cluster.wait_for_leader()) as taken:
+        refused.command("EXISTS", "k")  # now it has applied the cluster's setting
+        set_limit([strict.address], 1)
         assert [refused.command("SET", "k", "a"), taken.command("SET", "k", "b"), refused.command("GET", "k")] == [OOM, "OK", b"b"]
     cluster.wait_until_equal()
 

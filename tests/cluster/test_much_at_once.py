@@ -1,6 +1,7 @@
 """What multiplies a write or a reply stays within memory. The nodes have the settings of 256 MiB."""
 
 import contextlib
+import socket
 import threading
 import time
 from concurrent.futures import ThreadPoolExecutor
@@ -82,6 +83,24 @@ def test_a_gateway_lets_large_replies_and_requests_wait(cluster, client):
         assert all_at_once(gateway, [("GET", "large")] * 100) == [len(value)] * 100
         assert all_at_once(gateway, [("SET", "large", value)] * 30) == ["OK"] * 30
         assert gateway.metric("dropped_clients_total") == 0
+
+
+def test_a_gateway_keeps_slow_readers_of_replies_that_take_nearly_half_of_its_memory(cluster, client):
+    assert client.command("SET", "large", bytes(7 * MIB)) == "OK"
+
+    def read_slowly(connection):
+        connection.send_raw(encode_command("GET", "large"))
+        left = 7 * MIB
+        while left > 0 and (piece := connection.socket.recv(1 << 16)):
+            left -= len(piece)
+            time.sleep(0.005)
+        return left <= 0
+    with Gateway(cluster, client_memory="16MiB", node_timeout="20s") as gateway, contextlib.ExitStack() as stack:
+        connections = [stack.enter_context(connect(gateway)) for _ in range(6)]
+        for connection in connections:
+            connection.socket.setsockopt(socket.SOL_SOCKET, socket.SO_RCVBUF, 1 << 16)
+        with ThreadPoolExecutor(len(connections)) as pool:
+            assert all(pool.map(read_slowly, connections))
 
 
 def test_a_gateway_drops_those_who_read_nothing_when_others_wait(cluster, client):

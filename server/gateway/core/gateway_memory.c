@@ -1,7 +1,7 @@
 /* gateway_memory.c: keeps the gateway within client-memory.
  *
  * A request or reply is passed on only when it is whole. Many large ones at a time would each stop halfway,
- * and fill the memory. So when half of it is used, they wait in a line, and come in one after the other.
+ * and fill the memory. So when a third of it is used, they wait in a line, and come in one after the other.
  * Small ones never wait. Only a client that holds memory and does nothing is disconnected, or one that takes
  * too much alone.
  */
@@ -17,12 +17,13 @@ enum {
 
 static bool is_tight(const struct gateway *gateway)
 {
-    return gateway->numbers.memory_bytes + gateway->promised_bytes > gateway->options.memory_bytes_max / 2;
+    return gateway->numbers.memory_bytes + gateway->promised_bytes > gateway->options.memory_bytes_max / 3;
 }
 
+/* Its size is not known yet. It may take the other half. */
 static bool has_room_for_one(const struct gateway *gateway)
 {
-    return gateway->numbers.memory_bytes < gateway->options.memory_bytes_max / 4 * 3;
+    return gateway->numbers.memory_bytes < gateway->options.memory_bytes_max / 2;
 }
 
 bool memory_has_window(const struct gateway *gateway)

@@ -51,7 +51,7 @@ static const struct setting ROWS[] = {
     ROW("max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 60000, NULL, "NUMBER",
         "Further clients get an error."),
     ROW("client-memory", SETTING_SIZE, AT(client_memory_bytes), "1GiB", 1 << 20, INT64_MAX, NULL, "SIZE",
-        "For all requests and replies in the gateway. Above half of it, large ones wait for their turn. "
+        "For all requests and replies in the gateway. Above a third of it, large ones wait for their turn. "
         "Above all "
         "of it, the client that takes the most is disconnected. Not set: at most half of the memory."),
     ROW("tls-nodes", SETTING_CHOICE, AT(gateway.has_tls_to_nodes), "no", 0, 0, yes_choices, "yes|no",

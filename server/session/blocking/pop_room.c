@@ -11,11 +11,13 @@
 enum {
     MEMORY_PARTS = 16,    /* of request-memory */
     UNREAD_MS_MAX = 2000, /* that others wait for a worker who takes nothing of its job */
+    SLOW_MS_MAX = 5000,   /* ... and for one who takes it slowly */
     LOOK_MS = 100,
 };
 
 struct pop_room {
     uint64_t look_ms; /* 0: nobody waits for room */
+    uint64_t full_ms; /* since when they do */
     bool is_overdue;  /* the last look has found such a worker */
 };
 
@@ -40,7 +42,7 @@ bool pop_room_holds(struct replica *replica)
     const bool holds =
         pop_room_is_full(replica) && (replica_leads(replica) || replica_has_fresh_leader(replica));
     if (holds && room->look_ms == 0) {
-        *room = (struct pop_room){.look_ms = replica->now_ms + LOOK_MS};
+        *room = (struct pop_room){.look_ms = replica->now_ms + LOOK_MS, .full_ms = replica->now_ms};
     }
     return holds;
 }
@@ -51,7 +53,8 @@ static void cut_off_stuck_workers(struct replica *replica, struct pop_room *room
     bool has_one = false;
     FOR_EACH_CLIENT (client, replica) {
         if (client->tells_of_sent && client->output_counted > 0 &&
-            replica_client_takes_nothing_ms(replica, client) >= UNREAD_MS_MAX) {
+            (replica_client_takes_nothing_ms(replica, client) >= UNREAD_MS_MAX ||
+             replica->now_ms - room->full_ms >= SLOW_MS_MAX)) {
             has_one = true;
             if (room->is_overdue) {
                 replica_client_cut_off(replica, client);

@@ -178,6 +178,20 @@ static const char *refuse_exec(struct replica *replica, struct replica_client *c
     return buffer;
 }
 
+/* The client's own bytes have a limit of their own, which may be higher. Each client keeps a small share, so
+ * that one large transaction does not fail all others. */
+static bool lacks_room_to_queue(const struct replica *replica, const struct replica_client *client,
+                                const struct command *command, const struct argument *arguments,
+                                uint32_t count)
+{
+    const uint64_t limit = replica->options.pending_bytes_max;
+    const uint16_t opcode = command->opcode;
+    return replica->sessions->gathered_bytes - client->gathered_counted > limit && opcode != OPCODE_exec &&
+           opcode != OPCODE_discard && opcode != OPCODE_reset && opcode != OPCODE_quit &&
+           client->gathered_counted + command_codec_size(arguments + 1, count - 1) >
+               limit / 4 / replica->sessions->clients_count;
+}
+
 /* The text of an error, "+OK" and the like, NULL: it is carried out; or COMES_AGAIN. */
 static const char *judge(struct replica *replica, struct replica_client *client,
                          const struct command *command, const struct argument *arguments, uint32_t count,
@@ -192,9 +206,7 @@ static const char *judge(struct replica *replica, struct replica_client *client,
         return command != NULL && command->opcode == OPCODE_exec ? refuse_exec(replica, client, error, buffer)
                                                                  : error;
     }
-    /* The client's own bytes have a limit of their own, which may be higher. */
-    const bool is_full =
-        replica->sessions->gathered_bytes - client->gathered_counted > replica->options.pending_bytes_max;
+    const bool is_full = lacks_room_to_queue(replica, client, command, arguments, count);
     if (is_full && command->opcode == OPCODE_watch && !client->transaction.is_open) {
         error = "ERR too much waits for EXEC on this node: no more keys are watched";
     } else if (is_full && client->transaction.is_open) {

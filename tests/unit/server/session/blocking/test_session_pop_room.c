@@ -96,12 +96,33 @@ static void waiting_commands_have_a_limit_too(void **state)
     cluster_destroy(cluster);
 }
 
+static void a_worker_that_reads_slowly_does_not_hold_up_others_for_long(void **state)
+{
+    struct cluster *cluster = create_tight(state, 5);
+    struct cluster_node *node = cluster_follower(cluster, 0);
+    struct cluster_client *slow = waiting(node, "BLMPOP 0 1 q LEFT COUNT 2"),
+                          *next = waiting(node, "BLPOP q 0");
+    slow->takes_output = false;
+    push_jobs(cluster, "3");
+    for (int second = 0; second < 6 && slow->client != NULL; second++) {
+        cluster_run(cluster, 1000);
+        assert_true(second >= 4 || !slow->ended_by_node);
+        if (slow->client != NULL) {
+            replica_client_sent(node->replica, slow->client, 10);
+        }
+    }
+    assert_true(slow->ended_by_node && strlen(cluster_received(next)) > JOB_BYTES);
+    pipeline(cluster, LINES("LLEN q", "DEL q"), ":2\r\n:1\r\n");
+    end_with(cluster, "");
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(all_groups_get_an_entry_one_after_the_other),
         cmocka_unit_test(a_worker_that_reads_nothing_holds_up_only_its_node_and_not_for_long),
         cmocka_unit_test(a_worker_that_reads_late_keeps_its_job_if_nobody_waits),
+        cmocka_unit_test(a_worker_that_reads_slowly_does_not_hold_up_others_for_long),
         cmocka_unit_test(waiting_commands_have_a_limit_too),
     };
     return cmocka_run_group_tests(tests, NULL, NULL) +
