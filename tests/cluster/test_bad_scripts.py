@@ -1,11 +1,12 @@
 """Scripts that would hold up or bring down a server: their client gets an error, the others go on, and nothing of it stays."""
 
+import select
 import threading
 
 import pytest
 
 from kvd_cluster import PATIENCE, Cluster, free_ports, release_ports
-from resp import Connection, ErrorReply
+from resp import Connection, ErrorReply, encode_command
 
 ENDLESS = "while true do end"
 STOPPED = {
@@ -21,7 +22,7 @@ FAILED = {
     "string.rep": "return string.rep('x', 1e9)",
     "recursion": "local function f() return 1 + f() end return f()",
     "recursion in C": "local f f = function() return string.gsub('a', 'a', f) end return f()",
-    "large reply": "local x = string.rep('x', 1e7) return {x, x, x, x, x, x}",
+    "large reply": "local x = string.rep('x', 3e7) return {x, x, x, x, x, x}",
     "nested reply": "local t = {} for i = 1, 40 do t = {t, t} end return t",
 }
 
@@ -33,7 +34,7 @@ def cluster():
     def configure(cluster):
         for node, port in zip(cluster.nodes, ports):
             node.settings["plain-listen"] = "127.0.0.1:%d" % port
-            node.settings["script-timeout"] = "300ms"
+            node.settings.update({"script-timeout": "300ms", "request-memory": "4GiB"})
 
     with Cluster(configure=configure) as cluster:
         cluster.wait_for_leader().command("SET", "large", b"x" * 8000000)
@@ -63,6 +64,18 @@ def test_a_bad_script_leaves_nothing_behind(cluster):
                 assert connection.command("EXISTS", "bad") == 0, name
         assert here.command("STRLEN", "large") == 8000000
     assert cluster.find_leader() is leader
+
+
+def test_a_string_of_hundreds_of_megabytes_holds_up_nobody(cluster):
+    leader = cluster.wait_for_leader()
+    with connect(leader) as script, connect(leader) as other:
+        assert other.command("CONFIG", "SET", "script-timeout", "60s") == "OK"
+        script.send_raw(encode_command("EVAL", "return #string.rep('x', 2e8)", 0))
+        answered = 0
+        while not select.select([script.socket], [], [], 0)[0]:
+            answered += other.command("PING") == "PONG"
+        assert other.command("CONFIG", "SET", "script-timeout", "300ms") == "OK"
+        assert answered > 10 and script.read_reply()
 
 
 def test_many_clients_with_endless_scripts_do_not_stop_the_others(cluster):

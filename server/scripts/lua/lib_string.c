@@ -13,6 +13,7 @@
 
 static int string_rep(lua_State *L)
 {
+    enum { PART_BYTES = 4 * 1024 * 1024, BYTES_PER_STEP = 1024 };
     size_t size;
     const char *text = luaL_checklstring(L, 1, &size);
     int times = luaL_checkint(L, 2);
@@ -21,8 +22,10 @@ static int string_rep(lua_State *L)
         size_t all = size > UINT32_MAX ? SIZE_MAX : size * (size_t)times;
         uint8_t *to = script_scratch_reserve(L, all);
         memcpy(to, text, size);
-        for (size_t done = size; done < all; done *= 2) {
-            memcpy(to + done, to, done < all - done ? done : all - done);
+        for (size_t done = size, part = size; done < all; done += part) {
+            part = done < PART_BYTES ? done : part;
+            memcpy(to + done, to, part < all - done ? part : all - done);
+            script_steps_spend(L, part / BYTES_PER_STEP);
         }
         byte_buffer_commit(result, all);
     }

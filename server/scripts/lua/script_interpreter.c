@@ -18,6 +18,19 @@
 /* Copying so many bytes takes milliseconds, and Lua can do it in one instruction. */
 enum { LARGE_BLOCK_BYTES = 64 * 1024, LARGE_BYTES_BETWEEN_QUESTIONS = 16 * 1024 * 1024 };
 
+/* The first write to each page is the slowest part of that. Here the host can pause. If it says no, the next
+ * instruction hears it again. */
+static void touch_pages(struct script_machine *machine, volatile uint8_t *bytes, size_t size)
+{
+    enum { PAGE_BYTES = 4096, PART_BYTES = 4 * 1024 * 1024 };
+    for (size_t at = 0; at < size; at += PAGE_BYTES) {
+        bytes[at] = 0;
+        if (at % PART_BYTES == 0) {
+            (void)machine->host->may_go_on(machine->host->context, machine->steps);
+        }
+    }
+}
+
 static void *allocate_for_lua(void *context, void *block, size_t old_bytes, size_t new_bytes)
 {
     struct script_machine *machine = context;
@@ -28,7 +41,12 @@ static void *allocate_for_lua(void *context, void *block, size_t old_bytes, size
             script_steps_interrupt(machine);
         }
     }
-    return script_heap_resize(&machine->heap, block, old_bytes, new_bytes);
+    uint8_t *resized = script_heap_resize(&machine->heap, block, old_bytes, new_bytes);
+    if (resized != NULL && machine->running != NULL &&
+        new_bytes >= old_bytes + LARGE_BYTES_BETWEEN_QUESTIONS) {
+        touch_pages(machine, resized + old_bytes, new_bytes - old_bytes);
+    }
+    return resized;
 }
 
 /* Everything that runs is protected, so this is a fault of ours. */

@@ -308,11 +308,12 @@ void script_calls_begin(struct replica *replica, struct replica_client *client)
     script_output_clear(&scripting->writes);
 }
 
-/* Lua may need four times its limit (script_host.h). Small nodes count on scripts that need less. */
+/* Lua may need four times its limit (script_host.h). Small nodes count on scripts that need less. Large ones
+ * stop at a size that Lua can copy or collect between two heartbeats: it cannot pause in that. */
 static uint64_t find_lua_bytes_max(uint64_t request_bytes_max)
 {
-    enum { USUAL_BYTES = 64 * 1024 * 1024 };
-    return max_u64(min_u64(request_bytes_max, USUAL_BYTES), request_bytes_max / 4);
+    enum { USUAL_BYTES = 64 * 1024 * 1024, BYTES_MAX = 288 * 1024 * 1024 };
+    return max_u64(min_u64(request_bytes_max, USUAL_BYTES), min_u64(request_bytes_max / 4, BYTES_MAX));
 }
 
 struct script_host script_calls_host(struct scripting *scripting)
