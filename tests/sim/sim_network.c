@@ -247,10 +247,12 @@ static void refuse(struct link *link, struct sim_node *node, const struct sim_no
 /* One of the two connections is gone (see bus_guest.c). */
 static void tell_unreachable(struct sim_node *node, const struct sim_node *other)
 {
-    const struct link *own = get_link(node->sim, node->number, other->number);
     replica_on_peer_unreachable(node->replica, other->id);
-    if (own->connected) {
-        replica_on_peer_connected(node->replica, other->id, &own->answer);
+    for (uint32_t i = 0; i < node->sim->nodes_count; i++) { /* `other` may be the twin of whom it dialled */
+        const struct link *own = get_link(node->sim, node->number, i);
+        if (node->sim->nodes[i]->id == other->id && own->connected) {
+            replica_on_peer_connected(node->replica, other->id, &own->answer);
+        }
     }
 }
 
