@@ -48,6 +48,7 @@ enum {
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
     COMMAND_RULES_VERSION_OF_BUDGETS = 10, /* room for replies of pops; the least memory; 8 MiB of WATCH */
+    COMMAND_RULES_VERSION_OF_POLLING = 10, /* tickets that outlive a timeout */
     COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
     COMMAND_RULES_VERSION_OF_TICKET_USERS = 10, /* a blocking pop names its user */
     COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10, /* the row of scripts has those of EVAL apart */
@@ -276,10 +277,13 @@ struct command_context {
          * thrown away, and the read waits. */
         bool met_due_key;
         struct reply_stream *stream; /* see large_replies.h; NULL: the reply is kept whole */
-        bool touches_nothing;        /* CLIENT NO-TOUCH */
-        bool has_sent;               /* out: a part of its reply has left */
-        bool is_stopped_by_watch;    /* out: it is a transaction, and none of its commands has run */
-        bool is_ahead_of_map; /* out: it met one that has by log_time_ms, and not by the map's log time */
+        /* Whether this consumer asks again and again; NULL: that is not known here. */
+        bool (*is_polling)(const struct command_context *context, const struct argument *key,
+                           struct argument group, struct argument consumer);
+        bool touches_nothing;     /* CLIENT NO-TOUCH */
+        bool has_sent;            /* out: a part of its reply has left */
+        bool is_stopped_by_watch; /* out: it is a transaction, and none of its commands has run */
+        bool is_ahead_of_map;     /* out: it met one that has by log_time_ms, and not by the map's log time */
     } read;
 
     /* Whoever runs a write as a read, to see whether it changes anything. */

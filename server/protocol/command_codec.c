@@ -172,3 +172,12 @@ struct lane_mark command_codec_mark(const uint8_t *encoded)
     }
     return mark;
 }
+
+void command_codec_raise_flight(uint8_t *encoded, uint64_t flight)
+{
+    struct lane_mark mark = command_codec_mark(encoded);
+    if (mark.gateway != 0 && mark.flight < flight) {
+        mark.flight = flight;
+        memcpy(encoded + command_codec_whole_size(encoded) - sizeof mark, &mark, sizeof mark);
+    }
+}

@@ -53,6 +53,8 @@ struct argument command_codec_first_argument(const uint8_t *encoded);
 void command_codec_add_mark(uint8_t *encoded, const struct lane_mark *mark);
 /* Of a command that was read or written. Zeros if it has none. */
 struct lane_mark command_codec_mark(const uint8_t *encoded);
+/* Its mark, if it has one, gets this flight unless it has a later one. */
+void command_codec_raise_flight(uint8_t *encoded, uint64_t flight);
 
 static inline size_t command_codec_mark_size(const struct lane_mark *mark)
 {

@@ -53,7 +53,7 @@ enum pop_admission hand_over_admit(struct waiters *waiters, struct command_conte
 }
 
 /* A pop that finds nothing has been ready to take an item. So it claims one for an older waiter of its
- * process. */
+ * process. Whether one that polls still asks, only a report can tell. */
 static void claim_oldest_offer(struct waiters *waiters, struct pop_process *process)
 {
     struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
@@ -63,7 +63,7 @@ static void claim_oldest_offer(struct waiters *waiters, struct pop_process *proc
     assert(offered->state == POP_OFFERED);
     struct pop_content content;
     waiters_read(offered, &content);
-    if (!content.is_once) {
+    if (!content.is_once && !content.news.polls) {
         process->seen = max_u64(process->seen, offered->taken);
         waiters_set_state(waiters, offered, &content, POP_CLAIMED, NULL);
         waiters->note_ticket(waiters->listener, content.ticket);

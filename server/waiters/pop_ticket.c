@@ -33,6 +33,7 @@ static size_t write_rest(uint8_t *ticket, const struct ticket_news *news)
     }
     assert(name.size <= POP_TICKET_NAME_BYTES_MAX);
     storage_put_u32(ticket + POP_TICKET_BYTES, news->room_bytes);
+    ticket[POP_TICKET_LOGIN_AT - 1] = news->polls;
     ticket[POP_TICKET_LOGIN_AT] = (uint8_t)news->login.kind;
     if (name.size > 0) {
         memcpy(ticket + POP_TICKET_LOGIN_AT + 1, name.bytes, name.size);
@@ -87,6 +88,7 @@ static struct ticket_news read_news(const uint8_t *ticket, size_t size)
         news.protocol = ticket[33] == 3 ? 3 : 2;
         news.node_id = storage_get_u64(ticket + 34);
         news.room_bytes = size < POP_TICKET_LOGIN_AT ? 0 : storage_get_u32(ticket + POP_TICKET_BYTES);
+        news.polls = size >= POP_TICKET_LOGIN_AT && ticket[POP_TICKET_LOGIN_AT - 1] != 0;
     }
     return news;
 }

@@ -1,7 +1,7 @@
 /* pop_ticket.h: a blocking command as it goes into the log, with its ticket (blocking_pop.h).
  *
  * The ticket's size tells its form. Numbers are little-endian:
- * - from rules version 10 on: that of version 9 | u32 room | u8 kind of login | the user's name;
+ * - from rules version 10 on: that of version 9 | u32 room | u8 polls | u8 kind of login | the user's name;
  * - under version 9: u64 process id | u64 number | u64 led_term | u64 confirmed |
  *   u8 puts_back | u8 protocol | u64 node id;
  * - under version 8: u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 puts_back. Without a
@@ -19,7 +19,7 @@
 
 enum {
     POP_TICKET_BYTES = 42,
-    POP_TICKET_LOGIN_AT = 46,
+    POP_TICKET_LOGIN_AT = 47,
     POP_TICKET_V8_BYTES = 33,
     POP_TICKET_NAME_BYTES_MAX = 510
 };
@@ -50,6 +50,7 @@ struct ticket_news {
     uint64_t confirmed; /* the number of an earlier ticket whose reply has left; 0: none */
     /* From version 10 on, else 0: */
     uint32_t room_bytes;       /* for the replies that the table holds for its process */
+    bool polls;                /* it may stay in line for later requests of its client */
     struct ticket_login login; /* only to write it: see pop_ticket_login() */
     /* Under version 8: */
     uint64_t left_ms;        /* that its client may still wait */

@@ -41,6 +41,12 @@ void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t n
     byte_buffer_append(bytes, ticket, sizeof ticket);
 }
 
+void settlement_add_flight(struct byte_buffer *bytes, uint64_t number, uint64_t flight)
+{
+    settlement_add(bytes, TICKET_RESUMED, number);
+    settlement_add(bytes, TICKET_OPEN, flight);
+}
+
 /* ---- waiters that leave ---- */
 
 static void add_leaver(struct settling *settling, const struct pop_waiter *waiter, enum ticket_fate fate)
@@ -155,11 +161,26 @@ static void apply_fate(struct settling *settling, uint8_t fate, uint64_t number)
     }
 }
 
+static void apply_flight(const struct settling *settling, uint64_t number, uint64_t flight)
+{
+    struct pop_waiter *waiter =
+        waiters_find(settling->waiters, (struct ticket){settling->process_id, number});
+    if (waiter != NULL && waiter->state != POP_CLAIMED) {
+        command_codec_raise_flight(waiter->encoded, flight);
+    }
+}
+
 static void apply_report(struct settling *settling, const struct argument *report)
 {
     for (size_t at = SETTLEMENT_HEAD_BYTES; at + SETTLEMENT_TICKET_BYTES <= report->size;
          at += SETTLEMENT_TICKET_BYTES) {
-        apply_fate(settling, report->bytes[at], storage_get_u64(report->bytes + at + 1));
+        const uint64_t number = storage_get_u64(report->bytes + at + 1);
+        if (report->bytes[at] == TICKET_RESUMED && report->size - at >= 2 * (size_t)SETTLEMENT_TICKET_BYTES) {
+            at += SETTLEMENT_TICKET_BYTES;
+            apply_flight(settling, number, storage_get_u64(report->bytes + at + 1));
+        } else {
+            apply_fate(settling, report->bytes[at], number);
+        }
     }
     remove_leavers(settling);
     struct pop_process *process;

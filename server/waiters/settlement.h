@@ -25,6 +25,9 @@ enum ticket_fate {
     TICKET_CONFIRMED, /* its reply has left */
     TICKET_ABANDONED, /* its reply will never leave: its items go back */
     TICKET_WITHDRAWN, /* the same, and its client may have been told nil: a claimed move is undone, too */
+    /* From rules version 10 on. A later flight of its gateway has resumed it. The next item is TICKET_OPEN, with
+     * the number of that flight. */
+    TICKET_RESUMED,
 };
 
 enum { SETTLEMENT_HEAD_BYTES = 17, SETTLEMENT_TICKET_BYTES = 9 };
@@ -33,6 +36,7 @@ enum { SETTLEMENT_HEAD_BYTES = 17, SETTLEMENT_TICKET_BYTES = 9 };
 void settlement_begin(struct byte_buffer *bytes, enum settlement_kind kind, uint64_t process_id,
                       uint64_t sequence);
 void settlement_add(struct byte_buffer *bytes, enum ticket_fate fate, uint64_t number);
+void settlement_add_flight(struct byte_buffer *bytes, uint64_t number, uint64_t flight);
 
 /* `term` is that of its entry. hand_over_serve() follows. Returns how many items were put back. */
 uint64_t settlement_apply(struct waiters *waiters, const struct command_context *context, uint64_t term);

@@ -2,6 +2,7 @@
 #include "waiting_lines.h"
 
 #include "allocate.h"
+#include "node_bytes.h"
 #include "storage_hash.h"
 
 #include <assert.h>
@@ -63,6 +64,24 @@ static void insert(struct waiting_line *line, struct waiting_place *place)
     TAILQ_INSERT_BEFORE(later, place, of_line);
 }
 
+static uint64_t hash_consumer(const struct waiting_lines *lines, struct argument consumer)
+{
+    return storage_hash_chain(lines->seed, consumer.bytes, consumer.size) | 1;
+}
+
+bool waiting_lines_have_poller(const struct waiting_lines *lines, uint8_t database,
+                               const struct argument *key, struct argument group, struct argument consumer)
+{
+    const uint64_t poller = hash_consumer(lines, consumer);
+    const struct waiting_line *line = waiting_lines_of_key(lines, database, key);
+    const struct waiting_place *place = line == NULL ? NULL : TAILQ_FIRST(&line->places);
+    while (place != NULL &&
+           (place->member->poller != poller || argument_compare(place->member->wish.group, group) != 0)) {
+        place = TAILQ_NEXT(place, of_line);
+    }
+    return place != NULL;
+}
+
 void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,
                         const struct pop_content *content)
 {
@@ -72,6 +91,8 @@ void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,
     member->places_count = pop->keys_count + (content->is_once ? 1 : 0);
     member->places = allocate(member->places_count * sizeof *member->places + group.size);
     member->wish = content->read.wish;
+    member->poller =
+        content->news.polls && content->read.has_group ? hash_consumer(lines, content->read.consumer) : 0;
     if (group.size > 0) {
         member->wish.group.bytes = memcpy(member->places + member->places_count, group.bytes, group.size);
     }

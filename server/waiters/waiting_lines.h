@@ -35,6 +35,7 @@ struct line_member {
     struct waiting_place *places; /* NULL: it stands in no line */
     uint32_t places_count;
     struct stream_wish wish; /* of XREADGROUP, while it has places */
+    uint64_t poller;         /* ... and the hash of its consumer, if its ticket polls; else 0 */
     struct hash_link link;
     TAILQ_ENTRY(line_member) of_all;
 };
@@ -54,6 +55,10 @@ void waiting_lines_add(struct waiting_lines *lines, struct line_member *member);
 void waiting_lines_remove(struct waiting_lines *lines, struct line_member *member);
 /* NULL: there is none. */
 struct line_member *waiting_lines_find(const struct waiting_lines *lines, struct ticket ticket);
+
+/* True: this consumer waits for the stream with a ticket that polls. */
+bool waiting_lines_have_poller(const struct waiting_lines *lines, uint8_t database,
+                               const struct argument *key, struct argument group, struct argument consumer);
 
 /* Gives it a place in the line of each key, and of the token of ONCE. */
 void waiting_lines_join(struct waiting_lines *lines, struct line_member *member,

@@ -1,6 +1,7 @@
 """No fault of a node shows through a gateway. tests/proofs/test_gateway_faults.py repeats these many times."""
 
 import os
+import re
 import socket
 import time
 
@@ -216,6 +217,29 @@ def test_blocked_clients_miss_nothing(lossy):
         assert worker.read_reply() == [b"jobs", b"1"]
         assert reader.read_reply() == consumer.read_reply() == [[b"s", [[b"1-1", [b"f", b"v"]]]]]
         wait_until(lambda: leader.command("LRANGE", "left", 0, -1) == [b"1", b"2"], 10, "the job to go back")
+        assert leader.command("LRANGE", "jobs", 0, -1) == [b"2"]
+
+
+def test_a_worker_that_polls_writes_nothing_and_loses_no_job(lossy):
+    gateway, proxy, leader = lossy
+    poll = ("BLPOP", "jobs", 0.7)
+
+    def applied():
+        return re.search(rb"applied_index:(\d+)", leader.command("RAFT", "STATUS"))[1]
+
+    def writes_nothing():
+        before = applied()
+        return [worker.command(*poll) for _ in range(4)] == [None] * 4 and applied() == before
+    with gateway.connect() as worker:
+        assert any(writes_nothing() for _ in range(5))
+        worker.send(*poll)
+        wait_until_blocked(proxy.node, 1)
+        gateway.command("PING")
+        proxy.loses_replies = True
+        leader.command("RPUSH", "jobs", 1, 2)
+        wait_until_blocked(proxy.node, 0)
+        proxy.cut()
+        assert worker.read_reply() == [b"jobs", b"1"]
         assert leader.command("LRANGE", "jobs", 0, -1) == [b"2"]
 
 

@@ -104,6 +104,11 @@ static bool all_are_idle(const struct sim *sim)
     return true;
 }
 
+static bool polls(const struct application *it)
+{
+    return it->key > 0 && (uint64_t)it->key <= it->caller.sim->knobs.pollers;
+}
+
 static void plan_next(struct application *it, struct sim *sim)
 {
     struct sim_applications *all = sim->applications;
@@ -114,7 +119,9 @@ static void plan_next(struct application *it, struct sim *sim)
     if (!sim_caller_connect(&it->caller, true)) {
         return;
     }
-    if (all->phase == WORKING) {
+    if (all->phase == WORKING && polls(it)) {
+        plan(it, JOB, it->key % 2 == 0 ? "BLPOP qjobs 0.02" : "BLMOVE qjobs qtaken LEFT LEFT 0.05");
+    } else if (all->phase == WORKING) {
         for (uint64_t left = sim_random_between(&sim->random, 1, 5); left > 0; left--) {
             plan_any(it, sim);
         }

@@ -80,6 +80,8 @@ SIM_KNOB(plain_workers_percent, 100, 30, 90, 500, "of their connections and thos
 SIM_KNOB(push_ms, 60, 10, 600, 700, "mean pause of a pusher")
 SIM_KNOB(worker_breaks_percent, 0, 5, 60, 700, "items before which a worker leaves or is unblocked")
 SIM_KNOB(tight_pops, 0, 1, 1, 200, "1: the table of waiters holds one reply for each node at a time")
+SIM_KNOB(pollers, 0, 1, 6, 300,
+         "so many of the applications behind gateways only ask for jobs, again and again")
 SIM_KNOB(doubts, 0, 1, 1, 300, "1: pops-in-doubt put-back; and a node is killed while it answers a worker")
 SIM_KNOB(old_rules, 0, 1, 1, 200, "1: without subscribers, nodes know only rules version 8")
 

@@ -169,7 +169,8 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
         table->all[table->count++] = waiter;
     }
     struct sim_waiter *offered = oldest_offer(table, waiter.ticket.process_id);
-    if (waiter.state == POP_WAITING && offered != NULL && !is_late(offered) && !offered->is_once) {
+    if (waiter.state == POP_WAITING && offered != NULL && !is_late(offered) && !offered->is_once &&
+        !offered->news.polls) {
         note_seen(table, waiter.ticket.process_id, offered->taken);
         claim(table, offered);
     }
@@ -279,7 +280,9 @@ static void follow_report(struct sim_waiters *table, uint64_t process_id, uint64
     struct sim_waiter *waiter;
     for (size_t at = SETTLEMENT_HEAD_BYTES; at < report->size; at += SETTLEMENT_TICKET_BYTES) {
         waiter = find(table, process_id, storage_get_u64(report->bytes + at + 1));
-        if (report->bytes[at] < TICKET_ABANDONED) {
+        if (report->bytes[at] == TICKET_RESUMED) {
+            at += SETTLEMENT_TICKET_BYTES;
+        } else if (report->bytes[at] < TICKET_ABANDONED) {
             remove_in_state(table, waiter, report->bytes[at] == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING);
         } else if (waiter != NULL) {
             waiter->is_chosen = true;

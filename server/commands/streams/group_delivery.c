@@ -190,6 +190,18 @@ bool group_delivery_is_due(const struct command_context *cause, uint8_t database
             stream_idle_pendings(&open.it, &group, wish->claim_idle_ms, look.log_time_ms).count > 0);
 }
 
+bool group_delivery_has_consumer(const struct command_context *cause, uint8_t database,
+                                 const struct argument *key, const struct stream_read *read)
+{
+    const struct command_call call = {.command = command_by_opcode(COMMAND_OPCODE_READ_TRANSACTION),
+                                      .database = database};
+    struct command_context look = command_call_caused_by(cause, &call, NULL);
+    struct stream_group group;
+    OPEN_STREAM(open);
+    return open_stream_begin(&open, &look, key) && stream_find_group(&open.it, read->wish.group, &group) &&
+           stream_find_consumer(&open.it, &group, read->consumer, &(struct stream_consumer){0});
+}
+
 bool group_delivery_undo(struct stream *stream, struct stream_group *group, const struct stream_read *read,
                          struct stream_id id)
 {

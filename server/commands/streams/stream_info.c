@@ -70,6 +70,16 @@ static void xinfo_groups(struct command_context *context)
     }
 }
 
+/* The requests of one that polls do not reach the log. */
+static uint64_t seen_ms(const struct open_stream *open, const struct stream_group *group,
+                        const struct stream_consumer *consumer)
+{
+    struct command_context *context = open->context;
+    const bool polls = context->read.is_polling != NULL &&
+                       context->read.is_polling(context, open->key.key, group->name, consumer->name);
+    return polls ? stream_now_ms(context) : consumer->seen_ms;
+}
+
 static void xinfo_consumers(struct command_context *context)
 {
     struct stream_group group;
@@ -84,7 +94,7 @@ static void xinfo_consumers(struct command_context *context)
     while (items_may_go_on(context) && stream_next_consumer(&open.it, &left, &consumer)) {
         begin_named(context, 4, consumer.name);
         tell_number(context->reply, "pending", stream_pendings(&open.it, &group, consumer.number).count);
-        tell_number(context->reply, "idle", now_ms - min_u64(consumer.seen_ms, now_ms));
+        tell_number(context->reply, "idle", now_ms - min_u64(seen_ms(&open, &group, &consumer), now_ms));
         tell_number(context->reply, "inactive",
                     consumer.active_ms == 0 ? UINT64_MAX : now_ms - min_u64(consumer.active_ms, now_ms));
     }
@@ -131,7 +141,8 @@ static void tell_whole_group(struct open_stream *open, const struct stream_group
     struct stream_range left = begin_array(context, stream_consumers(&open->it, group));
     while (items_may_go_on(context) && stream_next_consumer(&open->it, &left, &consumer)) {
         begin_named(context, 5, consumer.name);
-        tell_number(context->reply, "seen-time", stream_wall_clock_ms(context, consumer.seen_ms));
+        tell_number(context->reply, "seen-time",
+                    stream_wall_clock_ms(context, seen_ms(open, group, &consumer)));
         tell_number(context->reply, "active-time",
                     consumer.active_ms == 0 ? UINT64_MAX : stream_wall_clock_ms(context, consumer.active_ms));
         tell_number(context->reply, "pel-count", stream_pendings(&open->it, group, consumer.number).count);

@@ -212,6 +212,18 @@ static void release(struct gateway_table *table, uint32_t id, struct argument li
     }
 }
 
+bool gateway_table_keeps_any(const struct gateway_table *table, uint32_t id, struct argument releases)
+{
+    struct frame_release released;
+    while (frame_take_fixed(&releases, &released, sizeof released)) {
+        const struct kept_flight *flight = find_flight(table, id, (uint16_t)released.lane);
+        if (flight != NULL && flight->number <= released.flight) {
+            return true;
+        }
+    }
+    return false;
+}
+
 uint32_t gateway_table_change(struct gateway_table *table, struct argument change)
 {
     struct gateway_record record;

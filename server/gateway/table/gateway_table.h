@@ -79,6 +79,9 @@ struct known_gateway *gateway_table_add(struct gateway_table *table, const struc
 /* Returns the id of a gateway whose earlier generations it has ended, or 0. */
 uint32_t gateway_table_change(struct gateway_table *table, struct argument change);
 
+/* False: to release these would change nothing. */
+bool gateway_table_keeps_any(const struct gateway_table *table, uint32_t id, struct argument releases);
+
 /* The fence. False: the gateway has moved on, and the command must not run. */
 bool gateway_table_admits(const struct gateway_table *table, const struct lane_mark *mark);
 /* The command has run. An empty reply counts as dropped. Nothing happens without a mark, or a second time. */

@@ -3,6 +3,7 @@
 
 #include "copies.h"
 #include "minimum.h"
+#include "polling.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -44,15 +45,20 @@ void blocked_wake(struct blocked *blocked)
     }
 }
 
-void blocked_fall_asleep(struct blocked *blocked)
+void blocked_sleep_for_items(struct blocked *blocked)
 {
     struct replica *replica = blocked->client->replica;
     assert(!blocked->wait.is_asleep && blocked->wait.kind != WAITS_FOR_DISKS);
-    client_requeue_slot(replica, blocked->client, blocked->client->first_slot, NULL);
     blocked->wait.kind = WAITS_FOR_ITEMS;
     blocked->wait.is_asleep = true;
     replica->sessions->blocking->leads |= replica_leads(replica);
     blocked_sleep_on(blocked);
+}
+
+void blocked_fall_asleep(struct blocked *blocked)
+{
+    client_requeue_slot(blocked->client->replica, blocked->client, blocked->client->first_slot, NULL);
+    blocked_sleep_for_items(blocked);
 }
 
 void blocked_answer(struct replica_client *client, const struct byte_buffer *reply)
@@ -80,6 +86,7 @@ void blocked_time_out(struct replica_client *client)
     }
     struct reply reply = {client_reply_target(client, number), client->info.protocol};
     reply_null_array(&reply);
+    polling_note_timeout(blocked_of(client));
     statistics_note_done(client->replica, client_slot(client, number)->command);
     client_finish_slot(client->replica, client, number);
 }

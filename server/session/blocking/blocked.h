@@ -18,6 +18,8 @@ struct blocked {
     bool only_reads;           /* XREAD: see blocked_reads.h. It has no ticket */
     bool awaits_idle;          /* XREADGROUP CLAIM: time alone may give it entries */
     bool was_dropped;          /* from its lines, so it may have missed an item */
+    bool polls;                /* see polling.h */
+    uint64_t command_hash;     /* for that; 0: it cannot poll */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */
     struct turn *turn;         /* the same under rules version 8 (turns.h) */
     uint64_t index;            /* WAITS_FOR_DISKS: the entry that members are to have */
@@ -64,6 +66,8 @@ void blocked_look_at(struct blocked *blocked, uint64_t due_ms);
 void blocked_sleep_on(struct blocked *blocked);
 /* Its request begins again. */
 void blocked_wake(struct blocked *blocked);
+/* Its request stays in the queue. */
+void blocked_sleep_for_items(struct blocked *blocked);
 /* Its pop has found nothing. */
 void blocked_fall_asleep(struct blocked *blocked);
 

@@ -14,6 +14,7 @@
 #include "membership.h"
 #include "minimum.h"
 #include "monitors.h"
+#include "polling.h"
 #include "pop_room.h"
 #include "replica.h"
 #include "replica_state.h"
@@ -107,6 +108,15 @@ static bool begin_wait_for_items(struct replica *replica, struct replica_client 
     return true;
 }
 
+static void tell_monitors(struct replica *replica, const struct replica_client *client)
+{
+    const struct slot *slot = client_slot(client, client->first_slot);
+    const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
+    monitors_tell(
+        replica, client,
+        &(struct command_call){slot->command, sent->items, sent->count, client->info.selection.database});
+}
+
 /* A node that loads a snapshot, or is being removed, would take items that it does not get to see. */
 static bool can_apply_pops(const struct replica *replica)
 {
@@ -138,8 +148,14 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         replica->sessions->blocking->holds_pops = true;
         return BLOCKING_AWAITS_CLUSTER;
     }
+    if (polling_resume(blocked, call)) {
+        if (replica->has_monitors) {
+            tell_monitors(replica, client);
+        }
+        return BLOCKING_WAITS;
+    }
     if (pop_room_holds(replica)) {
-        return BLOCKING_AWAITS_ROOM;
+        return BLOCKING_WAITS;
     }
     struct ticket_news news;
     const uint64_t number = rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS
@@ -169,15 +185,6 @@ bool blocking_sleep(struct replica *replica, struct replica_client *client, uint
 }
 
 /* ---- what the log says --------------------------------------------------------------------------- */
-
-static void tell_monitors(struct replica *replica, const struct replica_client *client)
-{
-    const struct slot *slot = client_slot(client, client->first_slot);
-    const struct argument_list *sent = client_decode(replica, slot->command, slot->encoded);
-    monitors_tell(
-        replica, client,
-        &(struct command_call){slot->command, sent->items, sent->count, client->info.selection.database});
-}
 
 /* Such a reply is not kept among the waiters. It leaves as that of LPOP does. */
 static bool has_deferred_value(const struct replica *replica)

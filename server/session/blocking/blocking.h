@@ -16,7 +16,7 @@ enum blocking_step {
     BLOCKING_POPS,  /* `pop` is to be sent */
     BLOCKING_READS, /* it is to run as a read */
     BLOCKING_AWAITS_CLUSTER,
-    BLOCKING_AWAITS_ROOM, /* other clients of this node have to take their replies first */
+    BLOCKING_WAITS, /* it sleeps, or other clients of this node have to take their replies first */
 };
 
 /* The client's first request is one that may wait (pop_ticket_is_needed()). */

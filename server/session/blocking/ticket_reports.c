@@ -27,10 +27,11 @@ struct ticket_reports {
     struct hash_chains by_number;
     struct own_tickets confirmed, ended; /* not reported yet; `ended` has all other fates */
     struct own_tickets confirmed_on_way, ended_on_way;
-    uint64_t seen;       /* the sequence in the last report that has claimed */
-    uint64_t term;       /* of what is on its way */
-    uint64_t confirm_ms; /* when `confirmed` needs a report */
-    uint64_t again_ms;   /* when what is on its way is sent again; UINT64_MAX: never */
+    struct own_tickets kept; /* TICKET_OPEN, by `kept_until_ms` */
+    uint64_t seen;           /* the sequence in the last report that has claimed */
+    uint64_t term;           /* of what is on its way */
+    uint64_t confirm_ms;     /* when `confirmed` needs a report */
+    uint64_t again_ms;       /* when what is on its way is sent again; UINT64_MAX: never */
 };
 
 struct client_ticket_reports {
@@ -94,6 +95,51 @@ void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket,
     const uint64_t due_ms = replica->now_ms + (is_urgent ? CONFIRM_IN_DOUBT_MS : CONFIRM_MS);
     reports->confirm_ms = TAILQ_EMPTY(&reports->confirmed) ? due_ms : min_u64(reports->confirm_ms, due_ms);
     move_to(ticket, &reports->confirmed);
+}
+
+/* ---- between two requests ---- */
+
+void ticket_reports_keep(struct replica *replica, struct own_ticket *ticket, uint64_t until_ms)
+{
+    assert(ticket->is_in_line && ticket->fate == TICKET_OPEN);
+    ticket->blocked->ticket = NULL;
+    ticket->blocked = NULL;
+    ticket->kept_until_ms = until_ms;
+    move_to(ticket, &replica->sessions->ticket_reports->kept);
+}
+
+bool ticket_reports_has_kept(const struct replica *replica)
+{
+    return !TAILQ_EMPTY(&replica->sessions->ticket_reports->kept);
+}
+
+struct own_ticket *ticket_reports_find_kept(const struct replica *replica, uint64_t number)
+{
+    struct own_ticket *ticket = ticket_reports_find(replica, number);
+    return ticket != NULL && ticket->list == &replica->sessions->ticket_reports->kept ? ticket : NULL;
+}
+
+void ticket_reports_resume(struct own_ticket *ticket, struct blocked *blocked, uint64_t flight)
+{
+    assert(ticket->blocked == NULL && blocked->ticket == NULL);
+    move_to(ticket, NULL);
+    ticket->blocked = blocked;
+    ticket->flight = flight;
+    blocked->ticket = ticket;
+}
+
+static void withdraw_kept_until(struct replica *replica, uint64_t until_ms)
+{
+    struct own_ticket *first;
+    while ((first = TAILQ_FIRST(&replica->sessions->ticket_reports->kept)) != NULL &&
+           first->kept_until_ms <= until_ms) {
+        ticket_reports_set_fate(replica, first, TICKET_WITHDRAWN);
+    }
+}
+
+void ticket_reports_withdraw_kept(struct replica *replica)
+{
+    withdraw_kept_until(replica, UINT64_MAX);
 }
 
 /* ---- replies ---- */
@@ -189,7 +235,7 @@ uint64_t ticket_reports_take_confirmed(struct replica *replica)
     return first->link.hash;
 }
 
-static uint64_t deadline_ms(const struct replica *replica)
+static uint64_t report_ms(const struct replica *replica)
 {
     const struct ticket_reports *reports = replica->sessions->ticket_reports;
     if (reports->by_number.count == 0 || !settling_can_send(replica)) {
@@ -201,6 +247,27 @@ static uint64_t deadline_ms(const struct replica *replica)
         return replica->now_ms;
     }
     return min_u64(has_confirmed ? reports->confirm_ms : UINT64_MAX, again_ms(replica));
+}
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    const struct own_ticket *kept = TAILQ_FIRST(&replica->sessions->ticket_reports->kept);
+    return min_u64(kept == NULL ? UINT64_MAX : kept->kept_until_ms, report_ms(replica));
+}
+
+/* Nothing is claimed between two requests, and the reply of a gateway's client is kept for the right flight. */
+static void prepare_claims(struct replica *replica, struct byte_buffer *report)
+{
+    const struct pop_process *own = waiters_find_process(replica->waiters, replica->process_id);
+    for (const struct pop_waiter *offered = TAILQ_FIRST(&own->offers); offered != NULL;
+         offered = TAILQ_NEXT(offered, of_offers)) {
+        struct own_ticket *ticket = ticket_reports_find(replica, offered->member.ticket.number);
+        if (ticket != NULL && ticket->list == &replica->sessions->ticket_reports->kept) {
+            ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
+        } else if (ticket != NULL && ticket->flight != 0) {
+            settlement_add_flight(report, ticket->link.hash, ticket->flight);
+        }
+    }
 }
 
 static void add_all(struct byte_buffer *report, const struct own_tickets *list)
@@ -228,6 +295,9 @@ static void send_report(struct replica *replica)
     struct byte_buffer report = {0};
     reports->seen = claims ? replica->waiters->sequence : reports->seen;
     settlement_begin(&report, SETTLEMENT_REPORT, replica->process_id, claims ? reports->seen : 0);
+    if (claims) {
+        prepare_claims(replica, &report);
+    }
     if (repeats || claims) { /* nothing is claimed for those who have left, even if their report was lost */
         add_all(&report, &reports->ended_on_way);
     }
@@ -259,11 +329,12 @@ static void cut_off_slow_workers(struct replica *replica)
 static void tick(struct replica *replica)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
+    withdraw_kept_until(replica, replica->shutting_down ? UINT64_MAX : replica->now_ms);
     replica->sessions->has_leavers = false;
     if (reports->again_ms != UINT64_MAX && !awaits_log(replica)) {
         reports->again_ms = UINT64_MAX;
     }
-    if (deadline_ms(replica) <= replica->now_ms) {
+    if (report_ms(replica) <= replica->now_ms) {
         send_report(replica);
     }
     cut_off_slow_workers(replica);
@@ -327,6 +398,7 @@ bool ticket_reports_are_due(const struct replica *replica)
 static void start(struct replica *replica)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
+    TAILQ_INIT(&reports->kept);
     TAILQ_INIT(&reports->ended);
     TAILQ_INIT(&reports->ended_on_way);
     TAILQ_INIT(&reports->confirmed);
@@ -345,6 +417,7 @@ static void remove_all(struct replica *replica, struct own_tickets *list)
 static void destroy(struct replica *replica)
 {
     struct ticket_reports *reports = replica->sessions->ticket_reports;
+    remove_all(replica, &reports->kept);
     remove_all(replica, &reports->ended);
     remove_all(replica, &reports->ended_on_way);
     remove_all(replica, &reports->confirmed);
@@ -371,7 +444,8 @@ static void check(const struct replica *replica)
 {
     const struct ticket_reports *reports = replica->sessions->ticket_reports;
     const unsigned ended = 1u << TICKET_CANCELLED | 1u << TICKET_ABANDONED | 1u << TICKET_WITHDRAWN;
-    uint64_t count = check_list(replica, &reports->ended, ended) +
+    uint64_t count = check_list(replica, &reports->kept, 1u << TICKET_OPEN) +
+                     check_list(replica, &reports->ended, ended) +
                      check_list(replica, &reports->ended_on_way, ended) +
                      check_list(replica, &reports->confirmed, 1u << TICKET_CONFIRMED) +
                      check_list(replica, &reports->confirmed_on_way, 1u << TICKET_CONFIRMED);

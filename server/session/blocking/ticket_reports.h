@@ -23,6 +23,8 @@ struct own_ticket {
     uint64_t allowed_until;   /* ... so it gets only what was taken for it up to this sequence */
     enum ticket_fate fate;    /* with `blocked`: TICKET_OPEN or TICKET_CANCELLED. The others are final */
     uint64_t reply_end;       /* its reply has left when its client's sent_bytes have come so far */
+    uint64_t kept_until_ms;   /* if it is kept: then it is withdrawn */
+    uint64_t flight;          /* of a gateway, that has resumed it; 0: none */
     struct own_tickets *list; /* that it is on; NULL: none */
     TAILQ_ENTRY(own_ticket) of_list;
 };
@@ -37,6 +39,13 @@ const struct pop_waiter *ticket_reports_waiter(const struct replica *replica,
 void ticket_reports_set_fate(struct replica *replica, struct own_ticket *ticket, enum ticket_fate fate);
 /* Its reply, of this size, is the next one that the client gets. */
 void ticket_reports_await_socket(struct replica_client *client, struct own_ticket *ticket, size_t reply_size);
+/* It loses its request, and stays in line for the next one (polling.h). */
+void ticket_reports_keep(struct replica *replica, struct own_ticket *ticket, uint64_t until_ms);
+bool ticket_reports_has_kept(const struct replica *replica);
+struct own_ticket *ticket_reports_find_kept(const struct replica *replica, uint64_t number); /* NULL: none */
+void ticket_reports_resume(struct own_ticket *ticket, struct blocked *blocked, uint64_t flight);
+void ticket_reports_withdraw_kept(struct replica *replica);
+
 /* The number of a ticket that the next pop can confirm; 0: none. */
 uint64_t ticket_reports_take_confirmed(struct replica *replica);
 /* The sequence up to which this node's reports have claimed its offers. */

@@ -157,7 +157,8 @@ static void maybe_send_pong(struct gateway_link *link)
 static bool take_frame(struct gateway_link *link, struct frame frame)
 {
     if (frame.kind == FRAME_RELEASE && frame.body.size <= GATEWAY_CHUNK_BYTES) {
-        if (errands_left_count(link->client->replica) < ERRANDS_MAX) {
+        if (errands_left_count(link->client->replica) < ERRANDS_MAX &&
+            gateway_table_keeps_any(link->client->replica->gateways, link->is.id, frame.body)) {
             (void)change_table(link, GATEWAY_RELEASES, frame.body);
         }
     } else if (frame.kind == FRAME_LEAVE && !link->leaves) {

@@ -46,6 +46,7 @@
     ROW(turns)                                                                                               \
     ROW(lost_rights) /* before tickets follow a snapshot */                                                  \
     ROW(tickets)                                                                                             \
+    ROW(polling)                                                                                             \
     ROW(pop_room)                                                                                            \
     ROW(ticket_reports)
 

@@ -38,6 +38,7 @@
 #include "old_rights.h"
 #include "patience.h"
 #include "pause.h"
+#include "polling.h"
 #include "reads.h"
 #include "redirect.h"
 #include "replica_state.h"
@@ -299,7 +300,7 @@ static enum begin_result begin_blocking(struct replica *replica, const struct re
     if (step == BLOCKING_POPS) {
         return begin_write(replica, &(struct request){client, request->number, pop.call});
     }
-    return step == BLOCKING_IS_OVER ? BEGUN : step == BLOCKING_AWAITS_ROOM ? WAIT_ORDER : WAIT_LEADER;
+    return step == BLOCKING_IS_OVER ? BEGUN : step == BLOCKING_WAITS ? WAIT_ORDER : WAIT_LEADER;
 }
 
 static enum begin_result await_read_index(struct replica *replica, const struct request *request)
@@ -546,6 +547,7 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
         subscribers_hold(replica, request->client, request->call.command)) {
         return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
+    polling_note_request(request->client, &request->call);
     const bool has_order = client_slot(request->client, request->number)->has_order;
     const enum begin_result result = begin_by_kind(replica, request);
     if (has_order && request->number >= request->client->first_slot) {

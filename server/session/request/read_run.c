@@ -11,6 +11,7 @@
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
+#include "polling.h"
 #include "pubsub.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -112,6 +113,7 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .session.selection = &run->selection,
         .map = replica->map,
         .read.draws = &run->draws,
+        .read.is_polling = polling_has_consumer,
         .read.touches_nothing = client->info.no_touch,
         .write.may_block = client->wait != NULL,
         .write.has_waited = client_is_blocked(client),

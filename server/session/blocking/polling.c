@@ -1,0 +1,157 @@
+/* polling.c: see polling.h. */
+#include "polling.h"
+
+#include "clocks.h"
+#include "group_delivery.h"
+#include "map_pages.h"
+#include "replica_state.h"
+#include "rules.h"
+#include "storage_hash.h"
+#include "ticket_reports.h"
+
+enum { ASK_AGAIN_MS = 200 };
+
+/* Of the last command that timed out. */
+struct client_polling {
+    uint64_t command_hash, next_slot, timeout_ms;
+    uint64_t ticket; /* its number, if it was kept; else 0 */
+};
+
+/* The order of the keys does not count: Sidekiq shuffles them. Never 0. */
+static uint64_t hash_command(const struct replica *replica, const struct command_call *call,
+                             const struct blocking_pop *pop)
+{
+    const uint64_t seed = replica->process_id + call->command->opcode;
+    uint64_t of_keys = 0, of_rest = seed;
+    for (const struct argument *word = call->arguments + 1; word < call->arguments + call->count; word++) {
+        if (word >= pop->keys && word < pop->keys + pop->keys_count) {
+            of_keys += storage_hash_chain(seed, word->bytes, word->size);
+        } else {
+            of_rest = storage_hash_chain(of_rest, word->bytes, word->size);
+        }
+    }
+    return (of_keys ^ of_rest) | 1;
+}
+
+/* Otherwise it would get an error for a key's type, or make its consumer again. */
+static bool would_only_wait(struct replica *replica, const struct pop_content *content)
+{
+    const struct command_context now = {.map = replica->map, .log_time_ms = clocks_stamp_ms(replica)};
+    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(replica->map, &nobody_waits);
+    bool waits = true;
+    for (uint32_t i = 0; i < content->pop.keys_count && waits; i++) {
+        const struct argument *key = &content->pop.keys[i];
+        waits =
+            content->read.has_group
+                ? group_delivery_has_consumer(&now, content->database, key, &content->read)
+                : !map_look(replica->map, content->database, key->bytes, key->size, &(struct map_value){0});
+    }
+    (void)map_set_waiter(replica->map, before);
+    return waits && !nobody_waits.has_missed;
+}
+
+static bool may_resume(const struct blocked *blocked, const struct own_ticket *ticket,
+                       const struct pop_content *content)
+{
+    struct replica_client *client = blocked->client;
+    struct replica *replica = client->replica;
+    const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
+    return blocked->polls && waiter != NULL && waiter->state == POP_WAITING && !replica->is_within_entry &&
+           (client->info.is_plain || replica_leads(replica)) &&
+           client_mark(client, client->first_slot).place == command_codec_mark(waiter->encoded).place &&
+           would_only_wait(replica, content);
+}
+
+/* NULL: it has none, or not any more. */
+static struct own_ticket *take_kept(const struct replica_client *client)
+{
+    const uint64_t number = client->polling->ticket;
+    client->polling->ticket = 0;
+    return number == 0 ? NULL : ticket_reports_find_kept(client->replica, number);
+}
+
+bool polling_resume(struct blocked *blocked, const struct command_call *call)
+{
+    struct replica_client *client = blocked->client;
+    struct replica *replica = client->replica;
+    const struct client_polling *last = client->polling;
+    struct pop_content content = {.database = call->database};
+    if (blocked->ends_ms != UINT64_MAX && !transaction_is(call->command) &&
+        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_POLLING &&
+        pop_content_read_command(&content, call) == NULL) {
+        blocked->command_hash = hash_command(replica, call, &content.pop);
+        blocked->polls = blocked->command_hash == last->command_hash &&
+                         client->first_slot == last->next_slot &&
+                         blocked->wait.begun_ms <= last->timeout_ms + ASK_AGAIN_MS;
+    }
+    struct own_ticket *ticket = take_kept(client);
+    if (ticket == NULL) {
+        return false;
+    }
+    if (!may_resume(blocked, ticket, &content)) {
+        ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
+        return false;
+    }
+    ticket_reports_resume(ticket, blocked, client_mark(client, client->first_slot).flight);
+    blocked->wait.was_sent = true;
+    blocked_sleep_for_items(blocked);
+    return true;
+}
+
+bool polling_keep_ticket(struct blocked *blocked)
+{
+    struct replica_client *client = blocked->client;
+    struct replica *replica = client->replica;
+    struct own_ticket *ticket = blocked->ticket;
+    const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
+    if (!blocked->polls || blocked->unblocking != BLOCKED_GOES_ON || blocked_is_gone(client) ||
+        client->end_slot != client->first_slot + 1 || ticket->fate != TICKET_OPEN || ticket->is_revoked ||
+        waiter == NULL || waiter->state != POP_WAITING || replica->shutting_down ||
+        !(replica_leads(replica) || replica_has_fresh_leader(replica))) {
+        return false;
+    }
+    client->polling->ticket = ticket->link.hash;
+    ticket_reports_keep(replica, ticket, replica->now_ms + ASK_AGAIN_MS);
+    return true;
+}
+
+void polling_note_timeout(const struct blocked *blocked)
+{
+    struct client_polling *polling = blocked->client->polling;
+    polling->command_hash = blocked->command_hash;
+    polling->next_slot = blocked->client->first_slot + 1;
+    polling->timeout_ms = blocked->client->replica->now_ms;
+}
+
+static void withdraw_own(struct replica *replica, struct replica_client *client)
+{
+    struct own_ticket *ticket = take_kept(client);
+    if (ticket != NULL) {
+        ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
+    }
+}
+
+/* The withdrawals come before the write in the log, so it serves nobody who has stopped asking. */
+void polling_note_request(struct replica_client *client, const struct command_call *call)
+{
+    if (!ticket_reports_has_kept(client->replica) || client->kind == CLIENT_INTERNAL ||
+        pop_ticket_may_wait(call)) {
+        return;
+    }
+    if ((call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
+        ticket_reports_withdraw_kept(client->replica);
+    } else {
+        withdraw_own(client->replica, client);
+    }
+}
+
+bool polling_has_consumer(const struct command_context *context, const struct argument *key,
+                          struct argument group, struct argument consumer)
+{
+    return waiting_lines_have_poller(&context->session.handle->replica->waiters->lines, context->database,
+                                     key, group, consumer);
+}
+
+const struct feature polling_feature = {.client_bytes = sizeof(struct client_polling),
+                                        .close = withdraw_own,
+                                        .note_users = ticket_reports_withdraw_kept};

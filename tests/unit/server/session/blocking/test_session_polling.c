@@ -1,0 +1,157 @@
+/* test_session_polling.c: a worker that times out and asks again costs no write, and misses nothing. */
+#include "held_jobs.h"
+
+#define POLL "BLPOP q r 0.3"
+
+static uint64_t last_index(struct cluster *cluster)
+{
+    return raft_last_index(cluster_find_leader(cluster)->replica->raft);
+}
+
+static void time_out(struct cluster_client *worker, const char *line)
+{
+    cluster_send(worker, line);
+    cluster_expect_nothing(worker, 290);
+    cluster_expect(worker, NIL);
+}
+
+/* It has just got nil, and its ticket is in line. */
+static struct cluster_client *polling(struct cluster_node *node, const char *line)
+{
+    struct cluster_client *worker = connect_plain(node);
+    time_out(worker, line);
+    time_out(worker, line);
+    assert_true(waiters_are_in_line(node->replica->waiters));
+    return worker;
+}
+
+static void idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push(void **state)
+{
+    struct cluster *cluster = create(state, 1);
+    for (uint64_t id = 1; id <= 3; id++) {
+        struct cluster_client *worker = polling(cluster_node(cluster, id), POLL);
+        const uint64_t index = last_index(cluster);
+        for (int i = 0; i < 10; i++) {
+            time_out(worker, i % 2 == 0 ? POLL : "BLPOP r q 0.3");
+        }
+        assert_int_equal(last_index(cluster), index);
+        cluster_send(worker, POLL);
+        cluster_run(cluster, 10);
+        pipeline(cluster, LINES("RPUSH q a", "DEL q"), ":1\r\n:0\r\n");
+        cluster_expect(worker, POPPED("q", "a"));
+        cluster_run(cluster, 1500); /* its reply is confirmed */
+    }
+    end_with(cluster, "");
+}
+
+static void a_single_timeout_leaves_nothing_in_line(void **state)
+{
+    struct cluster *cluster = create(state, 2);
+    time_out(connect_plain(cluster_follower(cluster, 0)), POLL);
+    pipeline(cluster, LINES("RPUSH q a", "LLEN q"), ":1\r\n:1\r\n");
+    end_with(cluster, "a");
+}
+
+static void a_worker_that_stops_asking_takes_no_job(void **state)
+{
+    struct cluster *cluster = create(state, 3);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    (void)polling(leader, POLL);
+    pipeline(cluster, LINES("RPUSH q a", "DEL q"), ":1\r\n:1\r\n"); /* at its node, nothing is even held */
+    (void)polling(follower, POLL);
+    cluster_run(cluster, 250);
+    assert_false(waiters_are_in_line(leader->replica->waiters));
+    cluster_disconnect(polling(follower, POLL));
+    cluster_run(cluster, 50);
+    assert_false(waiters_are_in_line(leader->replica->waiters));
+    (void)polling(follower, POLL);
+    pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
+    cluster_run(cluster, 50);
+    pipeline(cluster, LINES("LLEN q"), ":1\r\n");
+    end_with(cluster, "a");
+}
+
+static void a_move_for_a_worker_that_has_stopped_is_undone(void **state)
+{
+    struct cluster *cluster = create(state, 4);
+    struct cluster_client *pusher = connect_plain(cluster_follower(cluster, 0));
+    (void)polling(cluster_find_leader(cluster), "BLMOVE q taken LEFT LEFT 0.3");
+    cluster_send(pusher, "RPUSH q a");
+    cluster_expect(pusher, ":1\r\n");
+    cluster_run(cluster, 50);
+    pipeline(cluster, LINES("EXISTS taken"), ":0\r\n");
+    end_with(cluster, "a");
+}
+
+static void another_command_gets_its_own_answer(void **state)
+{
+    struct cluster *cluster = create(state, 5);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
+    cluster_send(worker, "BRPOP q r 0.3");
+    cluster_run(cluster, 50);
+    pipeline(cluster, LINES("RPUSH q a b"), ":2\r\n");
+    cluster_expect(worker, POPPED("q", "b"));
+    end_with(cluster, "a");
+}
+
+static void a_key_of_another_type_is_noticed(void **state)
+{
+    struct cluster *cluster = create(state, 6);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
+    cluster_send(worker, POLL);
+    pipeline(cluster, LINES("SET r text"), "+OK\r\n");
+    cluster_expect(worker, NIL);
+    cluster_send(worker, POLL);
+    cluster_expect_prefix(worker, "-WRONGTYPE");
+    end_with(cluster, "");
+}
+
+static void a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted(void **state)
+{
+    static const char READ[] = "XREADGROUP GROUP g c BLOCK 300 STREAMS s >";
+    struct cluster *cluster = create(state, 7);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    cluster_tell_leader(cluster, "XGROUP CREATE s g $ MKSTREAM", "+OK");
+    struct cluster_client *consumer = polling(cluster_follower(cluster, 0), READ);
+    const uint64_t index = last_index(cluster);
+    for (int i = 0; i < 5; i++) {
+        time_out(consumer, READ);
+    }
+    assert_int_equal(last_index(cluster), index);
+    cluster_send(consumer, READ);
+    assert_non_null(strstr(cluster_ask(leader, "XINFO CONSUMERS s g"), "idle\r\n:0\r\n"));
+    cluster_tell_leader(cluster, "XGROUP DELCONSUMER s g c", ":0");
+    cluster_expect(consumer, NIL);
+    time_out(consumer, READ);
+    assert_non_null(strstr(cluster_ask(leader, "XINFO CONSUMERS s g"), "name\r\n$1\r\nc\r\n"));
+    end_with(cluster, "");
+}
+
+static void a_worker_polls_on_through_a_failover(void **state)
+{
+    struct cluster *cluster = create(state, 8);
+    struct cluster_client *worker = polling(cluster_follower(cluster, 0), POLL);
+    cluster_crash(cluster_find_leader(cluster));
+    cluster_send(worker, POLL);
+    cluster_expect(worker, NIL);
+    cluster_send(worker, "BLPOP q 0");
+    pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
+    cluster_expect(worker, POPPED("q", "a"));
+    end_with(cluster, "");
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        cmocka_unit_test(idle_workers_write_nothing_and_get_their_job_in_the_step_of_the_push),
+        cmocka_unit_test(a_single_timeout_leaves_nothing_in_line),
+        cmocka_unit_test(a_worker_that_stops_asking_takes_no_job),
+        cmocka_unit_test(a_move_for_a_worker_that_has_stopped_is_undone),
+        cmocka_unit_test(another_command_gets_its_own_answer),
+        cmocka_unit_test(a_key_of_another_type_is_noticed),
+        cmocka_unit_test(a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted),
+        cmocka_unit_test(a_worker_polls_on_through_a_failover),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL) +
+           cmocka_run_group_tests_name("put-back", tests, use_put_back, NULL);
+}
