@@ -28,6 +28,7 @@
 enum {
     STEP_KEYS = 16,         /* of one look at the map */
     SAMPLE_STEPS_MAX = 256, /* a few milliseconds */
+    STEPS_AT_ONCE_MAX = 4,  /* of a large sample: their lookups overlap */
     SAMPLE_NAMES_BYTES_MAX = 256 * 1024,
     SAMPLED_FOR_ONE = 10,    /* so many keys are looked at for each that goes, ... */
     SAMPLED_FOR_ONE_MIN = 4, /* ... or so many, when much has to go */
@@ -182,15 +183,16 @@ static void gather_missing_pages(struct sample *sample, uint64_t cursor)
 static void take_sample(struct sample *sample, uint64_t bytes)
 {
     struct replica *replica = sample->replica;
-    for (int step = 0; step < SAMPLE_STEPS_MAX; step++) {
+    for (uint32_t step = 0, steps = 1; step < SAMPLE_STEPS_MAX; step += steps) {
         const uint32_t count = sample->count;
+        steps = step < STEPS_AT_ONCE_MAX ? 1 : STEPS_AT_ONCE_MAX;
         sample->database = draw_database(replica);
         uint64_t *cursor = &replica->caches->cursors[sample->database];
         if (sample->seen[sample->database] >= map_keys(replica->map, sample->database)) {
             continue;
         }
-        const uint64_t next =
-            map_scan(replica->map, sample->database, *cursor, STEP_KEYS, UINT64_MAX, consider, sample);
+        const uint64_t next = map_scan(replica->map, sample->database, *cursor, (size_t)steps * STEP_KEYS,
+                                       UINT64_MAX, consider, sample);
         if (map_has_missed(replica->map)) {
             gather_missing_pages(sample, next);
             sample->count = count;

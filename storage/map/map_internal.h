@@ -270,4 +270,7 @@ static inline void map_change_sums(struct map *map, struct map_part *part, uint6
     map->meta.digest += is_plain ? part->is.digest : map_database_digest(&part->is);
 }
 
+/* For a scan that has come to this hash. Returns after how many keys of LMDB it is to be called again. */
+size_t map_prefetch_scan(struct map *map, const struct map_part *part, uint64_t hash, size_t count_max);
+
 #endif

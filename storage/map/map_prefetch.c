@@ -116,6 +116,32 @@ void map_prefetch_keys(struct map *map, const struct map_next_key *keys, size_t 
     search_together(map->store, stored, stored_count);
 }
 
+size_t map_prefetch_scan(struct map *map, const struct map_part *part, uint64_t hash, size_t count_max)
+{
+    struct lookup lookups[MAP_PREFETCH_MAX], *stored[MAP_PREFETCH_MAX];
+    struct map_store_cursor cursor = {0};
+    const unsigned number = map_part_number(map, part);
+    size_t passed = 0, count = 0;
+    if (count_max < 2 || !page_checks_are_off(&map->store->checks)) {
+        return MAP_PREFETCH_MAX;
+    }
+    map_store_seek_scan(map->store, number, &cursor, hash);
+    for (; cursor.place.found && passed < count_max && passed < MAP_PREFETCH_MAX; passed++) {
+        if (cursor.place.name_size <= NAME_BYTES_MAX) {
+            struct lookup *lookup = stored[count] = &lookups[count];
+            memcpy(lookup->name, cursor.place.name, cursor.place.name_size);
+            lookup->name_size = cursor.place.name_size;
+            lookup->hash = cursor.place.number;
+            lookup->tree = &map->store->shown->data[number];
+            count++;
+        }
+        map_store_next_scan(map->store, number, &cursor);
+    }
+    map_store_close_cursor(&cursor);
+    search_together(map->store, stored, count);
+    return passed;
+}
+
 void map_prefetch_nodes(struct map *map, const struct map_next_node *nodes, size_t count)
 {
     struct lookup lookups[MAP_PREFETCH_MAX], *stored[MAP_PREFETCH_MAX];

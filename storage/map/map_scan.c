@@ -14,6 +14,7 @@ enum {
     STEPS_PER_KEY_MAX = 16,
     STEPS_EXTRA_MAX = 256,
     STEP_WORK_BYTES = 64, /* in map_work_bytes() */
+    SLOTS_AHEAD = 16,     /* of a table, whose entries are prefetched */
 };
 
 typedef void map_scan_visit(void *context, const uint8_t *key, size_t key_size,
@@ -25,10 +26,11 @@ struct map_scan_walk {
     map_scan_visit *visit;
     void *context;
     const struct write_buffer *tables[MAP_TABLES_MAX];
-    size_t tables_count, slots[MAP_TABLES_MAX];
+    size_t tables_count, slots[MAP_TABLES_MAX], slots_ahead[MAP_TABLES_MAX];
     struct map_store_cursor stored; /* has no place if LMDB is hidden */
     size_t steps;
-    size_t visited;
+    size_t visited, wanted;
+    size_t prefetched; /* so many of the next keys in LMDB */
 };
 
 /* The smallest hash that any layer is at. False: all are at their end. */
@@ -58,11 +60,23 @@ static void map_scan_show(struct map_scan_walk *walk, const struct map_name *nam
     }
 }
 
+static void map_scan_prefetch_entries(struct map_scan_walk *walk, size_t table)
+{
+    const size_t end = walk->slots[table] + SLOTS_AHEAD;
+    size_t *number = &walk->slots_ahead[table];
+    const struct write_buffer_slot *slot = NULL;
+    *number = *number > walk->slots[table] ? *number : walk->slots[table];
+    for (; *number < end && (slot = write_buffer_next(walk->tables[table], number)) != NULL; ++*number) {
+        write_buffer_prefetch(slot->entry);
+    }
+}
+
 static void map_scan_table(struct map_scan_walk *walk, size_t table, uint64_t hash)
 {
     const struct write_buffer_slot *slot = NULL;
     while ((slot = write_buffer_next(walk->tables[table], &walk->slots[table])) != NULL &&
            slot->hash == hash) {
+        map_scan_prefetch_entries(walk, table);
         const struct write_buffer_entry *entry = write_buffer_as_of(slot->entry, walk->map->generation);
         const struct map_name name = {slot->entry->key, slot->entry->key_size, hash};
         if (entry != NULL && !entry->deleted && !map_tables_know(walk->map, walk->tables, table, &name)) {
@@ -78,6 +92,10 @@ static void map_scan_store(struct map_scan_walk *walk, uint64_t hash)
     const unsigned part = map_part_number(walk->map, walk->part);
     while (walk->stored.place.found && walk->stored.place.number == hash) {
         const struct map_name name = {walk->stored.place.name, walk->stored.place.name_size, hash};
+        if (walk->prefetched == 0 && walk->visited < walk->wanted) {
+            walk->prefetched = map_prefetch_scan(walk->map, walk->part, hash, walk->wanted - walk->visited);
+        }
+        walk->prefetched -= walk->prefetched > 0;
         if (!map_tables_know(walk->map, walk->tables, walk->tables_count, &name)) {
             struct map_record record;
             if (map_store_find(walk->map->store, part, name.bytes, name.size, hash, MAP_STORE_CHECK_SMALL,
@@ -108,6 +126,7 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
         .part = part,
         .visit = visit,
         .context = context,
+        .wanted = keys_min,
     };
     if (!map_hides_store(map, part)) {
         map_store_seek_scan(map->store, map_part_number(map, part), &walk.stored, cursor);

@@ -6,6 +6,7 @@
 #include "import_row.h"
 #include "key_access.h"
 #include "key_uses.h"
+#include "minimum.h"
 #include "storage_bytes.h"
 
 #include <string.h>
@@ -28,6 +29,21 @@ static bool is_as_chosen(struct command_context *context, const struct argument 
     return memcmp(version, chosen, sizeof version) == 0;
 }
 
+static void prefetch(struct command_context *context, const struct argument *keys, size_t count)
+{
+    struct map_next_key next[MAP_PREFETCH_MAX];
+    const struct key_uses *uses = key_uses_of(context->map, context->database);
+    for (size_t i = 0; i < count; i++) {
+        next[i] = (struct map_next_key){keys[i].bytes, keys[i].size, context->database};
+        map_prefetch_place(context->map, context->database,
+                           map_hash_key(context->map, keys[i].bytes, keys[i].size));
+        if (uses != NULL) {
+            key_uses_prefetch(uses, key_uses_tag(context->map, context->database, &keys[i]));
+        }
+    }
+    map_prefetch_keys(context->map, next, count);
+}
+
 void evict_run(struct command_context *context)
 {
     const struct argument *versions = &context->arguments[1], *keys = &context->arguments[EVICT_FIRST_KEY];
@@ -41,6 +57,9 @@ void evict_run(struct command_context *context)
     const bool is_cache =
         cache_databases_have(caches, context->database) && !import_row_follows(context->map);
     for (size_t i = 0; i < count && is_cache; i++) {
+        if (i % MAP_PREFETCH_MAX == 0) {
+            prefetch(context, &keys[i], min_u64(count - i, MAP_PREFETCH_MAX));
+        }
         if (!is_as_chosen(context, &keys[i], versions->bytes + i * EVICT_VERSION_BYTES)) {
             continue;
         }
