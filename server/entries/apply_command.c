@@ -174,6 +174,7 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         .write.may_block = is_read && answer.may_block,
         .write.has_waited = is_read && answer.has_waited,
         .write.events = is_read ? NULL : &application->events,
+        .read.is_polling = apply_waiters_is_polling,
         .read.touches_nothing = is_read && answer.info != NULL && answer.info->no_touch,
         .session.watched = answer.watched,
         .session.selection = answer.selection,

@@ -70,3 +70,10 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
         hand_over_serve(waiters, context, term);
     }
 }
+
+bool apply_waiters_is_polling(const struct command_context *context, const struct argument *key,
+                              struct argument group, struct argument consumer)
+{
+    return waiting_lines_have_poller(&context->session.replica->waiters->lines, context->database, key, group,
+                                     consumer);
+}

@@ -28,4 +28,8 @@ bool apply_waiters_begin_pop(struct replica *replica, struct command_context *co
 void apply_waiters_end_command(struct replica *replica, const struct command_context *context,
                                struct applied_pop *pop, uint64_t term);
 
+/* For `read.is_polling` of a context that has `session.replica`. */
+bool apply_waiters_is_polling(const struct command_context *context, const struct argument *key,
+                              struct argument group, struct argument consumer);
+
 #endif

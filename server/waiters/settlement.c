@@ -2,6 +2,7 @@
 #include "settlement.h"
 
 #include "allocate.h"
+#include "group_delivery.h"
 #include "hand_over.h"
 #include "minimum.h"
 #include "put_back.h"
@@ -91,6 +92,20 @@ static void maybe_put_back(struct settling *settling, const struct pop_waiter *w
     pop_ticket_end(&content);
 }
 
+/* The log has none of the requests of a consumer that has polled until now. */
+static void note_last_poll(const struct settling *settling, const struct pop_waiter *waiter)
+{
+    if (waiter->state != POP_WAITING || waiter->member.poller == 0) {
+        return;
+    }
+    struct pop_content content;
+    waiters_read(waiter, &content);
+    for (uint32_t i = 0; i < content.pop.keys_count; i++) {
+        group_delivery_note_seen(settling->context, content.database, &content.pop.keys[i], &content.read);
+    }
+    pop_ticket_end(&content);
+}
+
 static void remove_leavers(struct settling *settling)
 {
     struct waiters *waiters = settling->waiters;
@@ -101,6 +116,7 @@ static void remove_leavers(struct settling *settling)
         const struct ticket ticket = settling->leavers[i].ticket;
         struct pop_waiter *waiter = waiters_find(waiters, ticket);
         if (waiter != NULL) {
+            note_last_poll(settling, waiter);
             maybe_put_back(settling, waiter, settling->leavers[i].fate);
             waiters_remove(waiters, waiter);
             waiters->note_ticket(waiters->listener, ticket);
@@ -156,6 +172,7 @@ static void apply_fate(struct settling *settling, uint8_t fate, uint64_t number)
     } else if (fate == TICKET_ABANDONED || fate == TICKET_WITHDRAWN) {
         add_leaver(settling, waiter, fate);
     } else if (waiter->state == (fate == TICKET_CONFIRMED ? POP_CLAIMED : POP_WAITING)) {
+        note_last_poll(settling, waiter);
         waiters_remove(waiters, waiter);
         waiters->note_ticket(waiters->listener, ticket);
     }

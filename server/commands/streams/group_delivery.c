@@ -2,6 +2,7 @@
 #include "group_delivery.h"
 
 #include "minimum.h"
+#include "stream_rows.h"
 
 struct delivery {
     struct open_stream *open;
@@ -200,6 +201,22 @@ bool group_delivery_has_consumer(const struct command_context *cause, uint8_t da
     OPEN_STREAM(open);
     return open_stream_begin(&open, &look, key) && stream_find_group(&open.it, read->wish.group, &group) &&
            stream_find_consumer(&open.it, &group, read->consumer, &(struct stream_consumer){0});
+}
+
+void group_delivery_note_seen(const struct command_context *cause, uint8_t database,
+                              const struct argument *key, const struct stream_read *read)
+{
+    const struct command_call call = {.command = command_by_opcode(OPCODE_xreadgroup), .database = database};
+    struct command_context write = command_call_caused_by(cause, &call, &(struct reply){.protocol = 2});
+    struct stream_group group;
+    struct stream_consumer consumer;
+    OPEN_STREAM(open);
+    if (open_stream_begin(&open, &write, key) && stream_find_group(&open.it, read->wish.group, &group) &&
+        stream_find_consumer(&open.it, &group, read->consumer, &consumer)) {
+        consumer.seen_ms = write.log_time_ms;
+        stream_put_consumer(&open.it, &group, &consumer);
+        open_stream_save(&open, STREAM_TOUCHED, NULL);
+    }
 }
 
 bool group_delivery_undo(struct stream *stream, struct stream_group *group, const struct stream_read *read,

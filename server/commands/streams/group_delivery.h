@@ -22,6 +22,9 @@ bool group_delivery_is_due(const struct command_context *cause, uint8_t database
                            const struct stream_wish *wish);
 bool group_delivery_has_consumer(const struct command_context *cause, uint8_t database,
                                  const struct argument *key, const struct stream_read *read);
+/* The consumer, if it is there, has asked just now. */
+void group_delivery_note_seen(const struct command_context *cause, uint8_t database,
+                              const struct argument *key, const struct stream_read *read);
 /* A new entry was delivered to this read, whose client never got it. The next one gets it. False: somebody
  * has claimed, read or removed it since. The caller puts the group, and saves. */
 bool group_delivery_undo(struct stream *stream, struct stream_group *group, const struct stream_read *read,

@@ -3,7 +3,6 @@
 
 #include "copies.h"
 #include "minimum.h"
-#include "polling.h"
 #include "replica_state.h"
 #include "statistics.h"
 
@@ -86,7 +85,8 @@ void blocked_time_out(struct replica_client *client)
     }
     struct reply reply = {client_reply_target(client, number), client->info.protocol};
     reply_null_array(&reply);
-    polling_note_timeout(blocked_of(client));
+    client->blocking->last_timeout =
+        (struct last_timeout){blocked_of(client)->command_hash, number, client->replica->now_ms};
     statistics_note_done(client->replica, client_slot(client, number)->command);
     client_finish_slot(client->replica, client, number);
 }

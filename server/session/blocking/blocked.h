@@ -19,7 +19,7 @@ struct blocked {
     bool awaits_idle;          /* XREADGROUP CLAIM: time alone may give it entries */
     bool was_dropped;          /* from its lines, so it may have missed an item */
     bool polls;                /* see polling.h */
-    uint64_t command_hash;     /* for that; 0: it cannot poll */
+    uint64_t command_hash;     /* for that */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */
     struct turn *turn;         /* the same under rules version 8 (turns.h) */
     uint64_t index;            /* WAITS_FOR_DISKS: the entry that members are to have */
@@ -37,6 +37,9 @@ struct blocking {
 struct client_blocking {
     uint64_t pops_end; /* the number behind its last blocking command */
     struct blocked blocked;
+    struct last_timeout {
+        uint64_t command_hash, slot, ms;
+    } last_timeout;
 };
 
 /* NULL: the client's first request does not wait. */

@@ -148,13 +148,11 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         replica->sessions->blocking->holds_pops = true;
         return BLOCKING_AWAITS_CLUSTER;
     }
-    if (polling_resume(blocked, call)) {
-        if (replica->has_monitors) {
-            tell_monitors(replica, client);
-        }
-        return BLOCKING_WAITS;
+    const enum polling_start start = polling_begin(blocked, call);
+    if (start == POLLING_RESUMES && replica->has_monitors) {
+        tell_monitors(replica, client);
     }
-    if (pop_room_holds(replica)) {
+    if (start != POLLING_POPS || pop_room_holds(replica)) {
         return BLOCKING_WAITS;
     }
     struct ticket_news news;

@@ -9,12 +9,14 @@
 #include "storage_hash.h"
 #include "ticket_reports.h"
 
-enum { ASK_AGAIN_MS = 200 };
+enum { ASK_AGAIN_MS = 200, READ_INDEX_MS_MAX = 100 };
 
-/* Of the last command that timed out. */
+struct polling {
+    uint64_t asked_ms; /* for a read index, last */
+};
+
 struct client_polling {
-    uint64_t command_hash, next_slot, timeout_ms;
-    uint64_t ticket; /* its number, if it was kept; else 0 */
+    uint64_t ticket; /* the number of the one that was kept at its last timeout; 0: none */
 };
 
 /* The order of the keys does not count: Sidekiq shuffles them. Never 0. */
@@ -70,57 +72,79 @@ static struct own_ticket *take_kept(const struct replica_client *client)
     return number == 0 ? NULL : ticket_reports_find_kept(client->replica, number);
 }
 
-bool polling_resume(struct blocked *blocked, const struct command_call *call)
+static bool is_poll(const struct blocked *blocked)
+{
+    const struct last_timeout *last = &blocked->client->blocking->last_timeout;
+    return blocked->command_hash == last->command_hash && blocked->client->first_slot == last->slot + 1 &&
+           blocked->wait.begun_ms <= last->ms + ASK_AGAIN_MS;
+}
+
+enum polling_start polling_begin(struct blocked *blocked, const struct command_call *call)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
-    const struct client_polling *last = client->polling;
     struct pop_content content = {.database = call->database};
-    if (blocked->ends_ms != UINT64_MAX && !transaction_is(call->command) &&
-        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_POLLING &&
-        pop_content_read_command(&content, call) == NULL) {
-        blocked->command_hash = hash_command(replica, call, &content.pop);
-        blocked->polls = blocked->command_hash == last->command_hash &&
-                         client->first_slot == last->next_slot &&
-                         blocked->wait.begun_ms <= last->timeout_ms + ASK_AGAIN_MS;
+    if (transaction_is(call->command) || rules_in_force(replica) < COMMAND_RULES_VERSION_OF_POLLING ||
+        pop_content_read_command(&content, call) != NULL) {
+        return POLLING_POPS;
     }
+    blocked->command_hash = hash_command(replica, call, &content.pop);
+    blocked->polls = blocked->ends_ms != UINT64_MAX && is_poll(blocked);
     struct own_ticket *ticket = take_kept(client);
-    if (ticket == NULL) {
-        return false;
+    if (ticket != NULL && may_resume(blocked, ticket, &content)) {
+        ticket_reports_resume(ticket, blocked, client_mark(client, client->first_slot).flight);
+        blocked->wait.was_sent = true;
+        blocked_sleep_for_items(blocked);
+        return POLLING_RESUMES;
     }
-    if (!may_resume(blocked, ticket, &content)) {
+    if (ticket != NULL) {
         ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
-        return false;
     }
-    ticket_reports_resume(ticket, blocked, client_mark(client, client->first_slot).flight);
-    blocked->wait.was_sent = true;
-    blocked_sleep_for_items(blocked);
-    return true;
+    /* A move pushes. But workers that poll with moves would withdraw each other's tickets for ever. */
+    if (content.pop.destination != NULL && !blocked->polls && ticket_reports_has_kept(replica)) {
+        ticket_reports_withdraw_kept(replica);
+        replica_wake(replica, WAKE_ORDER);
+        return POLLING_WAITS;
+    }
+    return POLLING_POPS;
 }
 
-bool polling_keep_ticket(struct blocked *blocked)
+/* Otherwise a push that was acknowledged before the request may still be unknown here. */
+static bool is_up_to_date(const struct blocked *blocked)
+{
+    return blocked->client->replica->sessions->freshness.known_ms > blocked->wait.begun_ms;
+}
+
+bool polling_may_keep_ticket(const struct blocked *blocked)
+{
+    const struct replica_client *client = blocked->client;
+    const struct replica *replica = client->replica;
+    const struct own_ticket *ticket = blocked->ticket;
+    const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
+    return blocked->polls && replica->now_ms >= blocked->ends_ms && blocked->unblocking == BLOCKED_GOES_ON &&
+           !blocked_is_gone(client) && client->end_slot == client->first_slot + 1 &&
+           ticket->fate == TICKET_OPEN && !ticket->is_revoked && waiter != NULL &&
+           waiter->state == POP_WAITING && !replica->shutting_down &&
+           (replica_leads(replica) || replica_has_fresh_leader(replica)) &&
+           (is_up_to_date(blocked) || replica->now_ms < blocked->ends_ms + READ_INDEX_MS_MAX);
+}
+
+void polling_time_out(struct blocked *blocked)
 {
     struct replica_client *client = blocked->client;
     struct replica *replica = client->replica;
-    struct own_ticket *ticket = blocked->ticket;
-    const struct pop_waiter *waiter = ticket_reports_waiter(replica, ticket);
-    if (!blocked->polls || blocked->unblocking != BLOCKED_GOES_ON || blocked_is_gone(client) ||
-        client->end_slot != client->first_slot + 1 || ticket->fate != TICKET_OPEN || ticket->is_revoked ||
-        waiter == NULL || waiter->state != POP_WAITING || replica->shutting_down ||
-        !(replica_leads(replica) || replica_has_fresh_leader(replica))) {
-        return false;
+    if (is_up_to_date(blocked)) {
+        client->polling->ticket = blocked->ticket->link.hash;
+        ticket_reports_keep(replica, blocked->ticket, replica->now_ms + ASK_AGAIN_MS);
+        blocked_time_out(client);
+        return;
     }
-    client->polling->ticket = ticket->link.hash;
-    ticket_reports_keep(replica, ticket, replica->now_ms + ASK_AGAIN_MS);
-    return true;
-}
-
-void polling_note_timeout(const struct blocked *blocked)
-{
-    struct client_polling *polling = blocked->client->polling;
-    polling->command_hash = blocked->command_hash;
-    polling->next_slot = blocked->client->first_slot + 1;
-    polling->timeout_ms = blocked->client->replica->now_ms;
+    if (replica->sessions->polling->asked_ms <= blocked->wait.begun_ms ||
+        replica->sessions->polling->asked_ms + READ_INDEX_MS_MAX <= replica->now_ms) {
+        replica->sessions->polling->asked_ms = replica->now_ms;
+        replica->sessions->freshness.wants_to_know = replica->sessions->freshness.is_awaited = true;
+    }
+    blocked_look_at(blocked, replica->now_ms + 1);
 }
 
 static void withdraw_own(struct replica *replica, struct replica_client *client)
@@ -145,13 +169,7 @@ void polling_note_request(struct replica_client *client, const struct command_ca
     }
 }
 
-bool polling_has_consumer(const struct command_context *context, const struct argument *key,
-                          struct argument group, struct argument consumer)
-{
-    return waiting_lines_have_poller(&context->session.handle->replica->waiters->lines, context->database,
-                                     key, group, consumer);
-}
-
-const struct feature polling_feature = {.client_bytes = sizeof(struct client_polling),
+const struct feature polling_feature = {.node_bytes = sizeof(struct polling),
+                                        .client_bytes = sizeof(struct client_polling),
                                         .close = withdraw_own,
                                         .note_users = ticket_reports_withdraw_kept};

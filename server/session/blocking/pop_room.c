@@ -11,7 +11,8 @@
 enum {
     MEMORY_PARTS = 16,    /* of request-memory */
     UNREAD_MS_MAX = 2000, /* that others wait for a worker who takes nothing of its job */
-    SLOW_MS_MAX = 5000,   /* ... and for one who takes it slowly */
+    SLOW_MS_MAX = 5000,   /* ... and for one who takes less than ... */
+    BYTES_PER_MS_MIN = 250,
     LOOK_MS = 100,
 };
 
@@ -19,6 +20,10 @@ struct pop_room {
     uint64_t look_ms; /* 0: nobody waits for room */
     uint64_t full_ms; /* since when they do */
     bool is_overdue;  /* the last look has found such a worker */
+};
+
+struct client_pop_room {
+    uint64_t ms, sent_bytes;
 };
 
 uint32_t pop_room_bytes(const struct replica *replica)
@@ -47,14 +52,24 @@ bool pop_room_holds(struct replica *replica)
     return holds;
 }
 
+/* One that reads at a usual pace keeps its job. Otherwise two could take a large one from each other for ever. */
+static bool is_too_slow(const struct replica *replica, const struct replica_client *client)
+{
+    struct client_pop_room *first_look = client->pop_room;
+    if (first_look->ms < replica->sessions->pop_room->full_ms) {
+        *first_look = (struct client_pop_room){replica->now_ms, client->sent_bytes};
+    }
+    const uint64_t ms = replica->now_ms - first_look->ms;
+    return replica_client_takes_nothing_ms(replica, client) >= UNREAD_MS_MAX ||
+           (ms >= SLOW_MS_MAX && client->sent_bytes - first_look->sent_bytes < ms * BYTES_PER_MS_MIN);
+}
+
 /* Their jobs go back. It takes two looks, in case this node itself stood still. */
 static void cut_off_stuck_workers(struct replica *replica, struct pop_room *room)
 {
     bool has_one = false;
     FOR_EACH_CLIENT (client, replica) {
-        if (client->tells_of_sent && client->output_counted > 0 &&
-            (replica_client_takes_nothing_ms(replica, client) >= UNREAD_MS_MAX ||
-             replica->now_ms - room->full_ms >= SLOW_MS_MAX)) {
+        if (client->tells_of_sent && client->output_counted > 0 && is_too_slow(replica, client)) {
             has_one = true;
             if (room->is_overdue) {
                 replica_client_cut_off(replica, client);
@@ -82,5 +97,7 @@ static uint64_t deadline_ms(const struct replica *replica)
     return look_ms == 0 ? UINT64_MAX : pop_room_is_full(replica) ? look_ms : replica->now_ms;
 }
 
-const struct feature pop_room_feature = {
-    .node_bytes = sizeof(struct pop_room), .tick = tick, .deadline_ms = deadline_ms};
+const struct feature pop_room_feature = {.node_bytes = sizeof(struct pop_room),
+                                         .client_bytes = sizeof(struct client_pop_room),
+                                         .tick = tick,
+                                         .deadline_ms = deadline_ms};

@@ -23,14 +23,12 @@ uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news)
     }
     assert(!blocked->ticket->is_in_line && blocked->ticket->fate == TICKET_OPEN);
     blocked->wait.was_sent = false; /* an earlier try is in no log */
-    /* A gateway's next flight may resume it, and a claim has to tell that. */
-    const bool needs_claim = blocked->polls && client_is_lane(blocked->client);
     *news = (struct ticket_news){
         .polls = blocked->polls,
         .puts_back = replica->options.puts_doubts_back != 0 && !client_is_lane(blocked->client),
         .protocol = (uint8_t)blocked->client->info.protocol,
         .node_id = replica->options.node_id,
-        .led_term = replica_leads(replica) && !needs_claim ? raft_get_term(replica->raft) : 0,
+        .led_term = replica_leads(replica) && !blocked->polls ? raft_get_term(replica->raft) : 0,
         .confirmed = ticket_reports_take_confirmed(replica),
     };
     blocked->client->lane.ticket = blocked->ticket->link.hash;
@@ -164,8 +162,6 @@ void tickets_follow(struct replica *replica, struct ticket name)
         ticket_reports_remove(replica, ticket);
     } else if (ticket != NULL && ticket->blocked != NULL && ticket->is_in_line) {
         follow_in_line(ticket->blocked, waiter);
-    } else if (ticket != NULL && ticket_reports_find_kept(replica, name.number) != NULL) {
-        ticket_reports_set_fate(replica, ticket, TICKET_WITHDRAWN);
     }
 }
 
@@ -201,8 +197,8 @@ void tickets_on_due(struct blocked *blocked)
     if (blocked->awaits_idle && !is_cancelled && !blocked_time_is_over(blocked) &&
         !blocked_is_misplaced(blocked) && !finds_idle_entry(blocked)) {
         blocked_sleep_on(blocked);
-    } else if (blocked_time_is_over(blocked) && polling_keep_ticket(blocked)) {
-        blocked_time_out(client);
+    } else if (polling_may_keep_ticket(blocked)) {
+        polling_time_out(blocked);
     } else if (may_skip_log && !tickets_has_offer(blocked) &&
                (is_cancelled || blocked->unblocking != BLOCKED_GOES_ON)) {
         tickets_abandon(blocked);

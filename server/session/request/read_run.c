@@ -2,6 +2,7 @@
 #include "read_run.h"
 
 #include "access.h"
+#include "apply_waiters.h"
 #include "batch.h"
 #include "blocked_reads.h"
 #include "client.h"
@@ -11,7 +12,6 @@
 #include "local_command.h"
 #include "monitors.h"
 #include "patience.h"
-#include "polling.h"
 #include "pubsub.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -113,7 +113,8 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .session.selection = &run->selection,
         .map = replica->map,
         .read.draws = &run->draws,
-        .read.is_polling = polling_has_consumer,
+        .read.is_polling = apply_waiters_is_polling,
+        .session.replica = replica,
         .read.touches_nothing = client->info.no_touch,
         .write.may_block = client->wait != NULL,
         .write.has_waited = client_is_blocked(client),

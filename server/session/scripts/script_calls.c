@@ -2,6 +2,7 @@
 #include "scripting_internal.h"
 
 #include "access.h"
+#include "apply_waiters.h"
 #include "audit.h"
 #include "client.h"
 #include "counted_calls.h"
@@ -134,6 +135,8 @@ struct command_context script_calls_context(struct scripting *scripting, const s
                 ? &scripting->round.events
                 : NULL,
         .memory = &scripting->memory,
+        .read.is_polling = apply_waiters_is_polling,
+        .session.replica = scripting->replica,
         .session.handle = scripting->client,
         .pause.maybe = script_time_maybe_pause_command,
         .pause.context = scripting,

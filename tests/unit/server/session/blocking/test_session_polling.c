@@ -1,7 +1,10 @@
 /* test_session_polling.c: a worker that times out and asks again costs no write, and misses nothing. */
 #include "held_jobs.h"
 
+#include <stdlib.h>
+
 #define POLL "BLPOP q r 0.3"
+#define IDLE "EVAL \"return redis.call('XINFO', 'CONSUMERS', 's', 'g')[1][6]\" 0"
 
 static uint64_t last_index(struct cluster *cluster)
 {
@@ -83,6 +86,50 @@ static void a_move_for_a_worker_that_has_stopped_is_undone(void **state)
     end_with(cluster, "a");
 }
 
+static void a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped(void **state)
+{
+    struct cluster *cluster = create(state, 9);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *pusher = connect_plain(cluster_follower(cluster, 0));
+    (void)polling(leader, POLL);
+    const uint64_t index = last_index(cluster);
+    cluster_send(pusher, "RPUSH q a");
+    while (raft_last_index(pusher->node->replica->raft) == index) {
+        cluster_run(cluster, 1);
+    }
+    cluster_crash(leader);
+    cluster_expect(pusher, ":1\r\n");
+    end_with(cluster, "a");
+}
+
+static void a_move_at_its_node_serves_no_worker_that_has_stopped(void **state)
+{
+    struct cluster *cluster = create(state, 10);
+    cluster_tell_leader(cluster, "RPUSH source a", ":1");
+    (void)polling(cluster_find_leader(cluster), POLL);
+    pipeline(cluster, LINES("BLMOVE source q LEFT LEFT 1", "DEL q"), "$1\r\na\r\n:1\r\n");
+    end_with(cluster, "");
+}
+
+static void a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before(void **state)
+{
+    static const char QUICK[] = "BLPOP q 0.005";
+    struct cluster *cluster = create(state, 11);
+    struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
+    struct cluster_client *worker = connect_plain(follower);
+    for (int i = 0; i < 3; i++) {
+        cluster_send(worker, QUICK);
+        cluster_expect(worker, NIL);
+    }
+    cluster_link(cluster, leader->id, follower->id)->held = true;
+    pipeline(cluster, LINES("RPUSH q a"), ":1\r\n");
+    cluster_send(worker, QUICK);
+    cluster_expect_nothing(worker, 30);
+    cluster_link(cluster, leader->id, follower->id)->held = false;
+    cluster_expect(worker, POPPED("q", "a"));
+    end_with(cluster, "");
+}
+
 static void another_command_gets_its_own_answer(void **state)
 {
     struct cluster *cluster = create(state, 5);
@@ -120,10 +167,16 @@ static void a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted(
     assert_int_equal(last_index(cluster), index);
     cluster_send(consumer, READ);
     assert_non_null(strstr(cluster_ask(leader, "XINFO CONSUMERS s g"), "idle\r\n:0\r\n"));
+    pipeline(cluster, LINES(IDLE), ":0\r\n");
     cluster_tell_leader(cluster, "XGROUP DELCONSUMER s g c", ":0");
     cluster_expect(consumer, NIL);
     time_out(consumer, READ);
     assert_non_null(strstr(cluster_ask(leader, "XINFO CONSUMERS s g"), "name\r\n$1\r\nc\r\n"));
+    for (int i = 0; i < 5; i++) {
+        time_out(consumer, READ);
+    }
+    cluster_run(cluster, 250); /* it has stopped */
+    assert_in_range(strtol(cluster_ask(leader, IDLE) + 1, NULL, 10), 1, 200);
     end_with(cluster, "");
 }
 
@@ -147,6 +200,9 @@ int main(void)
         cmocka_unit_test(a_single_timeout_leaves_nothing_in_line),
         cmocka_unit_test(a_worker_that_stops_asking_takes_no_job),
         cmocka_unit_test(a_move_for_a_worker_that_has_stopped_is_undone),
+        cmocka_unit_test(a_leader_that_dies_has_taken_nothing_for_a_worker_that_has_stopped),
+        cmocka_unit_test(a_move_at_its_node_serves_no_worker_that_has_stopped),
+        cmocka_unit_test(a_follower_that_lags_answers_no_nil_for_a_job_that_was_there_before),
         cmocka_unit_test(another_command_gets_its_own_answer),
         cmocka_unit_test(a_key_of_another_type_is_noticed),
         cmocka_unit_test(a_consumer_that_polls_is_not_idle_and_comes_back_when_it_is_deleted),
