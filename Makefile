@@ -353,9 +353,10 @@ fuzz:
 
 # ---- simulator (tests/sim) -----------------------------------------------------------------------
 
+COUNTED := malloc calloc aligned_alloc realloc reallocarray free # tests/sim/sim_memory.c
 $(B)/kvsim: $(B)/objects/tests/sim/main.o $(call libraries,$(SEES_tests/sim))
 	$(call say,LD,$@)
-	$(Q)$(link) $(NODE_LINK)
+	$(Q)$(link) $(COUNTED:%=-Wl,--wrap=%) $(NODE_LINK)
 
 # Installs what is missing first.
 sim:

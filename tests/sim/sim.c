@@ -15,6 +15,7 @@
 #include "sim_dumps.h"
 #include "sim_entries.h"
 #include "sim_eviction.h"
+#include "sim_fan_out.h"
 #include "sim_faults.h"
 #include "sim_feeds.h"
 #include "sim_gateway.h"
@@ -326,11 +327,13 @@ static void start_clients(struct sim *sim)
     sim_pauses_start(sim);
     sim_compactions_start(sim);
     sim_archive_start(sim);
+    sim_fan_out_start(sim);
 }
 
 void sim_finish(struct sim *sim, bool canary)
 {
     sim_verdict(sim, canary);
+    sim_fan_out_end(sim);
 }
 
 void sim_run(const struct sim_options *options, struct sim_counts *counts, uint64_t *digest,

@@ -105,10 +105,11 @@ struct sim {
     struct sim_cache *caches;
     struct sim_queues *queues;
     struct sim_queue_requests *queue_requests;
-    struct sim_consumers *consumers;       /* NULL: the run has none */
-    struct sim_eviction *eviction;         /* the same */
-    struct sim_imports *imports;           /* the same */
-    struct sim_large *large;               /* the same */
+    struct sim_consumers *consumers; /* NULL: the run has none */
+    struct sim_eviction *eviction;   /* the same */
+    struct sim_imports *imports;     /* the same */
+    struct sim_large *large;         /* the same */
+    struct sim_fan_out *fan_out;
     struct sim_applications *applications; /* the same */
     struct sim_feeds *feeds;               /* the same */
     struct sim_gateways *gateways;

@@ -91,6 +91,7 @@ SIM_KNOB(feed_readers, 0, 2, 4, 90, "clients that keep a copy of some strings by
 SIM_KNOB(feed_length, 1000, 4, 100, 700, "MAXLEN of their feeds")
 
 /* Clients that check their replies themselves. */
+SIM_KNOB(fan_out_kib, 0, 1, 4096, 0, "size of values that many groups, feeds and subscribers get")
 SIM_KNOB(gateway_clients, 0, 3, 12, 50, "applications behind gateways, which know each reply in advance")
 SIM_KNOB(importers, 0, 2, 3, 90, "clients that send the same steps of an import")
 SIM_KNOB(import_follows, 0, 1, 1, 400, "1: it has FOLLOW, and so nobody else writes in the first half")

@@ -8,6 +8,7 @@
 #include "sim_join.h"
 #include "sim_learner.h"
 #include "sim_members.h"
+#include "sim_memory.h"
 #include "sim_message_text.h"
 #include "sim_network.h"
 #include "sim_operator.h"
@@ -524,7 +525,9 @@ static void on_turn(void *target, uint64_t number)
     sim_note(sim, 3, node->id);
     sim_node_set_time(node);
     bool left = take_inputs(node);
+    sim_memory_begin_turn(node);
     replica_end_turn(node->replica);
+    sim_memory_end_turn(node);
     if (!node->silent) {
         sim_connection_node_closes(node);
     }

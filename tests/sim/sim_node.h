@@ -18,6 +18,12 @@ enum sim_node_state {
     SIM_NODE_PAUSED, /* SIGSTOP */
 };
 
+/* See sim_memory.h. */
+struct sim_entry_memory {
+    uint64_t index, most_index;
+    int64_t bytes, most_bytes;
+};
+
 struct sim_node {
     struct sim *sim;
     uint64_t id;
@@ -26,6 +32,7 @@ struct sim_node {
     enum sim_node_state state;
     uint64_t incarnation; /* starts so far */
     struct replica *replica;
+    struct sim_entry_memory entry_memory;
     struct log_store *log;
     uint64_t disk_id;
     struct sim_disk disk;

@@ -4,6 +4,7 @@
 #include "sim_client.h"
 #include "sim_collections.h"
 #include "sim_eviction.h"
+#include "sim_memory.h"
 #include "sim_promise.h"
 #include "sim_workload.h"
 
@@ -184,6 +185,9 @@ void sim_start_fill(struct sim_node *node, struct sim_start *start)
     start->listener = (struct bus_listener_address){.name = "client", .port = 7000};
     (void)snprintf(start->listener.host, sizeof start->listener.host, "node%" PRIu64, node->id);
     fill_limits(sim, options);
+    if (sim->knobs.fan_out_kib > 0 && node->id == sim->knobs.nodes) {
+        options->request_bytes_max = SIM_SMALL_REQUEST_BYTES;
+    }
     sim_priorities_fill_options(node, options);
     options->node_id = node->id;
     options->listeners = &start->listener;
