@@ -123,10 +123,15 @@ class Round:
         return any(word.upper().endswith(b"STORE") for word in words) and \
             any(encode_argument(waiter.wait.key) in words for waiter in self.both.waiters() if waiter.wait)
 
+    def may_wake_in_any_order(self, request: Request) -> bool:
+        """After SWAPDB, Redis serves the keys in the order of a hash that each start draws anew. Their events would show it."""
+        return "events" in self.features and any(b"SWAPDB" in encode_argument(word) for word in request) and len(self.both.waiters()) > 1
+
     def requests(self, client: Mirror, most: int = 1) -> list[Request]:
         count = self.choose.randint(1, 12 if self.has("pipelines", 0.5) else most)
         requests = [self.wrapped(client, request) for _ in range(count) for request in self.data_requests()]
-        requests = [("PING",) if self.stores_to_awaited_key(request) else request for request in requests]
+        requests = [("PING",) if self.stores_to_awaited_key(request) or self.may_wake_in_any_order(request) else request
+                    for request in requests]
         if client.cache and self.choose.random() < 0.4:
             requests.insert(0, ("CLIENT", "CACHING", self.choose.choice(["YES", "NO"])))
         return requests
