@@ -19,6 +19,21 @@ struct sim_fan_out {
     uint64_t deliveries_count;
 };
 
+/* In values that feeds copy. */
+static void set_many(struct sim_caller *caller, const uint8_t *bytes, size_t size)
+{
+    enum { VALUE_BYTES = 16000, KEYS_MAX = 256 };
+    char keys[KEYS_MAX][8];
+    struct argument words[1 + 2 * KEYS_MAX] = {argument_of_text("MSET")};
+    size_t count = 0;
+    for (; count < KEYS_MAX && (count == 0 || count < size / VALUE_BYTES); count++) {
+        (void)snprintf(keys[count], sizeof keys[count], "fed%zu", count);
+        words[1 + 2 * count] = argument_of_text(keys[count]);
+        words[2 + 2 * count] = (struct argument){bytes, size < VALUE_BYTES ? size : VALUE_BYTES};
+    }
+    sim_caller_send_words(caller, WRITE, words, 1 + 2 * count);
+}
+
 static void write_one(void *owner)
 {
     struct fan_client *client = owner;
@@ -28,18 +43,24 @@ static void write_one(void *owner)
         sim_caller_send(caller, OTHER, "FEED CREATE fan-feed%d PREFIX fed VALUES MAXLEN 1", i);
     }
     const struct argument value = {sim->fan_out->value, sim->knobs.fan_out_kib << 10};
-    const struct argument part = {value.bytes, value.size >> sim_routine_draw(&client->routine, 6)};
-    const char *const *text = (const char *const[][6]){
-        {"XADD", "fan", "MAXLEN", "1", "*", "f"},
-        {"SET", "fed"},
-        {"EVAL", "redis.call('PUBLISH', 'fan', ARGV[1])", "0"}}[client->steps_count++ % 3];
-    struct argument words[7];
-    size_t count = 0;
-    for (; count < 6 && text[count] != NULL; count++) {
-        words[count] = argument_of_text(text[count]);
+    const uint32_t step = client->steps_count++;
+    if (step % 3 == 0) {
+        const struct argument words[] = {argument_of_text("XADD"),
+                                         argument_of_text("fan"),
+                                         argument_of_text("MAXLEN"),
+                                         argument_of_text("1"),
+                                         argument_of_text("*"),
+                                         argument_of_text("f"),
+                                         value};
+        sim_caller_send_words(caller, WRITE, words, sizeof words / sizeof *words);
+    } else if (step % 3 == 1) {
+        set_many(caller, value.bytes, value.size >> (step / 3 % 2 == 0 ? 0 : 4));
+    } else {
+        const struct argument words[] = {argument_of_text("EVAL"),
+                                         argument_of_text("redis.call('PUBLISH', 'fan', ARGV[1])"),
+                                         argument_of_text("0"), value};
+        sim_caller_send_words(caller, WRITE, words, sizeof words / sizeof *words);
     }
-    words[count] = count == 2 && client->steps_count > 2 ? part : value;
-    sim_caller_send_words(caller, WRITE, words, count + 1);
 }
 
 static void read_group(void *owner)

@@ -206,6 +206,7 @@ static const char *judge(struct replica *replica, struct replica_client *client,
         return command != NULL && command->opcode == OPCODE_exec ? refuse_exec(replica, client, error, buffer)
                                                                  : error;
     }
+    assert(command != NULL);
     const bool is_full = lacks_room_to_queue(replica, client, command, arguments, count);
     if (is_full && command->opcode == OPCODE_watch && !client->transaction.is_open) {
         error = "ERR too much waits for EXEC on this node: no more keys are watched";

@@ -165,11 +165,11 @@ static void test_a_key_that_is_watched_again_takes_no_more_room(void **state)
     cluster_expect_prefix(other, "-ERR too much waits for EXEC on this node");
     cluster_send_lines(other, (const char *const[]){"WATCH b", "MULTI", "INCR b", "EXEC", NULL});
     cluster_expect(other, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:1\r\n"); /* a small one has its share */
-    memcpy(large, "ECHO ", 5);
+    (void)snprintf(large, sizeof large, "ECHO %01100d", 0);
     cluster_send_lines(other, (const char *const[]){"MULTI", large, "EXEC", "PING", NULL});
     cluster_expect(other, "+OK\r\n-ERR too much waits for EXEC on this node: the transaction is refused\r\n"
                           "-EXECABORT Transaction discarded because of previous errors.\r\n+PONG\r\n");
-    memcpy(large, "WATCH", 5);
+    (void)snprintf(large, sizeof large, "WATCH %01100d", 0);
     cluster_send(client, "UNWATCH");
     cluster_expect(client, "+OK\r\n");
     cluster_send(other, large);
