@@ -2,6 +2,7 @@
 #include "invalidations.h"
 
 #include "minimum.h"
+#include "replica.h"
 #include "tickets.h"
 
 /* ---- clients by their ids ---- */
@@ -16,10 +17,12 @@ void invalidations_open(struct replica_client *client)
     }
 }
 
-static void drop_held(struct client_tracking *state)
+static void drop_held(struct replica *replica, struct client_tracking *state)
 {
     if (byte_buffer_size(&state->held) > 0) {
         LIST_REMOVE(state, of_holding);
+        replica->sessions->tracking->held_bytes -= byte_buffer_size(&state->held);
+        state->has_lost_some = false;
         byte_buffer_deinit(&state->held);
     }
 }
@@ -29,7 +32,7 @@ void invalidations_close(struct replica_client *client)
     if (client->tracking->client != NULL) {
         client->tracking->client = NULL;
         hash_chains_remove(&client->replica->sessions->tracking->clients, &client->tracking->by_id);
-        drop_held(client->tracking);
+        drop_held(client->replica, client->tracking);
     }
 }
 
@@ -83,7 +86,13 @@ static void post(struct replica_client *client, struct parcel *parcel)
         state->held_fresh_ms = tracking_fresh_ms(replica);
         LIST_INSERT_HEAD(&replica->sessions->tracking->holding, state, of_holding);
     }
-    byte_buffer_append(&state->held, parcel->bytes, parcel->size);
+    enum { SPARED_BYTES = 4096 };
+    uint64_t *all_bytes = &replica->sessions->tracking->held_bytes;
+    state->has_lost_some |= *all_bytes > replica->options.pending_bytes_max &&
+                            byte_buffer_size(&state->held) + parcel->size > SPARED_BYTES;
+    const size_t size = state->has_lost_some ? 1 : parcel->size; /* with none, it would not be on the list */
+    byte_buffer_append(&state->held, parcel->bytes, size);
+    *all_bytes += size;
 }
 
 void invalidations_release(struct replica *replica)
@@ -91,11 +100,14 @@ void invalidations_release(struct replica *replica)
     for (struct client_tracking *state = LIST_FIRST(&replica->sessions->tracking->holding), *next;
          state != NULL; state = next) {
         next = LIST_NEXT(state, of_holding);
-        if (!awaits_reply(state->client)) {
+        if (state->has_lost_some && !replica->is_within_command) {
+            replica_client_cut_off(replica, state->client);
+            drop_held(replica, state);
+        } else if (!state->has_lost_some && !awaits_reply(state->client)) {
             struct parcel *parcel = pack(state->client, &state->held);
             client_post(replica, state->client, parcel);
             parcel_unref(parcel);
-            drop_held(state);
+            drop_held(replica, state);
         }
     }
 }

@@ -16,6 +16,7 @@ struct client_tracking {
     struct byte_buffer held; /* those that wait */
     /* While there are some: */
     uint64_t held_fresh_ms; /* tracking_fresh_ms() when the first one came */
+    bool has_lost_some;     /* there was no room for them: it is to be cut off */
     LIST_ENTRY(client_tracking) of_holding;
 };
 
@@ -23,6 +24,7 @@ struct tracking {
     uint64_t clients_count; /* that have tracking on */
     struct hash_chains clients;
     LIST_HEAD(, client_tracking) holding;
+    uint64_t held_bytes;            /* of these clients */
     struct tracking_table keys;     /* who has read them. Some of these clients may be gone */
     struct tracking_table prefixes; /* who listens to them, with BCAST */
     struct tracking_table changed;  /* keys that are still to be broadcast, and who has changed them */

@@ -302,6 +302,28 @@ static int destroy(void **node)
     cmocka_unit_test_setup_teardown(test, choose_leader, destroy),                                           \
         cmocka_unit_test_setup_teardown(test, choose_follower, destroy)
 
+static void invalidations_behind_an_unread_reply_have_a_limit(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(1, 31);
+    struct cluster_node *node = cluster_find_leader(cluster);
+    cluster_tell_leader(cluster,
+                        "EVAL \"for i = 1, 60000 do redis.call('RPUSH', 'l', ('x'):rep(100)) end\" 0", "$-1");
+    struct cluster_client *client = track(node, "BCAST");
+    replica_options(node->replica)->pending_bytes_max = 8 << 20;
+    client->takes_output = false;
+    cluster_send(client, "LRANGE l 0 -1");
+    cluster_run(cluster, 50);
+    for (int i = 0; i < 10; i++) {
+        assert_true(i > 5 || !client->ended_by_node);
+        cluster_tell_leader(
+            cluster, "EVAL \"for i = 1, 2000 do redis.call('INCR', ('k'):rep(490) .. i) end\" 0", "$-1");
+    }
+    cluster_run(cluster, 10);
+    assert_true(client->ended_by_node);
+    cluster_destroy(cluster);
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -323,6 +345,7 @@ int main(void)
         cmocka_unit_test(a_full_table_invalidates_what_was_read_longest_ago),
         cmocka_unit_test(a_script_at_an_older_leader_invalidates_all),
         cmocka_unit_test(a_client_that_does_not_read_is_closed),
+        cmocka_unit_test(invalidations_behind_an_unread_reply_have_a_limit),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }
