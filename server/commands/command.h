@@ -286,7 +286,7 @@ struct command_context {
 
     /* The node whose client gets the reply. */
     struct {
-        struct replica *replica;       /* that applies the command */
+        struct replica *replica;       /* that runs the command */
         struct replica_client *handle; /* for the functions here and below; NULL: it has no client here */
         struct client_info *client;
         struct selection *selection; /* out: SELECT and RESET change it */

@@ -25,8 +25,8 @@ enum ticket_fate {
     TICKET_CONFIRMED, /* its reply has left */
     TICKET_ABANDONED, /* its reply will never leave: its items go back */
     TICKET_WITHDRAWN, /* the same, and its client may have been told nil: a claimed move is undone, too */
-    /* From rules version 10 on. A later flight of its gateway has resumed it. The next item is TICKET_OPEN, with
-     * the number of that flight. */
+    /* From rules version 10 on. A later flight of its gateway has resumed it. The next item is
+     * TICKET_OPEN, with the number of that flight. */
     TICKET_RESUMED,
 };
 

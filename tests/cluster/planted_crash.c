@@ -7,6 +7,7 @@
  *   memory:     by SIGKILL, as a node without memory does
  */
 #include "command.h"
+#include "request_memory.h"
 
 #include <signal.h>
 #include <stdlib.h>
@@ -26,11 +27,12 @@ static uint64_t overflow(const volatile uint64_t *outer) /* NOLINT(misc-no-recur
     return depth == 0 ? 0 : overflow(&depth) + depth;
 }
 
-/* Dry runs and the drafts of scripts have no replica, so the command gets into the log. */
+/* Dry runs and the drafts of scripts are spared, so the command gets into the log. */
 void run_planted(struct command_context *context)
 {
     const uint32_t at = command_first_key(context->command, context->arguments, context->arguments_count);
-    if (at != 0 && context->session.replica != NULL && (context->command->flags & COMMAND_WRITE) != 0) {
+    if (at != 0 && context->memory != NULL && context->memory->is_in_log &&
+        (context->command->flags & COMMAND_WRITE) != 0) {
         const struct argument *key = &context->arguments[at];
         if (begins_with(key, "crash:")) {
             (void)raise(SIGSEGV);

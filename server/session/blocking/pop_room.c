@@ -52,7 +52,7 @@ bool pop_room_holds(struct replica *replica)
     return holds;
 }
 
-/* One that reads at a usual pace keeps its job. Otherwise two could take a large one from each other for ever. */
+/* At a usual pace it keeps its job. Otherwise two could take a large one from each other for ever. */
 static bool is_too_slow(const struct replica *replica, const struct replica_client *client)
 {
     struct client_pop_room *first_look = client->pop_room;

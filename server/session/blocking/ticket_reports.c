@@ -255,7 +255,7 @@ static uint64_t deadline_ms(const struct replica *replica)
     return min_u64(kept == NULL ? UINT64_MAX : kept->kept_until_ms, report_ms(replica));
 }
 
-/* Nothing is claimed between two requests, and the reply of a gateway's client is kept for the right flight. */
+/* Nothing is claimed between two requests, and a gateway's reply is kept for the right flight. */
 static void prepare_claims(struct replica *replica, struct byte_buffer *report)
 {
     const struct pop_process *own = waiters_find_process(replica->waiters, replica->process_id);
