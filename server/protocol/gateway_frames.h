@@ -46,11 +46,12 @@ enum frame_kind {
     FRAME_NEEDS_LOGIN, /* the lane may send only small requests until then */
 };
 
-/* Among the replies of a lane. The last two have the form of a bulk string. */
+/* Among the replies of a lane. All but the first have the form of a bulk string. */
 enum {
-    NOTE_ANSWERED = '.',  /* the next request is answered */
-    NOTE_STATE = '@',     /* the same, with a struct lane_state */
-    NOTE_REWRITTEN = '^', /* the next request waits. After a failover, send this one instead */
+    NOTE_ANSWERED = '.',   /* the next request is answered */
+    NOTE_STATE = '@',      /* the same, with a struct lane_state */
+    NOTE_MORE_STATE = '&', /* the same; its watched keys follow those that the gateway has */
+    NOTE_REWRITTEN = '^',  /* the next request waits. After a failover, send this one instead */
 };
 
 struct frame_head {
@@ -70,6 +71,7 @@ enum {
     /* The node sends only GATEWAY_NARROW_BYTES more until the next FRAME_CREDIT or flight. That saves the
      * gateway memory, and nothing depends on it: nodes of 0.4.0 take no notice. */
     FLIGHT_IS_NARROW = 4,
+    FLIGHT_TAKES_MORE_STATE = 8, /* the gateway knows NOTE_MORE_STATE, which that of 0.4.0 does not */
 };
 
 struct frame_flight {

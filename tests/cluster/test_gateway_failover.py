@@ -169,12 +169,12 @@ def test_requests_that_arrive_late_do_nothing(lossy):
 def test_a_connection_keeps_its_state(lossy):
     gateway, proxy, leader = lossy
     leader.command("ACL", "SETUSER", "ann", "on", ">a", "~*", "+@all")
-    leader.command("MSET", "same", 1, "changed", 1)
+    leader.command("MSET", "same", 1, "same too", 1, "changed", 1, "other", 1)
     with gateway.connect() as named, gateway.connect() as same, gateway.connect() as changed, gateway.connect() as aborted:
         named.pipeline([("AUTH", "ann", "a"), ("AUTH", "ann", "wrong"), ("HELLO", 3, "SETNAME", "n"), ("SELECT", 7), ("CLIENT", "SETINFO", "LIB-NAME", "l")])
         shown = {word for word in named.command("CLIENT", "INFO").split() if word.split(b"=")[0] in b"id user name db resp lib-name".split()}
-        same.pipeline([("WATCH", "same"), ("MULTI",), ("INCR", "n")])
-        changed.pipeline([("WATCH", "changed"), ("MULTI",), ("INCR", "n")])
+        same.pipeline([("WATCH", "changed"), ("EXEC", "is refused"), ("WATCH", "same", "same too"), ("MULTI",), ("INCR", "n")])
+        changed.pipeline([("WATCH", "same"), ("WATCH", "changed"), ("SELECT", 0), ("WATCH", "other"), ("MULTI",), ("INCR", "n")])
         aborted.pipeline([("MULTI",), ("INCR",), ("INCR", "n")])
         leader.command("INCR", "changed")
         proxy.cut()

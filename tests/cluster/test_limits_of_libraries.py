@@ -1,5 +1,6 @@
 """What libraries send on a bad day is within the limits: at the leader, at a follower, and through a gateway."""
 
+import re
 import time
 
 import pytest
@@ -34,6 +35,17 @@ def test_a_job_waits_for_many_others(cluster, connection):
         if changed:
             assert cluster.wait_for_leader().command("SET", changed, 1) == "OK"
         assert connection.pipeline([("MULTI",), ("SET", "last", 1), ("EXEC",)]) == ["OK", "QUEUED", reply]
+
+
+def test_keys_that_are_watched_one_by_one_do_not_travel_again_and_again(cluster):
+    def sent_bytes():
+        return sum(int(re.search(rb"total_net_output_bytes:(\d+)", node.command("INFO", "stats"))[1]) for node in cluster.nodes)
+
+    keys = ["rq:job:%036d" % number for number in range(2000)]
+    with Gateway(cluster, node_timeout="20s") as gateway, gateway.connect(60 * PATIENCE) as connection:
+        before = sent_bytes()
+        assert connection.pipeline([("WATCH", key) for key in keys]) == ["OK"] * len(keys)
+        assert sent_bytes() - before < 1000 * len(keys)
 
 
 def test_a_transaction_deletes_the_pages_of_a_cache(connection):

@@ -172,8 +172,9 @@ static bool is_blocking_request(struct argument bytes)
     return is_one;
 }
 
-static bool rewrite(struct gateway_lane *lane, struct argument request)
+static bool rewrite(struct gateway_lane *lane, struct argument note)
 {
+    const struct argument request = reply_scanner_content(note);
     struct flight *flight = &lane->flight;
     struct byte_buffer input = {0};
     if (!is_blocking_request(request)) {
@@ -194,8 +195,7 @@ static bool take_note(struct gateway_lane *lane, struct argument note)
 {
     const uint8_t kind = note.bytes[0];
     if (!awaits_answer(&lane->flight) ||
-        (kind != NOTE_ANSWERED &&
-         !(kind == NOTE_STATE ? lane_state_take_note : rewrite)(lane, reply_scanner_content(note)))) {
+        (kind != NOTE_ANSWERED && !(kind == NOTE_REWRITTEN ? rewrite : lane_state_take_note)(lane, note))) {
         return false;
     }
     if (kind == NOTE_REWRITTEN) {
@@ -237,8 +237,8 @@ bool answers_take(struct gateway_lane *lane, struct argument data)
         if (scan == REPLY_SCAN_NEEDS_MORE) {
             break;
         }
-        const bool is_note =
-            next.bytes[0] == NOTE_ANSWERED || next.bytes[0] == NOTE_STATE || next.bytes[0] == NOTE_REWRITTEN;
+        const bool is_note = next.bytes[0] == NOTE_ANSWERED || next.bytes[0] == NOTE_STATE ||
+                             next.bytes[0] == NOTE_MORE_STATE || next.bytes[0] == NOTE_REWRITTEN;
         if (scan == REPLY_SCAN_BROKEN || (is_note && !take_note(lane, next))) {
             return false;
         }

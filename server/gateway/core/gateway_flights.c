@@ -9,6 +9,7 @@
 #include "gateway_internal.h"
 #include "minimum.h"
 #include "request_sizes.h"
+#include "transaction_rows.h"
 
 enum {
     FLIGHT_BYTES_MAX = 1 << 20, /* unless it has one request */
@@ -60,8 +61,8 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
     if (lane->state.is_silent) {
         request.traits |= REQUEST_IS_SILENT;
     }
-    if ((request.traits & REQUEST_IS_EXEC) != 0 && lane->state.watched_bytes > 0) {
-        request.traits |= REQUEST_CHANGES_STATE;
+    if (call.command != NULL && call.command->opcode == OPCODE_exec && lane->state.watched_bytes > 0) {
+        request.traits |= REQUEST_CHANGES_STATE; /* also without MULTI, if it is refused */
     }
     return request;
 }
@@ -76,7 +77,8 @@ static void add(struct flight *flight, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
-    flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0 ? FLIGHT_ASKS_STATE : 0;
+    flight->head.flags =
+        (request.traits & REQUEST_CHANGES_STATE) != 0 ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE : 0;
     flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
 }
 

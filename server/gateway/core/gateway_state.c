@@ -57,14 +57,17 @@ void lane_state_follow(struct gateway_lane *lane, struct argument request, unsig
 
 bool lane_state_take_note(struct gateway_lane *lane, struct argument note)
 {
+    const uint32_t kept_bytes = note.bytes[0] == NOTE_MORE_STATE ? lane->state.watched_bytes : 0;
+    struct argument content = reply_scanner_content(note);
     struct lane_state state;
-    if (!frame_take_fixed(&note, &state, sizeof state) || state.watched_bytes > note.size ||
-        state.watched_bytes > TRANSACTION_WATCHED_BYTES_MAX) {
+    if (!frame_take_fixed(&content, &state, sizeof state) || state.watched_bytes > content.size ||
+        state.watched_bytes > TRANSACTION_WATCHED_BYTES_MAX - kept_bytes) {
         return false;
     }
     lane->state = state;
-    byte_buffer_consume(&lane->state_bytes, byte_buffer_size(&lane->state_bytes));
-    byte_buffer_append(&lane->state_bytes, note.bytes, note.size);
+    lane->state.watched_bytes += kept_bytes;
+    lane->state_bytes.end = lane->state_bytes.start + kept_bytes;
+    byte_buffer_append(&lane->state_bytes, content.bytes, content.size);
     return true;
 }
 

@@ -24,6 +24,7 @@ static bool read_line(struct reply_scanner *scanner, uint8_t type, struct argume
     case '=':
     case '!':
     case NOTE_STATE:
+    case NOTE_MORE_STATE:
     case NOTE_REWRITTEN:
         scanner->at += (size_t)number + 2;
         return true;

@@ -92,24 +92,24 @@ static void add_all(struct commands *commands, const struct replica_client *clie
     }
 }
 
-void lane_state_send(struct replica_client *client)
+void lane_state_send(struct replica_client *client, size_t known_bytes)
 {
     const struct client_info *info = &client->info;
     const struct byte_buffer *watched = &client->transaction.watched;
     struct commands note = {0};
     struct lane_state state = {.redirect_id = info->tracking.redirect_id,
-                               .watched_bytes = (uint32_t)byte_buffer_size(watched),
+                               .watched_bytes = (uint32_t)(byte_buffer_size(watched) - known_bytes),
                                .subscriptions_count = info->channels + info->patterns + info->shard_channels,
                                .protocol = (uint8_t)info->protocol,
                                .is_tracking = info->tracking.is_on,
                                .is_monitor = info->is_monitor,
                                .is_silent = client->silence.off};
     byte_buffer_append(&note.bytes, &state, sizeof state);
-    byte_buffer_append(&note.bytes, byte_buffer_front(watched), byte_buffer_size(watched));
+    byte_buffer_append(&note.bytes, byte_buffer_front(watched) + known_bytes, state.watched_bytes);
     add_all(&note, client);
     state.commands_count = note.count;
     memcpy(note.bytes.bytes, &state, sizeof state);
-    frame_write_note(&client->output, NOTE_STATE, &note.bytes);
+    frame_write_note(&client->output, known_bytes > 0 ? NOTE_MORE_STATE : NOTE_STATE, &note.bytes);
     client_count_output(client->replica, client);
     byte_buffer_deinit(&note.bytes);
 }

@@ -8,7 +8,7 @@
 
 #include "client.h"
 
-/* Appends a NOTE_STATE to its output. */
-void lane_state_send(struct replica_client *client);
+/* Appends a note to its output. The gateway has the first `known_bytes` of the watched keys. */
+void lane_state_send(struct replica_client *client, size_t known_bytes);
 
 #endif

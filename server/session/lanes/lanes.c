@@ -28,6 +28,7 @@ struct node_lane {
     struct frame_flight flight;
     uint32_t missing_bytes;  /* of the flight */
     uint32_t reserved_bytes; /* none, or all of the flight */
+    size_t watched_bytes;    /* that the gateway has */
     uint64_t credit_bytes;
     uint64_t
         narrow_bytes; /* that may still be sent under FLIGHT_IS_NARROW; without it, more than ever will */
@@ -257,8 +258,11 @@ static bool open_lane(struct gateway_link *link, uint16_t number, struct argumen
     memset(link->lanes + capacity, 0, (link->lanes_capacity - capacity) * sizeof(struct node_lane *));
     struct node_lane *lane = link->lanes[number] = allocate(sizeof *lane);
     struct replica_client *client = replica_client_open(replica, &info, NULL);
-    *lane = (struct node_lane){
-        .link = link, .client = client, .credit_bytes = GATEWAY_WINDOW_BYTES, .narrow_bytes = UINT64_MAX};
+    *lane = (struct node_lane){.link = link,
+                               .client = client,
+                               .watched_bytes = body.size,
+                               .credit_bytes = GATEWAY_WINDOW_BYTES,
+                               .narrow_bytes = UINT64_MAX};
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     client->lane = (struct client_lane){
         .own = lane,
@@ -366,14 +370,23 @@ static size_t send_replies(struct node_lane *lane)
     return byte_buffer_size(replica_client_output(client));
 }
 
+/* Only the last request of a flight changes the watched keys. It adds some, or drops all. */
+static void send_state(struct node_lane *lane)
+{
+    const size_t size = byte_buffer_size(&lane->client->transaction.watched);
+    const bool adds = (lane->flight.flags & FLIGHT_TAKES_MORE_STATE) != 0 && size >= lane->watched_bytes;
+    lane->client->lane.state_end = 0;
+    lane_state_send(lane->client, adds ? lane->watched_bytes : 0);
+    lane->watched_bytes = size;
+}
+
 static void flush(struct node_lane *lane)
 {
     struct replica_client *client = lane->client;
     if (client->first_slot == client->lane.first_slot + lane->flight.count && !client->cut_off) {
         reserve(lane, 0);
         if (client->lane.state_end != 0) {
-            client->lane.state_end = 0;
-            lane_state_send(client);
+            send_state(lane);
         }
     }
     const size_t left = client->cut_off ? 0 : send_replies(lane);
