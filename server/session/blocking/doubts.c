@@ -28,7 +28,8 @@ struct doubt {
 struct doubts {
     struct doubt *first, *last; /* of other nodes, in the order of the log */
     size_t count;
-    uint64_t leads_since_ms; /* and has applied what others have left; 0: this node does not */
+    uint64_t leads_since_ms; /* and applies entries of its own; 0: this node does not */
+    uint64_t moved_ms;       /* when an entry was applied last, or none was waiting */
     uint64_t own_index;      /* the last entry with an insured pop of this process */
     uint64_t answered_index; /* its replies have left up to here */
     uint64_t settled_index;  /* ... and the log says so up to here */
@@ -158,6 +159,17 @@ static uint64_t settle_ms(const struct replica *replica)
     return is_needed ? replica->sessions->doubts->settle_ms : UINT64_MAX;
 }
 
+/* Of the leader. What a node has settled may wait in it. */
+static bool log_stands_still(const struct replica *replica)
+{
+    struct doubts *doubts = replica->sessions->doubts;
+    const uint64_t applied_index = map_get_meta(replica->map)->applied_index;
+    if (applied_index != doubts->answered_index || applied_index == raft_last_index(replica->raft)) {
+        doubts->moved_ms = replica->now_ms;
+    }
+    return replica->now_ms - doubts->moved_ms > replica->options.command_timeout_ms;
+}
+
 static void end_turn(struct replica *replica)
 {
     struct doubts *doubts = replica->sessions->doubts;
@@ -165,7 +177,8 @@ static void end_turn(struct replica *replica)
         return;
     }
     const struct map_meta *meta = map_get_meta(replica->map);
-    const bool leads = replica_leads(replica) && meta->applied_term == raft_get_term(replica->raft);
+    const bool leads = replica_leads(replica) && meta->applied_term == raft_get_term(replica->raft) &&
+                       !log_stands_still(replica);
     doubts->leads_since_ms = !leads                        ? 0
                              : doubts->leads_since_ms == 0 ? replica->now_ms
                                                            : doubts->leads_since_ms;
