@@ -7,13 +7,14 @@ import os
 import re
 import threading
 
+import earlier
 import large_requests
 import pytest
 from control_groups import Limits
 from kvd_cluster import Cluster
 from memory_watch import MemoryWatch
 from pings import Pings
-from resp import Connection, ErrorReply, encode_command
+from resp import Connection, ConnectionLost, ErrorReply, encode_command
 
 MEMORY_MIB = int(os.environ.get("KVD_TEST_MEMORY_MIB", "256"))
 WANTED = re.compile(os.environ.get("KVD_TEST_PATTERNS", ""))
@@ -74,3 +75,38 @@ def test_no_request_ends_a_node():
         print("%d requests, %d of them refused for memory; a node took %d MiB at most; a PING waited %d ms at most; %d elections"
               % (count, refused, most, pings.longest_ms, status["term"] - term))
         assert status["term"] == term
+
+
+def refusals(binary, names=None):
+    """Yields (name, error) for the requests that one node of 512 MiB refuses, or at which it ends."""
+    def configure(cluster):
+        cluster.node(1).binary = binary
+
+    with Limits() as limits, Cluster(1, {"command-timeout": "60s"}, plain=True, configure=configure) as cluster:
+        node = cluster.wait_for_leader()
+        large_requests.fill(node.connect(120))
+        limits.reboot(cluster, 512)
+        connection = Connection("%s:%d" % (node.host, node.plain_port), 120)
+        special = large_requests.special_words(connection, cluster.directory)
+        for name, data, replies_count, keys in all_requests(special):
+            if names is not None and name not in names:
+                continue
+            try:
+                reply = ask(connection, data, replies_count)
+                errors = [part for part in (reply if isinstance(reply, list) else [reply]) if isinstance(part, ErrorReply)]
+            except ConnectionLost:
+                errors = ["the connection was closed"]
+                limits.reboot(cluster, 512)
+                connection = Connection("%s:%d" % (node.host, node.plain_port), 120)
+            if errors:
+                yield name, errors[0]
+            large_requests.remove_made_keys(connection)
+            large_requests.fill(connection, keys)
+
+
+@pytest.mark.seconds(3600)
+def test_512_mib_take_what_an_earlier_release_took():
+    refused = dict(refusals(None))
+    refused_before = dict(refusals(earlier.released(earlier.THIRD_RELEASE), refused))
+    print("%d requests are refused; the earlier release refused %d of them" % (len(refused), len(refused_before)))
+    assert {name: error for name, error in refused.items() if name not in refused_before} == {}
