@@ -5,6 +5,7 @@
     tests/bench/heavy_commands.py --redis build/newest/redis/redis-server
 
 ACKED needs Redis 8.2. Ends with 1 if kvd takes more than five times as long. The figures are medians.
+The node's data has to stay in the page cache, 5 GB at most. On a machine that trims it, set KVD_TEST_DIR=/dev/shm.
 """
 import argparse
 import contextlib
