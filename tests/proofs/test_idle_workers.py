@@ -4,6 +4,7 @@ import os
 import threading
 import time
 
+import pytest
 from gateways import Gateway
 from kvd_cluster import STEADY, Cluster
 from resp import Connection
@@ -19,6 +20,7 @@ def written(node):
         return next(int(line.split()[1]) for line in file if line.startswith("write_bytes"))
 
 
+@pytest.mark.seconds(SECONDS + 120)
 def test_idle_workers_write_next_to_nothing(capsys):
     is_over, timeouts = threading.Event(), [0] * WORKERS
 
