@@ -14,6 +14,7 @@
 #include "monitors.h"
 
 #include "client.h"
+#include "minimum.h"
 #include "replica_state.h"
 
 #include "command_rows.h"
@@ -60,15 +61,20 @@ const struct feature monitors_feature = {
 
 /* ---- the lines ----------------------------------------------------------------------------------- */
 
+enum {
+    LINE_BYTES_MAX = 4 << 20
+}; /* the rest is left out: each monitor gets a copy, and bytes may become four */
+
 static void append_quoted(struct byte_buffer *line, const struct argument *argument)
 {
     static const char DIGITS[] = "0123456789abcdef";
     static const char SHORT[] = "\\\"\n\r\t\a\b", LETTERS[] = "\\\"nrtab";
     enum { ESCAPED_BYTES = 4 };
-    char *to = (char *)byte_buffer_reserve(line, ESCAPED_BYTES * argument->size + 2);
-    size_t size = 0;
+    const size_t room = min_u64(ESCAPED_BYTES * argument->size + 1, LINE_BYTES_MAX);
+    char *to = (char *)byte_buffer_reserve(line, room + ESCAPED_BYTES);
+    size_t size = 0, i = 0;
     to[size++] = '"';
-    for (size_t i = 0; i < argument->size; i++) {
+    for (; i < argument->size && size < room; i++) {
         const uint8_t byte = argument->bytes[i];
         const char *found = byte == '\0' ? NULL : strchr(SHORT, byte);
         if (found != NULL) {
@@ -83,8 +89,11 @@ static void append_quoted(struct byte_buffer *line, const struct argument *argum
             to[size++] = DIGITS[byte & 15];
         }
     }
-    to[size++] = '"';
     byte_buffer_commit(line, size);
+    if (i < argument->size) {
+        command_text_append(line, "... (%zu more bytes)", argument->size - i);
+    }
+    byte_buffer_append(line, "\"", 1);
 }
 
 static void send_line(struct replica *replica, struct replica_client *monitor, const struct byte_buffer *line)
@@ -112,6 +121,7 @@ static void write_text(struct byte_buffer *text, const char *who, const struct a
     if ((flags & COMMAND_ADMIN) != 0 || command->opcode == OPCODE_quit) {
         return;
     }
+    const size_t begin = byte_buffer_size(text);
     struct selection selection = {.database = call->database};
     (void)command_selects(call, &selection); /* told after it */
     command_text_append(text, "[%u %s]", (unsigned)selection.database, who);
@@ -119,7 +129,7 @@ static void write_text(struct byte_buffer *text, const char *who, const struct a
     for (uint32_t i = 0; i < count; i++) {
         const bool is_hidden = command_argument_is_secret(command, arguments, i);
         byte_buffer_append(text, " ", 1);
-        if (byte_buffer_size(text) + arguments[i].size > 2 * (size_t)COMMAND_REQUEST_BYTES_MAX) {
+        if (byte_buffer_size(text) - begin > LINE_BYTES_MAX) {
             command_text_append(text, "\"(%u more arguments)\"", count - i);
             break;
         }
