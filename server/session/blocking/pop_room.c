@@ -9,7 +9,9 @@
 #include "waiters.h"
 
 enum {
-    MEMORY_PARTS = 16,    /* of request-memory */
+    MEMORY_PARTS = 16, /* of request-memory */
+    /* Each member holds the rooms of all, and a checkpoint copies them twice. A request may need the rest. */
+    ROOM_BYTES_MAX = 8 << 20,
     UNREAD_MS_MAX = 2000, /* that others wait for a worker who takes nothing of its job */
     SLOW_MS_MAX = 5000,   /* ... and for one who takes less than ... */
     BYTES_PER_MS_MIN = 250,
@@ -29,8 +31,8 @@ struct client_pop_room {
 uint32_t pop_room_bytes(const struct replica *replica)
 {
     const uint64_t set = replica->options.pop_room_bytes;
-    return (uint32_t)min_u64(set != 0 ? set : replica_write_bytes_max(replica) / MEMORY_PARTS,
-                             WAITERS_BYTES_MAX);
+    return (uint32_t)(set != 0 ? min_u64(set, WAITERS_BYTES_MAX)
+                               : min_u64(replica_write_bytes_max(replica) / MEMORY_PARTS, ROOM_BYTES_MAX));
 }
 
 bool pop_room_is_full(const struct replica *replica)
