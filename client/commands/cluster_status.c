@@ -465,11 +465,34 @@ static void status_fill_view(const struct cluster_status *status, const struct c
     view->formed = strcmp(authority->status.role, "forming") != 0;
     view->import_state = (enum import_state)authority->status.import_state;
     view->leader_id = leader != NULL ? leader->id : 0;
+    view->write_obstacles = authority->status.write_obstacles;
     for (size_t i = 0; i < status->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {
         const struct cluster_status_node *node = &status->nodes[i];
         if (node->id != 0 && (!node->reachable || nodes_same_cluster(node, authority))) {
             view_add(view, status, node, authority);
         }
+    }
+}
+
+static void status_compare_setting(struct cluster_status *status, const struct cluster_status_node *authority,
+                                   const struct node_status_setting *setting)
+{
+    char values[JUDGEMENT_TEXT_BYTES_MAX / 2] = "";
+    bool differs = false;
+    for (size_t i = 0; i < status->count; i++) {
+        const struct cluster_status_node *node = &status->nodes[i];
+        const char *value = node->reachable && nodes_same_cluster(node, authority)
+                                ? node_status_find_setting(&node->status, setting->name)
+                                : NULL;
+        const size_t used = strlen(values);
+        if (value != NULL) {
+            differs = differs || strcmp(value, setting->value) != 0;
+            snprintf(values + used, sizeof values - used, "%snode %llu: %s", used > 0 ? "; " : "",
+                     (unsigned long long)node->id, value[0] != '\0' ? value : "not set");
+        }
+    }
+    if (differs) {
+        judgement_note_setting(&status->judgement, setting->name, values);
     }
 }
 
@@ -480,6 +503,9 @@ static void status_judge_whole(struct cluster_status *status, const struct clust
         status_fill_view(status, authority, view);
     }
     judgement_make(&status->judgement, view);
+    for (size_t i = 0; authority != NULL && i < authority->status.settings_count; i++) {
+        status_compare_setting(status, authority, &authority->status.settings[i]);
+    }
     const struct votes votes = votes_count(view);
     status->has_majority = votes_margin(&votes) >= 0;
     status->quorum = votes.all_voters > 0 ? votes_quorum(&votes) : status->members_count / 2 + 1;

@@ -210,6 +210,7 @@ static void status_parse_field(struct node_status *status, struct span key, stru
     const struct field fields[] = {
         {"node_id", .number = &status->node_id},
         {"import_state", .number = &status->import_state},
+        {"write_obstacles", .number = &status->write_obstacles},
         {"rules_version", .number = &status->rules_version},
         {"term", .number = &status->term},
         {"leader_id", .number = &status->leader_id},
@@ -258,6 +259,10 @@ static void status_parse_field(struct node_status *status, struct span key, stru
         status_parse_member(status, id, value);
     } else if (span_follows(key, "gateway_", &id)) {
         status_parse_gateway(status, value);
+    } else if (span_follows(key, "setting_", &id) && status->settings_count < NODE_STATUS_SETTINGS_MAX) {
+        struct node_status_setting *setting = &status->settings[status->settings_count++];
+        span_copy_sentence(id, setting->name, sizeof setting->name);
+        span_copy_sentence(value, setting->value, sizeof setting->value);
     } else if (span_follows(key, "problem_", &id)) {
         status_parse_problem(status, id, value);
     } else {
@@ -270,6 +275,16 @@ const struct node_status_member *node_status_find_member(const struct node_statu
     for (size_t i = 0; i < status->members_count; i++) {
         if (status->members[i].id == id) {
             return &status->members[i];
+        }
+    }
+    return NULL;
+}
+
+const char *node_status_find_setting(const struct node_status *status, const char *name)
+{
+    for (size_t i = 0; i < status->settings_count; i++) {
+        if (strcmp(status->settings[i].name, name) == 0) {
+            return status->settings[i].value;
         }
     }
     return NULL;

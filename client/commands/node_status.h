@@ -14,6 +14,8 @@
 enum {
     NODE_STATUS_MEMBERS_MAX = 16,
     NODE_STATUS_GATEWAYS_MAX = 64,
+    NODE_STATUS_SETTINGS_MAX = 40,
+    NODE_STATUS_VALUE_BYTES_MAX = 104,
     NODE_STATUS_NAME_BYTES_MAX = 64,
     NODE_STATUS_WORD_BYTES_MAX = 48,
     NODE_STATUS_TEXT_BYTES_MAX = 512,
@@ -53,7 +55,7 @@ struct node_status {
     char compaction[NODE_STATUS_WORD_BYTES_MAX]; /* "none", "copying"...; "": its kvd cannot compact */
     char compaction_error[NODE_STATUS_TEXT_BYTES_MAX];
     uint64_t rules_version;
-    uint64_t import_state;
+    uint64_t import_state, write_obstacles;
     uint64_t membership_index;
     char membership[NODE_STATUS_WORD_BYTES_MAX]; /* "stable", "changing", "joint" */
     char cluster_id[NODE_STATUS_WORD_BYTES_MAX];
@@ -75,10 +77,17 @@ struct node_status {
         uint64_t node_id;
     } gateways[NODE_STATUS_GATEWAYS_MAX];
     size_t named_gateways_count;
+    struct node_status_setting {
+        char name[NODE_STATUS_WORD_BYTES_MAX], value[NODE_STATUS_VALUE_BYTES_MAX];
+    } settings[NODE_STATUS_SETTINGS_MAX]; /* that should be the same on all nodes */
+    size_t settings_count;
 };
 
 /* NULL: it is no member. */
 const struct node_status_member *node_status_find_member(const struct node_status *status, uint64_t id);
+
+/* Its value. NULL: the node does not tell it. */
+const char *node_status_find_setting(const struct node_status *status, const char *name);
 
 /* A leader's word: the data of this member is not what the others have. */
 bool node_status_names_differing(const struct node_status *status, uint64_t id);

@@ -58,11 +58,11 @@ static struct channel *find_or_add(struct channel_table *table, enum channel_kin
 
 static void maybe_free(struct channel_table *table, struct channel *channel)
 {
-    if (channel->here_count == 0 && channel->elsewhere_count == 0 && channel->holds == 0) {
+    if (channel->here_count == 0 && channel->interests_count == 0 && channel->holds == 0) {
         hash_chains_remove(&table->channels, &channel->link);
         TAILQ_REMOVE(&table->of_kind[channel->kind], channel, of_kind);
         free(channel->here);
-        free(channel->elsewhere);
+        free(channel->interests);
         free(channel);
     }
 }
@@ -74,15 +74,6 @@ void channel_table_release(struct channel_table *table, struct channel *channel)
     maybe_free(table, channel);
 }
 
-uint64_t channel_count_subscribers(const struct channel *channel)
-{
-    uint64_t count = channel->here_count;
-    for (uint32_t i = 0; i < channel->elsewhere_count; i++) {
-        count += channel->elsewhere[i].count;
-    }
-    return count;
-}
-
 bool channel_matches(struct argument pattern, struct argument name, uint64_t *steps)
 {
     enum { STEPS_TO_BEGIN = 8 };
@@ -91,6 +82,90 @@ bool channel_matches(struct argument pattern, struct argument name, uint64_t *st
         return pattern.size == 0;
     }
     return glob_match_counted(pattern.bytes, pattern.size, name.bytes, name.size, false, steps);
+}
+
+/* ---- interests ----------------------------------------------------------------------------------- */
+
+/* `interests_count`: there is none. */
+static uint32_t find_interest(const struct channel *channel, uint32_t member, struct channel_gateway gateway)
+{
+    uint32_t i = 0;
+    while (i < channel->interests_count &&
+           (channel->interests[i].member != member || channel->interests[i].gateway.id != gateway.id ||
+            channel->interests[i].gateway.generation != gateway.generation)) {
+        i++;
+    }
+    return i;
+}
+
+static void remove_interest(struct channel_table *table, struct channel *channel, uint32_t i)
+{
+    table->gateway_interests_count -= channel->interests[i].gateway.id != 0;
+    channel->interests[i] = channel->interests[--channel->interests_count];
+}
+
+static void set_interest(struct channel_table *table, struct channel *channel,
+                         struct channel_interest interest)
+{
+    const uint32_t i = find_interest(channel, interest.member, interest.gateway);
+    if (i < channel->interests_count && interest.count == 0) {
+        remove_interest(table, channel, i);
+    } else if (i < channel->interests_count) {
+        channel->interests[i] = interest;
+    } else if (interest.count > 0) {
+        channel->interests =
+            allocate_resized(channel->interests, ++channel->interests_count, sizeof interest);
+        channel->interests[i] = interest;
+        table->gateway_interests_count += interest.gateway.id != 0;
+    }
+}
+
+void channel_table_set_interest(struct channel_table *table, enum channel_kind kind, struct argument name,
+                                struct channel_interest interest)
+{
+    struct channel *channel = find_or_add(table, kind, name);
+    set_interest(table, channel, interest);
+    maybe_free(table, channel);
+}
+
+void channel_table_forget_member(struct channel_table *table, uint32_t member)
+{
+    for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
+        for (struct channel *channel = TAILQ_FIRST(&table->of_kind[kind]), *next; channel != NULL;
+             channel = next) {
+            next = TAILQ_NEXT(channel, of_kind);
+            for (uint32_t i = channel->interests_count; i-- > 0;) {
+                if (channel->interests[i].member == member) {
+                    remove_interest(table, channel, i);
+                }
+            }
+            maybe_free(table, channel);
+        }
+    }
+}
+
+uint32_t channel_count_here(const struct channel *channel, struct channel_gateway gateway)
+{
+    if (gateway.id != 0) {
+        const uint32_t i = find_interest(channel, CHANNEL_MEMBER_HERE, gateway);
+        return i < channel->interests_count ? channel->interests[i].count : 0;
+    }
+    uint32_t count = channel->here_count;
+    for (uint32_t i = 0; i < channel->interests_count; i++) {
+        count -= channel->interests[i].member == CHANNEL_MEMBER_HERE ? channel->interests[i].count : 0;
+    }
+    return count;
+}
+
+/* It has come, or has left. */
+static void count_for_gateway(struct channel_table *table, const struct subscription *subscription, bool adds)
+{
+    const struct channel_gateway gateway = subscription->subscriber->gateway;
+    if (gateway.id != 0) {
+        const uint32_t count = channel_count_here(subscription->channel, gateway);
+        set_interest(table, subscription->channel,
+                     (struct channel_interest){CHANNEL_MEMBER_HERE, adds ? count + 1 : count - 1, gateway});
+    }
 }
 
 /* ---- subscribers here ---------------------------------------------------------------------------- */
@@ -144,6 +219,7 @@ struct subscription *channel_table_subscribe(struct channel_table *table, struct
     LIST_INSERT_HEAD(&subscriber->subscriptions[kind], subscription, of_subscriber);
     subscriber->counts[kind]++;
     table->additions++;
+    count_for_gateway(table, subscription, true);
     return subscription;
 }
 
@@ -161,45 +237,9 @@ void channel_table_unsubscribe(struct channel_table *table, struct subscription 
         resize_here(channel, channel->here_capacity / 2);
     }
     subscription->subscriber->counts[channel->kind]--;
+    count_for_gateway(table, subscription, false);
     LIST_REMOVE(subscription, of_subscriber);
     hash_chains_remove(&table->subscriptions, &subscription->link);
     free(subscription);
     maybe_free(table, channel);
-}
-
-/* ---- subscribers elsewhere ----------------------------------------------------------------------- */
-
-static void set_interest(struct channel_table *table, struct channel *channel,
-                         struct channel_interest interest)
-{
-    uint32_t i = 0;
-    while (i < channel->elsewhere_count && channel->elsewhere[i].member != interest.member) {
-        i++;
-    }
-    if (interest.count > 0 && i == channel->elsewhere_count) {
-        channel->elsewhere_count++;
-        channel->elsewhere = allocate_resized(channel->elsewhere, channel->elsewhere_count, sizeof interest);
-    }
-    if (i < channel->elsewhere_count) {
-        channel->elsewhere[i] =
-            interest.count > 0 ? interest : channel->elsewhere[--channel->elsewhere_count];
-    }
-    maybe_free(table, channel);
-}
-
-void channel_table_set_interest(struct channel_table *table, enum channel_kind kind, struct argument name,
-                                struct channel_interest interest)
-{
-    set_interest(table, find_or_add(table, kind, name), interest);
-}
-
-void channel_table_forget_member(struct channel_table *table, uint32_t member)
-{
-    for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
-        for (struct channel *channel = TAILQ_FIRST(&table->of_kind[kind]), *next; channel != NULL;
-             channel = next) {
-            next = TAILQ_NEXT(channel, of_kind);
-            set_interest(table, channel, (struct channel_interest){.member = member});
-        }
-    }
 }

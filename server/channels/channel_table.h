@@ -14,18 +14,26 @@
 #include <stdint.h>
 #include <sys/queue.h>
 
-/* The subscribers of a channel at another member. */
+/* The link of a gateway to its node. Zeros: none. */
+struct channel_gateway {
+    uint32_t id, generation;
+};
+
+#define CHANNEL_MEMBER_HERE UINT32_MAX
+
+/* The subscribers of a channel at another member, or behind one gateway. */
 struct channel_interest {
-    uint32_t member; /* a small number that stands for it */
+    uint32_t member; /* a small number that stands for it. CHANNEL_MEMBER_HERE: these are among `here` */
     uint32_t count;  /* not 0 */
+    struct channel_gateway gateway;
 };
 
 struct channel {
     struct hash_link link;
     TAILQ_ENTRY(channel) of_kind;
     struct subscription **here;
-    struct channel_interest *elsewhere;
-    uint32_t here_count, here_capacity, elsewhere_count;
+    struct channel_interest *interests;
+    uint32_t here_count, here_capacity, interests_count;
     uint32_t holds;
     enum channel_kind kind;
     uint32_t name_size;
@@ -46,7 +54,8 @@ struct subscription {
 struct subscriber {
     LIST_HEAD(, subscription) subscriptions[CHANNEL_KINDS];
     uint32_t counts[CHANNEL_KINDS];
-    bool is_apart; /* for good: see channels.apart */
+    struct channel_gateway gateway; /* that it is behind, for good */
+    bool is_apart;                  /* for good: see channels.apart */
 };
 
 struct channel_table {
@@ -56,6 +65,7 @@ struct channel_table {
     uint32_t here_counts[CHANNEL_KINDS];          /* of channels with subscribers at this node */
     uint64_t here_name_bytes;                     /* ... and of their names */
     uint64_t additions;                           /* how many subscriptions there have been here */
+    uint64_t gateway_interests_count;             /* of all channels, here or elsewhere */
 };
 
 /* It must not move afterwards. It holds no memory when its last channel is gone. */
@@ -90,8 +100,8 @@ static inline struct argument channel_name(const struct channel *channel)
     return (struct argument){.bytes = channel->name, .size = channel->name_size};
 }
 
-/* In the whole cluster. */
-uint64_t channel_count_subscribers(const struct channel *channel);
+/* Those at this node that are behind this gateway, or behind none. */
+uint32_t channel_count_here(const struct channel *channel, struct channel_gateway gateway);
 /* Adds to *steps how much work it was: see glob_match_counted(). */
 bool channel_matches(struct argument pattern, struct argument name, uint64_t *steps);
 

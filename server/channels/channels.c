@@ -10,6 +10,7 @@
  */
 #include "channels.h"
 
+#include "gateway_table.h"
 #include "minimum.h"
 
 enum {
@@ -18,6 +19,7 @@ enum {
     SHARE_BESIDE_LOG_BYTES = 16 * 1024,
     MESSAGE_FRAME_BYTES = 32, /* that a subscriber gets beside channel and text, about */
     ENTRY_WAIT_MS = 5000,     /* longer than a failover */
+    KEPT_PARTS = 4,           /* of pending-bytes. Their buffer may take all of that */
     MATCHING_WORK_MAX = 4 * CHANNELS_WORK_PER_TURN,
 };
 
@@ -29,12 +31,14 @@ void channels_start(struct replica *replica)
     recent_channels_init(&channels->relay.recent, replica->options.seed);
     channels->relay.table = &channels->table;
     channels->relay.delivery = &channels->delivery;
+    relay_expect_gateways(replica, &channels->relay);
 }
 
 void channels_destroy(struct replica *replica)
 {
     struct channels *channels = replica->channels;
     relay_deinit(&channels->relay);
+    byte_buffer_deinit(&channels->kept.bytes);
     delivery_deinit(&channels->delivery, &channels->table);
     assert(channels->table.channels.count == 0);
 }
@@ -82,16 +86,16 @@ const char *channels_refuse(const struct replica *replica, const struct subscrib
 }
 
 void channels_subscribe(struct replica *replica, struct subscriber *subscriber, enum channel_kind kind,
-                        struct argument name)
+                        struct argument name, uint64_t resumed_ms)
 {
     struct channel_table *table = channels_table_of(replica, subscriber);
     if (channel_table_find_subscription(table, subscriber, kind, name) == NULL) {
         struct subscription *added = channel_table_subscribe(table, subscriber, kind, name);
         if (!subscriber->is_apart) {
-            added->since_ms = replica->now_ms;
-            added->since_index = replica->raft == NULL ? 0 : raft_get_commit(replica->raft);
-            replica->channels->since_index = added->since_index;
-            relay_tell_interest(replica, &replica->channels->relay, added->channel);
+            replica->channels->since_index = replica->raft == NULL ? 0 : raft_get_commit(replica->raft);
+            added->since_ms = min_u64(replica->now_ms, resumed_ms);
+            added->since_index = resumed_ms == UINT64_MAX ? replica->channels->since_index : 0;
+            relay_tell_interest(replica, &replica->channels->relay, added->channel, subscriber->gateway);
         }
     }
 }
@@ -104,9 +108,10 @@ void channels_unsubscribe(struct replica *replica, struct subscription *subscrip
         channel_table_unsubscribe(&channels->apart, subscription);
         return;
     }
+    const struct channel_gateway gateway = subscription->subscriber->gateway;
     channel_hold(channel);
     channel_table_unsubscribe(&channels->table, subscription);
-    relay_tell_interest(replica, &channels->relay, channel);
+    relay_tell_interest(replica, &channels->relay, channel, gateway);
     channel_table_release(&channels->table, channel);
 }
 
@@ -121,37 +126,61 @@ void channels_unsubscribe_all(struct replica *replica, struct subscriber *subscr
 
 /* ---- messages ------------------------------------------------------------------------------------ */
 
+/* A node that hangs still tells of the subscribers of a gateway that has left it. */
+static bool counts_elsewhere(const struct replica *replica, const struct channel_interest *interest)
+{
+    const struct known_gateway *gateway =
+        interest->gateway.id == 0 ? NULL : gateway_table_find(replica->gateways, interest->gateway.id);
+    return interest->member != CHANNEL_MEMBER_HERE &&
+           (gateway == NULL || gateway->is.generation == interest->gateway.generation);
+}
+
+uint64_t channels_count_subscribers(const struct replica *replica, const struct channel *channel)
+{
+    uint64_t count = channel->here_count;
+    for (uint32_t i = 0; i < channel->interests_count; i++) {
+        count += counts_elsewhere(replica, &channel->interests[i]) ? channel->interests[i].count : 0;
+    }
+    return count;
+}
+
 struct audience {
     uint64_t count;
-    bool is_here;
+    bool is_here, has_gateway;
     relay_members members;
 };
 
-static void add_audience(struct audience *audience, const struct channel *channel)
+static void add_audience(const struct replica *replica, struct audience *audience,
+                         const struct channel *channel)
 {
-    audience->count += channel_count_subscribers(channel);
+    audience->count += channels_count_subscribers(replica, channel);
     audience->is_here = audience->is_here || channel->here_count > 0;
-    for (uint32_t i = 0; i < channel->elsewhere_count; i++) {
-        audience->members |= (relay_members)1 << channel->elsewhere[i].member;
+    for (uint32_t i = 0; i < channel->interests_count; i++) {
+        const struct channel_interest *interest = &channel->interests[i];
+        audience->has_gateway = audience->has_gateway || interest->gateway.id != 0;
+        if (interest->member != CHANNEL_MEMBER_HERE) {
+            audience->members |= (relay_members)1 << interest->member;
+        }
     }
 }
 
-static struct audience find_audience(struct channels *channels, const struct published *message)
+static struct audience find_audience(struct replica *replica, const struct published *message)
 {
+    struct channels *channels = replica->channels;
     struct audience audience = {0};
     const struct channel *channel = channel_table_find(&channels->table, message->kind, message->channel);
     if (channel != NULL) {
-        add_audience(&audience, channel);
+        add_audience(replica, &audience, channel);
     }
     const struct channel *pattern =
         message->kind == CHANNEL_PLAIN ? TAILQ_FIRST(&channels->table.of_kind[CHANNEL_PATTERN]) : NULL;
     for (; pattern != NULL && channels->work < MATCHING_WORK_MAX; pattern = TAILQ_NEXT(pattern, of_kind)) {
         if (channel_matches(channel_name(pattern), message->channel, &channels->work)) {
-            add_audience(&audience, pattern);
+            add_audience(replica, &audience, pattern);
         }
     }
     if (pattern != NULL) {
-        audience.is_here = true;
+        audience.is_here = audience.has_gateway = true;
         audience.members = RELAY_ALL_MEMBERS;
     }
     return audience;
@@ -159,14 +188,19 @@ static struct audience find_audience(struct channels *channels, const struct pub
 
 uint64_t channels_count_audience(struct replica *replica, const struct published *message)
 {
-    return find_audience(replica->channels, message).count;
+    return find_audience(replica, message).count;
+}
+
+bool channels_may_reach_gateway(struct replica *replica, const struct published *message)
+{
+    return find_audience(replica, message).has_gateway;
 }
 
 struct channels_sent channels_publish(struct replica *replica, struct channels_share *share,
                                       const struct published *message)
 {
     struct channels *channels = replica->channels;
-    const struct audience audience = find_audience(channels, message);
+    const struct audience audience = find_audience(replica, message);
     if (audience.is_here) {
         delivery_add(&channels->delivery, message);
         share->bytes = (share->round == channels->round ? share->bytes : 0) + MESSAGE_FRAME_BYTES +
@@ -204,16 +238,68 @@ void channels_follow_log(struct replica *replica)
     }
 }
 
-void channels_tell_here(struct replica *replica, const struct published *message)
+/* ---- messages of the log ------------------------------------------------------------------------- */
+
+void channels_begin_entry(struct replica *replica, uint64_t index)
 {
     struct channels *channels = replica->channels;
-    const struct channel *found = channel_table_find(&channels->table, message->kind, message->channel);
-    if (channels->table.here_counts[CHANNEL_PATTERN] > 0 || (found != NULL && found->here_count > 0)) {
-        channels_follow_log(replica);
-        const uint64_t index = channels->delivery.applied_index + 1;
-        delivery_add_logged(&channels->delivery, message, index > channels->since_index ? UINT64_MAX : index);
+    const bool goes_on = channels->keeps;
+    channels->next_place = (struct message_place){index, 0};
+    channels->keeps = !TAILQ_EMPTY(&replica->gateways->gateways);
+    if (!goes_on || !channels->keeps) {
+        kept_messages_restart(&channels->kept, (struct message_place){index + !channels->keeps, 0});
     }
 }
+
+static bool may_be_wanted_here(const struct channels *channels, const struct published *message)
+{
+    const struct channel *found = channel_table_find(&channels->table, message->kind, message->channel);
+    return channels->table.here_counts[CHANNEL_PATTERN] > 0 || (found != NULL && found->here_count > 0);
+}
+
+void channels_tell_here(struct replica *replica, const struct published *message, bool is_new)
+{
+    struct channels *channels = replica->channels;
+    const struct message_place place = channels->next_place;
+    channels->next_place.number++;
+    if (channels->keeps) {
+        kept_messages_add(&channels->kept, message, place, replica->now_ms,
+                          replica->options.pending_bytes_max / KEPT_PARTS);
+    }
+    if (is_new && may_be_wanted_here(channels, message)) {
+        channels_follow_log(replica);
+        const uint64_t index = channels->delivery.applied_index + 1;
+        delivery_add_logged(&channels->delivery, message, index > channels->since_index ? UINT64_MAX : index,
+                            place);
+    }
+}
+
+static struct message_place find_next_place(const struct replica *replica)
+{
+    return replica->is_within_entry
+               ? replica->channels->next_place
+               : (struct message_place){map_get_meta(replica->map)->applied_index + 1, 0};
+}
+
+struct message_place channels_handed_place(const struct replica *replica)
+{
+    const struct delivery *delivery = &replica->channels->delivery;
+    return delivery->logged_count > 0 ? delivery->place : find_next_place(replica);
+}
+
+void channels_repeat_kept(struct replica *replica, struct message_place from)
+{
+    struct channels *channels = replica->channels;
+    const uint64_t round = channels->delivery.added;
+    struct kept_message kept;
+    for (size_t at = 0; kept_messages_next(&channels->kept, &at, &kept);) {
+        if (!message_place_is_before(kept.place, from) && may_be_wanted_here(channels, &kept.message)) {
+            delivery_add_kept(&channels->delivery, &kept, round, find_next_place(replica));
+        }
+    }
+}
+
+/* ---- room ---------------------------------------------------------------------------------------- */
 
 bool channels_share_is_used(const struct replica *replica, const struct channels_share *share)
 {
@@ -267,6 +353,7 @@ void channels_end_turn(struct replica *replica)
 {
     struct channels *channels = replica->channels;
     look_at_held_messages(replica);
+    kept_messages_drop_old(&channels->kept, replica->now_ms);
     channels->is_behind = !delivery_is_empty(&channels->delivery);
     channels->have_lagged = channels->writes_lag;
     channels->round += !channels->have_lagged;
@@ -278,7 +365,7 @@ void channels_end_turn(struct replica *replica)
 uint64_t channels_deadline_ms(const struct replica *replica)
 {
     const struct channels *channels = replica->channels;
-    return min_u64(relay_deadline_ms(&channels->relay),
+    return min_u64(min_u64(relay_deadline_ms(&channels->relay), kept_messages_deadline_ms(&channels->kept)),
                    channels->entry_due_ms == 0 ? UINT64_MAX : channels->entry_due_ms);
 }
 

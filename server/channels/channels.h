@@ -4,6 +4,7 @@
 
 #include "channel_table.h"
 #include "delivery.h"
+#include "kept_messages.h"
 #include "relay.h"
 #include "replica_state.h"
 
@@ -29,8 +30,12 @@ struct channels {
     struct channel_table apart;
     struct delivery delivery;
     struct relay relay;
-    uint64_t work;  /* of publishing in this turn */
-    bool is_behind; /* the last turn could not hand out all messages */
+    struct kept_messages kept;
+    bool keeps; /* the messages of the entry that is being applied: the cluster has gateways */
+    struct message_place next_place; /* in that entry, or behind the last one */
+    uint64_t looked_ms;              /* see logged_way.c */
+    uint64_t work;                   /* of publishing in this turn */
+    bool is_behind;                  /* the last turn could not hand out all messages */
     /* The runtime had no time to write to all subscribers that would take something: as it said last, and as
      * the last turn knew. A round ends with each turn in which that is not so. */
     bool writes_lag, have_lagged;
@@ -66,9 +71,10 @@ static inline struct channel_table *channels_table_of(const struct replica *repl
 const char *channels_refuse(const struct replica *replica, const struct subscriber *subscriber,
                             enum channel_kind kind, const struct argument *names, uint32_t count);
 /* Nothing happens if it has that subscription. All members know of a change when relay.confirmed has come to
- * what relay.changes is after it. */
+ * what relay.changes is after it. `resumed_ms`: since when it may have had it at another node;
+ * UINT64_MAX: it is new. */
 void channels_subscribe(struct replica *replica, struct subscriber *subscriber, enum channel_kind kind,
-                        struct argument name);
+                        struct argument name, uint64_t resumed_ms);
 void channels_unsubscribe(struct replica *replica, struct subscription *subscription);
 void channels_unsubscribe_all(struct replica *replica, struct subscriber *subscriber);
 
@@ -85,8 +91,17 @@ struct channels_sent channels_announce_entry(struct replica *replica, const stru
 uint64_t channels_announce_users(struct replica *replica);
 /* Its receivers; nothing is sent. */
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
-/* A message of the entry that is being applied, to the subscribers of this node. */
-void channels_tell_here(struct replica *replica, const struct published *message);
+bool channels_may_reach_gateway(struct replica *replica, const struct published *message);
+/* In the whole cluster. */
+uint64_t channels_count_subscribers(const struct replica *replica, const struct channel *channel);
+/* Before the messages of an entry. */
+void channels_begin_entry(struct replica *replica, uint64_t index);
+/* A message of that entry gets its place. `is_new`: it is for the subscribers of this node, too. */
+void channels_tell_here(struct replica *replica, const struct published *message, bool is_new);
+/* All messages of the log before this place are handed out. */
+struct message_place channels_handed_place(const struct replica *replica);
+/* Hands out the kept messages again, from this place on. */
+void channels_repeat_kept(struct replica *replica, struct message_place from);
 /* Releases the held messages whose entries are applied. */
 void channels_follow_log(struct replica *replica);
 /* True: this publisher should wait for the next round. */

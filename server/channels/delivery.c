@@ -6,6 +6,8 @@
 #include "delivery.h"
 
 #include "allocate.h"
+#include "gateway_frames.h"
+#include "storage_hash.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -18,20 +20,19 @@ enum {
     BYTES_PER_STEP = 4,
 };
 
-enum source { FROM_BUS, FROM_LOG, FROM_GAP };
-
 /* In the queue, before channel and text. In `held`, the index that it waits for stands before that. */
 struct head {
     uint16_t kind, source;
     uint32_t channel_size, text_size;
-    uint64_t number; /* `index` of struct handout; of a gap `missed_ms` */
+    uint64_t number; /* `index` of struct handout; of a gap `missed_ms`; of a kept one its round */
+    struct message_place place;
 } __attribute__((packed));
 
-static void write_message(struct byte_buffer *out, const struct published *message, enum source source,
-                          uint64_t number)
+static void write_message(struct byte_buffer *out, const struct published *message,
+                          enum delivery_source source, uint64_t number, struct message_place place)
 {
-    const struct head head = {(uint16_t)message->kind, (uint16_t)source, (uint32_t)message->channel.size,
-                              (uint32_t)message->text.size, number};
+    const struct head head = {(uint16_t)message->kind,      (uint16_t)source, (uint32_t)message->channel.size,
+                              (uint32_t)message->text.size, number,           place};
     (void)byte_buffer_reserve(out, sizeof head + head.channel_size + head.text_size);
     byte_buffer_append(out, &head, sizeof head);
     byte_buffer_append(out, message->channel.bytes, message->channel.size);
@@ -72,20 +73,37 @@ static struct byte_buffer *make_place(struct delivery *delivery)
 
 void delivery_add(struct delivery *delivery, const struct published *message)
 {
-    write_message(make_place(delivery), message, FROM_BUS, UINT64_MAX);
+    write_message(make_place(delivery), message, FROM_BUS, UINT64_MAX, (struct message_place){0});
 }
 
 void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms)
 {
-    write_message(make_place(delivery), message, FROM_GAP, missed_ms);
+    write_message(make_place(delivery), message, FROM_GAP, missed_ms, (struct message_place){0});
 }
 
-void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index)
+static void count_logged(struct delivery *delivery, const struct published *message,
+                         struct message_place next)
 {
-    write_message(&delivery->queue, message, FROM_LOG, index);
-    delivery->logged_count++;
+    if (delivery->logged_count++ == 0) {
+        delivery->place = next;
+    }
     delivery->logged_bytes += sizeof(struct head) + message->channel.size + message->text.size;
     delivery->added++;
+}
+
+void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index,
+                         struct message_place place)
+{
+    write_message(&delivery->queue, message, FROM_LOG, index, place);
+    count_logged(delivery, message, place);
+}
+
+void delivery_add_kept(struct delivery *delivery, const struct kept_message *kept, uint64_t round,
+                       struct message_place next)
+{
+    write_message(&delivery->queue, &kept->message, kept->lacks_text ? FROM_KEPT_GAP : FROM_KEPT, round,
+                  kept->place);
+    count_logged(delivery, &kept->message, next);
 }
 
 static void let_go(struct delivery *delivery, uint64_t index)
@@ -199,6 +217,7 @@ static void begin_run(struct delivery *delivery, const struct channel_table *tab
     const struct head head = read_head(front);
     const bool may_go_on =
         delivery->targets_count <= 1 && delivery->additions == table->additions && head.source != FROM_GAP;
+    delivery->run.last = head.place;
     while (may_go_on && bytes < byte_buffer_size(&delivery->queue)) {
         const size_t size = read_message(front + bytes, &next);
         const struct head other = read_head(front + bytes);
@@ -208,6 +227,7 @@ static void begin_run(struct delivery *delivery, const struct channel_table *tab
         }
         bytes += size;
         count++;
+        delivery->run.last = other.place;
     }
     delivery->run.count = count;
     delivery->run.bytes = bytes;
@@ -230,6 +250,9 @@ static void end_run(struct delivery *delivery, struct channel_table *table)
         drop_targets(delivery, table);
     }
     if (read_head(front).source == FROM_LOG) {
+        delivery->place = message_place_after(delivery->run.last);
+    }
+    if (read_head(front).source >= FROM_LOG) {
         delivery->logged_count -= delivery->run.count;
         delivery->logged_bytes -= delivery->run.bytes;
     }
@@ -259,13 +282,14 @@ bool delivery_next(struct delivery *delivery, struct channel_table *table, uint6
             begin_run(delivery, table);
         } else {
             const struct head head = read_head(byte_buffer_front(&delivery->queue));
-            const bool is_gap = head.source == FROM_GAP;
             *handout = (struct handout){.to = delivery->targets[delivery->next_target++],
                                         .messages = byte_buffer_front(&delivery->queue),
                                         .count = delivery->run.count,
-                                        .index = is_gap ? UINT64_MAX : head.number,
-                                        .is_gap = is_gap,
-                                        .missed_ms = is_gap ? head.number : 0};
+                                        .index = head.source == FROM_LOG ? head.number : UINT64_MAX,
+                                        .source = (enum delivery_source)head.source,
+                                        .serial = delivery->handed,
+                                        .last = delivery->run.last,
+                                        .missed_ms = head.source == FROM_GAP ? head.number : 0};
             delivery->work += (uint64_t)handout->to->here_count * STEPS_OF_SUBSCRIBER +
                               delivery->run.bytes / BYTES_PER_STEP;
             return true;
@@ -297,12 +321,18 @@ void delivery_write_message(const struct published *message, const struct channe
     reply_bulk(reply, message->text.bytes, message->text.size);
 }
 
-void delivery_write(const struct handout *handout, struct reply *reply)
+void delivery_write(const struct handout *handout, bool with_places, struct reply *reply)
 {
+    const struct channel *to = handout->to;
+    const uint32_t subscription =
+        with_places ? (uint32_t)storage_hash_key(to->kind, to->name, to->name_size) | 1 : 0;
     const uint8_t *at = handout->messages;
     for (uint32_t i = 0; i < handout->count; i++) {
         struct published message;
+        if (with_places) {
+            frame_write_place(reply->out, (struct place_note){read_head(at).place, subscription});
+        }
         at += read_message(at, &message);
-        delivery_write_message(&message, handout->to->kind == CHANNEL_PATTERN ? handout->to : NULL, reply);
+        delivery_write_message(&message, to->kind == CHANNEL_PATTERN ? to : NULL, reply);
     }
 }

@@ -11,6 +11,7 @@
 
 #include "byte_buffer.h"
 #include "channel_table.h"
+#include "message_place.h"
 
 #include <stdbool.h>
 #include <stdint.h>
@@ -20,13 +21,29 @@ struct published {
     struct argument channel, text;
 };
 
+struct kept_message {
+    struct published message;
+    struct message_place place;
+    bool lacks_text; /* it was too large */
+};
+
+enum delivery_source {
+    FROM_BUS,
+    FROM_GAP, /* there is no message: one is missing, which was published at `missed_ms` */
+    FROM_LOG,
+    FROM_KEPT,     /* of the log too, for subscribers who resume (kept_messages.h) */
+    FROM_KEPT_GAP, /* the same, without its text */
+};
+
 /* Messages of one channel that follow each other, for all who have subscribed here to `to`. */
 struct handout {
     const struct channel *to; /* their channel, or a pattern */
     const uint8_t *messages;
     uint32_t count;
     uint64_t index; /* of the entry that they come from; UINT64_MAX: they are for all subscriptions */
-    bool is_gap;    /* there is no message: one is missing, which was published at `missed_ms` */
+    enum delivery_source source;
+    uint64_t serial;           /* so many were handed out before the first one */
+    struct message_place last; /* of the last one, if they are of the log */
     uint64_t missed_ms;
 };
 
@@ -36,6 +53,7 @@ struct delivery {
     struct byte_buffer queue;
     uint64_t added, handed;              /* messages, since the start */
     uint64_t logged_count, logged_bytes; /* of those in the queue that have come from entries */
+    struct message_place place;          /* while there are such: all earlier ones are handed out */
     uint64_t work;                       /* in this turn, in steps of glob.h */
     /* To whom the first message goes. They are held, and serve the next ones of its channel too. */
     struct channel **targets;
@@ -46,6 +64,7 @@ struct delivery {
     struct {
         uint32_t count;
         size_t bytes;
+        struct message_place last;
     } run; /* of the queue's front, that is being handed out */
 };
 
@@ -54,7 +73,12 @@ void delivery_deinit(struct delivery *delivery, struct channel_table *table);
 void delivery_add(struct delivery *delivery, const struct published *message);
 void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms);
 /* From the entry that is being applied: it is never held. `index`: as in struct handout. */
-void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index);
+void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index,
+                         struct message_place place);
+/* One that was handed out before. All that are added together have the same `round`. `next`: the place of
+ * the next new one. */
+void delivery_add_kept(struct delivery *delivery, const struct kept_message *kept, uint64_t round,
+                       struct message_place next);
 /* Releases what was held for this entry, or for an earlier one. */
 void delivery_note_applied(struct delivery *delivery, uint64_t index);
 /* Releases all that is held. */
@@ -63,8 +87,8 @@ void delivery_stop_waiting(struct delivery *delivery);
  * it is valid until any other call. */
 bool delivery_next(struct delivery *delivery, struct channel_table *table, uint64_t work_max,
                    struct handout *handout);
-/* As subscribers with this protocol get it. */
-void delivery_write(const struct handout *handout, struct reply *reply);
+/* As subscribers with this protocol get it. `with_places`: each one behind a NOTE_PLACE, for a gateway. */
+void delivery_write(const struct handout *handout, bool with_places, struct reply *reply);
 /* The same for one message. `pattern`: NULL for a subscriber of the channel itself. */
 void delivery_write_message(const struct published *message, const struct channel *pattern,
                             struct reply *reply);

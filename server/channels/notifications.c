@@ -23,9 +23,9 @@ void notifications_deinit(struct notifications *notifications)
     byte_buffer_deinit(&notifications->channel);
 }
 
-static void send(struct replica *replica, const struct published *message)
+static void send(struct replica *replica, const struct published *message, bool is_new)
 {
-    channels_tell_here(replica, message);
+    channels_tell_here(replica, message, is_new);
     map_add_work(replica->map, MESSAGE_WORK + message->channel.size + message->text.size);
 }
 
@@ -35,9 +35,8 @@ static void note_message(struct replica *replica, const struct command *command,
     struct relay *relay = &replica->channels->relay;
     relay->message_index = map_get_meta(replica->map)->applied_index + 1;
     raft_await_commit(replica->raft, relay->message_index); /* followers may hold messages for it */
-    if (replica->notifications->is_new && relay->message_index > relay->old_index) {
-        send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]});
-    }
+    send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]},
+         replica->notifications->is_new && relay->message_index > relay->old_index);
 }
 
 /* An entry of a later term has taken the place of one that was in the log at the start. */
@@ -49,7 +48,8 @@ void notifications_begin_entry(struct replica *replica, struct raft_entry_id id,
     events->note_message =
         rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES ? note_message : NULL;
     events->classes = 0;
-    if (notifications->is_new && channels_have_subscribers_here(replica)) {
+    channels_begin_entry(replica, id.index);
+    if (replica->channels->keeps || (notifications->is_new && channels_have_subscribers_here(replica))) {
         key_events_follow(events, replica->map);
     }
 }
@@ -65,7 +65,7 @@ static void tell(struct replica *replica, const char *prefix, uint8_t database, 
     byte_buffer_append(channel, "__:", 3);
     byte_buffer_append(channel, end.bytes, end.size);
     const struct argument name = {byte_buffer_front(channel), byte_buffer_size(channel)};
-    send(replica, &(struct published){CHANNEL_PLAIN, name, message});
+    send(replica, &(struct published){CHANNEL_PLAIN, name, message}, replica->notifications->is_new);
     byte_buffer_consume(channel, name.size);
 }
 
@@ -99,6 +99,8 @@ bool notifications_send(struct replica *replica, const struct key_event *event)
 void notifications_note_snapshot(struct replica *replica, const struct map *new_map)
 {
     struct relay *relay = &replica->channels->relay;
+    kept_messages_restart(&replica->channels->kept,
+                          (struct message_place){map_get_meta(new_map)->applied_index + 1, 0});
     if (map_get_meta(new_map)->rules_version >= COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES ||
         cluster_setting(replica->map, CLUSTER_SETTING_KEY_EVENTS) != 0 ||
         cluster_setting(new_map, CLUSTER_SETTING_KEY_EVENTS) != 0) {

@@ -32,15 +32,12 @@
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "storage_bytes.h"
-#include "versions.h"
+
+#include <string.h>
 
 enum {
     UNHANDED_BYTES_MAX = 1024 * 1024, /* for one member: then publishers wait */
-    SILENCE_MS = 500,                 /* and an election timeout: by default less than 2 s in all */
-    GRACE_MS = 2 * RELAY_ANSWER_MS,   /* ... and then this, in case both nodes stood still */
-    SLOW_LINK_MS_MAX = 30 * 1000,     /* that an answer may wait behind other traffic */
-    BUSY_LINK_BYTES = 64 * 1024,
-    PROBE_MS = 100, /* after a message that went to nobody */
+    PROBE_MS = 100,                   /* after a message that went to nobody */
 };
 
 _Static_assert((int)CHANNEL_KINDS == (int)CHANNELS_RECORD_KINDS, "kinds travel as their numbers");
@@ -48,34 +45,7 @@ _Static_assert((int)CHANNEL_NAME_BYTES_MAX <= (int)CHANNELS_RECORD_NAME_BYTES_MA
                    (int)REQUEST_WHOLE_BYTES_MAX < (int)CHANNELS_RECORD_TEXT_BYTES_MAX,
                "all that can be published can travel");
 
-static uint32_t place_of(const struct relay *relay, const struct relay_link *link)
-{
-    return (uint32_t)(link - relay->links);
-}
-
-/* ---- patience ------------------------------------------------------------------------------------ */
-
-static bool owes_answer(const struct relay_link *link)
-{
-    const struct relay_stream *stream = &link->now.stream;
-    return link->now.is_open ? !link->now.knows_us || stream->handed < relay_stream_end(stream)
-                             : link->is_awaited;
-}
-
-static void renew_patience(const struct replica *replica, struct relay_link *link)
-{
-    link->asked_ms = replica->now_ms;
-    link->due_ms = replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms;
-    link->is_overdue = false;
-}
-
-static void say(const struct replica *replica, struct relay_link *link, const struct channels_record *record)
-{
-    if (!owes_answer(link)) {
-        renew_patience(replica, link);
-    }
-    channels_codec_write_record(&link->now.stream.out, record);
-}
+/* ---- what this node says ------------------------------------------------------------------------- */
 
 /* Its acknowledgement of all that was said so far will confirm the latest change. */
 static void mark(const struct relay *relay, struct relay_link *link)
@@ -89,127 +59,28 @@ static void mark_as_needed(const struct relay *relay, struct relay_link *link)
     link->now.needed = relay->changes;
 }
 
-/* ---- sessions ------------------------------------------------------------------------------------ */
-
-static void end_session(struct relay *relay, struct relay_link *link)
-{
-    if (link->now.has_told) {
-        channel_table_forget_member(relay->table, place_of(relay, link));
-    }
-    relay_stream_deinit(&link->now.stream);
-    link->now = (struct relay_session){0};
-}
-
-static void begin_session(const struct replica *replica, struct relay *relay, struct relay_link *link,
-                          uint64_t number)
-{
-    if (!owes_answer(link)) {
-        renew_patience(replica, link);
-    }
-    end_session(relay, link);
-    link->session = number;
-    link->now.is_open = true;
-    say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
-}
-
-static void give_up(struct relay *relay, struct relay_link *link)
-{
-    end_session(relay, link);
-    link->is_awaited = false;
-}
-
-void relay_deinit(struct relay *relay)
-{
-    for (uint32_t i = 0; i < relay->links_end; i++) {
-        end_session(relay, &relay->links[i]);
-    }
-    recent_channels_deinit(&relay->recent);
-}
-
-/* ---- with whom ----------------------------------------------------------------------------------- */
-
-/* With 0: a free place. */
-static struct relay_link *find_link(struct relay *relay, uint64_t node_id)
-{
-    for (uint32_t i = 0; i < relay->links_end; i++) {
-        if (relay->links[i].node_id == node_id) {
-            return &relay->links[i];
-        }
-    }
-    return NULL;
-}
-
-static void add_link(const struct replica *replica, struct relay *relay, const struct peer *peer)
-{
-    struct relay_link *link = find_link(relay, 0);
-    if (link == NULL) {
-        assert(relay->links_end < PEERS_MAX);
-        link = &relay->links[relay->links_end++];
-    }
-    /* A node that starts waits for the others. One that is in use does not wait for a new member. */
-    *link = (struct relay_link){.node_id = peer->member.node_id, .is_awaited = relay->published == 0};
-    renew_patience(replica, link);
-}
-
-static void follow_members(const struct replica *replica, struct relay *relay)
-{
-    for (uint32_t i = 0; i < relay->links_end; i++) {
-        struct relay_link *link = &relay->links[i];
-        if (link->node_id != 0 && peers_find_const(replica, link->node_id) == NULL) {
-            give_up(relay, link);
-            link->node_id = 0;
-        }
-    }
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        const struct peer *peer = &replica->peers->list[i];
-        if (!peer->is_self && find_link(relay, peer->member.node_id) == NULL) {
-            add_link(replica, relay, peer);
-        }
-    }
-}
-
-static void follow_peer(const struct replica *replica, struct relay *relay, struct relay_link *link)
-{
-    const struct peer *peer = peers_find_const(replica, link->node_id);
-    const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
-    const bool is_older =
-        versions_bus() < BUS_PROTOCOL_VERSION_OF_CHANNELS ||
-        (peer->hello_known && peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_CHANNELS);
-    if (is_older || peer->breaks != link->breaks ||
-        (link->process_id != 0 && process_id != link->process_id)) {
-        give_up(relay, link);
-    }
-    link->breaks = peer->breaks;
-    link->process_id = process_id;
-    link->keeps_order = peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_ORDER;
-    if (!link->now.is_open && peer->dialled && !is_older) {
-        begin_session(replica, relay, link, link->session + 1);
-    }
-}
-
-void relay_follow_peers(struct replica *replica, struct relay *relay)
-{
-    if (relay->peers_generation != replica->peers->generation + 1) {
-        relay->peers_generation = replica->peers->generation + 1;
-        follow_members(replica, relay);
-    }
-    for (uint32_t i = 0; i < relay->links_end; i++) {
-        if (relay->links[i].node_id != 0) {
-            follow_peer(replica, relay, &relay->links[i]);
-        }
-    }
-}
-
-/* ---- what this node says ------------------------------------------------------------------------- */
-
 static void say_interest(const struct replica *replica, struct relay_link *link,
-                         const struct channel *channel)
+                         const struct channel *channel, struct channel_gateway gateway)
 {
-    const struct channels_record record = {.type = CHANNELS_RECORD_INTEREST,
-                                           .kind = (uint8_t)channel->kind,
-                                           .name = channel_name(channel),
-                                           .number = channel->here_count};
-    say(replica, link, &record);
+    _Static_assert(sizeof gateway == CHANNELS_RECORD_GATEWAY_BYTES, "it travels as it is");
+    const struct channels_record record = {
+        .type = link->knows_gateways && gateway.id != 0 ? CHANNELS_RECORD_GATEWAY : CHANNELS_RECORD_INTEREST,
+        .kind = (uint8_t)channel->kind,
+        .name = channel_name(channel),
+        .number = link->knows_gateways ? channel_count_here(channel, gateway) : channel->here_count,
+        .text = (const uint8_t *)&gateway};
+    relay_say(replica, link, &record);
+}
+
+static void say_all_interest(const struct replica *replica, struct relay_link *link,
+                             const struct channel *channel)
+{
+    say_interest(replica, link, channel, (struct channel_gateway){0});
+    for (uint32_t i = 0; i < channel->interests_count && link->knows_gateways; i++) {
+        if (channel->interests[i].member == CHANNEL_MEMBER_HERE) {
+            say_interest(replica, link, channel, channel->interests[i].gateway);
+        }
+    }
 }
 
 static void tell_all_interest(const struct replica *replica, struct relay *relay, struct relay_link *link)
@@ -218,24 +89,35 @@ static void tell_all_interest(const struct replica *replica, struct relay *relay
         for (const struct channel *channel = TAILQ_FIRST(&relay->table->of_kind[kind]); channel != NULL;
              channel = TAILQ_NEXT(channel, of_kind)) {
             if (channel->here_count > 0) {
-                say_interest(replica, link, channel);
+                say_all_interest(replica, link, channel);
             }
         }
     }
-    say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_TOLD});
+    relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_TOLD});
     mark_as_needed(relay, link);
     link->now.asked = link->now.last;
     link->now.is_told = link->is_awaited = true; /* it will rely on knowing all */
 }
 
-void relay_tell_interest(struct replica *replica, struct relay *relay, const struct channel *channel)
+void relay_tell_interest(struct replica *replica, struct relay *relay, const struct channel *channel,
+                         struct channel_gateway gateway)
 {
     relay->changes++;
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         if (link->now.is_told) {
-            say_interest(replica, link, channel);
+            say_interest(replica, link, channel, gateway);
             mark_as_needed(relay, link);
+        }
+    }
+}
+
+void relay_tell_of_lost_gateway(struct replica *replica, struct relay *relay)
+{
+    relay_expect_gateways(replica, relay);
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].now.is_open && relay->links[i].knows_gateways) {
+            relay_say(replica, &relay->links[i], &(struct channels_record){.type = CHANNELS_RECORD_LOST});
         }
     }
 }
@@ -247,8 +129,8 @@ static void say_after(const struct replica *replica, const struct relay *relay, 
     if (link->keeps_order && link->now.after < relay->message_index) {
         link->now.after = relay->message_index;
         storage_put_u64(index, relay->message_index);
-        say(replica, link,
-            &(struct channels_record){.type = CHANNELS_RECORD_AFTER, .name = {index, sizeof index}});
+        relay_say(replica, link,
+                  &(struct channels_record){.type = CHANNELS_RECORD_AFTER, .name = {index, sizeof index}});
     }
 }
 
@@ -269,7 +151,7 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
             continue;
         }
         say_after(replica, relay, link);
-        say(replica, link, &record);
+        relay_say(replica, link, &record);
         if (link->keeps_order) { /* an older one takes its time to acknowledge */
             mark_as_needed(relay, link);
             gate = relay->changes;
@@ -311,7 +193,7 @@ static bool tell_missed_channels(const struct replica *replica, const struct rel
             .kind = (uint8_t)channel->kind,
             .name = {channel->name, channel->name_size},
             .number = (uint32_t)min_u64(replica->now_ms - channel->published_ms, UINT32_MAX)};
-        say(replica, link, &record);
+        relay_say(replica, link, &record);
     }
     return true;
 }
@@ -321,7 +203,7 @@ static void tell_ready(const struct replica *replica, struct relay *relay, struc
     const bool has_gap =
         link->keeps_order ? !tell_missed_channels(replica, relay, link) : relay->published != 0;
     say_after(replica, relay, link);
-    say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = has_gap});
+    relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = has_gap});
     link->now.ready = ++relay->changes;
     mark(relay, link);
     link->now.is_known = true;
@@ -376,6 +258,16 @@ static void take_after(struct relay *relay, uint64_t index)
     }
 }
 
+static void take_interest(struct relay *relay, struct relay_link *link, const struct channels_record *record)
+{
+    struct channel_interest interest = {.member = relay_place_of(relay, link), .count = record->number};
+    if (record->type == CHANNELS_RECORD_GATEWAY) {
+        memcpy(&interest.gateway, record->text, sizeof interest.gateway);
+    }
+    link->now.has_told = true;
+    channel_table_set_interest(relay->table, (enum channel_kind)record->kind, record->name, interest);
+}
+
 static void take_record(const struct replica *replica, struct relay *relay, struct relay_link *link,
                         const struct channels_record *record)
 {
@@ -398,9 +290,11 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
     case CHANNELS_RECORD_OPEN:
         break;
     case CHANNELS_RECORD_INTEREST:
-        link->now.has_told = true;
-        channel_table_set_interest(relay->table, kind, record->name,
-                                   (struct channel_interest){place_of(relay, link), record->number});
+    case CHANNELS_RECORD_GATEWAY:
+        take_interest(relay, link, record);
+        break;
+    case CHANNELS_RECORD_LOST:
+        relay_expect_gateways(replica, relay);
         break;
     case CHANNELS_RECORD_TOLD:
         tell_ready(replica, relay, link);
@@ -449,12 +343,12 @@ void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_
                     const struct bus_channels *frame)
 {
     relay_follow_peers(replica, relay);
-    struct relay_link *link = find_link(relay, node_id);
+    struct relay_link *link = relay_find_link(relay, node_id);
     if (link == NULL || frame->process_id != link->process_id) {
         return;
     }
     if (frame->session > link->session) {
-        begin_session(replica, relay, link, frame->session);
+        relay_begin_session(replica, relay, link, frame->session);
     }
     if (!link->now.is_open) {
         return;
@@ -465,11 +359,11 @@ void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_
     }
     if (!relay_stream_receive(&link->now.stream, frame, replica->now_ms) ||
         !take_records(replica, relay, link)) {
-        begin_session(replica, relay, link, link->session + 1);
+        relay_begin_session(replica, relay, link, link->session + 1);
         return;
     }
     if (link->now.stream.acknowledged > 0) { /* else it may not hear us */
-        renew_patience(replica, link);
+        relay_renew_patience(replica, link);
         if (!link->now.is_told) {
             tell_all_interest(replica, relay, link);
         }
@@ -478,41 +372,6 @@ void relay_on_frame(struct replica *replica, struct relay *relay, uint64_t node_
 }
 
 /* ---- the turn ------------------------------------------------------------------------------------ */
-
-/* A large entry may take seconds, and our frames or the member's answer are behind it. Then the member's time
- * counts from its last sign of life. */
-static void allow_for_slow_link(const struct replica *replica, struct relay_link *link)
-{
-    const struct peer *peer = peers_find_const(replica, link->node_id);
-    if (peer == NULL || replica->now_ms - link->asked_ms > SLOW_LINK_MS_MAX) {
-        return;
-    }
-    const bool sends_much = replica->io.queued_bytes(replica->io.context, link->node_id) > BUSY_LINK_BYTES;
-    const uint64_t due_ms =
-        (sends_much ? peer->heard_ms : peer->part_ms) + SILENCE_MS + replica->options.election_timeout_ms;
-    if (due_ms > link->due_ms) {
-        link->due_ms = due_ms;
-        link->is_overdue = false;
-    }
-}
-
-static void look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link)
-{
-    if (!owes_answer(link)) {
-        return;
-    }
-    allow_for_slow_link(replica, link);
-    if (replica->now_ms < link->due_ms) {
-        return;
-    }
-    if (!link->is_overdue) {
-        link->is_overdue = true;
-        link->due_ms = replica->now_ms + GRACE_MS;
-        return;
-    }
-    give_up(relay, link);
-    follow_peer(replica, relay, link);
-}
 
 /* Nobody waits for this answer. It shows that the session has outlived the last messages. */
 static void maybe_probe(const struct replica *replica, const struct relay *relay, struct relay_link *link)
@@ -524,7 +383,7 @@ static void maybe_probe(const struct replica *replica, const struct relay *relay
         session->probe_ms = replica->now_ms + PROBE_MS;
     } else if (replica->now_ms >= session->probe_ms) {
         session->probe_ms = 0;
-        say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
+        relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
         mark(relay, link);
     }
 }
@@ -562,7 +421,7 @@ void relay_end_turn(struct replica *replica, struct relay *relay, bool is_handed
     relay_follow_peers(replica, relay);
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
-        look_at_time(replica, relay, link);
+        relay_look_at_time(replica, relay, link);
         maybe_probe(replica, relay, link);
         if (link->now.is_open && !replica->stopping) {
             send_frames(replica, link, is_handed);
@@ -580,7 +439,7 @@ uint64_t relay_deadline_ms(const struct relay *relay)
     for (uint32_t i = 0; i < relay->links_end; i++) {
         const struct relay_link *link = &relay->links[i];
         const uint64_t answer_ms = link->now.stream.answer_ms;
-        deadline_ms = owes_answer(link) && link->due_ms < deadline_ms ? link->due_ms : deadline_ms;
+        deadline_ms = relay_owes_answer(link) && link->due_ms < deadline_ms ? link->due_ms : deadline_ms;
         deadline_ms = link->now.probe_ms != 0 ? min_u64(deadline_ms, link->now.probe_ms) : deadline_ms;
         deadline_ms = answer_ms != 0 && answer_ms < deadline_ms ? answer_ms : deadline_ms;
     }

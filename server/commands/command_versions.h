@@ -30,9 +30,11 @@ enum {
     COMMAND_RULES_VERSION_OF_BUDGETS = 10, /* room for replies of pops; the least memory; 8 MiB of WATCH */
     COMMAND_RULES_VERSION_OF_POLLING = 10, /* tickets that outlive a timeout */
     COMMAND_RULES_VERSION_OF_SHARED_STATE = 10,
-    COMMAND_RULES_VERSION_OF_TICKET_USERS = 10, /* a blocking pop names its user */
-    COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10, /* the row of scripts has those of EVAL apart */
-    COMMAND_RULES_VERSION_MIN = 1,              /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_OF_GATEWAY_KEYS = 10,
+    COMMAND_RULES_VERSION_OF_LONE_MESSAGES = 10, /* a PUBLISH without a gateway's mark in an entry */
+    COMMAND_RULES_VERSION_OF_TICKET_USERS = 10,  /* a blocking pop names its user */
+    COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10,  /* the row of scripts has those of EVAL apart */
+    COMMAND_RULES_VERSION_MIN = 1,               /* the oldest that this kvd can go by */
 };
 
 #endif

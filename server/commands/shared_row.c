@@ -21,7 +21,7 @@ enum {
     HEAD_BYTES = MEMORY_AT + sizeof(uint64_t),
 };
 
-/* They decide what a command does, or what a client is told. */
+/* They decide who gets in, what a command does, or what a client is told. */
 static const char *const NAMES[] = {
     "acllog-max-len",
     "busy-reply-threshold",
@@ -37,7 +37,9 @@ static const char *const NAMES[] = {
     "parking-time",
     "plain-outage",
     "pops-in-doubt",
+    "protected-mode",
     "queues",
+    "requirepass",
     "script-timeout",
     "set-max-intset-entries",
     "set-max-listpack-entries",
@@ -64,6 +66,11 @@ const char *shared_setting_name(const struct argument *name)
         }
     }
     return NULL;
+}
+
+bool shared_setting_is_about_logins(const struct argument *name)
+{
+    return command_word_is(name, "requirepass") || command_word_is(name, "protected-mode");
 }
 
 /* ---- reading ------------------------------------------------------------------------------------- */
@@ -196,6 +203,9 @@ void command_share_setting(struct command_context *context)
     const struct argument *name = &context->arguments[1], *text = &context->arguments[2];
     const enum cluster_setting setting = cluster_setting_find(name);
     uint64_t value;
+    if (shared_setting_is_about_logins(name) && context->session.has_changed_users != NULL) {
+        *context->session.has_changed_users = true;
+    }
     if (setting == CLUSTER_SETTINGS_COUNT) {
         change_row(context->map, shared_row_pause(context->map), *name, *text);
     } else if (CLUSTER_SETTING_FORMS[setting].read(text, &value) == NULL) {

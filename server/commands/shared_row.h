@@ -35,6 +35,8 @@ bool shared_row_next_setting(const struct map *map, size_t *at, struct shared_se
 
 /* The name under which a setting is kept, for any of its names. NULL: it is about one machine, or unknown. */
 const char *shared_setting_name(const struct argument *name);
+/* Its change counts as one of users. */
+bool shared_setting_is_about_logins(const struct argument *name);
 
 /* For a command that the leader runs, with session.share: these give the change to the log. */
 void shared_row_ask_pause(struct command_context *context, uint64_t ms, bool is_for_all); /* 0 ms: it ends */

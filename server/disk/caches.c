@@ -53,6 +53,12 @@ uint64_t caches_all_keys(const struct replica *replica)
     return count == 0 || import_row_follows(replica->map) ? 0 : count;
 }
 
+bool replica_lacks_caches(const struct replica *replica)
+{
+    return replica->options.eviction_policy != EVICT_NOTHING && replica->map != NULL &&
+           cluster_setting(replica->map, CLUSTER_SETTING_CACHES) == 0;
+}
+
 uint64_t caches_excess_bytes(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;
@@ -168,9 +174,9 @@ void caches_tick(struct replica *replica)
         return;
     }
     const uint32_t size = (uint32_t)byte_buffer_size(news);
-    struct bus_message message = {.type = BUS_MESSAGE_USES, .uses = raft_payload_create(size)};
-    memcpy(message.uses->bytes, byte_buffer_front(news), size);
-    message.uses->size = size;
+    struct bus_message message = {.type = BUS_MESSAGE_USES, .bytes = raft_payload_create(size)};
+    memcpy(message.bytes->bytes, byte_buffer_front(news), size);
+    message.bytes->size = size;
     for (uint32_t i = 0; i < replica->peers->count && !replica->stopping; i++) {
         const struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && peer->hello_known &&
@@ -178,7 +184,7 @@ void caches_tick(struct replica *replica)
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }
-    raft_payload_unref(message.uses);
+    raft_payload_unref(message.bytes);
     byte_buffer_consume(news, size);
     replica->caches->news_ms = replica->now_ms + NEWS_INTERVAL_MS;
 }

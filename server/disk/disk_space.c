@@ -29,6 +29,7 @@
 #include "peers.h"
 #include "replica_state.h"
 #include "report.h"
+#include "shared_row.h"
 #include "snapshot.h"
 #include "successor.h"
 
@@ -181,10 +182,22 @@ static uint64_t data_bytes(const struct replica *replica)
     return map_exact_bytes(replica->map, &bytes) ? bytes : find_usage(replica)->stored_bytes;
 }
 
+/* What the leader has said may be older than a CONFIG SET for all nodes. */
+static bool leader_has_room(const struct replica *replica)
+{
+    const struct peer *leader =
+        replica->raft == NULL ? NULL : peers_find_const(replica, raft_leader(replica->raft));
+    return leader != NULL && !leader->is_self &&
+           map_get_meta(replica->map)->rules_version >= COMMAND_RULES_VERSION_OF_SHARED_STATE &&
+           leader->vitals.maxmemory.settings == shared_row_changes(replica->map) + 1 &&
+           (leader->vitals.maxmemory.bytes == 0 || data_bytes(replica) <= leader->vitals.maxmemory.bytes);
+}
+
 bool disk_space_is_over_maxmemory(const struct replica *replica)
 {
     const uint64_t limit = replica->options.data_bytes_max;
-    return limit != 0 && replica->map != NULL && data_bytes(replica) > limit && !caches_make_room(replica);
+    return limit != 0 && replica->map != NULL && data_bytes(replica) > limit && !caches_make_room(replica) &&
+           !leader_has_room(replica);
 }
 
 /* The next checkpoint may find the data on the other side of it. */

@@ -35,10 +35,11 @@ struct command_call entry_commands_call(const struct entry_commands *commands, u
 void entry_commands_clear(struct entry_commands *commands);
 void entry_commands_deinit(struct entry_commands *commands);
 
-/* A gateway's read or PUBLISH is in the log if a write stands behind it. */
+/* A gateway's read is in the log if a write stands behind it. For PUBLISH see logged_way.h. */
 static inline bool entry_commands_allow(const struct command *command, bool is_marked)
 {
-    return (command->flags & COMMAND_WRITE) != 0 || (is_marked && command_may_be_logged(command));
+    return (command->flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0 ||
+           (is_marked && command_may_be_logged(command));
 }
 
 #endif

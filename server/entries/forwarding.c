@@ -86,7 +86,8 @@ bool forwarding_has_room(const struct replica *replica)
     return replica->forwarding->bytes < BYTES_MAX;
 }
 
-void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call)
+void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
+                    bool is_read)
 {
     struct forwarding *forwarding = replica->forwarding;
     const uint64_t term = raft_get_term(replica->raft);
@@ -106,8 +107,7 @@ void forwarding_add(struct replica *replica, struct requester requester, const s
     *forwarded = (struct forwarded){
         .requester = requester,
         .term = term,
-        .is_read = (call->command->flags & COMMAND_WRITE) == 0 && !command_runs_script(call->command) &&
-                   mark.gateway == 0,
+        .is_read = is_read && mark.gateway == 0,
         .is_script = command_runs_script(call->command),
         .encoded = allocate(size),
     };

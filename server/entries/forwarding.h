@@ -41,7 +41,8 @@ const char *forwarding_refuses(const struct replica *replica, const struct comma
 /* False: too much is on its way; later. */
 bool forwarding_has_room(const struct replica *replica);
 /* Sends a command with the end of the turn. */
-void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call);
+void forwarding_add(struct replica *replica, struct requester requester, const struct command_call *call,
+                    bool is_read);
 void forwarding_tick(struct replica *replica);
 uint64_t forwarding_deadline_ms(const struct replica *replica);
 /* Leader: takes those that it has not taken yet. */

@@ -56,8 +56,8 @@ static bool has_fresh_vitals(const struct node_view_member *member)
 static void write_lag(struct json_text *json, const struct node_view *view,
                       const struct node_view_member *member)
 {
-    const bool is_counted = member->is_self || member->progress_known;
-    const uint64_t has = member->is_self ? view->applied_index : member->match_index;
+    const uint64_t has = member->is_self ? view->applied_index : node_view_known_index(member);
+    const bool is_counted = member->is_self || (member->progress_known && (has != 0 || member->connected));
     const uint64_t counted = view->commit_index > has ? view->commit_index - has : 0;
     json_text_add_known(json, "lag_entries", is_counted || has_fresh_vitals(member),
                         is_counted ? counted : member->vitals.lag_entries);

@@ -14,6 +14,7 @@
 #include "peers.h"
 #include "priorities.h"
 #include "replica_state.h"
+#include "shared_row.h"
 #include "statistics.h"
 #include "told_times.h"
 
@@ -86,6 +87,8 @@ static void find_out(struct replica *replica, uint64_t clients)
     vitals->own.second = seconds_ended(replica) - 1;
     vitals->own.clients = clients;
     fill_state(replica, &vitals->own);
+    vitals->own.maxmemory = (struct bus_maxmemory){
+        replica->options.data_bytes_max, replica->map == NULL ? 0 : shared_row_changes(replica->map) + 1};
     fill_warnings(replica, vitals->own.warnings);
     fill_answers(&vitals->own.reads, counted->reads_total, &vitals->reads_total, &counted->read_times,
                  &vitals->read_times, elapsed_ms);
@@ -193,6 +196,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     show(vitals, &peer->vitals.said);
     peer->vitals.said.lag_entries = commit > vitals->applied_index ? commit - vitals->applied_index : 0;
     peer->hello.request_bytes_max = vitals->request_bytes_max; /* it may be set at run time */
+    peer->vitals.maxmemory = vitals->maxmemory;
     peer->vitals.heard_ms = replica->now_ms;
     peer->vitals.clock_ahead_ms = (int64_t)(vitals->wall_clock_ms - replica->now_ms);
 }

@@ -16,6 +16,7 @@
  *   VITALS     see vitals_codec.c
  *   CHANNELS   see channels_codec.c
  *   USES       { u32 tag | u8 frequency }*
+ *   CLIENTS    see all_clients.c
  *
  * Entries carry no index: they follow log.index one by one, so that a gap cannot be said.
  *
@@ -103,7 +104,6 @@ static void encode_formation(struct byte_buffer *out, const struct bus_formation
 static void encode_raft(struct byte_buffer *out, const struct bus_message *message)
 {
     const struct raft_message *raft = &message->raft;
-
     put_number(out, message->wall_clock_ms, 8);
     put_number(out, (uint64_t)raft->type, 1);
     put_number(out, (uint64_t)((raft->reject ? FLAG_REJECT : 0) | (raft->force ? FLAG_FORCE : 0)), 1);
@@ -120,7 +120,6 @@ static void encode_raft(struct byte_buffer *out, const struct bus_message *messa
     put_number(out, raft->round, 8);
     for (uint32_t i = 0; i < raft->entries_count; i++) {
         const struct raft_entry *entry = &raft->entries[i];
-
         assert(entry->id.index == raft->log.index + 1 + i);
         put_number(out, entry->id.term, 8);
         put_number(out, (uint64_t)entry->type, 4);
@@ -211,7 +210,8 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
         channels_codec_encode(out, &message->channels);
         return;
     case BUS_MESSAGE_USES:
-        byte_buffer_append(out, message->uses->bytes, message->uses->size);
+    case BUS_MESSAGE_CLIENTS:
+        byte_buffer_append(out, message->bytes->bytes, message->bytes->size);
         return;
     case BUS_MESSAGE_COMMANDS:
         encode_commands(out, message);
@@ -513,7 +513,8 @@ static bool decode_body(struct cursor *cursor, uint64_t type, struct bus_message
     case BUS_MESSAGE_CHANNELS:
         return channels_codec_decode(cursor, &message->channels);
     case BUS_MESSAGE_USES:
-        return take_rest(cursor, &message->uses);
+    case BUS_MESSAGE_CLIENTS:
+        return take_rest(cursor, &message->bytes);
     case BUS_MESSAGE_COMMANDS:
         return decode_commands(cursor, type, &message->commands);
     case BUS_MESSAGE_JOIN_ANSWER:
@@ -585,8 +586,8 @@ void bus_message_deinit(struct bus_message *message)
         raft_payload_unref(message->commands.payload);
     } else if (message->type == BUS_MESSAGE_CHANNELS) {
         raft_payload_unref(message->channels.payload);
-    } else if (message->type == BUS_MESSAGE_USES) {
-        raft_payload_unref(message->uses);
+    } else if (message->type == BUS_MESSAGE_USES || message->type == BUS_MESSAGE_CLIENTS) {
+        raft_payload_unref(message->bytes);
     } else if (message->type == BUS_MESSAGE_SNAPSHOT_BEGIN) {
         raft_payload_unref(message->snapshot_begin.membership);
     }

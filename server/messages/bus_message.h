@@ -19,7 +19,8 @@ enum {
      * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
      * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
      * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER. 12: hellos
-     * tell the replica ports; uses of keys */
+     * tell the replica ports; uses of keys. 13: request-memory; the subscribers of gateways; the clients of
+     * other nodes */
     BUS_PROTOCOL_VERSION = 13,
     BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
     BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
@@ -32,6 +33,8 @@ enum {
     BUS_PROTOCOL_VERSION_OF_PRIORITY = 12, /* vitals tell the leader-priority */
     BUS_PROTOCOL_VERSION_OF_USES = 12,     /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_MEMORY = 13,   /* hellos and vitals tell request-memory */
+    BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13, /* members tell which subscribers are behind one */
+    BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,  /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
@@ -69,7 +72,8 @@ enum {
     ROW(BUS_MESSAGE_COMMANDS, 11, BUS_FOR_REPLICA)                                                           \
     ROW(BUS_MESSAGE_VITALS, 13, BUS_FOR_REPLICA)                                                             \
     ROW(BUS_MESSAGE_CHANNELS, 14, BUS_FOR_REPLICA)                                                           \
-    ROW(BUS_MESSAGE_USES, 15, BUS_FOR_REPLICA)
+    ROW(BUS_MESSAGE_USES, 15, BUS_FOR_REPLICA)                                                               \
+    ROW(BUS_MESSAGE_CLIENTS, 16, BUS_FOR_REPLICA)
 
 enum bus_message_type {
 #define BUS_MESSAGE_NUMBER(type, number, taker) type = number,
@@ -248,6 +252,10 @@ struct bus_vitals {
     char warnings[BUS_WARNINGS_BYTES_MAX + 1];
     struct bus_priority priority;
     uint64_t request_bytes_max; /* since version 13; 0 from an older node */
+    struct bus_maxmemory {
+        uint64_t bytes;    /* above which it refuses writes; 0: no limit */
+        uint64_t settings; /* how often shared settings had changed, plus 1; 0: it does not say */
+    } maxmemory;
 };
 
 /* Tells one state of the users from any other: server/entries/users_mark.h. 0, 0: nobody has changed them. */
@@ -303,7 +311,9 @@ struct bus_message {
         struct bus_vitals vitals;
         struct bus_commands commands;
         struct bus_channels channels;
-        struct raft_payload *uses; /* keys that were read: the news of server/commands/key_uses.h. Owned */
+        /* USES: the news of server/commands/key_uses.h. CLIENTS: see server/session/request/all_clients.c.
+ * Owned. */
+        struct raft_payload *bytes;
         struct bus_join_answer join_answer;
         struct bus_snapshot_begin snapshot_begin;
         struct bus_snapshot_end snapshot_end;

@@ -1,7 +1,8 @@
 /* channels_codec.c: see channels_codec.h.
  *
  *   CHANNELS  u64 process | u64 session | u64 position | u64 acknowledged | u64 handed | bytes of the stream
- *   a record  u8 type | u8 kind | u32 name bytes | u32 number | name | MESSAGE: `number` bytes
+ *   a record  u8 type | u8 kind | u32 name bytes | u32 number | name | MESSAGE: `number` bytes;
+ *             GATEWAY: 8 bytes
  */
 #include "channels_codec.h"
 
@@ -35,10 +36,17 @@ bool channels_codec_decode(struct cursor *cursor, struct bus_channels *channels)
     return take_rest(cursor, &channels->payload);
 }
 
+static size_t find_text_size(const struct channels_record *record)
+{
+    return record->type == CHANNELS_RECORD_MESSAGE   ? record->number
+           : record->type == CHANNELS_RECORD_GATEWAY ? CHANNELS_RECORD_GATEWAY_BYTES
+                                                     : 0;
+}
+
 void channels_codec_write_record(struct byte_buffer *out, const struct channels_record *record)
 {
     const uint32_t numbers[] = {htole32((uint32_t)record->name.size), htole32(record->number)};
-    const size_t text_size = record->type == CHANNELS_RECORD_MESSAGE ? record->number : 0;
+    const size_t text_size = find_text_size(record);
     uint8_t *head = byte_buffer_reserve(out, HEAD_BYTES + record->name.size + text_size);
     head[0] = (uint8_t)record->type;
     head[1] = record->kind;
@@ -60,8 +68,8 @@ enum channels_codec_result channels_codec_read_record(const uint8_t *bytes, size
         return CHANNELS_CODEC_NEED_MORE;
     }
     const bool is_message = type == CHANNELS_RECORD_MESSAGE;
-    if (type < CHANNELS_RECORD_OPEN || type > CHANNELS_RECORD_AFTER ||
-        record->kind >= CHANNELS_RECORD_KINDS || record->name.size > CHANNELS_RECORD_NAME_BYTES_MAX ||
+    if (type < CHANNELS_RECORD_OPEN || type > CHANNELS_RECORD_LOST || record->kind >= CHANNELS_RECORD_KINDS ||
+        record->name.size > CHANNELS_RECORD_NAME_BYTES_MAX ||
         (is_message && record->number > CHANNELS_RECORD_TEXT_BYTES_MAX) ||
         ((is_message || type == CHANNELS_RECORD_MISSED) && record->kind == KIND_PATTERN) ||
         (type == CHANNELS_RECORD_AFTER && record->name.size != sizeof(uint64_t))) {
@@ -69,7 +77,7 @@ enum channels_codec_result channels_codec_read_record(const uint8_t *bytes, size
     }
     record->type = (enum channels_record_type)type;
     record->name.bytes = take_bytes(&cursor, record->name.size);
-    record->text = take_bytes(&cursor, is_message ? record->number : 0);
+    record->text = take_bytes(&cursor, find_text_size(record));
     *consumed = size - cursor.left;
     return cursor.failed ? CHANNELS_CODEC_NEED_MORE : CHANNELS_CODEC_RECORD;
 }

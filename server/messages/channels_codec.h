@@ -10,6 +10,7 @@
 
 enum {
     CHANNELS_RECORD_KINDS = 3, /* 0 channel, 1 pattern, 2 shard channel */
+    CHANNELS_RECORD_GATEWAY_BYTES = 8,
     CHANNELS_RECORD_NAME_BYTES_MAX = 128 * 1024,
     CHANNELS_RECORD_TEXT_BYTES_MAX = 65 * 1024 * 1024,
 };
@@ -23,6 +24,9 @@ enum channels_record_type {
     /* From BUS_PROTOCOL_VERSION_OF_ORDER on: */
     CHANNELS_RECORD_MISSED = 6, /* kind and name had a message `number` ms ago, which may not have come */
     CHANNELS_RECORD_AFTER = 7,  /* later messages follow those of this log entry. `name`: its index, as u64 */
+    /* From BUS_PROTOCOL_VERSION_OF_GATEWAYS on, where INTEREST counts only the node's own clients: */
+    CHANNELS_RECORD_GATEWAY = 8, /* the same as INTEREST, for those of the gateway in `text` */
+    CHANNELS_RECORD_LOST = 9,    /* a gateway with subscribers has lost the sender */
 };
 
 struct channels_record {
@@ -30,7 +34,7 @@ struct channels_record {
     uint8_t kind;
     struct argument name;
     uint32_t number;
-    const uint8_t *text; /* of a MESSAGE */
+    const uint8_t *text; /* of a MESSAGE; of a GATEWAY its u32 id and u32 generation */
 };
 
 enum channels_codec_result { CHANNELS_CODEC_RECORD, CHANNELS_CODEC_NEED_MORE, CHANNELS_CODEC_ERROR };

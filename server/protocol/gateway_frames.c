@@ -44,6 +44,12 @@ bool frame_take_fixed(struct argument *bytes, void *to, size_t size)
     return true;
 }
 
+void frame_write_place(struct byte_buffer *to, struct place_note note)
+{
+    byte_buffer_append(to, &(char){NOTE_PLACE}, 1);
+    byte_buffer_append(to, &note, sizeof note);
+}
+
 bool frame_take(struct argument *bytes, struct frame *frame)
 {
     struct argument rest = *bytes;

@@ -9,6 +9,11 @@ const struct setting_warning setting_warnings[] = {
     {"password-is-odd", "requirepass has quotes, blanks or a variable's name in it, which may not be meant"},
     {"password-is-old", "requirepass is no password of the user default any more: write the one that he has "
                         "into the settings, and send the node SIGHUP"},
+    {"gateway-locked-out",
+     "a gateway that uses the node could not log in again, so its clients will be down after "
+     "the next failover: give it the right password (its log says more)"},
+    {"policy-without-cache", "maxmemory-policy evicts nothing, because no database is a cache: CONFIG SET "
+                             "cache-databases 0, or writes will get -OOM"},
     {"old-secret-accepted", "the members' secret is being changed: when all members have the new one, "
                             "CONFIG SET old-secret-file '' on each"},
     {"tls-is-optional", "members without TLS are accepted still: when all members have a certificate, "

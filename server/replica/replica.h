@@ -173,6 +173,17 @@ bool replica_client_is_closing(const struct replica_client *client);
 bool replica_client_is_cut_off(const struct replica_client *client);
 /* New clients have to log in first: there is a password. */
 bool replica_wants_login(const struct replica *replica);
+/* What a client is told that protected mode keeps out. */
+#define REPLICA_DENIED_ERROR                                                                                 \
+    "DENIED kvd is in protected mode: nobody needs a password, so it serves only clients that come from "    \
+    "its "                                                                                                   \
+    "own machine, by a loopback address. Give users passwords there (kvcli -s .../admin.sock ACL SETUSER), " \
+    "or set requirepass. If everybody who reaches this port may read and write everything, set "             \
+    "protected-mode to no"
+/* One that uses this node says that it could not log in again. */
+bool replica_has_locked_out_gateway(const struct replica *replica);
+/* A policy is set that evicts, but no database is a cache. */
+bool replica_lacks_caches(const struct replica *replica);
 /* The user "default" has passwords, and the one with this hash (64 digits) is none of them. */
 bool replica_has_other_password(const struct replica *replica, const char *hash);
 /* The log gets how many logins there were since it told of them last. */

@@ -193,6 +193,7 @@ struct replica_options {
     /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
     uint64_t follower_reads_stale;
     uint64_t outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
+    uint64_t protected_mode;   /* for the clients of gateways. The runtime denies the others */
     uint64_t puts_doubts_back; /* pops-in-doubt: see server/waiters/README.md */
     /* The SHA-256 of the password that this node wants of the default user, as hexadecimal digits; "": none.
      */

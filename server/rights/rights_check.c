@@ -6,6 +6,7 @@
 #include "commands_pubsub.h"
 #include "once.h"
 #include "sort_rows.h"
+#include "wide_commands.h"
 
 #include <stdio.h>
 #include <string.h>
@@ -92,8 +93,10 @@ static bool is_allowed(const struct user *user, struct question *question, struc
                                               question->arguments, question->count)) {
             continue;
         }
-        if (has_channels ? allows_channels(selector, question)
-                         : selector->all_keys || !has_keys(question) || allows_keys(selector, question)) {
+        const struct command_call call = {question->command, question->arguments, question->count, 0};
+        if ((question->subcommand == NULL || wide_commands_allow(selector, &call, &question->key)) &&
+            (has_channels ? allows_channels(selector, question)
+                          : selector->all_keys || !has_keys(question) || allows_keys(selector, question))) {
             return true;
         }
         if (question->key > refused_key) {

@@ -4,12 +4,14 @@
 #include "fatal_signals.h"
 #include "offline.h"
 #include "runtime.h"
+#include "secret_flags.h"
 #include "service_manager.h"
 
 #include <event2/event.h>
 
 #include <fcntl.h>
 #include <stdio.h>
+#include <stdlib.h>
 #include <unistd.h>
 
 /* Started with standard input, output or error closed, the next file that is opened would get its number, and
@@ -97,7 +99,7 @@ static enum replica_exit answer(enum config_request request, struct config *conf
     return fflush(stdout) == 0 ? REPLICA_EXIT_OK : REPLICA_EXIT_START;
 }
 
-int main(int arguments_count, char **arguments)
+static int run_program(int arguments_count, char **arguments)
 {
     struct config config;
     struct config_errors errors;
@@ -119,5 +121,14 @@ int main(int arguments_count, char **arguments)
     }
     config_errors_deinit(&errors);
     config_deinit(&config);
+    return code;
+}
+
+int main(int arguments_count, char **arguments)
+{
+    char **copy = secret_flags_hide(arguments_count, arguments);
+    const int code = run_program(arguments_count, copy);
+
+    free(copy);
     return code;
 }

@@ -179,6 +179,8 @@ static const char *name_warnings(struct runtime *runtime)
     struct config_facts facts = runtime_facts(runtime);
     if (runtime->warnings_read_ms == 0 || facts.has_password != runtime->warnings_know.has_password ||
         facts.has_other_password != runtime->warnings_know.has_other_password ||
+        facts.lacks_caches != runtime->warnings_know.lacks_caches ||
+        facts.has_locked_out_gateway != runtime->warnings_know.has_locked_out_gateway ||
         now_ms - runtime->warnings_read_ms >= WARNINGS_READ_INTERVAL_MS) {
         facts.certificates = name_certificate_warnings(runtime);
         config_name_warnings(runtime->config, &facts, runtime->warnings);

@@ -121,8 +121,10 @@ static bool take_change(struct runtime *runtime, const struct config_change *cha
 {
     char before[CONFIG_TEXT_BYTES_MAX], after[CONFIG_TEXT_BYTES_MAX];
     struct log_fields fields = {0};
+    char password[CONFIG_HIDDEN_PASSWORD_BYTES + 1]; /* which is not shown */
     uint32_t place = 0;
 
+    (void)snprintf(password, sizeof password, "%s", runtime->config->requirepass);
     while (config_name(place) != NULL && strcmp(config_name(place), change->name) != 0) {
         place++;
     }
@@ -133,7 +135,7 @@ static bool take_change(struct runtime *runtime, const struct config_change *cha
         return false;
     }
     config_write_value(runtime->config, place, after);
-    if (strcmp(before, after) == 0) {
+    if (strcmp(before, after) == 0 && strcmp(password, runtime->config->requirepass) == 0) {
         return true;
     }
     const char *origin = runtime->config->origins[place];
@@ -215,6 +217,8 @@ struct config_facts runtime_facts(const struct runtime *runtime)
     return (struct config_facts){
         .has_password = replica_wants_login(replica),
         .has_other_password = password[0] != '\0' && replica_has_other_password(replica, password + 1),
+        .lacks_caches = replica_lacks_caches(replica),
+        .has_locked_out_gateway = replica_has_locked_out_gateway(replica),
         .tls = runtime->tls,
     };
 }

@@ -88,8 +88,7 @@ struct config {
     char *tls_member_name;
     uint64_t tls_prefer_server_ciphers, tls_session_caching;
     uint64_t tls_sessions_max, tls_session_s;
-    uint64_t protected_mode; /* 0 no, 1 yes */
-    char *requirepass;       /* "#" and the hash of the password; "": there is none */
+    char *requirepass; /* "#" and the hash of the password; "": there is none */
     uint64_t latency_event_ms, idle_timeout_s;
     char *queues;
     char *skip_command;

@@ -76,7 +76,7 @@ const struct setting config_settings[] = {
      "secret."},
     {GROUP_CLUSTER, "cluster-secret", LIVE, SETTING_SECRET, AT(cluster_secret), "", 0, 0, NULL, "TEXT",
      "The secret itself, 16 to 1024 bytes, instead of `secret-file`. Prefer the file or the environment: "
-     "every user of the machine can see flags."},
+     "a flag can be seen by every user of the machine until kvd has started."},
 
     {GROUP_CLIENTS, "listen", FIXED, SETTING_LIST, AT(listen), "127.0.0.1:7000", 0, 0, NULL,
      "[NAME=]HOST:PORT[@HOST:PORT]",
@@ -115,8 +115,8 @@ const struct setting config_settings[] = {
     {GROUP_CLIENTS, "admin-socket", FIXED, SETTING_PATH, AT(admin_socket), "", 0, 0, NULL, "FILE|no",
      "A Unix socket that allows everything without a password. Not set: admin.sock in the data directory. "
      "no: there is none."},
-    {GROUP_CLIENTS, "protected-mode", LIVE, SETTING_CHOICE, AT(protected_mode), "no", 0, 0, yes_choices,
-     "yes|no", "yes: while there is no password, only loopback clients are served."},
+    {GROUP_CLIENTS, "protected-mode", LIVE, SETTING_CHOICE, AT(replica.protected_mode), "no", 0, 0,
+     yes_choices, "yes|no", "yes: while there is no password, only loopback clients are served."},
     {GROUP_CLIENTS, "requirepass", LIVE, SETTING_SECRET, AT(requirepass), "", 0, 0, NULL, "TEXT",
      "The password of the user `default`, until an ACL sets one; the same on all nodes. You can also give # "
      "and the 64 digits of its SHA-256."},

@@ -42,7 +42,7 @@ static void find_readable_secret(const struct config *config, config_warn *warn,
 
     if (origin != NULL && strncmp(origin, "flag", 4) == 0) {
         warn(context, "secret-is-public",
-             "flags can be seen by every user of this machine, and the members' secret is one: use "
+             "the members' secret is a flag, which every user of this machine can see while kvd starts: use "
              "secret-file");
         return;
     }
@@ -112,7 +112,7 @@ static bool clients_have_certificates(const struct config *config)
 
 bool config_refuses_strangers(const struct config *config)
 {
-    return config->protected_mode != 0 || config->requirepass[0] != '\0';
+    return config->replica.protected_mode != 0 || config->requirepass[0] != '\0';
 }
 
 const char *config_bus_danger(const struct config *config)
@@ -272,6 +272,13 @@ void config_find_warnings(const struct config *config, const struct config_facts
         warn(context, "password-is-old",
              "requirepass is none of the passwords that ACL has given the user default: it counts again when "
              "this node begins with an empty directory, until it knows the users");
+    }
+    if (facts->lacks_caches) {
+        warn(context, "policy-without-cache",
+             "maxmemory-policy evicts nothing, because no database is a cache: set cache-databases");
+    }
+    if (facts->has_locked_out_gateway) {
+        warn(context, "gateway-locked-out", "a gateway could not log in again: see its log");
     }
     find_unfinished_change(config, warn, context);
     find_open_ports(config, facts->has_password, warn, context);

@@ -10,8 +10,10 @@ typedef void config_warn(void *context, const char *event, const char *reason);
 
 /* What a running node knows beyond its settings; {0} before that. */
 struct config_facts {
-    bool has_password;             /* users of the cluster keep out whoever has none */
-    bool has_other_password;       /* the user "default" has passwords, and requirepass is none of them */
+    bool has_password;       /* users of the cluster keep out whoever has none */
+    bool has_other_password; /* the user "default" has passwords, and requirepass is none of them */
+    bool lacks_caches;       /* maxmemory-policy evicts, but no database is a cache */
+    bool has_locked_out_gateway;
     const struct tls_context *tls; /* in force */
     const char *certificates;      /* names of warnings about them, found before; NULL: they are read */
 };

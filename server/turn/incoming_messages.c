@@ -1,4 +1,5 @@
 /* incoming_messages.c: hands each message of another node to its part. */
+#include "all_clients.h"
 #include "caches.h"
 #include "channels.h"
 #include "clocks.h"
@@ -99,7 +100,10 @@ void replica_on_message(struct replica *replica, uint64_t peer, const struct bus
         relay_on_frame(replica, &replica->channels->relay, peer, &message->channels);
         return;
     case BUS_MESSAGE_USES:
-        key_uses_take_news(&replica->caches->uses, message->uses->bytes, message->uses->size);
+        key_uses_take_news(&replica->caches->uses, message->bytes->bytes, message->bytes->size);
+        return;
+    case BUS_MESSAGE_CLIENTS:
+        all_clients_on_message(replica, peer, message->bytes);
         return;
     case BUS_MESSAGE_HELLO: /* the connection took them: see BUS_MESSAGES */
     case BUS_MESSAGE_REFUSED:

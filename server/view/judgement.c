@@ -261,6 +261,21 @@ static void judge_import(struct judgement *judgement, const struct node_view *vi
     }
 }
 
+static void judge_writes(struct judgement *judgement, const struct node_view *view)
+{
+    if ((view->write_obstacles & WRITES_OVER_MAXMEMORY) != 0) {
+        advise(
+            complain(judgement, true, "over-maxmemory", 0,
+                     "The data is above maxmemory: commands that make it grow get -OOM."),
+            "Remove keys, raise maxmemory, or name databases whose keys may be evicted (cache-databases).");
+    }
+    if ((view->write_obstacles & WRITES_LACK_ROOM) != 0) {
+        advise(complain(judgement, true, "no-room", 0,
+                        "There is no room: commands that make the data grow are refused."),
+               "Their error says whether the disks are full, or data-map-size or log-map-size is reached.");
+    }
+}
+
 static bool has_name(const char *names, const char *name)
 {
     const size_t size = strlen(name);
@@ -344,6 +359,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
         judge_clock(judgement, view, &view->members[i]);
     }
     judge_import(judgement, view);
+    judge_writes(judgement, view);
     judgement->state = !view->formed                        ? JUDGEMENT_FORMING
                        : judgement->problems_count == 0     ? JUDGEMENT_OK
                        : judgement->problems[0].is_critical ? JUDGEMENT_CRITICAL
@@ -351,6 +367,17 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
     judgement->advice = judgement->problems_count == 0 ? "" : judgement->problems[0].advice;
     summarize(judgement, view);
     judge_settings(judgement, view);
+    if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */
+        (void)complain(judgement, false, "paused", 0,
+                       "Writes are held by CLIENT PAUSE: CLIENT UNPAUSE ends that.");
+    }
+}
+
+void judgement_note_setting(struct judgement *judgement, const char *name, const char *values)
+{
+    (void)complain(judgement, false, "setting-differs", 0,
+                   "%s differs between the nodes (%s): CONFIG SET at a standalone port sets it for all.",
+                   name, values);
 }
 
 const char *judgement_state_name(enum judgement_state state)

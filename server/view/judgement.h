@@ -43,6 +43,8 @@ struct judgement {
 };
 
 void judgement_make(struct judgement *judgement, const struct node_view *view);
+/* Afterwards. It does not change the state. */
+void judgement_note_setting(struct judgement *judgement, const char *name, const char *values);
 const char *judgement_state_name(enum judgement_state state); /* "ok", "warning", "critical", "forming" */
 
 /* NULL: this node can serve. Else why not, in a few words. */

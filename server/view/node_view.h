@@ -5,6 +5,7 @@
 
 #include "client_info.h"
 #include "import_state.h"
+#include "resp_parser.h"
 #include "sentinel_view.h"
 
 #include <stdbool.h>
@@ -26,7 +27,6 @@ enum {
     NODE_VIEW_WARNINGS_BYTES_MAX = 256,
 };
 
-struct argument;
 struct command_statistics;
 struct replica;
 struct time_histogram;
@@ -194,6 +194,15 @@ struct queue_state;
 
 enum node_view_reset { NODE_VIEW_RESET_COUNTS, NODE_VIEW_RESET_SLOW_LOG, NODE_VIEW_RESET_LATENCY };
 
+/* What the other nodes have answered to CLIENT LIST, KILL or UNBLOCK. */
+struct node_view_others {
+    struct argument lines;
+    uint64_t count;
+};
+
+/* Bits: why writes are refused or held, beside an import and a leader that is low on space. */
+enum { WRITES_OVER_MAXMEMORY = 1, WRITES_LACK_ROOM = 2, WRITES_PAUSED = 4 };
+
 struct node_view {
     /* this node */
     uint64_t node_id;
@@ -275,6 +284,7 @@ struct node_view {
     uint64_t maxmemory_bytes;                   /* as set */
     uint64_t eviction_policy;                   /* enum eviction_policy */
     bool has_caches;                            /* cache-databases names some */
+    uint64_t write_obstacles;                   /* WRITES_ bits */
     bool low_space;           /* the disk is nearly full: what makes the data grow is refused */
     uint64_t disk_free_bytes; /* of the filesystem, beyond what this node has reserved */
     const char *damage;       /* what the scrub found on the disk; "": nothing */
@@ -313,6 +323,7 @@ struct node_view {
         const char *name;
         uint64_t node_id;
     } gateways[NODE_VIEW_GATEWAYS_MAX]; /* the first ones by name */
+    struct node_view_others others;
     /* Calls visit for every connected client, by id. */
     void (*for_each_client)(struct replica *replica,
                             void (*visit)(void *context, const struct client_info *client), void *context);
@@ -327,6 +338,12 @@ struct node_view {
     bool (*has_user)(struct replica *replica, const struct argument *name);
     struct replica *replica; /* for these functions */
 };
+
+/* How far the leader knows its log to reach. A new leader has only its last word of a dead member. */
+static inline uint64_t node_view_known_index(const struct node_view_member *member)
+{
+    return member->match_index != 0 || member->connected ? member->match_index : member->vitals.applied_index;
+}
 
 /* Members by their ids: the first one behind `before`; NULL: there is none. */
 const struct node_view_member *node_view_next_member(const struct node_view *view, uint64_t before);

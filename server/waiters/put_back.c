@@ -189,3 +189,9 @@ uint64_t put_back(const struct command_context *context, const struct pop_conten
     }
     return put_back_by_commands(content->database, &content->pop, reply, run_push, &pop);
 }
+
+bool put_back_is_push(const struct command_call *call)
+{
+    const char *name = call->command->name;
+    return strcmp(name, "lpush") == 0 || strcmp(name, "rpush") == 0 || strcmp(name, "zadd") == 0;
+}

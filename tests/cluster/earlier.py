@@ -31,7 +31,7 @@ def find_commit(name):
 
 
 def build(commit, path):
-    """Puts its server there."""
+    """Puts its server there, and its kvcli beside it."""
     folder = tempfile.mkdtemp(prefix="kvd-earlier-", dir=kvd_cluster.test_directory_root())
     try:
         archive = subprocess.Popen(["git", "archive", commit], cwd=REPOSITORY, stdout=subprocess.PIPE)
@@ -40,10 +40,11 @@ def build(commit, path):
         assert archive.wait() == 0
         environment = {name: value for name, value in os.environ.items()
                        if name not in ("MAKEFLAGS", "MFLAGS", "MAKELEVEL", "V", "B")}
-        done = subprocess.run(["make", "-j2", "build/kvd", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0", "say="], cwd=folder,
+        done = subprocess.run(["make", "-j2", "build/kvd", "build/kvcli", "BUILD_NAME=released", "OPTIMISE_release=-O0 -g0", "say="], cwd=folder,
                               env=environment, stdin=subprocess.DEVNULL, stdout=subprocess.PIPE,
                               stderr=subprocess.STDOUT, text=True, timeout=200 * PATIENCE)
         assert done.returncode == 0, "commit %s does not compile:\n%s" % (commit, done.stdout[-4000:])
+        shutil.copy(os.path.join(folder, "build", "kvcli"), path + "-cli")
         shutil.copy(os.path.join(folder, "build", "kvd"), path + ".new")
     finally:
         shutil.rmtree(folder, ignore_errors=True)
@@ -56,7 +57,7 @@ def released(name):
     os.makedirs(os.path.dirname(path), exist_ok=True)  # a clone may have only another variant
     with open(path + ".lock", "w") as lock:
         fcntl.flock(lock, fcntl.LOCK_EX)  # another test file may be building it
-        if not os.path.exists(path):
+        if not os.path.exists(path) or name == LAST_RELEASE and not os.path.exists(path + "-cli"):
             commit = find_commit(name)
             if commit is None:
                 pytest.skip("this clone does not have the released commit " + name)

@@ -46,7 +46,8 @@ def plain(node: Node) -> str:
 
 def listed(probe: Connection) -> dict[int, dict[str, str]]:
     """The clients of a server, by their ids."""
-    lines = [dict(field.split("=", 1) for field in line.split()) for line in probe.command("CLIENT", "LIST").decode().splitlines()]
+    text = probe.pipeline([("MULTI",), ("CLIENT", "LIST"), ("EXEC",)])[-1][0]  # so a node tells only of its own
+    lines = [dict(field.split("=", 1) for field in line.split()) for line in text.decode().splitlines()]
     return {int(line["id"]): line for line in lines}
 
 

@@ -126,7 +126,7 @@ def test_it_may_start_before_the_cluster_has_formed():
 def attach(node, secret):
     connection = node.connect()
     assert connection.command("GATEWAY", "ATTACH", 1, secret, 1, "test") == "OK"
-    assert connection.read_exactly(12)[:8] == struct.pack("<IHH", 4, 0, 11)  # attached, and nothing was kept
+    assert connection.read_exactly(16)[:8] == struct.pack("<IHH", 8, 0, 11)  # attached, and nothing was kept
     return connection
 
 

@@ -182,7 +182,7 @@ def test_a_connection_keeps_its_state(lossy):
         assert [same.command("EXEC"), changed.command("EXEC"), aborted.command("EXEC").code] == [[1], None, "EXECABORT"]
 
 
-def test_a_connection_ends_if_its_state_is_refused(lossy):
+def test_a_connection_keeps_its_state_unless_it_has_logged_in_within_multi(lossy):
     gateway, proxy, leader = lossy
     for user in ("ann", "bob"):
         leader.command("ACL", "SETUSER", user, "reset", "on", ">a", "~*", "+@all")
@@ -195,7 +195,7 @@ def test_a_connection_ends_if_its_state_is_refused(lossy):
         assert changed.pipeline([("AUTH", "bob", "a"), ("MULTI",), ("AUTH", "ann", "b")])[2] == "OK"
         proxy.cut()
         assert changed.read_until_closed() == b""
-        assert [ann.read_until_closed(), bob.read_until_closed(), leader.command("GET", "n")] == [b"", b"", None]
+        assert [ann.command("ACL", "WHOAMI"), leader.command("GET", "n"), bob.command("EXEC")] == [b"ann", None, [1]]
 
 
 def test_blocked_clients_miss_nothing(lossy):

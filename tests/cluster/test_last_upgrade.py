@@ -3,14 +3,16 @@
 import contextlib
 import itertools
 import re
+import subprocess
 import time
 
 import pytest
 
 import earlier
+from gateway_chat import Chat
 from gateways import Gateway
 from growing import Growing
-from kvcli import kvcli
+from kvcli import command, kvcli
 from kvd_cluster import kvd_binary, wait_until
 from resp import Connection, ConnectionLost
 from test_upgrade import (PlainLoad, check_all, expect_no_way_back, finalize_with_a_member_down, let_lead, plain, restart_with, roll, rules,
@@ -109,6 +111,14 @@ def try_sharing(cluster, node):
     return sum(other.command("CONFIG", "GET", "slowlog-max-len")[1] == length for other in cluster.nodes)
 
 
+def try_old_kvcli(released, cluster):
+    def run(*arguments):
+        return subprocess.run([released + "-cli", *command(cluster.nodes, *arguments)[1:]], capture_output=True, text=True, timeout=60, check=False).stdout
+
+    assert run("SET", "by-old-kvcli", 1) == "OK\n"
+    assert " LEADER " in run("status")
+
+
 def begin_gateway(cluster, binary):
     gateway = Gateway(cluster)
     gateway.binary = binary
@@ -143,6 +153,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
                 refused = kvcli(cluster.nodes, "finalize")
                 assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
                 assert try_streams(changed) == (0, 50000)
+                try_old_kvcli(released, cluster)
 
             moments = []
             for binary in (kvd_binary(), released, kvd_binary()):
@@ -156,7 +167,10 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
             wait_for_rules(cluster, RULES_AFTER)
             assert try_streams(cluster.followers()[0]) == (7, 50001)
             assert try_sharing(cluster, cluster.followers()[0]) == 3
-            restart_with(cluster, cluster.leader(), kvd_binary())  # both gateways go through a failover by the new rules
+            try_old_kvcli(released, cluster)
+            with Chat(gateways[1:], pause_s=0.02):
+                restart_with(cluster, gateways[1].node(), kvd_binary())
+                restart_with(cluster, cluster.leader(), kvd_binary())  # both gateways go through a failover by the new rules
             all_go_on()
             jobs.check()
         check_all(cluster, load)

@@ -166,13 +166,16 @@ def test_what_is_overwritten_does_not_count(cluster):
             assert connection.command("SET", number % 50, VALUE) == "OK"
 
 
-def test_members_with_different_limits_have_the_same_data(cluster):
+def test_a_follower_with_a_lower_limit_takes_what_the_leader_would_take(cluster):
     strict = cluster.followers()[0]
     set_limit(addresses_of(cluster), 0)
     with connect(strict) as refused, connect(cluster.wait_for_leader()) as taken:
         refused.command("EXISTS", "k")  # now it has applied the cluster's setting
         set_limit([strict.address], 1)
-        assert [refused.command("SET", "k", "a"), taken.command("SET", "k", "b"), refused.command("GET", "k")] == [OOM, "OK", b"b"]
+        wait_until(lambda: refused.command("SET", "k", "a") == "OK", 10, "the follower to hear of the leader's limit")
+        assert taken.command("CONFIG", "SET", "maxmemory", 1) == "OK"
+        assert refused.pipeline([("GET", "k")]) + [refused.command("SET", "k", "b")] == [b"a", OOM]
+        set_limit(addresses_of(cluster), 0)
     cluster.wait_until_equal()
 
 

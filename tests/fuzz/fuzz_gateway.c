@@ -109,7 +109,7 @@ static size_t step(struct world *world, uint8_t choice, struct argument bytes)
     const uint16_t number = choice % LANES;
     const unsigned action = choice / LANES % 8;
     struct gateway_lane **lane = &world->lanes[number];
-    *lane = *lane != NULL ? *lane : gateway_client_open(world->gateway, 0, world);
+    *lane = *lane != NULL ? *lane : gateway_client_open(world->gateway, &(struct gateway_peer){0}, world);
     assert(*lane != NULL);
     if (action < 2) {
         const struct argument sent =

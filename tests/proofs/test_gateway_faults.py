@@ -13,6 +13,7 @@ import pytest
 import redis
 
 import network
+from gateway_chat import Chat
 from gateways import Gateway, Load, hit, killed
 from kvd_cluster import Cluster, wait_until
 from silent_leader import cut_off_in, frozen
@@ -68,6 +69,16 @@ def test_clients_see_nothing(name, times, scratch):
         print("\n%s %d times: %s" % (name, times, {one: gateway.metric(one + "_total") for one in ("requests", "failovers", "recovered", "resent")}))
         assert gateway.metric("clients_total") == len(load.connections) + 2
         cluster.wait_until_equal()
+
+
+@pytest.mark.parametrize("name, times", [("killed", 200), ("frozen", 50), ("cut off", 50)])
+def test_subscribers_get_each_message_once(name, times):
+    with cluster_with(name) as (cluster, fault), Gateway(cluster) as one, Gateway(cluster) as other, Chat([one, other], pause_s=0.01) as chat:
+        for number in range(times):
+            hit(other if number % 3 == 0 else one, chat, fault, number % 2 == 0)
+            print("." if number % 10 else number, end="", flush=True)
+        print("\n%s %d times: %d failovers, %d messages" % (
+            name, times, one.metric("failovers_total") + other.metric("failovers_total"), sum(chat.acknowledged.values())))
 
 
 @pytest.mark.parametrize("name", ["killed", "frozen", "cut off"])

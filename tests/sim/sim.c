@@ -37,6 +37,7 @@
 #include "sim_queues.h"
 #include "sim_scenario.h"
 #include "sim_scripts.h"
+#include "sim_settings.h"
 #include "sim_silence.h"
 #include "sim_stream.h"
 #include "sim_users.h"
@@ -325,6 +326,7 @@ static void start_clients(struct sim *sim)
     sim_silence_start(sim);
     sim_kills_start(sim);
     sim_pauses_start(sim);
+    sim_settings_start(sim);
     sim_compactions_start(sim);
     sim_archive_start(sim);
     sim_fan_out_start(sim);

@@ -14,11 +14,25 @@
 enum { APPLICATIONS_MAX = 12, STEPS_MAX = 32, THINK_US = 30000, NUMBERS_MAX = 1 << 16, TEXT_BYTES = 160 };
 
 /* What a reply must end with. */
-enum wanted { NO_ERROR, ZERO, NIL, OWN, OWN_RAISED, SHARED_RAISED, SHARED, ADDED, REMOVED, PUSHED, JOB };
+enum wanted {
+    NO_ERROR,
+    ZERO,
+    NIL,
+    OWN,
+    OWN_RAISED,
+    SHARED_RAISED,
+    SHARED,
+    ADDED,
+    REMOVED,
+    PUSHED,
+    JOB,
+    NAME
+};
 
 struct application {
     struct sim_caller caller;
     int key, count;
+    int user; /* that it has logged in as; 0: none */
     bool has_set;
     struct step {
         char request[TEXT_BYTES];
@@ -38,6 +52,7 @@ struct sim_applications {
     struct sim_random random;
     struct application list[APPLICATIONS_MAX];
     struct numbers shared, jobs;
+    int users_count;
     enum { WORKING, DRAINING, CHECKING, STOPPING } phase;
 };
 
@@ -62,6 +77,15 @@ static void plan_transaction(struct application *it, bool watches)
     plan(it, NO_ERROR, "PING");
     plan(it, NO_ERROR, "GET own%d", it->key);
     plan(it, OWN_RAISED, "EXEC");
+}
+
+/* It logs in, and its password is changed. From then on no node would let it in again. */
+static void plan_login(struct application *it)
+{
+    it->user = ++it->caller.sim->applications->users_count;
+    plan(it, NO_ERROR, "ACL SETUSER %d on resetpass >old ~* &* +@all", it->user);
+    plan(it, NO_ERROR, "AUTH %d old", it->user);
+    plan(it, NO_ERROR, "ACL SETUSER %d resetpass >new", it->user);
 }
 
 static void plan_any(struct application *it, struct sim *sim)
@@ -115,13 +139,20 @@ static void plan_next(struct application *it, struct sim *sim)
     it->steps_count = it->sent_count = it->answered_count = 0;
     if (all->phase == WORKING && sim_random_below(&sim->random, 20) == 0) {
         sim_caller_hang_up(&it->caller);
+        it->user = 0;
     }
     if (!sim_caller_connect(&it->caller, true)) {
         return;
     }
     if (all->phase == WORKING && polls(it)) {
         plan(it, JOB, it->key % 2 == 0 ? "BLPOP qjobs 0.02" : "BLMOVE qjobs qtaken LEFT LEFT 0.05");
+    } else if (all->phase == WORKING && it->key % 3 == 0 && it->user == 0 &&
+               !sim_workload_may_lack_room(sim) && !sim_knobs_have_old_rules(&sim->knobs)) {
+        plan_login(it);
     } else if (all->phase == WORKING) {
+        if (it->user != 0) {
+            plan(it, NAME, "ACL WHOAMI");
+        }
         for (uint64_t left = sim_random_between(&sim->random, 1, 5); left > 0; left--) {
             plan_any(it, sim);
         }
@@ -189,6 +220,8 @@ static bool take(struct application *it, enum wanted wanted, int64_t number, boo
     case REMOVED:
         it->has_set = it->has_set != (number == 1);
         return !is_nil && !it->has_set;
+    case NAME: /* "default" would count as 0 */
+        return number == it->user;
     case JOB:
         return is_nil || is_new(&all->jobs, number);
     }
@@ -229,10 +262,16 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
     sim->counts.acknowledged++;
 }
 
+/* A gateway does not repeat a change of users. */
 static void on_end(void *owner)
 {
-    const struct application *it = owner;
-    if (it->caller.sim->applications->phase != STOPPING) {
+    struct application *it = owner;
+    if (it->answered_count < it->sent_count &&
+        strncmp(it->steps[it->answered_count].request, "ACL SETUSER", strlen("ACL SETUSER")) == 0) {
+        sim_caller_hang_up(&it->caller);
+        it->steps_count = it->sent_count = it->answered_count = 0;
+        it->user = 0;
+    } else if (it->caller.sim->applications->phase != STOPPING) {
         sim_fail(it->caller.sim, SIM_HISTORY, "application %d loses its connection", it->key);
     }
 }

@@ -3,8 +3,11 @@
 
 #include "sim_caller.h"
 #include "sim_client.h"
-#include "sim_gateway.h"
+#include "sim_entries.h"
 #include "sim_workload.h"
+
+#include "number_parse.h"
+#include "transaction_walk.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -35,11 +38,10 @@ struct message {
     uint32_t channel;
     uint32_t first; /* of those in its request */
     uint64_t sent_us;
-    uint64_t answered_us;       /* 0: it is not acknowledged */
-    uint64_t moves, moves_then; /* of its gateway, when it was sent and when it was acknowledged */
+    uint64_t answered_us; /* 0: it is not acknowledged */
     bool is_refused;
-    bool is_in_log;
-    bool is_beside_write;                    /* so a gateway's node may put it into the log */
+    bool is_from_outside;                    /* its node has not joined yet */
+    bool is_in_log;                          /* while the run lasts: for certain */
     const struct subscription *was_late_for; /* then it must not be acknowledged */
     int64_t receivers;                       /* that PUBLISH has answered */
 };
@@ -93,22 +95,10 @@ static bool is_for(uint32_t topic, const struct message *message)
     return (TOPIC_ROWS[topic].channels >> message->channel & 1) != 0;
 }
 
-/* Its gateway may have sent it to two nodes. */
-static bool has_moved(const struct message *message)
+static bool may_be_in_log(const struct message *message)
 {
-    return message->moves != (message->answered_us != 0 ? message->moves_then
-                                                        : sim_gateway_moves(message->connection->gateway));
-}
-
-/* Of one connection: a gateway has sent both to one node, and to no other. */
-static bool share_way(const struct message *one, const struct message *other)
-{
-    return one->moves == other->moves && !has_moved(one) && !has_moved(other);
-}
-
-static bool may_come_twice(const struct message *message)
-{
-    return !message->is_in_log && has_moved(message);
+    const struct sim_knobs *knobs = &message->connection->sim->knobs;
+    return message->is_in_log || knobs->gateway_percent > 0 || knobs->gateway_clients > 0;
 }
 
 /* When it is calm, with members only. */
@@ -175,8 +165,8 @@ static void check_order(struct subscriber *subscriber, const struct subscription
         sim_grow_to(subscriber->last, publisher, &subscriber->last_count, sizeof *subscriber->last);
     struct last_messages *last = &subscriber->last[publisher];
     const uint32_t latest = message->is_in_log || is_calm ? last->any : last->of_bus;
-    if (number < latest && share_way(message, &sim->channels->messages[latest])) {
-        if (!message->is_in_log || message->answered_us != 0) {
+    if (number < latest) {
+        if (!may_be_in_log(message) || message->answered_us != 0) {
             fail(sim, subscription, number, "comes behind a later one");
         }
         message->was_late_for = subscription;
@@ -185,7 +175,7 @@ static void check_order(struct subscriber *subscriber, const struct subscription
         fail(sim, subscription, number, "was answered, and is overtaken by a later one");
     }
     last->any = number > last->any ? number : last->any;
-    last->of_bus = message->is_in_log || message->is_beside_write ? last->of_bus : number;
+    last->of_bus = may_be_in_log(message) ? last->of_bus : number;
     subscriber->newest_us =
         message->sent_us > subscriber->newest_us ? message->sent_us : subscriber->newest_us;
 }
@@ -205,8 +195,7 @@ static void take_message(struct subscriber *subscriber, struct subscription *sub
     if (subscription->confirmed_us == UINT64_MAX) {
         fail(sim, subscription, (uint32_t)number, "comes before the confirmation");
     }
-    if (subscription->count > 0 && subscription->got[subscription->count - 1] == number &&
-        !may_come_twice(message)) {
+    if (subscription->count > 0 && subscription->got[subscription->count - 1] == number) {
         fail(sim, subscription, (uint32_t)number, "comes twice");
     }
     sim->counts.work[SIM_FEATURE_PUBSUB]++;
@@ -311,27 +300,17 @@ static uint32_t add_message(struct sim_caller *publisher, uint32_t first, uint64
     const uint32_t number = (uint32_t)channels->count;
     channels->messages =
         sim_grow(channels->messages, channels->count++, &channels->capacity, sizeof *channels->messages);
-    channels->messages[number] = (struct message){.connection = publisher->connection,
-                                                  .channel = (uint32_t)channel,
-                                                  .first = first == 0 ? number : first,
-                                                  .moves = sim_gateway_moves(publisher->connection->gateway),
-                                                  .sent_us = publisher->sim->now_us};
+    channels->messages[number] = (struct message){
+        .connection = publisher->connection,
+        .channel = (uint32_t)channel,
+        .first = first == 0 ? number : first,
+        .is_in_log = publisher->connection->gateway != NULL,
+        .is_from_outside =
+            sim_node_raft(publisher->connection->node) == NULL ||
+            map_get_meta(replica_map(publisher->connection->node->replica))->applied_index == 0,
+        .sent_us = publisher->sim->now_us};
     publisher->sim->counts.commands++;
     return number;
-}
-
-/* A gateway sends requests together that are open at the same time. `writes`: the last one does. */
-static void note_beside_write(const struct sim_caller *publisher, bool writes)
-{
-    const struct sim_channels *channels = publisher->sim->channels;
-    for (int pass = 0; pass < 2 && publisher->connection->gateway != NULL; pass++) {
-        for (size_t i = 0; i < channels->count; i++) {
-            struct message *message = &channels->messages[i];
-            if (message->connection == publisher->connection && message->answered_us == 0) {
-                writes = message->is_beside_write = writes || message->is_beside_write;
-            }
-        }
-    }
 }
 
 static void publish(struct sim_caller *publisher)
@@ -345,14 +324,12 @@ static void publish(struct sim_caller *publisher)
                             "INCR w"); /* the message takes a place behind it */
         }
         sim_caller_send(publisher, first, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
-        note_beside_write(publisher, form == 3);
         return;
     }
     const uint32_t second = add_message(publisher, first, other);
     const bool writes = percent(sim, 60) && !sim_workload_may_lack_room(sim) && !sim_client_writers_wait(sim);
     sim->channels->messages[first].is_in_log = sim->channels->messages[second].is_in_log =
-        form == 0 || writes;
-    note_beside_write(publisher, form == 0 || writes);
+        form == 0 || writes || publisher->connection->gateway != NULL;
     if (form == 0) {
         sim_caller_send(publisher, first,
                         "EVAL \"redis.call('PUBLISH', ARGV[1], ARGV[2]) redis.call('%s', 'w') "
@@ -383,7 +360,6 @@ static void on_publisher_answer(void *owner, uint32_t first, const struct answer
     for (size_t i = first; i < channels->count && channels->messages[i].first == first; i++) {
         channels->messages[i].answered_us = told == SIM_TOLD_DONE ? sim->now_us : 0;
         channels->messages[i].is_refused = told != SIM_TOLD_DONE && told != SIM_TOLD_UNKNOWN;
-        channels->messages[i].moves_then = sim_gateway_moves(channels->messages[i].connection->gateway);
         channels->messages[i].receivers = answer->integer;
         if (told == SIM_TOLD_DONE && channels->messages[i].was_late_for != NULL) {
             fail(sim, channels->messages[i].was_late_for, (uint32_t)i, "has come behind a later one");
@@ -421,16 +397,33 @@ static void on_publisher_step(void *target, uint64_t is_once)
 static bool is_later(const struct message *message, const struct message *than)
 {
     const struct sim_connection *connection = message->connection;
-    if ((message->is_in_log || message->is_beside_write) && !than->is_in_log) {
+    if (message->is_in_log && !than->is_in_log) {
         return false; /* the log goes on while the link to that node is down */
     }
     if (connection->gateway != NULL || than->connection->gateway != NULL) {
-        return connection == than->connection && message > than && share_way(message, than);
+        return connection == than->connection && message > than;
     }
     return connection == than->connection ? message > than
                                           : connection->node == than->connection->node &&
                                                 connection->incarnation == than->connection->incarnation &&
                                                 message->sent_us > than->answered_us;
+}
+
+/* It has all messages up to the last one that it got, or up to its UNSUBSCRIBE. */
+static void check_gap_behind_gateway(struct sim *sim, const struct subscription *subscription,
+                                     uint32_t number)
+{
+    const struct message *messages = sim->channels->messages, *message = &messages[number];
+    bool is_due = subscription->left_us == UINT64_MAX ||
+                  (subscription->has_left_in_order && message->answered_us < subscription->left_us);
+    for (size_t i = 0; i < subscription->count; i++) {
+        const struct message *got = &messages[subscription->got[i]];
+        is_due |=
+            got->connection == message->connection ? got > message : got->sent_us > message->answered_us;
+    }
+    if (is_due && (message->is_in_log || !message->is_from_outside)) {
+        fail(sim, subscription, number, "is missing behind a gateway");
+    }
 }
 
 static void check_may_be_missing(struct sim *sim, const struct subscription *subscription, uint32_t number)
@@ -454,8 +447,7 @@ static void check_subscription(struct sim *sim, const struct subscription *subsc
     memset(has, 0, channels->count * sizeof *has);
     for (size_t i = 0; i < subscription->count; i++) {
         const uint32_t number = subscription->got[i];
-        if ((has[number] && !may_come_twice(&channels->messages[number])) ||
-            channels->messages[number].is_refused) {
+        if (has[number] || channels->messages[number].is_refused) {
             fail(sim, subscription, number, has[number] ? "comes twice" : "was refused, and has come");
         }
         has[number] = true;
@@ -465,6 +457,9 @@ static void check_subscription(struct sim *sim, const struct subscription *subsc
         if (!has[number] && message->answered_us != 0 && is_for(subscription->topic, message) &&
             message->sent_us >= subscription->confirmed_us && message->sent_us < subscription->left_us) {
             check_may_be_missing(sim, subscription, number);
+            if (subscription->connection->gateway != NULL) {
+                check_gap_behind_gateway(sim, subscription, number);
+            }
         }
     }
 }
@@ -542,6 +537,19 @@ static void leave_former_members(struct sim *sim)
     }
 }
 
+static void note_logged(void *context, const struct sim_logged *logged)
+{
+    struct sim_channels *channels = context;
+    FOR_EACH_COMMAND (walk, &logged->call) {
+        const struct argument *words = walk.call.arguments;
+        int64_t number;
+        if (strcmp(walk.call.command->name, "publish") == 0 && words[1].size == strlen("n0") &&
+            words[1].bytes[0] == 'n' && number_parse_int64(words[2].bytes, words[2].size, &number)) {
+            channels->messages[number].is_in_log = true;
+        }
+    }
+}
+
 void sim_channels_end(struct sim *sim)
 {
     struct sim_channels *channels = sim->channels;
@@ -557,6 +565,7 @@ void sim_channels_end(struct sim *sim)
     channels->phase = PHASE_OVER;
     sim_run_until(sim, sim->now_us + 2 * sim->knobs.election_timeout_ms * 1000);
     publish_last(sim);
+    sim_entries_walk(sim, note_logged, channels);
     bool *has = sim_allocate(channels->count * sizeof *has);
     size_t *places = sim_allocate(channels->count * sizeof *places);
     for (const struct subscription *one = channels->subscriptions; one != NULL; one = one->next) {
@@ -587,6 +596,7 @@ void sim_channels_create(struct sim *sim)
         channels->subscribers[i].caller = (struct sim_caller){.sim = sim,
                                                               .random = &channels->random,
                                                               .functions = &of_subscriber,
+                                                              .wishes = {.takes_any_gateway = true},
                                                               .owner = &channels->subscribers[i]};
     }
     for (uint32_t i = 0; i < PUBLISHERS; i++) {

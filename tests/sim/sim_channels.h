@@ -12,8 +12,8 @@
  * - when nothing has failed for a while, nothing is missing, no new subscriber is closed, and PUBLISH answers
  *   the number of all subscriptions. A message that was answered is not overtaken by a later one, nor dropped
  *   by a later UNSUBSCRIBE.
- * A gateway that changes its node may send a message again, unless that is in the log. Its order and its gaps
- * count for each node by itself.
+ * A subscriber behind a gateway has no gap at all: whatever fails, it gets each acknowledged message,
+ * until its connection ends.
  */
 #ifndef SIM_CHANNELS_H
 #define SIM_CHANNELS_H

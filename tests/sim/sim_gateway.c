@@ -28,7 +28,7 @@ struct sim_gateway {
     struct sim_flight *flights;     /* by number */
     size_t flights_count;
     uint64_t applied; /* the most that a node had when it sent something that has arrived */
-    uint64_t moves, attached_us, timer, wake_us, woken_us;
+    uint64_t attached_us, timer, wake_us, woken_us;
     bool has_lost_item, is_destroyed;
 };
 
@@ -136,9 +136,6 @@ static void disconnect(void *context, void *connection)
     struct sim_gateway *gateway = context;
     struct sim *sim = gateway->sim;
     struct sim_gateway_line *line = connection;
-    if (line->node->stage == NODE_IS_ATTACHED) {
-        gateway->moves++;
-    }
     if (line->connection != NULL && !gateway->is_destroyed) {
         byte_buffer_move(&line->late, gateway_node_output(line->node));
         sim_after(sim, sim_around(sim, (uint64_t)LATE_US << sim_random_below(&sim->random, 5)), on_late, line,
@@ -179,7 +176,8 @@ void sim_gateway_accept(struct sim_connection *connection)
 {
     struct sim_gateway *gateway = connection->gateway;
     wake(gateway);
-    connection->lane = gateway_client_open(gateway->core, 0, connection);
+    connection->lane =
+        gateway_client_open(gateway->core, &(struct gateway_peer){.flags = ORIGIN_IS_LOCAL}, connection);
     connection->next_live = gateway->clients;
     gateway->clients = connection;
 }
@@ -318,11 +316,6 @@ static void start(struct sim_gateway *gateway, bool is_second)
     gateway->core = gateway_create(&options, &io, 1 + sim->now_us / 1000);
     gateway->wake_us = UINT64_MAX;
     wake(gateway);
-}
-
-uint64_t sim_gateway_moves(const struct sim_gateway *gateway)
-{
-    return gateway == NULL ? 0 : gateway->moves;
 }
 
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway)

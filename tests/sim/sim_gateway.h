@@ -18,8 +18,6 @@ bool sim_gateways_have_stopped(struct sim *sim);
 void sim_gateways_find_places(struct sim *sim);
 void sim_gateways_destroy(struct sim *sim);
 
-/* Goes up whenever it leaves a node. 0 without a gateway. */
-uint64_t sim_gateway_moves(const struct sim_gateway *gateway);
 /* When it came to its last node. */
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway);
 /* The node of its gateway has the state of this connection, and nothing is on its way from there. */

@@ -13,6 +13,7 @@
 #include "sim_network.h"
 #include "sim_operator.h"
 #include "sim_promise.h"
+#include "sim_settings.h"
 #include "sim_start.h"
 #include "sim_stream.h"
 #include "sim_witness.h"
@@ -183,8 +184,16 @@ static void log_event(void *context, enum replica_log_level level, const char *e
 
 static void fill_view(void *context, struct node_view *view)
 {
-    (void)context;
     view->clients_max = 10000;
+    view->settings = sim_settings_of(context);
+}
+
+static void fill_random(void *context, uint8_t *bytes, size_t size)
+{
+    struct sim_node *node = context;
+    for (size_t i = 0; i < size; i++) {
+        bytes[i] = (uint8_t)sim_random_next(&node->sim->random);
+    }
 }
 
 static void send_snapshot(void *context, const struct snapshot_order *order)
@@ -236,6 +245,7 @@ void sim_node_start(struct sim_node *node)
     struct sim_start start;
     node->incarnation++;
     node->is_new = false;
+    node->setting[0] = '\0';
     sim_start_fill(node, &start);
     struct replica_io io = {
         .context = node,
@@ -246,6 +256,8 @@ void sim_node_start(struct sim_node *node)
         .stop = stop_node,
         .log = log_event,
         .fill_view = fill_view,
+        .fill_random = fill_random,
+        .take_setting = sim_settings_take,
         .clock_ns = clock_ns,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = sim->knobs.snapshots != 0 ? send_snapshot : NULL,

@@ -38,6 +38,7 @@ struct sim_node {
     struct sim_disk disk;
     uint64_t map_generation;     /* of the map that it serves */
     struct data_directory *data; /* while it runs */
+    char setting[24];            /* its value of the one setting (sim_settings.h) */
     uint64_t clean_generation;   /* not 0: what is left of other maps than this one is to be removed */
     uint64_t snapshot_us;        /* when the map of a snapshot last took the place of its own; 0: never */
 

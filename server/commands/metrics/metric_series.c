@@ -8,6 +8,7 @@
 
 #include "command_counts.h"
 #include "command_text.h"
+#include "minimum.h"
 #include "queue_names.h"
 #include "votes.h"
 
@@ -162,7 +163,7 @@ void metric_series_lag(struct byte_buffer *text, const char *name, const struct 
         const struct node_view_member *member = &node->members[i];
         if (member->progress_known) {
             write_member(text, name, member,
-                         node->last_index > member->match_index ? node->last_index - member->match_index : 0);
+                         node->last_index - min_u64(node_view_known_index(member), node->last_index));
         }
     }
 }

@@ -201,8 +201,9 @@ static void client_unblock(struct command_context *context)
     } else if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &id)) {
         reply_error(context->reply, ERROR_NOT_AN_INTEGER);
     } else {
-        reply_integer(context->reply, context->local.node->unblock_client(context->local.node->replica,
-                                                                          (uint64_t)id, with_error));
+        const struct node_view *node = context->local.node;
+        reply_integer(context->reply, node->unblock_client(node->replica, (uint64_t)id, with_error) ||
+                                          node->others.count > 0);
     }
 }
 
@@ -380,6 +381,8 @@ static void client_list(struct command_context *context)
         return;
     }
     context->local.node->for_each_client(context->local.node->replica, list_visit, &listing);
+    byte_buffer_append(&listing.text, context->local.node->others.lines.bytes,
+                       context->local.node->others.lines.size);
     if (byte_buffer_size(&listing.text) == 0) {
         reply_verbatim_text(context->reply, "", 0);
     } else {
@@ -479,7 +482,10 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
 static void client_kill(struct command_context *context)
 {
     const struct argument *arguments = context->arguments;
-    struct client_killing killing = {.context = context, .types = TYPE_ANY, .spares_self = true};
+    struct client_killing killing = {.context = context,
+                                     .types = TYPE_ANY,
+                                     .spares_self = true,
+                                     .count = context->local.node->others.count};
     bool is_old_form = context->arguments_count == 3;
     if (is_old_form) {
         killing.address = &arguments[2];
@@ -517,12 +523,12 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
     {"info", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_info_command,
      "Describes this connection.", "", "nondeterministic_output"},
     {"kill", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
-     client_kill, "Closes connections of this node.",
+     client_kill, "Closes connections. At a cluster port, only those of this node.",
      "<ip:port | [ID client-id] [ADDR ip:port] [LADDR ip:port] [TYPE <normal | master | replica | pubsub>] "
      "[USER username] [SKIPME <YES | NO>] [MAXAGE seconds]>",
      NULL},
     {"list", -2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
-     client_list, "Describes all connections of this node.",
+     client_list, "Describes all connections. At a cluster port, only those of this node.",
      "[TYPE <normal | master | replica | pubsub> | ID client-id [client-id ...]]", "nondeterministic_output"},
     {"no-evict", 3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_no_evict, "Does nothing: kvd evicts no clients.", "<ON | OFF>", NULL},
@@ -543,7 +549,8 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
     {"trackinginfo", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_tracking, "Describes how this connection tracks keys.", "", NULL},
     {"unblock", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
-     client_unblock, "Ends the waiting of a client of this node.", "client-id [TIMEOUT | ERROR]", NULL},
+     client_unblock, "Ends the waiting of a client. At a cluster port, only of one of this node.",
+     "client-id [TIMEOUT | ERROR]", NULL},
     {"unpause", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_unpause, "Ends a pause.", "", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},

@@ -297,6 +297,27 @@ static void share(struct command_context *context)
     }
 }
 
+static bool is_of_one_node(const struct command_context *context, const struct argument *name)
+{
+    struct config_answer answer;
+    return find_name(context, name, &answer) >= ANSWERS_COUNT && shared_setting_name(name) == NULL &&
+           cluster_setting_find(name) == CLUSTER_SETTINGS_COUNT;
+}
+
+/* A standalone client cannot know which node it has changed. */
+static void confirm(struct command_context *context, bool has_changed_node)
+{
+    const struct node_view *node = context->local.node;
+    char text[sizeof "OK on node  only" + NUMBER_TEXT_BYTES_MAX] = "OK";
+    const uint32_t rules = context->map == NULL ? 0 : map_get_meta(context->map)->rules_version;
+    const bool is_older = rules > COMMAND_RULES_VERSION_MIN && rules < COMMAND_RULES_VERSION_OF_SHARED_STATE;
+    if (has_changed_node && !is_older && node->is_plain && node->members_count > 1 &&
+        !context->session.client->is_administrator) {
+        (void)snprintf(text, sizeof text, "OK on node %llu only", (unsigned long long)node->node_id);
+    }
+    reply_simple(context->reply, text);
+}
+
 static void set_for_nodes(struct command_context *context)
 {
     const struct argument *pairs = context->arguments + 2;
@@ -304,6 +325,7 @@ static void set_for_nodes(struct command_context *context)
     const struct node_view_settings *settings = &context->local.node->settings;
     struct argument own[2 * ANSWERS_MAX];
     uint32_t own_count = 0, wrong = 0;
+    bool is_of_machine = false;
     char problem[COMMAND_ERROR_BYTES_MAX];
     if (count % 2 != 0 || count > 2 * ANSWERS_MAX) {
         reply_error(context->reply, ERROR_SYNTAX);
@@ -319,6 +341,7 @@ static void set_for_nodes(struct command_context *context)
         if (!check_value(context, &pairs[i], &pairs[i + 1], &is_own)) {
             return;
         }
+        is_of_machine |= is_of_one_node(context, &pairs[i]);
         if (is_own) {
             own[own_count++] = own_name(context, &pairs[i]);
             own[own_count++] = pairs[i + 1];
@@ -333,7 +356,7 @@ static void set_for_nodes(struct command_context *context)
     if (is_shared) {
         share(context);
     }
-    reply_simple(context->reply, "OK");
+    confirm(context, !is_shared && (own_count > 0 || is_of_machine));
 }
 
 /* ---- SET, for the cluster ---- */

@@ -54,6 +54,8 @@
  *                                                            (all in one line)
  *   problem_<id>       why this node could not connect to that member the last time; only while it is not
  *                      connected
+ *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
+ *   setting_<name>     each one that can be set for all nodes; not in INFO
  *
  * One member line for each member, the leader (or the last known one) first, then by id. progress, match,
  * next and active are the leader's knowledge of a follower: elsewhere they are "unknown", 0, 0 and "no". An
@@ -66,8 +68,10 @@
  */
 #include "command_text.h"
 #include "metrics.h"
+#include "minimum.h"
 #include "node_rows.h"
 #include "number_parse.h"
+#include "shared_row.h"
 
 #include <string.h>
 #include <strings.h>
@@ -294,10 +298,29 @@ void command_write_raft_status(struct byte_buffer *text, const struct node_view 
     }
 }
 
+enum { SHOWN_VALUE_BYTES_MAX = 100 };
+
+/* So that kvcli status can compare them. A password is not shown. */
+static void write_settings(struct byte_buffer *text, const struct node_view_settings *settings)
+{
+    const char *name, *value;
+    for (uint32_t i = 0; settings->get != NULL && settings->get(settings->context, i, &name, &value); i++) {
+        const struct argument word = argument_of_text(name);
+        if (shared_setting_name(&word) != NULL) {
+            command_text_append(text, "setting_%s:%.*s\n", name,
+                                (int)min_u64(strcspn(value, "\r\n"), SHOWN_VALUE_BYTES_MAX), value);
+        }
+    }
+}
+
 static void raft_status(struct command_context *context)
 {
     struct byte_buffer text = {0};
     command_write_raft_status(&text, context->local.node, "", "\n");
+    if (context->local.node->write_obstacles != 0) {
+        command_text_append(&text, "write_obstacles:%u\n", (unsigned)context->local.node->write_obstacles);
+    }
+    write_settings(&text, &context->local.node->settings);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
 }

@@ -16,6 +16,7 @@ enum {
     RELEASE_MS = 1000,
     RELEASED_LANES_MAX = 512, /* in one frame */
     PAUSE_MS_MIN = 250,       /* between two turns: the process itself stood still */
+    BACKLOG_MS = 1000,        /* after that, what it reads may be old */
     LINE_BYTES_MAX = 16 * 1024,
     FRAME_BYTES_MAX = GATEWAY_KEPT_BYTES_MAX + (1 << 20),
 };
@@ -63,6 +64,7 @@ void gateway_set_time(struct gateway *gateway, uint64_t now_ms)
     gateway->now_ms = now_ms;
     if (passed_ms >= PAUSE_MS_MIN) { /* that is no fault of the cluster */
         gateway->ready_ms += passed_ms;
+        gateway->woken_ms = now_ms;
         if (gateway->node != NULL) {
             gateway->node->heard_ms += passed_ms;
         }
@@ -97,19 +99,34 @@ static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
     return true;
 }
 
+static void take_pong(struct gateway *gateway, struct argument body)
+{
+    struct frame_pong pong = {0};
+    memcpy(&pong, body.bytes, min_u64(body.size, sizeof pong));
+    gateway->node->is_in_contact = pong.can_serve != 0;
+    if (gateway->now_ms - gateway->woken_ms > BACKLOG_MS) {
+        gateway->linked_ms = gateway->now_ms;
+    }
+    probe_note_logins(gateway, pong.logins);
+}
+
 static bool take_frame(struct gateway *gateway, struct frame frame)
 {
     struct gateway_lane *lane = frame.lane < gateway->slots_count ? gateway->slots[frame.lane].lane : NULL;
     uint32_t id;
     if (!gateway_is_attached(gateway)) {
         if (frame.kind == FRAME_ATTACHED && frame_take_fixed(&frame.body, &id, sizeof id)) {
+            gateway->node->level = 1;
+            (void)frame_take_fixed(&frame.body, &gateway->node->level, sizeof gateway->node->level);
             nodes_note_attached(gateway, id);
             return true;
         }
         return frame.kind == FRAME_KEPT && (lane == NULL || failover_take_kept(lane, frame.body));
     }
     if (frame.kind == FRAME_PONG) {
-        gateway->node->is_in_contact = frame.body.size > 0 && frame.body.bytes[0] != 0;
+        take_pong(gateway, frame.body);
+    } else if (frame.kind == FRAME_PLACE) {
+        return messages_take_place(gateway, frame.body);
     } else if (frame.kind == FRAME_NODES) {
         char *line = allocate_copy(frame.body.bytes, frame.body.size);
         nodes_learn(gateway, line);

@@ -19,6 +19,13 @@ struct gateway_address {
     uint16_t port;
 };
 
+/* Where an application's connection comes from. */
+struct gateway_peer {
+    char host[GATEWAY_APPLICATION_HOST_BYTES]; /* as in struct lane_origin */
+    uint16_t port;
+    uint8_t flags; /* ORIGIN_ bits */
+};
+
 /* Texts are borrowed. */
 struct gateway_options {
     const char *name;
@@ -43,6 +50,7 @@ struct gateway_io {
 };
 
 struct gateway_numbers {
+    uint64_t is_locked_out; /* it could not log in again */
     uint64_t is_ready, clients, memory_bytes;
     uint64_t clients_total, requests_total, failovers_total;
     uint64_t recovered_total, resent_total; /* requests that were in flight at a failover */
@@ -63,8 +71,9 @@ const struct gateway_numbers *gateway_numbers(const struct gateway *gateway);
 void gateway_begin_stop(struct gateway *gateway);
 bool gateway_has_stopped(const struct gateway *gateway);
 
-/* NULL: there are too many. `port` is only shown. */
-struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port, void *connection);
+/* NULL: there are too many. */
+struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct gateway_peer *peer,
+                                         void *connection);
 bool gateway_client_wants_input(const struct gateway_lane *lane);
 void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_t size);
 void gateway_client_end_of_input(struct gateway_lane *lane);

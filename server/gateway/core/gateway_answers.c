@@ -8,6 +8,8 @@
 #include "put_back.h"
 #include "request_sizes.h"
 
+#include <string.h>
+
 /* A large reply is not copied. */
 static void pass_whole(struct gateway_lane *lane)
 {
@@ -16,6 +18,7 @@ static void pass_whole(struct gateway_lane *lane)
     if (byte_buffer_size(&lane->output) == 0) {
         lane->client_moved_ms = lane->gateway->now_ms;
     }
+    lane->messages.is_unsure = false;
     lane_end_turn(lane);
     if (size > GATEWAY_WINDOW_BYTES && byte_buffer_size(&lane->output) == 0) {
         byte_buffer_move(&lane->output, &lane->replies);
@@ -124,7 +127,11 @@ static void end_restoring_request(struct gateway_lane *lane)
     }
     lane->has_error = false;
     drop_whole(lane);
-    if (++flight->answered_count == flight->head.count) {
+    lane->messages.is_unsure = false;
+    if (++flight->answered_count == flight->head.count && messages_are_lost(lane)) {
+        lane_drop(lane);
+    } else if (flight->answered_count == flight->head.count) {
+        lane->messages.lost_ms = 0;
         lane_drop_flight(lane);
         if (lane->hears_of_caches) {
             lane_state_flush_cache(lane);
@@ -211,16 +218,52 @@ static bool take_note(struct gateway_lane *lane, struct argument note)
     return true;
 }
 
+/* Removes what follows the whole bytes. */
+static void cut_out(struct gateway_lane *lane, size_t size)
+{
+    uint8_t *front = lane->replies.bytes + lane->replies.start;
+    memmove(front + size, front, lane->whole_bytes);
+    byte_buffer_consume(&lane->replies, size);
+}
+
 static void take_reply(struct gateway_lane *lane, struct argument reply)
 {
     const struct flight *flight = &lane->flight;
-    const bool is_message = reply.bytes[0] == '>' && lane->whole_bytes == 0 && !flight_restores(flight) &&
-                            (flight_next_traits(flight) & REQUEST_CHANGES_STATE) == 0;
+    const bool has_place = lane->messages.next.subscription != 0;
+    if (has_place && !messages_is_new(lane)) {
+        cut_out(lane, reply.size);
+        return;
+    }
+    const bool is_message =
+        lane->whole_bytes == 0 && (has_place || (reply.bytes[0] == '>' && !flight_restores(flight) &&
+                                                 (flight_next_traits(flight) & REQUEST_CHANGES_STATE) == 0));
     lane->whole_bytes += reply.size;
     if (is_message || !flight_is_on(flight)) {
         pass_whole(lane);
     } else {
         lane->has_error |= reply.bytes[0] == '-';
+    }
+}
+
+static bool take_whole(struct gateway_lane *lane, struct argument next)
+{
+    switch (next.bytes[0]) {
+    case NOTE_ANSWERED:
+    case NOTE_STATE:
+    case NOTE_MORE_STATE:
+    case NOTE_REWRITTEN:
+        return take_note(lane, next);
+    case NOTE_PLACE:
+        messages_take_note(lane, next);
+        cut_out(lane, next.size);
+        return true;
+    case NOTE_TOKEN:
+        lane_state_take_token(lane, reply_scanner_content(next));
+        cut_out(lane, next.size);
+        return true;
+    default:
+        take_reply(lane, next);
+        return true;
     }
 }
 
@@ -237,13 +280,8 @@ bool answers_take(struct gateway_lane *lane, struct argument data)
         if (scan == REPLY_SCAN_NEEDS_MORE) {
             break;
         }
-        const bool is_note = next.bytes[0] == NOTE_ANSWERED || next.bytes[0] == NOTE_STATE ||
-                             next.bytes[0] == NOTE_MORE_STATE || next.bytes[0] == NOTE_REWRITTEN;
-        if (scan == REPLY_SCAN_BROKEN || (is_note && !take_note(lane, next))) {
+        if (scan == REPLY_SCAN_BROKEN || !take_whole(lane, next)) {
             return false;
-        }
-        if (!is_note) {
-            take_reply(lane, next);
         }
     }
     return true;

@@ -12,7 +12,7 @@ static void check_requests(const struct gateway_lane *lane)
         bytes += flight->requests[i].size;
     }
     assert(bytes == flight->unanswered_bytes && bytes <= byte_buffer_size(&lane->input));
-    assert(flight->head.logged_count < flight->head.count &&
+    assert(flight->head.logged_count <= flight->head.count &&
            (flight->has_write || flight->head.logged_count == 0));
     assert(!flight->has_write || flight->stage == FLIGHT_IS_NEW ||
            lane->gateway->slots[lane->number].kept_flight == flight->head.number);

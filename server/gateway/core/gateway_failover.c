@@ -41,6 +41,7 @@ void failover_begin(struct gateway *gateway)
     byte_buffer_deinit(&gateway->frames);
     failover_flush_caches(gateway);
     FOR_EACH_LANE (lane, gateway) {
+        messages_begin_failover(lane);
         lane->at_node = LANE_CLOSED;
         lane->has_hung_up = lane->has_error = lane->needs_restore = lane->is_narrow = false;
         lane->whole_bytes = lane->credit_bytes = 0;
@@ -99,8 +100,7 @@ static void fail_request(struct gateway_lane *lane)
         return;
     }
     const unsigned traits = flight_next_traits(&lane->flight);
-    const bool is_in_doubt =
-        lane->flight.stage == FLIGHT_HAS_LEFT && (traits & (REQUEST_WRITES | REQUEST_PUBLISHES)) != 0;
+    const bool is_in_doubt = lane->flight.stage == FLIGHT_HAS_LEFT && (traits & REQUEST_WRITES) != 0;
     lane->gateway->numbers.unknown_total += is_in_doubt;
     lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
     answer_or_fail(lane, is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
@@ -119,6 +119,12 @@ static bool can_go_on(const struct gateway_lane *lane)
            !(was_sent && (flight->requests[flight->head.count - 1].traits & REQUEST_IS_NOT_REPEATED) != 0);
 }
 
+/* Only a cluster that knows the gateway can check a token, or go on with messages. */
+static bool needs_old_cluster(const struct gateway_lane *lane)
+{
+    return lane->messages.place.index != 0 || (lane->has_logged_in && byte_buffer_size(&lane->token) > 0);
+}
+
 void failover_end(struct gateway *gateway, bool is_known)
 {
     FOR_EACH_LANE (lane, gateway) {
@@ -128,8 +134,14 @@ void failover_end(struct gateway *gateway, bool is_known)
                flight->answered_count <= flight->head.logged_count) {
             fail_request(lane);
         }
-        if (!can_go_on(lane)) {
+        if (!can_go_on(lane) || (!is_known && needs_old_cluster(lane))) {
             lane_drop(lane);
+        }
+        if (gateway->node->level < GATEWAY_LEVEL) {
+            messages_forget(lane);
+        }
+        if (!is_known) {
+            byte_buffer_deinit(&lane->token);
         }
         gateway->numbers.resent_total +=
             flight->stage == FLIGHT_HAS_LEFT ? flight->head.count - flight->answered_count : 0;
@@ -146,6 +158,9 @@ void failover_time_out(struct gateway *gateway)
         const struct flight *flight = &lane->flight;
         if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {
             lane_end(lane);
+        }
+        if (messages_are_lost(lane) && !flight_is_on(flight)) {
+            lane_drop(lane);
         }
         if (lane->puts_back ||
             gateway->now_ms - lane->waiting_since_ms < gateway->options.outage_timeout_ms) {

@@ -11,6 +11,8 @@
 #include "request_sizes.h"
 #include "transaction_rows.h"
 
+#include <string.h>
+
 enum {
     FLIGHT_BYTES_MAX = 1 << 20, /* unless it has one request */
     NODE_OUTPUT_BYTES_MAX = 256 * 1024,
@@ -23,7 +25,7 @@ enum {
 static size_t parse_next(struct gateway_lane *lane)
 {
     size_t at, size = 0;
-    lane->parser.is_stranger = lane->needs_login && byte_buffer_size(&lane->login) == 0;
+    lane->parser.is_stranger = lane->needs_login && !lane->has_logged_in;
     while ((at = lane->flight.head.bytes) < byte_buffer_size(&lane->input)) {
         const enum resp_parser_result result = resp_parser_feed(
             &lane->parser, byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at, &size);
@@ -72,7 +74,8 @@ static void add(struct flight *flight, struct flight_request request)
     assert(flight->stage == FLIGHT_IS_NEW && flight->answered_count == 0 && !flight_restores(flight));
     if ((request.traits & REQUEST_WRITES) != 0) {
         flight->has_write = true;
-        flight->head.logged_count = (uint16_t)flight->head.count;
+        flight->head.logged_count =
+            (uint16_t)(flight->head.count + ((request.traits & REQUEST_PUBLISHES) != 0));
     }
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
@@ -171,11 +174,25 @@ bool flights_have_room(const struct gateway *gateway)
 
 void flights_open_lane(struct gateway_lane *lane)
 {
-    if (lane->at_node == LANE_CLOSED && !lane->is_over) {
-        lane->at_node = LANE_OPEN;
-        send_frame(lane, FRAME_OPEN, (struct argument){(const uint8_t *)&lane->open, sizeof lane->open},
-                   (struct argument){byte_buffer_front(&lane->state_bytes), lane->state.watched_bytes});
+    if (lane->at_node != LANE_CLOSED || lane->is_over) {
+        return;
     }
+    const bool has_origin = lane->gateway->node->level >= GATEWAY_LEVEL;
+    struct lane_origin origin = {.age_ms = lane->gateway->now_ms - lane->created_ms,
+                                 .place = lane->messages.place,
+                                 .token_bytes = (uint32_t)byte_buffer_size(&lane->token),
+                                 .flags = lane->peer.flags};
+    struct byte_buffer head = {0};
+    memcpy(origin.host, lane->peer.host, sizeof origin.host);
+    byte_buffer_append(&head, &lane->open, sizeof lane->open);
+    if (has_origin) {
+        byte_buffer_append(&head, &origin, sizeof origin);
+        byte_buffer_append(&head, byte_buffer_front(&lane->token), origin.token_bytes);
+    }
+    lane->at_node = LANE_OPEN;
+    send_frame(lane, has_origin ? FRAME_OPEN_FROM : FRAME_OPEN, argument_of_buffer(&head),
+               (struct argument){byte_buffer_front(&lane->state_bytes), lane->state.watched_bytes});
+    byte_buffer_deinit(&head);
 }
 
 static void announce(struct gateway_lane *lane)
@@ -195,7 +212,8 @@ static void announce(struct gateway_lane *lane)
     lane->is_narrow = flight_blocks(flight) || !memory_has_window(gateway);
     lane->narrow_bytes = 0;
     flight->head.flags =
-        (uint16_t)((flight->head.flags & ~FLIGHT_IS_NARROW) | (lane->is_narrow ? FLIGHT_IS_NARROW : 0));
+        (uint16_t)((flight->head.flags & ~FLIGHT_IS_NARROW) | (lane->is_narrow ? FLIGHT_IS_NARROW : 0) |
+                   (lane->puts_back ? FLIGHT_PUTS_BACK : 0));
     flight->stage = flight->head.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? FLIGHT_AWAITS_GO : FLIGHT_HAS_LEFT;
     send_bytes(lane, FRAME_FLIGHT, &flight->head, sizeof flight->head);
 }

@@ -32,11 +32,24 @@ struct flight {
     bool has_write; /* unless it is new, it is then the `kept_flight` of its slot */
 };
 
+/* How far a subscriber has come: see gateway_messages.c. */
+struct lane_messages {
+    struct message_place place; /* it has got all earlier ones; index 0: its node does not tell */
+    struct byte_buffer passed;  /* the subscriptions by which it has got the one at that place, u32 each */
+    bool may_repeat;            /* ... and they may come again */
+    bool is_unsure;             /* some of these are among the whole bytes */
+    bool is_behind;             /* while a FRAME_PLACE is taken */
+    struct place_note next;     /* of the message that follows; subscription 0: none does */
+    uint64_t lost_ms;           /* until when its subscriptions surely were at a node; 0: they are */
+};
+
 struct gateway_lane {
     struct gateway *gateway;
     void *connection; /* NULL: the application is gone */
     uint16_t number;
     struct frame_open open;
+    struct gateway_peer peer;
+    uint64_t created_ms;
     enum {
         LANE_CLOSED,
         LANE_OPEN,
@@ -48,6 +61,7 @@ struct gateway_lane {
     bool puts_back;       /* ... and `input` returns what was popped for it */
     bool is_over;         /* no request is carried out any more: it has no input and no flight */
     bool needs_login;     /* the node has said so, and has served no ordinary request since */
+    bool has_logged_in;   /* with a password */
     bool needs_restore;   /* its state is not at the node yet */
     bool has_lost_state;  /* it has changed in a way that the gateway does not know */
     bool hears_of_caches; /* it gets invalidations */
@@ -73,7 +87,9 @@ struct gateway_lane {
     struct request_mode mode;
     struct lane_state state;
     struct byte_buffer state_bytes; /* what follows a struct lane_state */
-    struct byte_buffer login;       /* an AUTH */
+    struct byte_buffer token;       /* of NOTE_TOKEN */
+    struct byte_buffer login;       /* an AUTH, while it has no token */
+    struct lane_messages messages;
     struct subscription_set subscriptions;
     struct byte_buffer prepared; /* the last requests, if they have REQUEST_PREPARES */
     uint32_t prepared_count;
@@ -122,9 +138,18 @@ struct gateway_node {
         NODE_IS_ATTACHED
     } stage;
     bool leads, is_in_contact;
+    bool refuses_login, has_no_leader; /* as its error says */
+    uint32_t level;                    /* see GATEWAY_LEVEL */
     char cluster_id[33];
     uint64_t heard_ms; /* or when its stage began */
     struct byte_buffer input, output;
+};
+
+/* See gateway_probe.c. */
+struct gateway_probe {
+    uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
+    uint64_t logins;             /* of the last pong */
+    bool is_due, was_refused, was_let_in;
 };
 
 struct gateway {
@@ -142,8 +167,11 @@ struct gateway {
     uint32_t candidates_count;
     char cluster_id[33];
     uint32_t id, generation;
-    uint32_t tries_count;                    /* to attach, since the last success */
-    uint64_t ready_ms;                       /* when it last heard that its node can serve */
+    uint32_t tries_count; /* to attach, since the last success */
+    uint64_t ready_ms;    /* when it last heard that its node can serve */
+    uint64_t linked_ms;   /* when its node last surely had its subscriptions */
+    uint64_t woken_ms;    /* when this process last went on after it stood still */
+    struct gateway_probe probe;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t flights_count, released_count;  /* the second is what the first was at the last release */
     struct byte_buffer frames; /* for the node, and not packed into a request yet; none after a turn */
@@ -229,6 +257,7 @@ uint64_t memory_deadline_ms(const struct gateway *gateway);
 void lane_state_follow(struct gateway_lane *lane, struct argument request, unsigned traits, bool has_failed);
 /* False: the note is broken. */
 bool lane_state_take_note(struct gateway_lane *lane, struct argument note);
+void lane_state_take_token(struct gateway_lane *lane, struct argument token);
 /* In place of that note, before an EXEC is answered. */
 void lane_state_end_exec(struct gateway_lane *lane, bool has_run);
 /* False: its connection ends at a failover. */
@@ -256,6 +285,29 @@ bool answers_take(struct gateway_lane *lane, struct argument data);
 void answers_give(struct gateway_lane *lane, struct argument reply);
 /* Passes on the whole messages that have come, before the lane ends. */
 void answers_pass_rest(struct gateway_lane *lane);
+
+/* ---- gateway_messages.c ---- */
+
+/* A NOTE_PLACE. */
+void messages_take_note(struct gateway_lane *lane, struct argument note);
+/* The message behind that note has come. False: the application has got it before. */
+bool messages_is_new(struct gateway_lane *lane);
+/* A FRAME_PLACE. False: it is broken. */
+bool messages_take_place(struct gateway *gateway, struct argument body);
+void messages_begin_failover(struct gateway_lane *lane);
+/* It has been without a node for so long that it may have missed some. */
+bool messages_are_lost(const struct gateway_lane *lane);
+void messages_forget(struct gateway_lane *lane);
+
+/* ---- gateway_probe.c ---- */
+
+enum probe_step { PROBE_RESTS, PROBE_BEGINS, PROBE_GOES_ON };
+
+/* While the gateway is ready. Says what becomes of the connections to its candidates. */
+enum probe_step probe_tick(struct gateway *gateway);
+void probe_note_failure(struct gateway_node *node, const char *reason);
+void probe_note_logins(struct gateway *gateway, uint64_t logins);
+void probe_note_attached(struct gateway *gateway);
 
 /* ---- gateway_locals.c ---- */
 

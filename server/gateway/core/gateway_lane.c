@@ -52,7 +52,8 @@ void lane_end_turn(struct gateway_lane *lane)
     }
 }
 
-struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port, void *connection)
+struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct gateway_peer *peer,
+                                         void *connection)
 {
     if (gateway->numbers.clients >= gateway->options.clients_max || gateway->life != GATEWAY_RUNS ||
         (gateway->first_free == 0 && gateway->slots_count == GATEWAY_LANES_MAX)) {
@@ -70,7 +71,9 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, uint16_t port,
         .connection = connection,
         .number = (uint16_t)(gateway->first_free - 1),
         .open = {.serial = (uint32_t)(++gateway->numbers.clients_total % GATEWAY_SERIALS),
-                 .port = port != 0 ? port : (uint16_t)gateway->first_free}};
+                 .port = peer->port != 0 ? peer->port : (uint16_t)gateway->first_free},
+        .peer = *peer,
+        .created_ms = gateway->now_ms};
     assert(gateway->slots[lane->number].lane == NULL);
     gateway->slots[lane->number].lane = lane;
     gateway->first_free = gateway->slots[lane->number].next_free;
@@ -162,6 +165,8 @@ void lane_end(struct gateway_lane *lane)
     byte_buffer_deinit(&lane->replies);
     byte_buffer_deinit(&lane->state_bytes);
     byte_buffer_deinit(&lane->login);
+    byte_buffer_deinit(&lane->token);
+    messages_forget(lane);
     byte_buffer_deinit(&lane->prepared);
     subscription_set_clear(&lane->subscriptions);
     lane_end_turn(lane);
@@ -178,9 +183,9 @@ void lane_drop(struct gateway_lane *lane)
 
 void lane_count_memory(struct gateway_lane *lane)
 {
-    struct byte_buffer *const buffers[] = {&lane->input,    &lane->restore,     &lane->replies,
-                                           &lane->output,   &lane->state_bytes, &lane->login,
-                                           &lane->prepared, &lane->kept_exec,   &lane->is_asked};
+    struct byte_buffer *const buffers[] = {
+        &lane->input, &lane->restore,  &lane->replies,   &lane->output,   &lane->state_bytes,
+        &lane->login, &lane->prepared, &lane->kept_exec, &lane->is_asked, &lane->token};
     const bool is_idle = !flight_is_on(&lane->flight);
     if (is_idle && lane->flight.capacity > IDLE_REQUESTS) {
         free(lane->flight.requests);

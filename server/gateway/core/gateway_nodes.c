@@ -78,6 +78,8 @@ void gateway_node_broken(struct gateway_node *node, const char *reason)
         if (gateway->life != GATEWAY_HAS_LEFT) {
             gateway->io.log(gateway->io.context, true, "node-lost", &node->address, reason);
         }
+    } else if (gateway->numbers.is_ready) {
+        probe_note_failure(node, reason);
     } else if (candidate->logged_ms == 0 || gateway->now_ms - candidate->logged_ms >= LOG_AGAIN_MS) {
         candidate->logged_ms = gateway->now_ms;
         gateway->io.log(gateway->io.context, true, "node-unavailable", &node->address, reason);
@@ -91,6 +93,7 @@ static void close_candidates(struct gateway *gateway)
         if (gateway->candidates[i].node != NULL) {
             close_node(gateway->candidates[i].node);
         }
+        assert(gateway->candidates[i].node == NULL);
     }
 }
 
@@ -106,7 +109,9 @@ void nodes_close_all(struct gateway *gateway)
 
 static const char *take_error(struct gateway_node *node, const char *error)
 {
-    if (strncmp(error, "CLUSTERDOWN", strlen("CLUSTERDOWN")) != 0) {
+    node->has_no_leader = strncmp(error, "CLUSTERDOWN", strlen("CLUSTERDOWN")) == 0;
+    node->refuses_login = !node->has_no_leader;
+    if (!node->has_no_leader) {
         node->gateway->candidates[node->place].next_ms = node->gateway->now_ms + REFUSED_RETRY_MS;
     }
     return strstr(error, "unknown command") != NULL
@@ -131,7 +136,8 @@ const char *nodes_take_line(struct gateway_node *node, char *line)
         return "this is no client port of kvd";
     } else if (node->place >= gateway->options.nodes_count &&
                strcmp(node->cluster_id, gateway->cluster_id) != 0) {
-        return take_error(node, "it belongs to another cluster");
+        node->gateway->candidates[node->place].next_ms = gateway->now_ms + REFUSED_RETRY_MS;
+        return "it belongs to another cluster";
     } else {
         node->stage = NODE_CAN_SERVE;
         node->leads = strcmp(role, "leader") == 0;
@@ -159,7 +165,7 @@ void nodes_learn(struct gateway *gateway, char *line)
     char *rest = NULL;
     const char *host, *digits;
     uint64_t port;
-    if (!gateway->numbers.is_ready || strtok_r(line, " ", &rest) == NULL ||
+    if (!gateway->numbers.is_ready || gateway->probe.begun_ms != 0 || strtok_r(line, " ", &rest) == NULL ||
         strtok_r(NULL, " ", &rest) == NULL) {
         return;
     }
@@ -182,6 +188,8 @@ void nodes_note_attached(struct gateway *gateway, uint32_t id)
     gateway->io.log(gateway->io.context, !is_known, "attached", &node->address,
                     is_known ? NULL : "the cluster did not know this gateway any more");
     failover_end(gateway, is_known);
+    probe_note_attached(gateway);
+    gateway->linked_ms = gateway->now_ms;
     gateway->numbers.failovers_total += gateway->id != 0;
     gateway->id = id;
     gateway->tries_count = 0;
@@ -246,20 +254,32 @@ static void search(struct gateway *gateway)
     }
 }
 
+static void follow_probe(struct gateway *gateway)
+{
+    const enum probe_step step = probe_tick(gateway);
+    if (step != PROBE_GOES_ON) {
+        close_candidates(gateway);
+    }
+    for (uint32_t i = 0; i < gateway->candidates_count && step == PROBE_BEGINS; i++) {
+        open_candidate(gateway, i);
+    }
+}
+
 static void watch_attached(struct gateway *gateway)
 {
     const bool was_ready = gateway->numbers.is_ready;
     gateway->numbers.is_ready = gateway->node->is_in_contact && !is_silent(gateway->node);
     if (gateway->now_ms >= gateway->ping_ms) {
         gateway->ping_ms = gateway->now_ms + PING_MS;
-        frame_write(&gateway->frames, FRAME_PING, 0, NULL, 0);
+        frame_write(&gateway->frames, FRAME_PING, 0, &(uint8_t){gateway->numbers.is_locked_out != 0}, 1);
     }
     if (gateway->numbers.is_ready) {
         gateway->ready_ms = gateway->node->heard_ms;
-        close_candidates(gateway);
+        follow_probe(gateway);
     } else if (gateway->now_ms - gateway->ready_ms >= gateway->options.outage_timeout_ms) {
         give_up_node(gateway);
     } else if (was_ready) {
+        close_candidates(gateway); /* what they have answered to a probe is old */
         failover_flush_caches(gateway);
     }
 }

@@ -9,10 +9,16 @@
 #include "transaction_rows.h"
 #include "transaction_walk.h"
 
+#include <string.h>
+
 static void keep_login(struct gateway_lane *lane, const struct argument *words, uint32_t count)
 {
     struct reply request = {&lane->login, 2};
     byte_buffer_deinit(&lane->login);
+    lane->has_logged_in = true;
+    if (byte_buffer_size(&lane->token) > 0) {
+        return;
+    }
     reply_array(&request, 1 + (size_t)count);
     reply_bulk_text(&request, "auth");
     for (uint32_t i = 0; i < count; i++) {
@@ -26,6 +32,7 @@ static void follow_call(struct gateway_lane *lane, const struct command_call *ca
     if (opcode == OPCODE_auth) {
         keep_login(lane, call->arguments + 1, call->count - 1);
     } else if (opcode == OPCODE_reset) {
+        lane->has_logged_in = false;
         byte_buffer_deinit(&lane->login);
         subscription_set_clear(&lane->subscriptions);
     } else if ((call->command->flags & COMMAND_SUBSCRIBES) != 0) {
@@ -71,6 +78,16 @@ bool lane_state_take_note(struct gateway_lane *lane, struct argument note)
     return true;
 }
 
+void lane_state_take_token(struct gateway_lane *lane, struct argument token)
+{
+    if (byte_buffer_size(&lane->login) > 0) {
+        explicit_bzero(lane->login.bytes, lane->login.end);
+    }
+    byte_buffer_deinit(&lane->login);
+    byte_buffer_deinit(&lane->token);
+    byte_buffer_append(&lane->token, token.bytes, token.size);
+}
+
 void lane_state_end_exec(struct gateway_lane *lane, bool has_run)
 {
     byte_buffer_consume(&lane->state_bytes, lane->state.watched_bytes);
@@ -90,7 +107,8 @@ void lane_state_end_exec(struct gateway_lane *lane, bool has_run)
 bool lane_state_can_move(const struct gateway_lane *lane)
 {
     const size_t count = lane->subscriptions.by_name.count;
-    return !lane->state.is_monitor && !lane->has_lost_state && count == lane->state.subscriptions_count &&
+    return !lane->state.is_monitor && !lane->has_lost_state && !messages_are_lost(lane) &&
+           count == lane->state.subscriptions_count &&
            (count == 0 || lane->gateway->options.keeps_subscribers ||
             subscription_set_only_invalidates(&lane->subscriptions));
 }

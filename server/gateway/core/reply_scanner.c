@@ -26,6 +26,7 @@ static bool read_line(struct reply_scanner *scanner, uint8_t type, struct argume
     case NOTE_STATE:
     case NOTE_MORE_STATE:
     case NOTE_REWRITTEN:
+    case NOTE_TOKEN:
         scanner->at += (size_t)number + 2;
         return true;
     case '*':
@@ -45,9 +46,9 @@ static bool read_line(struct reply_scanner *scanner, uint8_t type, struct argume
 enum reply_scan reply_scanner_feed(struct reply_scanner *scanner, struct argument bytes, size_t *size)
 {
     if (scanner->at == 0) {
-        const bool is_one_byte = bytes.size > 0 && bytes.bytes[0] == NOTE_ANSWERED;
-        scanner->at = is_one_byte;
-        scanner->missing_count = !is_one_byte;
+        const uint8_t type = bytes.size > 0 ? bytes.bytes[0] : 0;
+        scanner->at = type == NOTE_ANSWERED ? 1 : type == NOTE_PLACE ? 1 + sizeof(struct place_note) : 0;
+        scanner->missing_count = scanner->at == 0;
     }
     while (scanner->missing_count > 0 && scanner->at < bytes.size) {
         const uint8_t *line = bytes.bytes + scanner->at;

@@ -87,7 +87,7 @@ static unsigned traits_alone(const struct command_call *call)
         return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | waits;
     }
     if ((command->flags & COMMAND_PUBLISHES) != 0) {
-        return REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
+        return REQUEST_WRITES | REQUEST_MAY_BE_LOGGED | REQUEST_PUBLISHES;
     }
     return command_may_be_logged(command) ? REQUEST_MAY_BE_LOGGED
            : changes_state(call)          ? REQUEST_CHANGES_STATE
@@ -120,9 +120,8 @@ static unsigned traits_inside(struct request_mode *mode, const struct command_ca
     if (is_valid && (opcode == OPCODE_multi || opcode == OPCODE_watch)) {
         return REQUEST_PREPARES | REQUEST_IS_QUEUED | REQUEST_IS_IGNORED;
     }
-    mode->of_exec |=
-        (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)REQUEST_BLOCKS
-                                               : own & (REQUEST_CHANGES_STATE | REQUEST_PUBLISHES));
+    mode->of_exec |= (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)REQUEST_BLOCKS
+                                                            : own & REQUEST_CHANGES_STATE);
     mode->of_exec |= request_needs_its_node(call) ? REQUEST_HAS_LOCALS : 0;
     return REQUEST_PREPARES | REQUEST_IS_QUEUED;
 }

@@ -15,8 +15,8 @@ enum request_trait {
     REQUEST_IS_SILENT = 1 << 7,
     REQUEST_IS_NOT_REPEATED = 1 << 8, /* it administers one node */
     REQUEST_IS_IGNORED = 1 << 9,      /* its error does not abort the transaction */
-    REQUEST_PUBLISHES = 1 << 10,
-    REQUEST_HAS_LOCALS = 1 << 11, /* an EXEC with a command of which request_needs_its_node() is true */
+    REQUEST_PUBLISHES = 1 << 10,      /* so it has to go through the log, though it changes no data */
+    REQUEST_HAS_LOCALS = 1 << 11,     /* an EXEC with a command of which request_needs_its_node() is true */
 };
 
 /* What earlier requests mean for the next one. */

@@ -17,6 +17,8 @@ static void write_metrics(const struct gateway_numbers *numbers, struct evbuffer
         const char *help;
     } metrics[] = {
         {"kvd_gateway_ready", numbers->is_ready, "1 while its node can serve."},
+        {"kvd_gateway_locked_out", numbers->is_locked_out,
+         "1 while it could not log in again at a failover."},
         {"kvd_gateway_clients", numbers->clients, "Connections of applications."},
         {"kvd_gateway_memory_bytes", numbers->memory_bytes, "Of requests and replies."},
         {"kvd_gateway_clients_total", numbers->clients_total, "Connections that were accepted."},

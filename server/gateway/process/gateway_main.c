@@ -117,7 +117,8 @@ static bool open_ports(struct gateway_process *process, char problem[PROBLEM_BYT
         log_event(&process->log, REPLICA_LOG_INFO, "listening", fields.text);
         if (!config_host_is_loopback(settings->ports[i].host)) {
             warn(process, "open-to-other-machines",
-                 "clients that connect here reach the nodes with the gateway's address and certificate");
+                 "clients that connect here pass the firewalls of the nodes, and need no certificate of "
+                 "theirs");
         }
     }
     if (settings->http.port != 0) {

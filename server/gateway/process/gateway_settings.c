@@ -46,8 +46,7 @@ static const struct setting ROWS[] = {
     ROW("node-timeout", SETTING_DURATION, AT(gateway.node_timeout_ms), "500ms", 200, DAY_MS, NULL, "TIME",
         "After so much silence of its node, the gateway looks for another one."),
     ROW("keep-subscribers", SETTING_CHOICE, AT(gateway.keeps_subscribers), "yes", 0, 0, yes_choices, "yes|no",
-        "Whether subscribers stay connected at a failover. They then miss the messages of the gap without "
-        "notice."),
+        "Whether subscribers stay connected at a failover. no: they are disconnected."),
     ROW("max-clients", SETTING_NUMBER, AT(clients_max), "10000", 1, 60000, NULL, "NUMBER",
         "Further clients get an error."),
     ROW("client-memory", SETTING_SIZE, AT(client_memory_bytes), "1GiB", 1 << 20, INT64_MAX, NULL, "SIZE",

@@ -2,7 +2,9 @@
 #include "gateway_sockets.h"
 
 #include "allocate.h"
+#include "client_info.h"
 #include "log_line.h"
+#include "minimum.h"
 #include "socket.h"
 #include "transport.h"
 
@@ -94,8 +96,29 @@ static void free_socket(void *context, void *connection)
     free(socket);
 }
 
+static void log_handshake(struct gateway_socket *socket, const char *problem)
+{
+    struct gateway_sockets *sockets = socket->owner;
+    char address[STRANGER_ADDRESS_BYTES_MAX + 1];
+    struct log_fields fields = {0};
+    uint64_t left_out = 0;
+    socket_format_peer(socket->transport.file, address, sizeof address);
+    if (strangers_take(&sockets->strangers, RAFT_NODE_NONE, address, problem, sockets->loop.now_ms,
+                       &left_out)) {
+        log_fields_add_text(&fields, "client", address);
+        log_fields_add_text(&fields, "reason", problem);
+        if (left_out > 0) {
+            log_fields_add_number(&fields, "more", left_out);
+        }
+        log_event(sockets->loop.log, REPLICA_LOG_WARNING, "tls-handshake-failed", fields.text);
+    }
+}
+
 static void fail(struct gateway_socket *socket, const char *problem)
 {
+    if (socket->lane != NULL && socket->stage == SOCKET_SHAKES_HANDS && problem != NULL) {
+        log_handshake(socket, problem);
+    }
     if (socket->node != NULL) {
         gateway_node_broken(socket->node, problem);
     } else {
@@ -170,19 +193,35 @@ static void shake_hands(struct gateway_socket *socket)
     }
 }
 
+static struct gateway_peer describe_peer(const struct gateway_sockets *sockets, int file, bool is_encrypted)
+{
+    char address[CLIENT_ADDRESS_BYTES_MAX];
+    socket_format_peer(file, address, sizeof address);
+    const bool is_unix = strncmp(address, "unix", strlen("unix")) == 0;
+    const bool has_certificate =
+        is_encrypted && sockets->settings->config.tls_auth_clients == TLS_CLIENTS_MUST_SHOW;
+    struct gateway_peer peer = {.flags = (is_unix || socket_is_from_here(file) ? ORIGIN_IS_LOCAL : 0) |
+                                         (has_certificate ? ORIGIN_HAS_CERTIFICATE : 0)};
+    const size_t size = client_host_size(address), zone = strcspn(address, "%");
+    if (!is_unix && address[size] == ':') {
+        (void)snprintf(peer.host, sizeof peer.host, "%.*s%s", (int)min_u64(zone, size), address,
+                       zone < size ? "]" : "");
+        peer.port = (uint16_t)strtoul(address + size + 1, NULL, 10);
+    }
+    return peer;
+}
+
 void gateway_sockets_accept(struct gateway_sockets *sockets, int file, bool is_encrypted)
 {
     static const char FULL[] = "-ERR max number of clients reached\r\n";
     struct gateway_socket *socket = create_socket(sockets);
-    struct sockaddr_in6 peer = {0}; /* IPv4 has its port at the same place */
-    const bool has_port = getpeername(file, (struct sockaddr *)&peer, &(socklen_t){sizeof peer}) == 0 &&
-                          peer.sin6_family != AF_UNIX;
+    const struct gateway_peer peer = describe_peer(sockets, file, is_encrypted);
     begin_turn(sockets);
     socket_prepare_client(file);
     socket->transport =
         is_encrypted ? transport_encrypted(file, sockets->tls, TLS_ACCEPT_CLIENT) : transport_plain(file);
     socket->stage = is_encrypted ? SOCKET_SHAKES_HANDS : SOCKET_IS_OPEN;
-    socket->lane = gateway_client_open(sockets->gateway, has_port ? ntohs(peer.sin6_port) : 0, socket);
+    socket->lane = gateway_client_open(sockets->gateway, &peer, socket);
     if (socket->lane == NULL) {
         (void)send(file, FULL, is_encrypted ? 0 : strlen(FULL), MSG_NOSIGNAL);
         free_socket(sockets, socket);
@@ -221,7 +260,7 @@ static void on_event(evutil_socket_t file, short what, void *context)
     (void)file;
     begin_turn(socket->owner);
     if ((what & EV_TIMEOUT) != 0) {
-        free_socket(socket->owner, socket);
+        fail(socket, "it did not finish the handshake in time");
         return;
     }
     if (socket->stage < SOCKET_IS_OPEN) {

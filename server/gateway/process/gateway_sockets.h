@@ -6,6 +6,7 @@
 #include "gateway_settings.h"
 #include "loop.h"
 #include "resolver.h"
+#include "strangers.h"
 
 #include <sys/queue.h>
 
@@ -16,6 +17,7 @@ struct gateway_sockets {
     struct resolver *resolver;
     struct tls_context *tls; /* NULL: nothing uses it */
     TAILQ_HEAD(, gateway_socket) all, ready;
+    struct strangers strangers; /* whose handshakes have failed */
 
     uint8_t scratch[256 * 1024];
 };

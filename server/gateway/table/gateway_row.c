@@ -14,11 +14,16 @@ void gateway_row_write_flights(const struct known_gateway *gateway, struct byte_
     }
 }
 
+static struct argument key_of(const struct known_gateway *gateway)
+{
+    return (struct argument){gateway->key, gateway->has_key ? sizeof gateway->key : 0};
+}
+
 static size_t find_row_size(const struct gateway_table *table)
 {
     size_t size = sizeof table->last_id;
     FOR_EACH_GATEWAY (gateway, table) {
-        size += sizeof(struct frame_head) + sizeof gateway->is;
+        size += sizeof(struct frame_head) + sizeof gateway->is + key_of(gateway).size;
         FOR_EACH_FLIGHT (flight, gateway) {
             size += sizeof(struct frame_head) + sizeof flight->number + byte_buffer_size(&flight->replies);
         }
@@ -37,7 +42,9 @@ void gateway_row_store(struct gateway_table *table, struct map *map)
     table->has_changed = false;
     byte_buffer_append(&row, &table->last_id, sizeof table->last_id);
     FOR_EACH_GATEWAY (gateway, table) {
-        frame_write(&row, FRAME_ATTACHED, 0, &gateway->is, sizeof gateway->is);
+        frame_write_two(&row, FRAME_ATTACHED, 0,
+                        (struct argument){(const uint8_t *)&gateway->is, sizeof gateway->is},
+                        key_of(gateway));
         gateway_row_write_flights(gateway, &row);
     }
     assert(row.end == size && row.capacity == size);
@@ -45,9 +52,13 @@ void gateway_row_store(struct gateway_table *table, struct map *map)
 
 static bool read_gateway(struct gateway_table *table, struct argument body, struct gateway_record *record)
 {
-    return frame_take_fixed(&body, record, sizeof *record) && record->id != 0 &&
-           record->id <= table->last_id && record->name[sizeof record->name - 1] == '\0' &&
-           gateway_table_find(table, record->id) == NULL && gateway_table_add(table, record) != NULL;
+    if (!frame_take_fixed(&body, record, sizeof *record) || record->id == 0 || record->id > table->last_id ||
+        record->name[sizeof record->name - 1] != '\0' || gateway_table_find(table, record->id) != NULL) {
+        return false;
+    }
+    struct known_gateway *gateway = gateway_table_add(table, record);
+    gateway->has_key = frame_take_fixed(&body, gateway->key, sizeof gateway->key);
+    return true;
 }
 
 static bool read_flight(struct gateway_table *table, struct frame frame, uint32_t gateway)

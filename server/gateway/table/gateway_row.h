@@ -2,7 +2,7 @@
  * MAP_ROW_GATEWAYS.
  *
  * It is the last id (u32), and frames (gateway_frames.h). Each gateway has a FRAME_ATTACHED with its
- * struct gateway_record, and then a FRAME_KEPT for each lane.
+ * struct gateway_record and its key, if it has one, and then a FRAME_KEPT for each lane.
  */
 #ifndef GATEWAY_ROW_H
 #define GATEWAY_ROW_H

@@ -36,6 +36,8 @@ struct gateway_record {
 struct known_gateway {
     struct hash_link by_id;
     struct gateway_record is;
+    bool has_key;
+    uint8_t key[32]; /* with which nodes sign the tokens of its lanes. It never gets it */
     LIST_HEAD(, kept_flight) flights;
     TAILQ_ENTRY(known_gateway) of_all;
 };
@@ -56,6 +58,7 @@ enum gateway_change {
     GATEWAY_DETACHES,
     GATEWAY_LEAVES,
     GATEWAY_RELEASES, /* struct frame_release for each lane follows */
+    GATEWAY_GETS_KEY, /* from rules version 10 on. The key follows. Void if it has one */
 };
 
 #define FOR_EACH_GATEWAY(gateway, table)                                                                     \

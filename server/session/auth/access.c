@@ -15,6 +15,7 @@
 #include "channels.h"
 #include "checkpoint.h"
 #include "forwarding.h"
+#include "lane_rights.h"
 #include "replica.h"
 #include "replica_state.h"
 #include "sentinel_access.h"
@@ -66,9 +67,13 @@ static void log_out(struct replica *replica, struct replica_client *client)
 void access_look(struct replica_client *client)
 {
     struct client_access *own = client->access;
-    own->has_logged_in = own->has_logged_in || own->has_changed_users;
+    const bool came_in_time = own->account != NULL && client->kind != CLIENT_REMOTE &&
+                              client->replica->sessions->freshness.known_ms > own->welcomed_ms;
+    own->has_logged_in = own->has_logged_in || own->has_changed_users || came_in_time;
     own->has_changed_users = false;
-    if (own->account != NULL && !own->has_logged_in && !access_is_open(client->replica->sessions->access)) {
+    if (own->account != NULL && !own->has_logged_in &&
+        (!access_is_open(client->replica->sessions->access) ||
+         (client->kind == CLIENT_LOCAL && access_needs_password(client->replica)))) {
         log_out(client->replica, client);
     }
     note_rights(client);
@@ -142,10 +147,35 @@ static void become(struct replica_client *client, struct user_account *account, 
     (void)judge_subscriber(client);
 }
 
+void access_judge_anew(struct replica_client *client)
+{
+    note_rights(client);
+    (void)judge_subscriber(client);
+}
+
+/* A change of users is answered when all members have heard of it, or have been silent for long. */
+static bool knows_answered_changes(const struct replica *replica)
+{
+    if (replica->raft == NULL || delivery_awaits_entry(&replica->channels->delivery)) {
+        return false;
+    }
+    const struct map_meta *meta = map_get_meta(replica->map);
+    return meta->applied_term == raft_get_term(replica->raft) &&
+           (replica_can_propose(replica) ||
+            (replica_has_fresh_leader(replica) && replica->sessions->freshness.known_ms != 0 &&
+             meta->applied_index >= raft_get_commit(replica->raft)));
+}
+
 void access_welcome(struct replica *replica, struct replica_client *client)
 {
+    struct access *access = replica->sessions->access;
     const bool is_let_in = !client->info.is_administrator && !access_needs_password(replica);
-    become(client, is_let_in ? user_store_welcome(&replica->sessions->access->store) : NULL, false);
+    struct user_account *account = is_let_in ? user_store_welcome(&access->store) : NULL;
+    become(client, account, account != NULL && knows_answered_changes(replica));
+    client->access->welcomed_ms = replica->now_ms;
+    if (account != NULL && !client->access->has_logged_in) {
+        access->welcomed_ms = replica->now_ms;
+    }
 }
 
 void access_become(struct replica_client *client, struct user_account *account)
@@ -220,7 +250,8 @@ const char *access_refuses(struct replica_client *client, const struct command *
         return ERROR_REMOVED;
     }
     struct rights_denial denial;
-    if (may_run(user, command, arguments, count, &denial)) {
+    if (may_run(user, command, arguments, count, &denial) ||
+        lane_rights_allow(&client->lane, user, &(struct command_call){command, arguments, count, 0})) {
         return NULL;
     }
     place = transaction_is(command) ? RIGHTS_AT_EXEC : place;
@@ -238,7 +269,9 @@ bool access_allows(const struct replica_client *client, const struct command *co
     const struct user *user = account == NULL ? NULL : user_account_rights(account);
     struct rights_denial denial;
     return !client->access->is_limited ||
-           (user != NULL && may_run(user, command, arguments, count, &denial)) ||
+           (user != NULL &&
+            (may_run(user, command, arguments, count, &denial) ||
+             lane_rights_allow(&client->lane, user, &(struct command_call){command, arguments, count, 0}))) ||
            sentinel_access_is_free(client, command, arguments, count);
 }
 
@@ -319,21 +352,15 @@ static void close_removed(struct replica *replica, struct replica_client *client
     }
 }
 
-void access_follow(struct replica *replica)
+/* A node that starts knows the map on disk, until it has applied the rest of its log. It is not to let in
+ * everybody meanwhile. */
+static void ask_for_checkpoint(struct replica *replica)
 {
-    struct access *access = replica->sessions->access;
-    const struct map_row row =
-        replica->map == NULL ? (struct map_row){0} : map_get_row(replica->map, MAP_ROW_USERS);
-    if (row.begun_index == access->mark.begun_index && row.size == access->mark.size) {
-        return;
-    }
-    const bool was_open = access_is_open(access);
-    follow_row(access, &row);
-    if (was_open && !access_is_open(access)) {
-        /* A node that starts knows the users of the map on disk, until it has applied the rest of its log. It
-         * is not to let in everybody meanwhile. */
-        replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
-    }
+    replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
+}
+
+static void judge_all(struct replica *replica)
+{
     const uint64_t gate = channels_announce_users(replica);
     FOR_EACH_CLIENT (client, replica) {
         if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
@@ -351,6 +378,62 @@ void access_follow(struct replica *replica)
     forwarding_judge_anew(replica, false);
     CALL_FEATURES(note_users, replica);
     replica_wake(replica, WAKE_USERS);
+}
+
+void access_follow(struct replica *replica)
+{
+    struct access *access = replica->sessions->access;
+    const struct map_row row =
+        replica->map == NULL ? (struct map_row){0} : map_get_row(replica->map, MAP_ROW_USERS);
+    if (row.begun_index == access->mark.begun_index && row.size == access->mark.size) {
+        return;
+    }
+    const bool was_open = access_is_open(access);
+    follow_row(access, &row);
+    if (was_open && !access_is_open(access)) {
+        ask_for_checkpoint(replica);
+    }
+    judge_all(replica);
+}
+
+void access_follow_password(struct replica *replica)
+{
+    ask_for_checkpoint(replica);
+    judge_all(replica);
+}
+
+/* After a read index, those who came before it are as if they had logged in. */
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    enum { ASK_AGAIN_MS = 100 };
+    const struct access *access = replica->sessions->access;
+    if (access->welcomed_ms == 0) {
+        return UINT64_MAX;
+    }
+    return replica->sessions->freshness.known_ms > access->welcomed_ms ? replica->now_ms
+           : access->asked_ms > access->welcomed_ms                    ? access->asked_ms + ASK_AGAIN_MS
+                                                                       : access->welcomed_ms + 1;
+}
+
+static void tick(struct replica *replica)
+{
+    struct access *access = replica->sessions->access;
+    if (replica->now_ms < deadline_ms(replica)) {
+        return;
+    }
+    if (replica->sessions->freshness.known_ms <= access->welcomed_ms) {
+        access->asked_ms = replica->now_ms;
+        replica->sessions->freshness.wants_to_know |= replica->raft != NULL;
+        return;
+    }
+    access->welcomed_ms = 0;
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->access->account != NULL && !client->access->has_logged_in &&
+            client_is_connected(client)) {
+            client->access->has_logged_in = true;
+            client_mark_ready(replica, client); /* its gateway gets a token */
+        }
+    }
 }
 
 static void start(struct replica *replica)
@@ -374,4 +457,6 @@ const struct feature access_feature = {
     .destroy = destroy,
     .open = access_welcome,
     .close = log_out,
+    .tick = tick,
+    .deadline_ms = deadline_ms,
 };

@@ -16,6 +16,8 @@ struct access {
     struct user_store store;    /* the users of the map, ... */
     struct bus_users_mark mark; /* ... of this state of its row */
     uint32_t versions;
+    uint64_t welcomed_ms, asked_ms; /* when a client came last while this node may have been behind; when the
+ * node asked last for a read index because of that */
     struct acl_log log;
     struct byte_buffer error; /* what access_refuses() said last */
 };
@@ -24,8 +26,10 @@ struct client_access {
     /* Held. NULL: the client has to log in first, or is the administrator, or is not open. */
     struct user_account *account;
     bool is_limited; /* it may not do everything: access_refuses() tells */
-    /* It gave a password. Otherwise it is the default user only while he needs none: see access_look(). */
+    /* It gave a password, or came while none was needed. Otherwise it came while this node may have been
+     * behind: see access_look(). */
     bool has_logged_in;
+    uint64_t welcomed_ms;   /* when it became the default user without a password */
     bool has_changed_users; /* since access_follow() looked last */
     /* Where a denial within a script goes; NULL: to this node's ACL LOG. */
     void (*log_script_denial)(struct replica_client *client, struct acl_log_event event);
@@ -36,10 +40,13 @@ struct client_access {
 bool access_is_open(const struct access *access);
 /* Who came by the administrator's socket, and has not logged in as somebody else. */
 bool access_is_administrator(const struct replica_client *client);
-/* Users have changed. When the default user gets a password, or is switched off, those who gave none have to
- * log in, but for the one who did it. So a door that was closed is closed, also for those who came while this
- * node was behind. */
+/* Users have changed. As in Redis, open connections go on when the default user gets a password. But those
+ * who came while this node may have been behind have to log in: they may have come after the change. */
 void access_look(struct replica_client *client);
+/* The same, and it loses what it may not listen to. */
+void access_judge_anew(struct replica_client *client);
+/* `requirepass` or `protected-mode` was set for the cluster. */
+void access_follow_password(struct replica *replica);
 /* Makes the client what a new connection is. */
 void access_welcome(struct replica *replica, struct replica_client *client);
 /* Makes it this user's; the account is held for it. */

@@ -2,16 +2,14 @@
 #include "lanes.h"
 
 #include "allocate.h"
-#include "copies.h"
+#include "lane_opening.h"
 #include "lane_state.h"
+#include "logged_way.h"
 #include "minimum.h"
 #include "replica_state.h"
 #include "request_sizes.h"
 #include "ticket_reports.h"
-#include "transaction_walk.h"
-#include "watching.h"
 
-#include <stdio.h>
 #include <stdlib.h>
 #include <string.h>
 
@@ -28,6 +26,8 @@ struct node_lane {
     struct frame_flight flight;
     uint32_t missing_bytes;  /* of the flight */
     uint32_t reserved_bytes; /* none, or all of the flight */
+    struct lane_login login; /* of the token that the gateway has */
+    bool restores;           /* its flight does, and is not answered yet */
     size_t watched_bytes;    /* that the gateway has */
     uint64_t credit_bytes;
     uint64_t
@@ -229,53 +229,49 @@ void lanes_parse_held(struct links *links)
 
 /* ---- frames ---- */
 
-static bool open_lane(struct gateway_link *link, uint16_t number, struct argument body)
+static bool open_lane(struct gateway_link *link, struct frame frame)
 {
-    struct replica *replica = link->client->replica;
-    const struct client_info *own = &link->client->info;
     const uint32_t capacity = link->lanes_capacity;
-    struct frame_open open;
-    if (!frame_take_fixed(&body, &open, sizeof open) || body.size > TRANSACTION_WATCHED_BYTES_MAX) {
+    struct lane_opening opening;
+    if (!lane_opening_read(&opening, frame)) {
         return false;
     }
     if (links_of(link)->lanes_count == LANES_MAX) {
-        send_signal(link, FRAME_CLOSE, number);
+        send_signal(link, FRAME_CLOSE, frame.lane);
         return true;
     }
     assert(link->is.id != 0 && links_of(link)->lanes_count < LANES_MAX);
-    struct client_info info = {.id = client_first_id_of_gateway(link->is.id) + open.serial % GATEWAY_SERIALS,
-                               .file_descriptor = own->file_descriptor,
-                               .listener = own->listener,
-                               .is_plain = true,
-                               .upload_bytes = own->upload_bytes,
-                               .written_index = open.has_written != 0 ? copies_index_now(replica) : 0};
-    (void)snprintf(info.address, sizeof info.address, "%.*s:%u",
-                   (int)min_u64(client_host_size(own->address), sizeof info.address - sizeof ":65535"),
-                   own->address, open.port);
-    memcpy(info.local_address, own->local_address, sizeof info.local_address);
+    const struct client_info info = lane_opening_describe(link->client, link->is.id, &opening);
+    link->takes_notes = opening.has_origin;
     link->lanes =
-        allocate_reserve(link->lanes, &link->lanes_capacity, number + 1u, sizeof(struct node_lane *));
+        allocate_reserve(link->lanes, &link->lanes_capacity, frame.lane + 1u, sizeof(struct node_lane *));
     memset(link->lanes + capacity, 0, (link->lanes_capacity - capacity) * sizeof(struct node_lane *));
-    struct node_lane *lane = link->lanes[number] = allocate(sizeof *lane);
-    struct replica_client *client = replica_client_open(replica, &info, NULL);
+    struct node_lane *lane = link->lanes[frame.lane] = allocate(sizeof *lane);
+    struct replica_client *client = replica_client_open(link->client->replica, &info, NULL);
     *lane = (struct node_lane){.link = link,
                                .client = client,
-                               .watched_bytes = body.size,
+                               .watched_bytes = opening.watched.size,
                                .credit_bytes = GATEWAY_WINDOW_BYTES,
                                .narrow_bytes = UINT64_MAX};
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     client->lane = (struct client_lane){
         .own = lane,
         .link = link->client,
-        .mark = {.gateway = link->is.id, .generation = link->is.generation, .lane = number}};
-    client->transaction.has_watched = body.size > 0;
-    byte_buffer_append(&client->transaction.watched, body.bytes, body.size);
-    watching_maybe_begin(replica, client);
+        .mark = {.gateway = link->is.id, .generation = link->is.generation, .lane = frame.lane}};
     links_of(link)->lanes_count++;
+    lane_opening_admit(client, &opening, &lane->login);
     if (client->info.is_stranger) {
-        send_signal(link, FRAME_NEEDS_LOGIN, number);
+        send_signal(link, FRAME_NEEDS_LOGIN, frame.lane);
     }
     return true;
+}
+
+static void maybe_end_restoring(struct node_lane *lane)
+{
+    if (lane->restores) {
+        lane->restores = false;
+        lane_opening_end(lane->client);
+    }
 }
 
 static bool begin_flight(struct node_lane *lane, struct argument body)
@@ -288,6 +284,11 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
         return false;
     }
     reserve(lane, 0);
+    maybe_end_restoring(lane);
+    lane->restores = (flight.flags & FLIGHT_RESTORES) != 0;
+    if (lane->restores && lane->flight.number == 0) {
+        lane_opening_restore(client, lane->login.grants);
+    }
     lane->flight = flight;
     lane->missing_bytes = flight.bytes;
     lane->narrow_bytes = (flight.flags & FLIGHT_IS_NARROW) != 0 ? GATEWAY_NARROW_BYTES : UINT64_MAX;
@@ -301,7 +302,8 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     client->lane.logged_end = client->end_slot + flight.logged_count;
     client->lane.state_end = (flight.flags & FLIGHT_ASKS_STATE) != 0 ? client->end_slot + flight.count : 0;
     client->lane.waited_ms = flight.waited_ms;
-    client->lane.may_return_job = client->has_hung_up;
+    client->lane.puts_back = (flight.flags & FLIGHT_PUTS_BACK) != 0;
+    client->lane.may_return_job = client->has_hung_up || client->lane.puts_back;
     wait_in(lane, flight.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? &links_of(lane->link)->asking : NULL);
     return true;
 }
@@ -322,8 +324,8 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
 {
     struct node_lane *lane = frame.lane < link->lanes_capacity ? link->lanes[frame.lane] : NULL;
     uint32_t credit;
-    if (frame.kind == FRAME_OPEN) {
-        return lane == NULL && open_lane(link, frame.lane, frame.body);
+    if (frame.kind == FRAME_OPEN || frame.kind == FRAME_OPEN_FROM) {
+        return lane == NULL && open_lane(link, frame);
     }
     if (lane == NULL) {
         return frame.kind >= FRAME_DATA && frame.kind <= FRAME_HANG_UP; /* it has crossed our FRAME_CLOSE */
@@ -370,11 +372,32 @@ static size_t send_replies(struct node_lane *lane)
     return byte_buffer_size(replica_client_output(client));
 }
 
-/* Only the last request of a flight changes the watched keys. It adds some, or drops all. */
-static void send_state(struct node_lane *lane)
+static bool is_answered(const struct node_lane *lane)
 {
+    const struct replica_client *client = lane->client;
+    return client->first_slot == client->lane.first_slot + lane->flight.count && !client->cut_off;
+}
+
+/* What it has only while it is restored must not go into a token. */
+static void maybe_send_token(struct node_lane *lane)
+{
+    struct replica_client *client = lane->client;
+    const bool is_restored = lane->login.account == 0 || (lane->flight.number != 0 && !lane->restores);
+    if (lane->link->has_key && client->lane.takes_notes && is_restored && client->long_count == 0 &&
+        !client->closing) {
+        lane_token_maybe_send(client, &lane->login);
+    }
+}
+
+/* Only the last request of a flight changes the watched keys. It adds some, or drops all. */
+void lanes_maybe_send_state(struct node_lane *lane)
+{
+    if (lane->client->lane.state_end == 0 || !is_answered(lane)) {
+        return;
+    }
     const size_t size = byte_buffer_size(&lane->client->transaction.watched);
     const bool adds = (lane->flight.flags & FLIGHT_TAKES_MORE_STATE) != 0 && size >= lane->watched_bytes;
+    maybe_send_token(lane);
     lane->client->lane.state_end = 0;
     lane_state_send(lane->client, adds ? lane->watched_bytes : 0);
     lane->watched_bytes = size;
@@ -383,11 +406,13 @@ static void send_state(struct node_lane *lane)
 static void flush(struct node_lane *lane)
 {
     struct replica_client *client = lane->client;
-    if (client->first_slot == client->lane.first_slot + lane->flight.count && !client->cut_off) {
+    if (is_answered(lane)) {
         reserve(lane, 0);
-        if (client->lane.state_end != 0) {
-            send_state(lane);
-        }
+        maybe_end_restoring(lane);
+        lanes_maybe_send_state(lane);
+    }
+    if (client->lane.state_end == 0) {
+        maybe_send_token(lane);
     }
     const size_t left = client->cut_off ? 0 : send_replies(lane);
     if (left == 0 && replica_client_is_closing(client)) {
@@ -447,6 +472,15 @@ void lanes_flush(struct gateway_link *link)
     }
 }
 
+void lanes_mark_all_ready(struct gateway_link *link)
+{
+    for (uint32_t i = 0; i < link->lanes_capacity; i++) {
+        if (link->lanes[i] != NULL) {
+            lanes_mark_ready(link->lanes[i]);
+        }
+    }
+}
+
 /* ---- the end ---- */
 
 void lanes_free(struct node_lane *lane)
@@ -473,8 +507,13 @@ void lanes_free(struct node_lane *lane)
 
 void lanes_close_all(struct gateway_link *link)
 {
+    bool has_subscribers = false;
     for (uint32_t i = 0; i < link->lanes_capacity; i++) {
         if (link->lanes[i] != NULL) {
+            if (!has_subscribers && client_info_is_subscriber(&link->lanes[i]->client->info)) {
+                has_subscribers = true;
+                logged_way_note_lost_gateway(link->client->replica);
+            }
             replica_client_close(link->client->replica, link->lanes[i]->client);
         }
     }

@@ -15,9 +15,13 @@ struct gateway_link {
     struct gateway_record is; /* its id is 0 until the log has it, and until then it has no lanes */
     uint64_t errands_end;     /* it is attached when so many errands are done */
     bool leaves;
-    bool had_secret;            /* among the requests that were just taken */
-    uint64_t pong_ms, nodes_ms; /* when these frames were sent last */
-    struct node_lane **lanes;   /* by number; NULL: closed */
+    bool asks_for_key, has_key;      /* see lane_token.h */
+    bool takes_notes;                /* it has GATEWAY_LEVEL 2 */
+    bool is_locked_out;              /* it says that it could not log in again */
+    struct message_place told_place; /* in the last FRAME_PLACE that was for all lanes */
+    bool had_secret;                 /* among the requests that were just taken */
+    uint64_t pong_ms, nodes_ms;      /* when these frames were sent last */
+    struct node_lane **lanes;        /* by number; NULL: closed */
     uint32_t lanes_capacity;
     struct lane_list ready; /* they may have replies, or may end */
     struct lane_list ended; /* their FRAME_CLOSE waits for the log */
@@ -38,6 +42,10 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame);
 void lanes_parse_held(struct links *links);
 /* `lane` is the `connection` of its client. */
 void lanes_mark_ready(struct node_lane *lane);
+/* If the last request of its flight is answered, and has asked for that. */
+void lanes_maybe_send_state(struct node_lane *lane);
+/* Its gateway has got a key, so its lanes get tokens. */
+void lanes_mark_all_ready(struct gateway_link *link);
 /* Moves replies to the link's output. */
 bool lanes_can_flush(const struct gateway_link *link);
 void lanes_flush(struct gateway_link *link);

@@ -1,6 +1,7 @@
 /* links.c: see links.h. */
 #include "links.h"
 
+#include "access.h"
 #include "allocate.h"
 #include "batch.h"
 #include "errands.h"
@@ -10,8 +11,12 @@
 #include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
+#include "resuming.h"
+#include "rules.h"
 #include "sentinel.h"
 #include "snapshot.h"
+#include "storage_hash.h"
+#include "subscribers.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -132,6 +137,42 @@ static bool can_serve(const struct replica *replica)
     return !is_stalled(replica) && is_in_contact(replica) && replica->snapshots->state == SNAPSHOT_NONE;
 }
 
+/* Never 0. It tells nothing of the password. */
+static uint32_t hash_logins(const struct replica *replica)
+{
+    const struct bus_users_mark *mark = &replica->sessions->access->mark;
+    const struct argument password = argument_of_text(replica->options.default_password);
+    const uint64_t of_users = storage_hash_key(replica->options.seed, (const uint8_t *)mark, sizeof *mark);
+    return (uint16_t)storage_hash_key(of_users, password.bytes, password.size) + 1u;
+}
+
+static bool is_behind(const struct replica_client *client)
+{
+    return byte_buffer_size(&client->output) > 0 || client_mail_bytes(client) > 0 ||
+           byte_buffer_size(&client->held) > 0 || client->closing || !resuming_is_over(client);
+}
+
+/* Otherwise a subscriber who gets no messages would go on from a place that no node has kept. */
+static void maybe_send_place(struct gateway_link *link)
+{
+    const struct replica *replica = link->client->replica;
+    const struct message_place place = channels_handed_place(replica);
+    struct byte_buffer behind = {0};
+    if (!link->takes_notes || !channels_have_subscribers_here(replica) || !TAILQ_EMPTY(&link->ended) ||
+        !message_place_is_before(link->told_place, place)) {
+        return;
+    }
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->lane.link == link->client && client->subscribers->uses_channels && is_behind(client)) {
+            byte_buffer_append(&behind, &(uint16_t){client->lane.mark.lane}, sizeof(uint16_t));
+        }
+    }
+    frame_write_two(&link->client->output, FRAME_PLACE, 0,
+                    (struct argument){(const uint8_t *)&place, sizeof place}, argument_of_buffer(&behind));
+    link->told_place = byte_buffer_size(&behind) == 0 ? place : link->told_place;
+    byte_buffer_deinit(&behind);
+}
+
 static void maybe_send_pong(struct gateway_link *link)
 {
     struct replica_client *client = link->client;
@@ -141,7 +182,9 @@ static void maybe_send_pong(struct gateway_link *link)
         return;
     }
     link->pong_ms = now_ms;
-    frame_write(&client->output, FRAME_PONG, 0, &(uint8_t){can_serve(client->replica)}, 1);
+    const struct frame_pong pong = {can_serve(client->replica), hash_logins(client->replica)};
+    frame_write(&client->output, FRAME_PONG, 0, &pong, sizeof pong);
+    maybe_send_place(link);
     if (now_ms >= link->nodes_ms + NODES_MS) {
         struct byte_buffer text = {0};
         link->nodes_ms = now_ms;
@@ -154,6 +197,17 @@ static void maybe_send_pong(struct gateway_link *link)
 
 /* ---- frames ---- */
 
+static void take_ping(struct gateway_link *link, struct argument body)
+{
+    const bool is_locked_out = body.size > 0 && body.bytes[0] != 0;
+    if (is_locked_out && !link->is_locked_out) {
+        replica_log(link->client->replica, REPLICA_LOG_WARNING, "gateway-locked-out",
+                    "name=%s address=%s reason=\"it could not log in again: see its log\"", link->is.name,
+                    link->client->info.address);
+    }
+    link->is_locked_out = is_locked_out;
+}
+
 static bool take_frame(struct gateway_link *link, struct frame frame)
 {
     if (frame.kind == FRAME_RELEASE && frame.body.size <= GATEWAY_CHUNK_BYTES) {
@@ -164,7 +218,9 @@ static bool take_frame(struct gateway_link *link, struct frame frame)
     } else if (frame.kind == FRAME_LEAVE && !link->leaves) {
         link->leaves = true;
         (void)change_table(link, GATEWAY_LEAVES, (struct argument){0});
-    } else if (frame.kind != FRAME_PING) {
+    } else if (frame.kind == FRAME_PING) {
+        take_ping(link, frame.body);
+    } else {
         return lanes_take_frame(link, frame);
     }
     return true;
@@ -203,10 +259,25 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
     assert(link->is.id == 0 && known->is.id != 0);
     link->is.id = known->is.id;
     gateway_row_write_flights(known, &link->client->output);
-    frame_write(&link->client->output, FRAME_ATTACHED, 0, &link->is.id, sizeof link->is.id);
+    frame_write(&link->client->output, FRAME_ATTACHED, 0, (const uint32_t[]){link->is.id, GATEWAY_LEVEL},
+                2 * sizeof(uint32_t));
     lanes_note_output(link);
     replica_log(replica, REPLICA_LOG_INFO, "gateway-attached", "name=%s address=%s", link->is.name,
                 link->client->info.address);
+}
+
+static void follow_key(struct replica *replica, struct gateway_link *link)
+{
+    const struct known_gateway *known = gateway_table_find(replica->gateways, link->is.id);
+    uint8_t key[sizeof known->key];
+    if (known->has_key) {
+        link->has_key = true;
+        lanes_mark_all_ready(link);
+    } else if (!link->asks_for_key && rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_GATEWAY_KEYS) {
+        link->asks_for_key = true;
+        replica->io.fill_random(replica->io.context, key, sizeof key);
+        (void)change_table(link, GATEWAY_GETS_KEY, (struct argument){key, sizeof key});
+    }
 }
 
 static bool has_to_go(const struct replica *replica, const struct gateway_link *link)
@@ -226,6 +297,9 @@ bool links_flush(struct replica *replica)
             client_cut_off(replica, link->client);
         } else if (link->is.id == 0 && errands_done_count(replica) >= link->errands_end) {
             finish_attaching(replica, link);
+        }
+        if (link->is.id != 0 && !link->has_key && !link->client->closing) {
+            follow_key(replica, link);
         }
         lanes_flush(link);
     }
@@ -274,11 +348,30 @@ static void on_close(struct replica *replica, struct replica_client *client)
     free(link);
 }
 
+/* Their subscribers would miss the messages of the entries that it covers. */
+static void note_snapshot(struct replica *replica)
+{
+    FOR_EACH_LINK (link, replica) {
+        client_cut_off(replica, link->client);
+    }
+}
+
+bool replica_has_locked_out_gateway(const struct replica *replica)
+{
+    FOR_EACH_LINK (link, replica) {
+        if (link->is_locked_out) {
+            return true;
+        }
+    }
+    return false;
+}
+
 const struct feature links_feature = {.node_bytes = sizeof(struct links),
                                       .start = start,
                                       .close = on_close,
                                       .tick = tick,
                                       .is_busy = is_busy,
+                                      .note_snapshot = note_snapshot,
                                       .check = lanes_check};
 
 /* ---- for people ---- */

@@ -1,7 +1,8 @@
 /* pubsub.c: SUBSCRIBE, PUBLISH, PUBSUB and their like, for a client.
  *
  * They are local commands: any node runs them, when all earlier requests of the connection are answered.
- * - A message goes over the bus. Its reply waits until the nodes of its subscribers have it.
+ * - A message goes over the bus. Its reply waits until the nodes of its subscribers have it. But see
+ *   logged_way.h.
  * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
  * - In a transaction with writes, PUBLISH is in the log, and each node takes the message from there
  *   (notifications.h). The reply waits until all members know of the entry. By older rules
@@ -13,7 +14,9 @@
 #include "channels.h"
 #include "client.h"
 #include "command_text.h"
+#include "gateway_frames.h"
 #include "key_events.h"
+#include "resuming.h"
 #include "subscribers.h"
 
 /* As in Redis, shard channels are counted apart. */
@@ -61,8 +64,13 @@ static void subscribe(struct command_context *context, enum channel_kind kind)
     }
     struct byte_buffer replies = {0};
     struct reply reply = {&replies, client->info.protocol};
+    const bool resumes = client->resuming->place.index != 0 && !resuming_is_over(client);
+    if (client->lane.takes_notes && !resumes) {
+        frame_write_place(&replies, (struct place_note){.place = channels_handed_place(client->replica)});
+    }
     for (uint32_t i = 1; i < context->arguments_count; i++) {
-        channels_subscribe(client->replica, subscriber, kind, context->arguments[i]);
+        channels_subscribe(client->replica, subscriber, kind, context->arguments[i],
+                           resumes ? client->info.created_ms : UINT64_MAX);
         write_change(&reply, context->command, &context->arguments[i], count_subscriptions(subscriber, kind));
     }
     confirm(client, &replies);
@@ -171,7 +179,7 @@ static const struct channel_table *table_of(const struct command_context *contex
 static uint64_t count_for_client(const struct command_context *context, const struct channel *channel)
 {
     const struct replica_client *client = context->session.handle;
-    return client->info.is_plain ? channel_count_subscribers(channel) : channel->here_count;
+    return client->info.is_plain ? channels_count_subscribers(client->replica, channel) : channel->here_count;
 }
 
 static void list_channels(struct command_context *context, enum channel_kind kind)

@@ -8,7 +8,9 @@
 
 #include "channels.h"
 #include "command_rows.h"
+#include "logged_way.h"
 #include "minimum.h"
+#include "resuming.h"
 #include "rights_check.h"
 #include "transaction_walk.h"
 
@@ -21,6 +23,8 @@ struct subscriber *subscribers_open(struct replica_client *client)
     client->subscribers->client = client;
     client->subscribers->uses_channels = true;
     client->subscribers->subscriber.is_apart = client->info.is_sentinel;
+    client->subscribers->subscriber.gateway =
+        (struct channel_gateway){client->lane.mark.gateway, client->lane.mark.generation};
     return &client->subscribers->subscriber;
 }
 
@@ -38,7 +42,7 @@ void subscribers_count(struct replica_client *client)
         client->subscribers->since = 0;
     } else if (client->subscribers->since == 0) {
         client->subscribers->since = replica->channels->relay.changes;
-        client->subscribers->has_messages = false;
+        client->subscribers->has_messages = client->resuming->place.index != 0;
     }
 }
 
@@ -83,16 +87,20 @@ static uint32_t dismiss_who_missed(struct replica *replica, const struct handout
     uint32_t count = 0;
     for (uint32_t i = 0; i < gap->to->here_count; i++) {
         const struct subscription *subscription = gap->to->here[i];
-        count += subscription->since_ms <= gap->missed_ms && dismiss(replica, client_of(subscription));
+        struct replica_client *client = client_of(subscription);
+        const bool has_missed = gap->source == FROM_GAP ? subscription->since_ms <= gap->missed_ms
+                                                        : resuming_takes(client->resuming, gap);
+        count += has_missed && dismiss(replica, client);
     }
     return count;
 }
 
-static struct parcel *pack(struct sessions *sessions, const struct handout *handout, int protocol)
+static struct parcel *pack(struct sessions *sessions, const struct handout *handout, int protocol,
+                           bool with_places)
 {
     enum { KEEP_BYTES = 256 * 1024 };
     struct byte_buffer *bytes = &sessions->subscribers->packing;
-    delivery_write(handout, &(struct reply){bytes, protocol});
+    delivery_write(handout, with_places, &(struct reply){bytes, protocol});
     struct parcel *parcel = parcel_create(&sessions->mail.memory_bytes, bytes);
     byte_buffer_consume(bytes, byte_buffer_size(bytes));
     byte_buffer_trim(bytes, KEEP_BYTES);
@@ -102,22 +110,28 @@ static struct parcel *pack(struct sessions *sessions, const struct handout *hand
 static void hand_to_all(struct replica *replica, const struct handout *handout)
 {
     struct subscribers *subscribers = replica->sessions->subscribers;
-    struct parcel *parcels[2] = {NULL, NULL}; /* RESP2, RESP3 */
+    struct parcel *parcels[4] = {NULL}; /* RESP2 and RESP3; the same with places */
     for (uint32_t i = 0; i < handout->to->here_count; i++) {
         struct replica_client *client = client_of(handout->to->here[i]);
-        if (client->closing || handout->index <= handout->to->here[i]->since_index) {
+        if (client->closing || handout->index <= handout->to->here[i]->since_index ||
+            !resuming_takes(client->resuming, handout)) {
             continue;
         }
+        const bool with_places = client->lane.takes_notes && handout->source != FROM_BUS;
+        if (client->lane.state_end != 0) {
+            replica->sessions->end_lane_request(client->lane.own);
+        }
         client->subscribers->has_messages = true;
-        struct parcel **parcel = &parcels[client->info.protocol == 3];
+        struct parcel **parcel = &parcels[2 * with_places + (client->info.protocol == 3)];
         if (*parcel == NULL) {
-            *parcel = pack(replica->sessions, handout, client->info.protocol);
+            *parcel = pack(replica->sessions, handout, client->info.protocol, with_places);
         }
         client_post(replica, client, *parcel);
         subscribers->delivered_total += handout->count;
     }
-    parcel_unref(parcels[0]);
-    parcel_unref(parcels[1]);
+    for (size_t i = 0; i < sizeof parcels / sizeof(struct parcel *); i++) {
+        parcel_unref(parcels[i]);
+    }
 }
 
 /* No command may be writing a reply. */
@@ -128,8 +142,9 @@ static void hand_out(struct replica *replica)
     uint32_t dismissed = relay->has_gap ? dismiss_all(replica) : 0;
     relay->has_gap = false;
     channels_follow_log(replica);
+    dismissed += resuming_maybe_begin_round(replica);
     while (channels_next_handout(replica, &handout)) {
-        if (handout.is_gap) {
+        if (handout.source == FROM_GAP || handout.source == FROM_KEPT_GAP) {
             dismissed += dismiss_who_missed(replica, &handout);
         } else {
             hand_to_all(replica, &handout);
@@ -191,10 +206,10 @@ static bool waits_for_entry(struct replica *replica, struct replica_client *clie
 
 /* The log could overtake the bus. So what may publish by the log waits for the earlier messages of its
  * client. */
-static bool waits_for_relayed(struct replica_client *client, const struct command *command)
+static bool waits_for_relayed(struct replica_client *client, const struct command *command, bool needs_log)
 {
     struct client_subscribers *state = client->subscribers;
-    if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) == 0) {
+    if ((command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) == 0 && !needs_log) {
         state->relays_end = client->next_slot + 1;
         return false;
     }
@@ -228,8 +243,21 @@ static bool may_have_old_monitors(const struct replica *replica)
     return replica->has_monitors && channels->delivery.awaited_index > channels->relay.old_index;
 }
 
-bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command)
+bool subscribers_need_log(struct replica_client *client, uint64_t number, const struct command_call *call)
 {
+    return (call->command->flags & COMMAND_PUBLISHES) != 0 &&
+           (client_must_log(client, number) ||
+            logged_way_is_needed(client->replica,
+                                 &(struct published){command_channel_kind(call->command), call->arguments[1],
+                                                     call->arguments[2]}));
+}
+
+bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,
+                      bool needs_log)
+{
+    if (resuming_awaits_round(client)) {
+        return true;
+    }
     const bool subscribes = (command->flags & COMMAND_SUBSCRIBES) != 0;
     if (!subscribes && client->mail != NULL && client->mail->gate != 0) {
         return true;
@@ -241,7 +269,7 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
         return true;
     }
     const bool listens = subscribes || client_info_is_subscriber(&client->info);
-    if ((may_publish && waits_for_relayed(client, command)) ||
+    if ((may_publish && waits_for_relayed(client, command, needs_log)) ||
         (((listens && !client->info.is_sentinel) || (may_publish && may_have_old_monitors(replica))) &&
          waits_for_entry(replica, client))) {
         return true;
@@ -270,6 +298,7 @@ static void end_turn(struct replica *replica)
     hand_out(replica);
     clients_shed_mail(replica);
     const bool has_handed_out = channels->delivery.work > 0;
+    logged_way_end_turn(replica);
     channels_end_turn(replica);
     if (channels->relay.confirmed != confirmed) {
         clients_open_gates(replica);
@@ -296,6 +325,11 @@ static void on_close(struct replica *replica, struct replica_client *client)
     subscribers_unsubscribe_all(client);
 }
 
+static bool is_busy(const struct replica *replica)
+{
+    return channels_are_busy(replica);
+}
+
 static void destroy(struct replica *replica)
 {
     byte_buffer_deinit(&replica->sessions->subscribers->packing);
@@ -308,5 +342,5 @@ const struct feature subscribers_feature = {
     .close = on_close,
     .end_turn = end_turn,
     .deadline_ms = channels_deadline_ms,
-    .is_busy = channels_are_busy,
+    .is_busy = is_busy,
 };

@@ -44,8 +44,11 @@ void subscribers_unsubscribe_all(struct replica_client *client);
 const char *subscribers_refuse(const struct replica_client *client, const struct command *command,
                                const struct argument *arguments, uint32_t count,
                                char buffer[COMMAND_ERROR_BYTES_MAX]);
-/* True: the request may not begin yet. Its client is woken. */
-bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command);
+/* It is a PUBLISH that has to go through the log. */
+bool subscribers_need_log(struct replica_client *client, uint64_t number, const struct command_call *call);
+/* True: the request may not begin yet. Its client is woken. `needs_log`: as that function says. */
+bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,
+                      bool needs_log);
 /* Of a request that is held: it waits for an entry that this node may not get soon. */
 bool subscribers_lack_leader(const struct replica_client *client);
 

@@ -47,18 +47,19 @@ struct slot {
     uint8_t database_before, database; /* ... and what it has changed */
     bool ends_watch;                   /* an EXEC behind WATCH */
     /* Before SLOT_DONE: */
-    bool selects;       /* an EXEC with SELECT inside */
-    bool replies_alone; /* an EXEC that stands for one command: see large_writes.c */
-    bool has_order;     /* the log is still to tell of it: see audit.h */
-    bool was_begun;     /* it has left SLOT_QUEUED, and may have come back */
-    bool was_counted;   /* a script that runs again, because it only read */
-    bool needs_entry;   /* a write that changes something: see trials.c */
-    bool is_taken;      /* `encoded` lies within the memory of its connection, whose address is in `room` */
-    bool is_uploaded;   /* its pieces are in the log: see uploads.h */
-    bool hides_reads;   /* a script whose leader may be too old for script_reads.h */
-    uint8_t caching;    /* CACHING_ bits */
-    uint32_t capitals;  /* in its name, as it was sent: see command_spell() */
-    uint32_t judged;    /* its client's access->version when it was found to be allowed; 0: never */
+    bool selects;        /* an EXEC with SELECT inside */
+    bool replies_alone;  /* an EXEC that stands for one command: see large_writes.c */
+    bool only_publishes; /* an EXEC that is a write for the sake of its messages: see logged_way.h */
+    bool has_order;      /* the log is still to tell of it: see audit.h */
+    bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
+    bool was_counted;    /* a script that runs again, because it only read */
+    bool needs_entry;    /* a write that changes something: see trials.c */
+    bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
+    bool is_uploaded;    /* its pieces are in the log: see uploads.h */
+    bool hides_reads;    /* a script whose leader may be too old for script_reads.h */
+    uint8_t caching;     /* CACHING_ bits */
+    uint32_t capitals;   /* in its name, as it was sent: see command_spell() */
+    uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
     uint64_t waiting_since_ms; /* when its time began: see patience.c */
     uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
     /* In SLOT_PROPOSED: */
@@ -97,6 +98,11 @@ struct client_wait {
     void (*end)(struct replica *replica, struct replica_client *client);
 };
 
+/* What its connection had at the last node, by its token: see lane_rights.h. */
+struct lane_grants {
+    uint8_t are_on, database, tracks, subscribes;
+};
+
 /* Of a client that came through a gateway (server/session/lanes). It stays when the client is closed. */
 struct client_lane {
     struct node_lane *own;       /* what lanes.c keeps of it */
@@ -108,6 +114,9 @@ struct client_lane {
     uint64_t ticket;             /* the number of its last blocking pop; 0: none */
     bool is_unanswered;          /* it closes, and its blocking command gets no reply */
     bool may_return_job;         /* it had left when this flight began, so no pause drops the flight */
+    bool puts_back;              /* FLIGHT_PUTS_BACK */
+    bool takes_notes;            /* of GATEWAY_LEVEL 2 */
+    struct lane_grants grants;   /* are on while its state is restored */
     uint32_t waited_ms;          /* by its blocking command, at other nodes */
 };
 
@@ -223,6 +232,7 @@ struct sessions {
     const struct feature *const *features;
     void (*fill_local_command)(struct replica_client *client, struct command_context *context);
     void (*lane_ready)(struct node_lane *lane);
+    void (*end_lane_request)(struct node_lane *lane);
     bool (*take_request)(struct replica *replica, struct replica_client *client,
                          const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);

@@ -23,6 +23,7 @@
     ROW(pause)                                                                                               \
     ROW(shared_settings)                                                                                     \
     ROW(shared_state)                                                                                        \
+    ROW(all_clients)                                                                                         \
     ROW(reads)                                                                                               \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \
@@ -39,6 +40,7 @@
     ROW(audit)                                                                                               \
     ROW(monitors)                                                                                            \
     ROW(tracking) /* before mailboxes are limited */                                                         \
+    ROW(resuming)                                                                                            \
     ROW(subscribers)                                                                                         \
     ROW(output_limits)                                                                                       \
     ROW(blocking) /* after all that end connections */                                                       \

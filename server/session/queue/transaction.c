@@ -23,8 +23,8 @@ void transaction_reset(struct transaction *transaction)
     byte_buffer_deinit(&transaction->commands);
     transaction->is_open = transaction->is_aborted = transaction->is_once = false;
     transaction->has_write = transaction->has_script = false;
-    transaction->has_clear = transaction->has_select = false;
-    transaction->has_watched = false;
+    transaction->has_clear = transaction->has_select = transaction->has_message = false;
+    transaction->has_watched = transaction->only_publishes = false;
     transaction->count = 0;
 }
 
@@ -66,6 +66,7 @@ static const char *add(struct transaction *transaction, const struct command *co
     transaction->has_script = transaction->has_script || command_runs_script(command);
     transaction->has_clear = transaction->has_clear || (command->flags & COMMAND_CLEARS) != 0;
     transaction->has_select = transaction->has_select || command->opcode == OPCODE_select;
+    transaction->has_message = transaction->has_message || (command->flags & COMMAND_PUBLISHES) != 0;
     transaction->count++;
     return "+QUEUED";
 }

@@ -10,11 +10,12 @@
 
 /* Of one connection. */
 struct transaction {
-    uint64_t memory_bytes_max;                         /* request-memory */
-    bool is_open;                                      /* MULTI came, and neither EXEC nor DISCARD since */
-    bool is_aborted;                                   /* a command was refused, so EXEC will be too */
-    bool has_write, has_script, has_clear, has_select; /* among the commands */
-    bool is_once;                                      /* ONCE is the first command */
+    uint64_t memory_bytes_max; /* request-memory */
+    bool is_open;              /* MULTI came, and neither EXEC nor DISCARD since */
+    bool is_aborted;           /* a command was refused, so EXEC will be too */
+    bool has_write, has_script, has_clear, has_select, has_message; /* among the commands */
+    bool only_publishes;                                            /* at its EXEC: as in struct slot */
+    bool is_once;                                                   /* ONCE is the first command */
     bool has_watched;            /* WATCH came, and nothing since that ends it: keys are watched */
     uint32_t count;              /* of the commands */
     struct byte_buffer commands; /* encoded, back to back */

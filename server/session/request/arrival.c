@@ -11,6 +11,7 @@
 #include "disk_space.h"
 #include "hidden_request.h"
 #include "links.h"
+#include "logged_way.h"
 #include "old_rights.h"
 #include "once.h"
 #include "patience.h"
@@ -228,6 +229,11 @@ static void arrive_transaction(struct replica *replica, struct replica_client *c
     client->capitals = (client->capitals & 1) == 0 ? 0 : UINT32_MAX; /* so the commands inside are shown */
     const struct command *command;
     uint32_t count;
+    struct transaction *transaction = &client->transaction;
+    transaction->only_publishes =
+        transaction->has_message && !transaction->has_write && !transaction->has_script &&
+        (client_must_log(client, client->end_slot) || logged_way_is_needed(replica, NULL));
+    transaction->has_write = transaction->has_write || transaction->only_publishes;
     struct argument *arguments = transaction_close(&client->transaction, &command, &count);
     if (client->transaction.has_select || client->info.selection.database != 0) {
         transaction_enter(client->transaction.commands.bytes, arguments, count, client->info.selection);

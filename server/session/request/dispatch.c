@@ -14,6 +14,7 @@
 
 #include "access.h"
 #include "admission.h"
+#include "all_clients.h"
 #include "allocate.h"
 #include "audit.h"
 #include "backup.h"
@@ -48,6 +49,7 @@
 #include "shared_state.h"
 #include "statistics.h"
 #include "subscribers.h"
+#include "tracking.h"
 #include "tracking_commands.h"
 #include "transaction_walk.h"
 #include "trials.h"
@@ -151,10 +153,11 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     if (request->number != client->first_slot || client_output_is_full(replica, client, false)) {
         return WAIT_ORDER;
     }
-    if (disk_waits_hold(replica, client, &request->call)) {
+    if (disk_waits_hold(replica, client, &request->call) || all_clients_hold(client, &request->call)) {
         return WAIT_ORDER;
     }
-    if (old_rights_may_mislead(client, &request->call) || shared_state_may_mislead(client, &request->call)) {
+    if (old_rights_may_mislead(client, &request->call) || shared_state_may_mislead(client, &request->call) ||
+        tracking_may_mislead(client, request->call.command)) {
         return await_read_index(replica, request);
     }
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -225,11 +228,12 @@ static bool waits_for_values(const struct request *request)
            request->client->proposed_count > 0;
 }
 
-/* Cluster clients send CONFIG SET and CLIENT UNPAUSE to every node. */
+/* Cluster clients send CONFIG SET and CLIENT UNPAUSE to every node, and messages to any. */
 static bool may_travel(const struct request *request)
 {
     return request->client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
-           command_shares(request->call.command);
+           command_shares(request->call.command) || (request->call.command->flags & COMMAND_PUBLISHES) != 0 ||
+           client_slot(request->client, request->number)->only_publishes;
 }
 
 /* The leader tries it first. */
@@ -349,7 +353,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
             return WAIT_ORDER;
         }
         if (!leads) {
-            return dispatch_forward(replica, request);
+            return dispatch_forward(replica, request, true);
         }
         patience_begin(replica, slot);
         batch_add_read(replica, (struct requester){client, request->number}, &request->call);
@@ -406,7 +410,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     dispatch_keep(client_slot(client, request->number), request);
     whole.call.arguments = arguments;
     whole.call.count++;
-    const enum begin_result result = dispatch_forward(replica, &whole);
+    const enum begin_result result = dispatch_forward(replica, &whole, false);
     byte_buffer_deinit(&description);
     free(arguments);
     client->scripting->script_travels = client->proposed_count > 0;
@@ -491,7 +495,7 @@ static enum begin_result begin_local_behind_write(struct replica *replica, const
     return select_ahead(replica, request) ? BEGUN : WAIT_ORDER;
 }
 
-static enum begin_result begin_by_kind(struct replica *replica, const struct request *request)
+static enum begin_result begin_by_kind(struct replica *replica, const struct request *request, bool needs_log)
 {
     struct replica_client *client = request->client;
     client->scripting->script_travels = client->scripting->script_travels && client->proposed_count > 0;
@@ -507,7 +511,8 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
     if (command_runs_script(request->call.command)) {
         return begin_script(replica, request);
     }
-    if (client_must_log(client, request->number) && command_may_be_logged(request->call.command)) {
+    if (needs_log ||
+        (client_must_log(client, request->number) && command_may_be_logged(request->call.command))) {
         return begin_write(replica, request);
     }
     if (command_is_local(request->call.command, request->call.arguments, request->call.count)) {
@@ -543,13 +548,15 @@ enum begin_result dispatch_begin(struct replica *replica, const struct request *
     if (pause_holds(replica, request->client, &request->call)) {
         return WAIT_ORDER;
     }
-    if (request->client->subscribers->uses_channels &&
-        subscribers_hold(replica, request->client, request->call.command)) {
+    const bool uses_channels = request->client->subscribers->uses_channels;
+    const bool needs_log =
+        uses_channels && subscribers_need_log(request->client, request->number, &request->call);
+    if (uses_channels && subscribers_hold(replica, request->client, request->call.command, needs_log)) {
         return subscribers_lack_leader(request->client) ? WAIT_LEADER : WAIT_ORDER;
     }
     polling_note_request(request->client, &request->call);
     const bool has_order = client_slot(request->client, request->number)->has_order;
-    const enum begin_result result = begin_by_kind(replica, request);
+    const enum begin_result result = begin_by_kind(replica, request, needs_log);
     if (has_order && request->number >= request->client->first_slot) {
         audit_begun(replica, request->client, request->number, &request->call);
     }

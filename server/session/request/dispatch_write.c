@@ -8,6 +8,7 @@
 #include "disk_space.h"
 #include "forwarding.h"
 #include "patience.h"
+#include "put_back.h"
 #include "replica_state.h"
 #include "uploads.h"
 #include "versions.h"
@@ -32,10 +33,12 @@ enum begin_result dispatch_refuse(struct replica *replica, const struct request 
 
 static bool is_never_refused(const struct request *request)
 {
-    return request->client->kind == CLIENT_INTERNAL && request->call.command->opcode != COMMAND_OPCODE_PIECE;
+    return (request->client->kind == CLIENT_INTERNAL &&
+            request->call.command->opcode != COMMAND_OPCODE_PIECE) ||
+           (request->client->lane.puts_back && put_back_is_push(&request->call));
 }
 
-enum begin_result dispatch_forward(struct replica *replica, const struct request *request)
+enum begin_result dispatch_forward(struct replica *replica, const struct request *request, bool is_read)
 {
     struct replica_client *client = request->client;
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -51,7 +54,7 @@ enum begin_result dispatch_forward(struct replica *replica, const struct request
         return dispatch_refuse(replica, request, refusal);
     }
     patience_begin(replica, client_slot(client, request->number));
-    forwarding_add(replica, (struct requester){client, request->number}, &request->call);
+    forwarding_add(replica, (struct requester){client, request->number}, &request->call, is_read);
     client_note_proposed(replica, client, request->number);
     return BEGUN;
 }
@@ -66,7 +69,7 @@ static inline enum begin_result propose(struct replica *replica, const struct re
         return WAIT_LEADER; /* a member that was added meanwhile may not know this command */
     }
     if (!replica_leads(replica)) {
-        return dispatch_forward(replica, request);
+        return dispatch_forward(replica, request, false);
     }
     if (!batch_has_room(replica)) {
         return WAIT_ROOM;

@@ -30,7 +30,7 @@ void dispatch_keep(struct slot *slot, const struct request *request);
 /* For a write whose turn has come. */
 enum begin_result dispatch_write(struct replica *replica, const struct request *request);
 /* A plain client knows no other node: its command travels. */
-enum begin_result dispatch_forward(struct replica *replica, const struct request *request);
+enum begin_result dispatch_forward(struct replica *replica, const struct request *request, bool is_read);
 /* The refusal is answered, or waits while it is not known yet which rules all members know. */
 enum begin_result dispatch_refuse(struct replica *replica, const struct request *request,
                                   const char *refusal);

@@ -2,6 +2,7 @@
 #include "local_command.h"
 
 #include "acl.h"
+#include "all_clients.h"
 #include "apply.h"
 #include "checkpoint.h"
 #include "client.h"
@@ -75,6 +76,7 @@ void local_command_fill(struct replica_client *client, struct command_context *c
         struct node_view *view = &replica->sessions->view;
 
         replica_fill_view(replica, client->info.listener, view);
+        view->others = all_clients_answers(client);
         if (client->info.is_plain) {
             const char *port = strrchr(client->info.local_address, ':');
 

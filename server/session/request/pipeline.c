@@ -59,6 +59,7 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
                       command->opcode == COMMAND_OPCODE_LED_CONFIG ||
                       (transaction_is(command) && client->transaction.has_clear);
     slot->caching = client->caching;
+    slot->only_publishes = transaction_is(command) && client->transaction.only_publishes;
     slot->selects = transaction_is(command) && client->transaction.has_select;
     client->blocking->pops_end =
         pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;

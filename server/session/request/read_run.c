@@ -68,7 +68,7 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
         leader_commands_purge(replica);
         batch_add_read(replica, requester, &call);
     } else {
-        forwarding_add(replica, requester, &call);
+        forwarding_add(replica, requester, &call, (call.command->flags & COMMAND_WRITE) == 0);
     }
     client_note_proposed(replica, client, number);
 }

@@ -42,6 +42,7 @@ void sessions_start(struct replica *replica)
     sessions->features = FEATURES;
     sessions->fill_local_command = local_command_fill;
     sessions->lane_ready = lanes_mark_ready;
+    sessions->end_lane_request = lanes_maybe_send_state;
     sessions->take_request = replica_client_large_request;
     sessions->refuse_request = replica_client_refuse_request;
     sessions->end_with_error = replica_client_protocol_error;

@@ -100,6 +100,17 @@ bool shared_state_may_mislead(const struct replica_client *client, const struct 
 
 /* ---- changes ------------------------------------------------------------------------------------- */
 
+static bool changes_logins(const struct map *map, uint64_t after)
+{
+    struct shared_setting setting;
+    for (size_t at = 0; shared_row_next_setting(map, &at, &setting);) {
+        if (setting.change > after && shared_setting_is_about_logins(&setting.name)) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Reads and scripts meet the settings when they run, but a pause only when they begin. The leader has run no
  * script since the pause, and drops those of other nodes. Each node notices at the same place in the log that
  * its own are missing. */
@@ -111,8 +122,12 @@ void shared_state_follow(struct replica *replica)
         return;
     }
     const bool has_new_pause = shared_row_pause(replica->map).change > state->followed;
+    const bool has_new_logins = changes_logins(replica->map, state->followed);
     state->followed = changes;
     shared_settings_take(replica);
+    if (has_new_logins) {
+        access_follow_password(replica);
+    }
     if (has_new_pause) {
         pause_follow(replica);
         remote_scripts_forget(replica);

@@ -1,5 +1,6 @@
 /* view.c: fills in struct node_view, the numbers that INFO, CLUSTER and RAFT STATUS show. */
 #include "access.h"
+#include "batch.h"
 #include "blocked_reads.h"
 #include "blocking.h"
 #include "channels.h"
@@ -248,6 +249,14 @@ static void fill_databases(const struct map *map, struct node_view *view)
     }
 }
 
+static uint64_t find_write_obstacles(const struct replica *replica)
+{
+    const bool is_told_as_low_space = replica->is_low_on_space && replica_leads(replica);
+    return (disk_space_is_over_maxmemory(replica) ? WRITES_OVER_MAXMEMORY : 0) |
+           (!is_told_as_low_space && disk_space_refuses_growth(replica) != NULL ? WRITES_LACK_ROOM : 0) |
+           (replica->batches->is_paused ? WRITES_PAUSED : 0);
+}
+
 static void fill_storage(const struct replica *replica, struct node_view *view)
 {
     struct log_store_usage log_usage;
@@ -267,6 +276,7 @@ static void fill_storage(const struct replica *replica, struct node_view *view)
     map_get_space(replica->map, &space);
     view->map_room_bytes = space.room_bytes;
     view->low_space = replica->is_low_on_space;
+    view->write_obstacles = find_write_obstacles(replica);
     view->damage = replica->scrub->damage.text;
     view->scrubs_total = replica->scrub->passes_total;
     const struct map_meta *meta = map_get_meta(replica->map);

@@ -6,6 +6,7 @@
 #include "broadcasts.h"
 #include "invalidations.h"
 #include "minimum.h"
+#include "node_rows.h"
 #include "stale_caches.h"
 #include "transaction_walk.h"
 
@@ -231,6 +232,13 @@ static void on_close(struct replica *replica, struct replica_client *client)
     (void)replica;
     tracking_turn_off(client);
     invalidations_close(client);
+}
+
+bool tracking_may_mislead(const struct replica_client *client, const struct command *command)
+{
+    return client->tracking->client != NULL && command->opcode == OPCODE_ping &&
+           client->replica->sessions->tracking->clients_count > 0 &&
+           replica_has_fresh_leader(client->replica);
 }
 
 struct node_view_tracking tracking_describe(const struct replica *replica)

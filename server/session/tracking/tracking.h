@@ -30,6 +30,10 @@ void tracking_note_read(struct replica_client *client, const struct command_call
 /* The request has read keys that this node cannot name. Behind its reply, the client has to drop all keys. */
 void tracking_note_unknown_reads(struct replica_client *client);
 
+/* It is a PING whose reply must follow the invalidations of all earlier writes, as in Redis. So it waits for
+ * a read index. */
+bool tracking_may_mislead(const struct replica_client *client, const struct command *command);
+
 struct node_view_tracking tracking_describe(const struct replica *replica);
 
 #endif

@@ -128,6 +128,14 @@ static uint64_t wall_clock_us(void *context)
     return cluster_node_wall_ms(node) * 1000 + node->late_us++;
 }
 
+static void fill_random(void *context, uint8_t *bytes, size_t size)
+{
+    struct cluster_node *node = context;
+    for (size_t i = 0; i < size; i++) {
+        bytes[i] = (uint8_t)cluster_random_below(node->cluster, UINT8_MAX + 1);
+    }
+}
+
 static void fill_view(void *context, struct node_view *view)
 {
     (void)context;
@@ -241,6 +249,7 @@ bool cluster_start_node(struct cluster_node *node)
         .stop = stop_node,
         .log = log_event,
         .fill_view = fill_view,
+        .fill_random = fill_random,
         .clock_ns = clock_ns,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = cluster_send_snapshot,

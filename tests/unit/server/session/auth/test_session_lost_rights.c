@@ -74,13 +74,13 @@ static void a_later_entry_stays_new_for_its_group(void **state)
     end_with(cluster, "");
 }
 
-static void a_worker_without_a_login_takes_nothing_once_a_password_is_needed(void **state)
+static void a_worker_without_a_login_goes_on_when_a_password_is_set(void **state)
 {
     (void)state;
     struct cluster *cluster = create_with_bob(3, 0);
     struct cluster_client *worker = waiting(cluster_follower(cluster, 0), "BLPOP q 0");
-    pipeline(cluster, LINES("ACL SETUSER default >pw", "RPUSH q x", "LLEN q"), "+OK\r\n:1\r\n:1\r\n");
-    cluster_expect_prefix(worker, "-NOAUTH");
+    pipeline(cluster, LINES("ACL SETUSER default >pw", "RPUSH q x"), "+OK\r\n:1\r\n");
+    cluster_expect(worker, "*2\r\n$1\r\nq\r\n$1\r\nx\r\n");
     cluster_destroy(cluster);
 }
 
@@ -329,7 +329,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_later_job_stays_in_its_queue),
         cmocka_unit_test(a_later_entry_stays_new_for_its_group),
-        cmocka_unit_test(a_worker_without_a_login_takes_nothing_once_a_password_is_needed),
+        cmocka_unit_test(a_worker_without_a_login_goes_on_when_a_password_is_set),
         cmocka_unit_test(other_workers_keep_their_places),
         cmocka_unit_test(an_earlier_job_is_delivered),
         cmocka_unit_test(an_offer_that_is_passed_on_is_not_replaced),

@@ -200,7 +200,7 @@ static void who_loses_the_right_to_a_channel_is_closed_at_every_node(void **stat
     struct cluster_client *unnamed = subscriber_at(cluster_follower(cluster, 0));
     cluster_tell_leader(cluster, "ACL SETUSER default >secret", "+OK");
     cluster_run(cluster, 200);
-    assert_true(unnamed->ended_by_node && !clients[1]->ended_by_node);
+    assert_true(!unnamed->ended_by_node && !clients[1]->ended_by_node);
     cluster_destroy(cluster);
 }
 
@@ -309,8 +309,9 @@ static void publish_does_not_wait_for_events_that_meet_many_patterns(void **stat
     cluster_run(cluster, 100);
     for (int i = 0; i < EVENTS; i++) {
         (void)snprintf(line, sizeof line, "__keyspace@0__:item:%d", i);
-        channels_tell_here(node->replica, &(struct published){CHANNEL_PLAIN, argument_of_text(line),
-                                                              argument_of_text("set")});
+        channels_tell_here(
+            node->replica,
+            &(struct published){CHANNEL_PLAIN, argument_of_text(line), argument_of_text("set")}, true);
     }
     replica_end_turn(node->replica);
     const struct argument words[] = {argument_of_text("PUBLISH"), argument_of_text("c"),
@@ -335,7 +336,7 @@ static void applying_does_not_wait_for_the_messages_of_the_bus(void **state)
         delivery_add(&node->replica->channels->delivery, &message);
     }
     node->replica->channels->is_behind = true;
-    channels_tell_here(node->replica, &message);
+    channels_tell_here(node->replica, &message, true);
     assert_false(notifications_are_far_behind(node->replica));
     cluster_destroy(cluster);
 }

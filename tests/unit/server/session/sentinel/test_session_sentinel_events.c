@@ -128,7 +128,7 @@ static void sentinels_and_applications_do_not_hear_each_other(void **state)
     struct cluster *cluster = sentinel_cluster(3, 5, listen_openly);
     struct cluster_node *open = cluster_node(cluster, 1), *closed = cluster_node(cluster, 2);
     struct cluster_client *stays = subscribe(open, SENTINEL, "PSUBSCRIBE *"),
-                          *goes = subscribe(closed, SENTINEL, "PSUBSCRIBE *");
+                          *early = subscribe(closed, SENTINEL, "PSUBSCRIBE *");
     assert_string_equal(sentinel_ask(open, PLAIN, "PUBLISH news secret"), ":0");
     assert_memory_equal(sentinel_ask(open, PLAIN, "PUBLISH +switch-master shop"), "-ERR only kvd publishes",
                         23);
@@ -137,7 +137,7 @@ static void sentinels_and_applications_do_not_hear_each_other(void **state)
     cluster_tell_leader(cluster, "ACL SETUSER default >b", "+OK");
     cluster_run(cluster, 200);
     assert_string_equal(sentinel_say(stays, "PING"), "*2 pong ");
-    assert_null(goes->client);
+    assert_string_equal(sentinel_say(early, "PING"), "*2 pong ");
     struct cluster_client *user = cluster_connect(closed, SENTINEL); /* who has no right on any channel */
     cluster_send(user, "SUBSCRIBE +switch-master");
     cluster_expect_prefix(user, "-NOAUTH");

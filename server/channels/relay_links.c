@@ -1,0 +1,230 @@
+/* relay_links.c: see relay_links.h. */
+#include "relay_links.h"
+
+#include "replica_state.h"
+#include "versions.h"
+
+enum {
+    SILENCE_MS = 500,               /* and an election timeout: by default less than 2 s in all */
+    GRACE_MS = 2 * RELAY_ANSWER_MS, /* ... and then this, in case both nodes stood still */
+    SLOW_LINK_MS_MAX = 30 * 1000,   /* that an answer may wait behind other traffic */
+    BUSY_LINK_BYTES = 64 * 1024,
+};
+
+uint32_t relay_place_of(const struct relay *relay, const struct relay_link *link)
+{
+    return (uint32_t)(link - relay->links);
+}
+
+/* ---- patience ------------------------------------------------------------------------------------ */
+
+bool relay_owes_answer(const struct relay_link *link)
+{
+    const struct relay_stream *stream = &link->now.stream;
+    return link->now.is_open ? !link->now.knows_us || stream->handed < relay_stream_end(stream)
+                             : link->is_awaited;
+}
+
+void relay_renew_patience(const struct replica *replica, struct relay_link *link)
+{
+    link->asked_ms = replica->now_ms;
+    link->due_ms = replica->now_ms + SILENCE_MS + replica->options.election_timeout_ms;
+    link->is_overdue = false;
+}
+
+void relay_say(const struct replica *replica, struct relay_link *link, const struct channels_record *record)
+{
+    if (!relay_owes_answer(link)) {
+        relay_renew_patience(replica, link);
+    }
+    channels_codec_write_record(&link->now.stream.out, record);
+}
+
+/* ---- sessions ------------------------------------------------------------------------------------ */
+
+void relay_expect_gateways(const struct replica *replica, struct relay *relay)
+{
+    relay->expects_gateways_until_ms = replica->now_ms + MESSAGES_KEPT_MS;
+}
+
+static void end_session(struct relay *relay, struct relay_link *link)
+{
+    if (link->now.has_told) {
+        channel_table_forget_member(relay->table, relay_place_of(relay, link));
+    }
+    relay_stream_deinit(&link->now.stream);
+    link->now = (struct relay_session){0};
+}
+
+void relay_begin_session(const struct replica *replica, struct relay *relay, struct relay_link *link,
+                         uint64_t number)
+{
+    if (!relay_owes_answer(link)) {
+        relay_renew_patience(replica, link);
+    }
+    if (link->session != 0) {
+        relay_expect_gateways(replica, relay);
+    }
+    end_session(relay, link);
+    link->session = number;
+    link->now.is_open = true;
+    relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_OPEN});
+}
+
+static void give_up(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    if (link->now.is_open) {
+        relay_expect_gateways(replica, relay);
+    }
+    end_session(relay, link);
+    link->is_awaited = false;
+}
+
+void relay_deinit(struct relay *relay)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        end_session(relay, &relay->links[i]);
+    }
+    recent_channels_deinit(&relay->recent);
+}
+
+/* ---- with whom ----------------------------------------------------------------------------------- */
+
+/* With 0: a free place. */
+struct relay_link *relay_find_link(struct relay *relay, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].node_id == node_id) {
+            return &relay->links[i];
+        }
+    }
+    return NULL;
+}
+
+static void add_link(const struct replica *replica, struct relay *relay, const struct peer *peer)
+{
+    struct relay_link *link = relay_find_link(relay, 0);
+    if (link == NULL) {
+        assert(relay->links_end < PEERS_MAX);
+        link = &relay->links[relay->links_end++];
+    }
+    /* A node that starts waits for the others. One that is in use does not wait for a new member. */
+    *link = (struct relay_link){.node_id = peer->member.node_id, .is_awaited = relay->published == 0};
+    relay_renew_patience(replica, link);
+}
+
+static void follow_members(const struct replica *replica, struct relay *relay)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        struct relay_link *link = &relay->links[i];
+        if (link->node_id != 0 && peers_find_const(replica, link->node_id) == NULL) {
+            give_up(replica, relay, link);
+            link->node_id = 0;
+        }
+    }
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        const struct peer *peer = &replica->peers->list[i];
+        if (!peer->is_self && relay_find_link(relay, peer->member.node_id) == NULL) {
+            add_link(replica, relay, peer);
+        }
+    }
+}
+
+static void follow_peer(const struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    const struct peer *peer = peers_find_const(replica, link->node_id);
+    const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
+    const bool is_older =
+        versions_bus() < BUS_PROTOCOL_VERSION_OF_CHANNELS ||
+        (peer->hello_known && peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_CHANNELS);
+    if (is_older || peer->breaks != link->breaks ||
+        (link->process_id != 0 && process_id != link->process_id)) {
+        give_up(replica, relay, link);
+    }
+    link->breaks = peer->breaks;
+    link->process_id = process_id;
+    link->keeps_order = peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_ORDER;
+    link->knows_gateways = peer->hello_known &&
+                           peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_GATEWAYS &&
+                           versions_bus() >= BUS_PROTOCOL_VERSION_OF_GATEWAYS;
+    if (!link->now.is_open && peer->dialled && !is_older) {
+        relay_begin_session(replica, relay, link, link->session + 1);
+    }
+}
+
+void relay_follow_peers(struct replica *replica, struct relay *relay)
+{
+    if (relay->peers_generation != replica->peers->generation + 1) {
+        relay->peers_generation = replica->peers->generation + 1;
+        follow_members(replica, relay);
+    }
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].node_id != 0) {
+            follow_peer(replica, relay, &relay->links[i]);
+        }
+    }
+}
+
+/* A member that does not hear us confirms subscriptions without us, and we cannot tell that it does. */
+static bool is_known(const struct replica *replica, const struct relay_link *link)
+{
+    const struct peer *peer = link->node_id == 0 ? NULL : peers_find_const(replica, link->node_id);
+    return peer == NULL || (link->now.is_known && replica->now_ms - peer->heard_ms <
+                                                      SILENCE_MS + replica->options.election_timeout_ms);
+}
+
+bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id)
+{
+    for (uint32_t i = 0; i < relay->links_end; i++) {
+        if (relay->links[i].node_id == node_id) {
+            return is_known(replica, &relay->links[i]);
+        }
+    }
+    return true;
+}
+
+bool relay_knows_all(const struct replica *replica, const struct relay *relay)
+{
+    uint32_t i = 0;
+    while (i < relay->links_end && is_known(replica, &relay->links[i])) {
+        i++;
+    }
+    return i == relay->links_end;
+}
+
+/* ---- silence ---- */
+
+/* A large entry may take seconds, and our frames or the member's answer are behind it. Then the member's time
+ * counts from its last sign of life. */
+static void allow_for_slow_link(const struct replica *replica, struct relay_link *link)
+{
+    const struct peer *peer = peers_find_const(replica, link->node_id);
+    if (peer == NULL || replica->now_ms - link->asked_ms > SLOW_LINK_MS_MAX) {
+        return;
+    }
+    const bool sends_much = replica->io.queued_bytes(replica->io.context, link->node_id) > BUSY_LINK_BYTES;
+    const uint64_t due_ms =
+        (sends_much ? peer->heard_ms : peer->part_ms) + SILENCE_MS + replica->options.election_timeout_ms;
+    if (due_ms > link->due_ms) {
+        link->due_ms = due_ms;
+        link->is_overdue = false;
+    }
+}
+
+void relay_look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link)
+{
+    if (!relay_owes_answer(link)) {
+        return;
+    }
+    allow_for_slow_link(replica, link);
+    if (replica->now_ms < link->due_ms) {
+        return;
+    }
+    if (!link->is_overdue) {
+        link->is_overdue = true;
+        link->due_ms = replica->now_ms + GRACE_MS;
+        return;
+    }
+    give_up(replica, relay, link);
+    follow_peer(replica, relay, link);
+}

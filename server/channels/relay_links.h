@@ -1,0 +1,97 @@
+/* relay_links.h: with which members the relay has sessions, and when it gives one up. */
+#ifndef RELAY_LINKS_H
+#define RELAY_LINKS_H
+
+#include "channel_table.h"
+#include "channels_codec.h"
+#include "delivery.h"
+#include "peers.h"
+#include "recent_channels.h"
+#include "relay_stream.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct replica;
+
+/* Members, by their places in `links`. */
+typedef uint64_t relay_members;
+#define RELAY_ALL_MEMBERS UINT64_MAX
+_Static_assert(PEERS_MAX <= 64, "a bit for each");
+
+/* A change (see `changes` below), and where the stream ended then. */
+struct relay_mark {
+    uint64_t change, end;
+};
+
+/* With one other node. */
+struct relay_link {
+    uint64_t node_id;    /* 0: the place is free */
+    uint64_t process_id; /* there */
+    uint32_t breaks;     /* of struct peer, when it was looked at last */
+    uint64_t session;    /* the newest that either side has begun */
+    bool is_awaited;     /* no subscription is confirmed without it */
+    uint64_t asked_ms;   /* since when it owes an answer, and says nothing */
+    uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
+    bool is_overdue;     /* that time has come once */
+    uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
+    bool keeps_order;    /* it knows BUS_PROTOCOL_VERSION_OF_ORDER */
+    bool knows_gateways; /* ... and BUS_PROTOCOL_VERSION_OF_GATEWAYS */
+    struct relay_session {
+        bool is_open;
+        bool is_told;  /* our interest is in the stream, and each change follows */
+        bool has_told; /* some of its interest is in the table */
+        bool is_known; /* ... all of it: it gets messages */
+        bool knows_us; /* it has said that it has all of ours */
+        struct relay_mark last, asked;
+        uint64_t confirmed; /* the last change that it has acknowledged */
+        uint64_t needed;    /* ... and the last one for which a client waits */
+        uint64_t ready;     /* the change with which our READY left */
+        uint64_t after;     /* the index of our last AFTER */
+        uint64_t probe_ms;  /* when it is asked for an acknowledgement, so that `safe` rises; 0: never */
+        struct relay_stream stream;
+    } now;
+};
+
+struct relay {
+    struct channel_table *table;
+    struct delivery *delivery;
+    struct relay_link links[PEERS_MAX];
+    uint32_t links_end;        /* no place from here on was ever used */
+    uint64_t peers_generation; /* that the links are for, plus 1 */
+    struct recent_channels recent;
+    uint64_t changes;       /* since the start: of this node's subscriptions, and each of its messages */
+    uint64_t published;     /* the last of them that was a message for the bus; 0: none was */
+    uint64_t message_index; /* the last entry with a message or new users that this node has applied */
+    bool has_users;     /* they were ever changed, so any entry that is missing here may take rights away */
+    uint64_t old_index; /* the messages of entries up to this one are older than all subscriptions here */
+    uint64_t confirmed; /* all members that are awaited know the changes up to this one */
+    /* Any subscriber may have missed messages. Whoever dismisses them sets it back, before any further
+     * message is handed out. */
+    bool has_gap;
+    uint64_t missed_of; /* the node that has told of a gap last */
+    /* Until then a gateway may come back with subscriptions that are not in the table (logged_way.h). */
+    uint64_t expects_gateways_until_ms;
+};
+
+void relay_deinit(struct relay *relay);
+/* Takes notice of members and connections that have come or gone. */
+void relay_follow_peers(struct replica *replica, struct relay *relay);
+void relay_expect_gateways(const struct replica *replica, struct relay *relay);
+/* The table has each subscription that this node has confirmed. True for one that is no other member. */
+bool relay_knows(const struct replica *replica, const struct relay *relay, uint64_t node_id);
+bool relay_knows_all(const struct replica *replica, const struct relay *relay);
+
+/* ---- for relay.c ---- */
+
+uint32_t relay_place_of(const struct relay *relay, const struct relay_link *link);
+struct relay_link *relay_find_link(struct relay *relay, uint64_t node_id);
+void relay_begin_session(const struct replica *replica, struct relay *relay, struct relay_link *link,
+                         uint64_t number);
+void relay_say(const struct replica *replica, struct relay_link *link, const struct channels_record *record);
+bool relay_owes_answer(const struct relay_link *link);
+void relay_renew_patience(const struct replica *replica, struct relay_link *link);
+/* Gives the member up if its answer is overdue. */
+void relay_look_at_time(struct replica *replica, struct relay *relay, struct relay_link *link);
+
+#endif

@@ -1,0 +1,77 @@
+/* gateway_probe.c: finds out whether the gateway could log in again, before a failover needs that.
+ *
+ * While all is well, it now and then connects to all nodes as it would at a failover. It does so at once when
+ * its node says that passwords may have changed.
+ */
+#include "gateway_internal.h"
+#include "minimum.h"
+
+#include <string.h>
+
+enum {
+    PROBE_MS = 2000, /* for all answers */
+    INTERVAL_MS = 60 * 1000,
+    LOCKED_OUT_INTERVAL_MS = 5000,
+};
+
+void probe_note_logins(struct gateway *gateway, uint64_t logins)
+{
+    struct gateway_probe *probe = &gateway->probe;
+    probe->is_due |= probe->logins != 0 && probe->logins != logins;
+    probe->logins = logins;
+}
+
+void probe_note_attached(struct gateway *gateway)
+{
+    gateway->probe = (struct gateway_probe){.ended_ms = gateway->now_ms};
+}
+
+/* Another node may just be down. */
+void probe_note_failure(struct gateway_node *node, const char *reason)
+{
+    struct gateway *gateway = node->gateway;
+    const struct gateway_address *own = &gateway->node->address;
+    const bool is_own = own->port == node->address.port && strcmp(own->host, node->address.host) == 0;
+    if (!node->refuses_login && (!is_own || node->has_no_leader)) {
+        return;
+    }
+    if (!gateway->numbers.is_locked_out) {
+        gateway->io.log(gateway->io.context, true, "cannot-log-in-again", &node->address, reason);
+    }
+    gateway->numbers.is_locked_out = gateway->probe.was_refused = true;
+}
+
+static void end(struct gateway *gateway)
+{
+    struct gateway_probe *probe = &gateway->probe;
+    if (gateway->numbers.is_locked_out && !probe->was_refused && probe->was_let_in) {
+        gateway->numbers.is_locked_out = false;
+        gateway->io.log(gateway->io.context, false, "can-log-in-again", NULL, NULL);
+    }
+    probe->begun_ms = 0;
+    probe->ended_ms = gateway->now_ms;
+}
+
+enum probe_step probe_tick(struct gateway *gateway)
+{
+    struct gateway_probe *probe = &gateway->probe;
+    if (probe->begun_ms == 0) {
+        const uint64_t interval_ms = gateway->numbers.is_locked_out ? LOCKED_OUT_INTERVAL_MS : INTERVAL_MS;
+        if (gateway->now_ms - probe->ended_ms < (probe->is_due ? PROBE_MS : interval_ms)) {
+            return PROBE_RESTS;
+        }
+        *probe = (struct gateway_probe){.begun_ms = gateway->now_ms, .logins = probe->logins};
+        return PROBE_BEGINS;
+    }
+    bool awaits_answer = false;
+    for (uint32_t i = 0; i < gateway->candidates_count; i++) {
+        const struct gateway_node *node = gateway->candidates[i].node;
+        probe->was_let_in |= node != NULL && node->stage == NODE_CAN_SERVE;
+        awaits_answer |= node != NULL && node->stage != NODE_CAN_SERVE;
+    }
+    if (awaits_answer && gateway->now_ms - probe->begun_ms < PROBE_MS) {
+        return PROBE_GOES_ON;
+    }
+    end(gateway);
+    return PROBE_RESTS;
+}
