@@ -18,6 +18,8 @@ import tempfile
 from loads import BenchError
 from systems import Kvd, Redis, System, end_on_sigterm, raise_open_files
 
+from gateways import Gateway
+
 TARGET = 0.8
 TARGET_OF_ONE_BY_ONE = 0.4  # with subscribers at other nodes, each answer waits for these
 
@@ -67,10 +69,15 @@ def compare(fans: list[Fan], cell: str, pipeline: int, options: argparse.Namespa
 
 def measure(builds: dict[str, Kvd], redis: Redis, subscribers: int, options: argparse.Namespace) -> None:
     cases: list[tuple[str, System, list[int]]] = [("Redis", redis, [redis.port()])]
-    for name, kvd in builds.items():
-        ports = [node.client_port for node in kvd.cluster.nodes]
-        cases += [(name + ", one node", kvd, ports[:1]), (name + ", three nodes", kvd, ports)]
     with contextlib.ExitStack() as stack:
+        for name, kvd in builds.items():
+            ports = [node.client_port for node in kvd.cluster.nodes]
+            if options.gateway:
+                gateway = Gateway(kvd.cluster)
+                gateway.binary = kvd.cluster.nodes[0].binary
+                cases.append((name + ", a gateway", kvd, [stack.enter_context(gateway).client_port]))
+            else:
+                cases += [(name + ", one node", kvd, ports[:1]), (name + ", three nodes", kvd, ports)]
         fans = []
         for title, system, used in cases:
             fans.append(Fan(title, system, [os.path.join(options.build, "bench", "fan_out"), "news:%d:%d" % (subscribers, len(used)),
@@ -94,6 +101,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--subscribers", type=int, nargs="+", default=[5, 10000], help="of the channel (5 10000)")
     parser.add_argument("--pipelines", type=int, nargs="+", default=[1, 32], help="messages that are published at once (1 32)")
+    parser.add_argument("--gateway", action="store_true", help="the publisher and the subscribers are behind a gateway")
     parser.add_argument("--bytes", type=int, default=100, help="of a message (100)")
     parser.add_argument("--rounds", type=int, default=5, help="how often each cell is measured (5)")
     parser.add_argument("--seconds", type=float, default=1.0, help="for how long a run publishes (1)")

@@ -15,11 +15,15 @@ import sys
 import tempfile
 
 import loads
+import resources
 from loads import BenchError, Load
 from systems import Kvd, end_on_sigterm
 
+from gateways import Gateway
+
 CELLS = [Load(operation, 50, pipeline) for operation in ("set", "get") for pipeline in (1, 16)]
 Figures = dict[str, float]
+GATEWAYS: dict[Kvd, Gateway] = {}
 
 
 def start(stack: contextlib.ExitStack, build: str, options: argparse.Namespace) -> Kvd:
@@ -30,14 +34,19 @@ def start(stack: contextlib.ExitStack, build: str, options: argparse.Namespace) 
     stack.callback(system.stop)
     system.start()
     loads.fill(options.build, system.port(), CELLS[0].keys)
+    if options.gateway:
+        GATEWAYS[system] = Gateway(system.cluster)
+        GATEWAYS[system].binary = os.path.abspath(os.path.join(build, "kvd"))
+        stack.enter_context(GATEWAYS[system])
     return system
 
 
 def measure(system: Kvd, load: Load, requests: int, load_build: str) -> Figures:
-    port = system.port()
-    before = system.usage()
+    gateway = GATEWAYS.get(system)
+    port, pids = (gateway.client_port, [*system.pids(), gateway.process.pid]) if gateway else (system.port(), system.pids())
+    before = resources.of_processes(pids)
     result = loads.own_load(load_build, port, load, requests=requests)
-    after = system.usage()
+    after = resources.of_processes(pids)
     system.settle()
     return {"rate": result.rps, "processor time": after.cpu_seconds - before.cpu_seconds,
             "bytes written": after.written_bytes - before.written_bytes, "memory": after.anonymous_bytes}
@@ -65,6 +74,7 @@ def compare(systems: list[Kvd], load: Load, options: argparse.Namespace) -> None
 def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("others", nargs="+", metavar="OTHER", help="a folder with another kvd")
+    parser.add_argument("--gateway", action="store_true", help="the clients are behind a gateway of each build")
     parser.add_argument("--rounds", type=int, default=7, help="how often each cell is measured (7)")
     parser.add_argument("--seconds", type=float, default=2.0, help="about how long a run takes (2)")
     parser.add_argument("--build", default="build", help="where kvd and bench/load are (build)")
