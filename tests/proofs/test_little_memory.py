@@ -6,6 +6,7 @@ KVD_TEST_PATTERNS: only those requests whose names match this regular expression
 import os
 import re
 import threading
+import time
 
 import earlier
 import large_requests
@@ -77,6 +78,18 @@ def test_no_request_ends_a_node():
         assert status["term"] == term
 
 
+def test_a_large_script_does_not_run_beside_the_changes_of_the_last_one():
+    with Limits() as limits, Cluster(1, {"command-timeout": "60s"}) as cluster:
+        limits.reboot(cluster, 512)
+        connection, watch = cluster.wait_for_leader().connect(120), MemoryWatch(cluster.nodes)
+        watch.start()
+        for _ in range(3):
+            assert connection.command("EVAL", "for i = 1, 100000 do redis.call('SETRANGE', 't:' .. i, 2000, 'x') end", 0) is None
+            large_requests.remove_made_keys(connection)
+        watch.is_over.set()
+        assert watch.take_mib() < 420
+
+
 def refusals(binary, names=None):
     """Yields (name, error) for the requests that one node of 512 MiB refuses, or at which it ends."""
     def configure(cluster):
@@ -96,8 +109,13 @@ def refusals(binary, names=None):
                 errors = [part for part in (reply if isinstance(reply, list) else [reply]) if isinstance(part, ErrorReply)]
             except ConnectionLost:
                 errors = ["the connection was closed"]
-                limits.reboot(cluster, 512)
+                time.sleep(1)
+                assert node.running or binary is not None, "%s has ended the node" % name
+                if not node.running:
+                    cluster.restart_all()
+                cluster.wait_for_leader(120)
                 connection = Connection("%s:%d" % (node.host, node.plain_port), 120)
+            print("%4d MiB  %-70.70s %.100s" % (node.anonymous_bytes() >> 20, name, errors[0] if errors else ""), flush=True)
             if errors:
                 yield name, errors[0]
             large_requests.remove_made_keys(connection)

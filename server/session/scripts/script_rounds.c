@@ -92,6 +92,13 @@ bool scripting_fits_round(const struct replica *replica, const struct replica_cl
            !needs_new_round(replica, slot->command) && !is_entry_full(replica);
 }
 
+/* Its draft may need the memory that the checkpoint frees. Its writes would wait for that anyway. */
+static bool awaits_checkpoint(const struct replica *replica, const struct command *command)
+{
+    return replica->map_write != NULL && (command->flags & COMMAND_ONLY_READS) == 0 &&
+           !command_shares(command) && map_frozen_is_oversized(replica->map);
+}
+
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
@@ -100,7 +107,8 @@ bool scripting_can_run(struct replica *replica, const struct replica_client *cli
         return running_script_is_asked_for(replica, client_slot(client, number));
     }
     scripting_maybe_end_round(replica);
-    if (replica->now_ms < scripting->rest_until_ms) {
+    if (replica->now_ms < scripting->rest_until_ms ||
+        awaits_checkpoint(replica, client_slot(client, number)->command)) {
         return false;
     }
     replica->scripts_wait = true;
