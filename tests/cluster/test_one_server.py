@@ -66,6 +66,18 @@ def test_a_silent_node_does_not_stop_client_list(cluster):
         silent.resume()
 
 
+def test_a_node_that_has_missed_a_password_reaches_no_clients_of_other_nodes():
+    with Cluster(3, STEADY, plain=True) as cluster, standalone(cluster.wait_for_leader()) as owner:
+        cluster.wait_until_all_follow()
+        number, behind = owner.command("CLIENT", "ID"), cluster.followers()[0]
+        behind.pause()
+        assert owner.pipeline([("SET", "pad", "x" * 1000000)] * 10 + [("CONFIG", "SET", "requirepass", "secret")]) == ["OK"] * 11
+        with standalone(behind) as stranger:
+            stranger.send("CLIENT", "KILL", "ID", number)
+            behind.resume()
+            assert stranger.read_reply() != 1 and owner.command("PING") == "PONG"
+
+
 def test_a_setting_of_one_machine_names_its_node(cluster):
     node = cluster.followers()[0]
     with standalone(node) as client:

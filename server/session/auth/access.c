@@ -362,6 +362,8 @@ static void ask_for_checkpoint(struct replica *replica)
 static void judge_all(struct replica *replica)
 {
     const uint64_t gate = channels_announce_users(replica);
+    replica->sessions->access->changed_index =
+        replica->map == NULL ? 0 : map_get_meta(replica->map)->applied_index;
     FOR_EACH_CLIENT (client, replica) {
         if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
             client_hold_replies(replica, client, gate);

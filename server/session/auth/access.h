@@ -15,9 +15,10 @@
 struct access {
     struct user_store store;    /* the users of the map, ... */
     struct bus_users_mark mark; /* ... of this state of its row */
+    uint64_t changed_index;     /* this node had applied it when users or the password changed last */
     uint32_t versions;
-    uint64_t welcomed_ms, asked_ms; /* when a client came last while this node may have been behind; when the
- * node asked last for a read index because of that */
+    uint64_t welcomed_ms; /* when a client came last while this node may have been behind */
+    uint64_t asked_ms;    /* when it asked last for a read index because of that */
     struct acl_log log;
     struct byte_buffer error; /* what access_refuses() said last */
 };

@@ -2,6 +2,7 @@
  * CLIENT LIST. */
 #include "all_clients.h"
 
+#include "access.h"
 #include "command_text.h"
 #include "gateway_frames.h"
 #include "minimum.h"
@@ -23,6 +24,7 @@ enum {
 struct head {
     uint64_t process_id, number; /* of the question */
     uint64_t count;              /* of clients that were closed or woken */
+    uint64_t applied_index;      /* of the node that asks */
     uint8_t is_answer;
 } __attribute__((packed));
 
@@ -101,7 +103,10 @@ static void ask(struct replica_client *client, const struct command_call *call)
         if (may_answer(replica, &replica->peers->list[i])) {
             question->awaited_count++;
             send_to(replica, replica->peers->list[i].member.node_id,
-                    (struct head){.process_id = replica->process_id, .number = question->number},
+                    (struct head){.process_id = replica->process_id,
+                                  .number = question->number,
+                                  .applied_index =
+                                      replica->map == NULL ? 0 : map_get_meta(replica->map)->applied_index},
                     argument_of_buffer(&encoded));
         }
     }
@@ -211,6 +216,9 @@ void all_clients_on_message(struct replica *replica, uint64_t node_id, const str
     }
     if (head.is_answer != 0) {
         take_answer(replica, head, rest);
+    } else if (head.applied_index < replica->sessions->access->changed_index) {
+        head.is_answer = true; /* it may have let its client in by old users */
+        send_to(replica, node_id, head, (struct argument){0});
     } else if (command_call_read(rest.bytes, rest.size, &arguments, &call) > 0 && is_about_clients(&call)) {
         answer(replica, node_id, head, &call);
     }
