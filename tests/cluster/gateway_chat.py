@@ -1,12 +1,11 @@
 """gateway_chat.py: publishers and subscribers that know which message has to come next."""
 
 import collections
-import contextlib
 import itertools
-import socket
 import threading
 import time
 
+from gateways import Clients
 from kvd_cluster import wait_until
 
 EVENTS = "__keyspace@0__:"
@@ -20,7 +19,7 @@ def ways_to_publish(name, n):
             [[publish[0], ("GET", "nothing"), ("MULTI",), publish[1], ("INCR", "writes"), ("EXEC",), publish[2]]]]
 
 
-class Chat:
+class Chat(Clients):
     """Each gateway has a publisher and two subscribers. Anything but the next message fails the `with` statement."""
 
     def __init__(self, gateways, pause_s=0.003):
@@ -74,26 +73,10 @@ class Chat:
         wait_until(lambda: self.problems or all(min(self.counts(name)) > before[name] + 15 for name in self.names), 40, "further messages")
         assert not self.problems, self.problems
 
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        self.go_on()
-        return self
-
-    def __exit__(self, kind, *_):
-        try:
-            if kind is None:
-                self.go_on()
-                self.is_quiet = True
-                for thread in self.threads[-len(self.names):]:
-                    thread.join()
-                wait_until(lambda: self.problems or all(set(self.counts(name)) == {count} for name, count in self.acknowledged.items()),
-                           20, "each acknowledged message, once")
-                assert not self.problems, self.problems
-        finally:
-            self.is_over = self.is_quiet = True
-            for connection, thread in zip(self.connections, self.threads):
-                with contextlib.suppress(OSError):
-                    connection.socket.shutdown(socket.SHUT_RDWR)
-                thread.join()
-                connection.close()
+    def finish(self):
+        self.is_quiet = True
+        for thread in self.threads[-len(self.names):]:
+            thread.join()
+        wait_until(lambda: self.problems or all(set(self.counts(name)) == {count} for name, count in self.acknowledged.items()),
+                   20, "each acknowledged message, once")
+        assert not self.problems, self.problems

@@ -124,7 +124,33 @@ def steps(kind, key, n):
 KINDS = ("incr", "pipeline", "script", "multi", "watch", "pop", "ping", "pong")
 
 
-class Load:
+class Clients:
+    """Each of `connections` has one of `threads`. They work within a `with` statement, and go_on() waits until they have got further."""
+
+    def finish(self):
+        """The last checks."""
+
+    def __enter__(self):
+        for thread in self.threads:
+            thread.start()
+        self.go_on()
+        return self
+
+    def __exit__(self, kind, *_):
+        try:
+            if kind is None:
+                self.go_on()
+                self.finish()
+        finally:
+            self.is_over = True
+            for connection, thread in zip(self.connections, self.threads):
+                with contextlib.suppress(OSError):
+                    connection.socket.shutdown(socket.SHUT_RDWR)
+                thread.join()
+                connection.close()
+
+
+class Load(Clients):
     """A client of each kind. Any other reply than the right one fails the `with` statement."""
 
     def __init__(self, address, tls=None, login=(), pause_s=0.0, database=3):
@@ -151,24 +177,6 @@ class Load:
         before = dict(self.counts)
         wait_until(lambda: self.problems or all(self.counts[kind] > before[kind] + 2 for kind in KINDS), 40, "the clients to go on")
         assert not self.problems, self.problems
-
-    def __enter__(self):
-        for thread in self.threads:
-            thread.start()
-        self.go_on()
-        return self
-
-    def __exit__(self, kind, *_):
-        try:
-            if kind is None:
-                self.go_on()
-        finally:
-            self.is_over = True
-            for connection, thread in zip(self.connections, self.threads):
-                with contextlib.suppress(OSError):
-                    connection.socket.shutdown(socket.SHUT_RDWR)
-                thread.join()
-                connection.close()
 
 
 @contextlib.contextmanager

@@ -265,6 +265,10 @@ def resident_bytes(process, field="VmRSS"):
     raise Failure("no " + field)
 
 
+def standalone(node):
+    return Connection("127.0.0.1:%d" % node.plain_port)
+
+
 class Node:
     """One member: its settings stay, its process comes and goes."""
 

@@ -11,7 +11,7 @@ import network
 from certificates import Authority
 from gateways import Gateway, lossy_gateway
 from kvcli import kvcli
-from kvd_cluster import STEADY, Cluster, free_ports, wait_until
+from kvd_cluster import STEADY, Cluster, free_ports, standalone, wait_until
 from resp import Connection, ConnectionLost, split_address
 
 
@@ -19,10 +19,6 @@ from resp import Connection, ConnectionLost, split_address
 def fixture_cluster():
     with Cluster(3, STEADY, plain=True) as cluster:
         yield cluster
-
-
-def standalone(node):
-    return Connection("127.0.0.1:%d" % node.plain_port)
 
 
 def is_closed(client):

@@ -7,8 +7,7 @@ import pytest
 
 from gateways import Gateway, lossy_gateway
 from kvcli import kvcli
-from kvd_cluster import STEADY, Cluster, wait_until
-from resp import Connection
+from kvd_cluster import STEADY, Cluster, standalone, wait_until
 
 
 @pytest.fixture(scope="module", name="cluster")
@@ -16,10 +15,6 @@ def fixture_cluster():
     with Cluster(3, STEADY, plain=True) as cluster, Gateway(cluster, node_timeout="3s") as gateway:
         cluster.gateway = gateway
         yield cluster
-
-
-def standalone(node):
-    return Connection("127.0.0.1:%d" % node.plain_port)
 
 
 @pytest.fixture(name="everywhere")

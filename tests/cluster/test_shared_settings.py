@@ -6,12 +6,8 @@ import signal
 
 import pytest
 from gateways import Gateway, Load
-from kvd_cluster import REPOSITORY, STEADY, Cluster, wait_until
+from kvd_cluster import REPOSITORY, STEADY, Cluster, standalone, wait_until
 from resp import Connection, ConnectionLost
-
-
-def standalone(node):
-    return Connection("127.0.0.1:%d" % node.plain_port)
 
 
 def value(node, name):
