@@ -19,6 +19,7 @@ from resp import Connection, ConnectionLost, ErrorReply, encode_command
 
 MEMORY_MIB = int(os.environ.get("KVD_TEST_MEMORY_MIB", "256"))
 WANTED = re.compile(os.environ.get("KVD_TEST_PATTERNS", ""))
+TRIES = 5
 
 
 def all_requests(special):
@@ -95,11 +96,22 @@ def refusals(binary, names=None):
     def configure(cluster):
         cluster.node(1).binary = binary
 
+    def connect():
+        return Connection("%s:%d" % (node.host, node.plain_port), 120)
+
+    def connect_again(name):
+        time.sleep(1)
+        assert node.running or binary is not None, "%s has ended the node" % name
+        if not node.running:
+            cluster.restart_all()
+        cluster.wait_for_leader(120)
+        return connect()
+
     with Limits() as limits, Cluster(1, {"command-timeout": "60s"}, plain=True, configure=configure) as cluster:
         node = cluster.wait_for_leader()
         large_requests.fill(node.connect(120))
         limits.reboot(cluster, 512)
-        connection = Connection("%s:%d" % (node.host, node.plain_port), 120)
+        connection = connect()
         special = large_requests.special_words(connection, cluster.directory)
         for name, data, replies_count, keys in all_requests(special):
             if names is not None and name not in names:
@@ -109,20 +121,21 @@ def refusals(binary, names=None):
                 errors = [part for part in (reply if isinstance(reply, list) else [reply]) if isinstance(part, ErrorReply)]
             except ConnectionLost:
                 errors = ["the connection was closed"]
-                time.sleep(1)
-                assert node.running or binary is not None, "%s has ended the node" % name
-                if not node.running:
-                    cluster.restart_all()
-                cluster.wait_for_leader(120)
-                connection = Connection("%s:%d" % (node.host, node.plain_port), 120)
+                connection = connect_again(name)
             print("%4d MiB  %-70.70s %.100s" % (node.anonymous_bytes() >> 20, name, errors[0] if errors else ""), flush=True)
             if errors:
                 yield name, errors[0]
-            large_requests.remove_made_keys(connection)
-            large_requests.fill(connection, keys)
+            for _ in range(TRIES):  # an earlier release may end here, too
+                try:
+                    large_requests.remove_made_keys(connection)
+                    large_requests.fill(connection, keys)
+                    break
+                except ConnectionLost:
+                    assert binary is not None, "the connection was closed after " + name
+                    connection = connect_again(name)
 
 
-@pytest.mark.seconds(3600)
+@pytest.mark.seconds(3 * 3600)
 def test_512_mib_take_what_an_earlier_release_took():
     refused = dict(refusals(None))
     refused_before = dict(refusals(earlier.released(earlier.THIRD_RELEASE), refused))
