@@ -148,11 +148,15 @@ struct audience {
     uint64_t count;
     bool is_here, has_gateway;
     relay_members members;
+    struct byte_buffer *targets; /* may be NULL */
 };
 
 static void add_audience(const struct replica *replica, struct audience *audience,
                          const struct channel *channel)
 {
+    if (audience->targets != NULL && channel->here_count > 0) {
+        byte_buffer_append(audience->targets, &channel, sizeof(struct channel *));
+    }
     audience->count += channels_count_subscribers(replica, channel);
     audience->is_here = audience->is_here || channel->here_count > 0;
     for (uint32_t i = 0; i < channel->interests_count; i++) {
@@ -164,10 +168,11 @@ static void add_audience(const struct replica *replica, struct audience *audienc
     }
 }
 
-static struct audience find_audience(struct replica *replica, const struct published *message)
+static struct audience find_audience(struct replica *replica, const struct published *message,
+                                     struct byte_buffer *targets)
 {
     struct channels *channels = replica->channels;
-    struct audience audience = {0};
+    struct audience audience = {.targets = targets};
     const struct channel *channel = channel_table_find(&channels->table, message->kind, message->channel);
     if (channel != NULL) {
         add_audience(replica, &audience, channel);
@@ -188,19 +193,30 @@ static struct audience find_audience(struct replica *replica, const struct publi
 
 uint64_t channels_count_audience(struct replica *replica, const struct published *message)
 {
-    return find_audience(replica, message).count;
+    return find_audience(replica, message, NULL).count;
 }
 
 bool channels_may_reach_gateway(struct replica *replica, const struct published *message)
 {
-    return find_audience(replica, message).has_gateway;
+    return find_audience(replica, message, NULL).has_gateway;
+}
+
+bool channels_find_targets_here(struct replica *replica, const struct published *message,
+                                struct byte_buffer *targets)
+{
+    return find_audience(replica, message, targets).members == 0;
+}
+
+void channels_note_shortcut(struct replica *replica, const struct published *message)
+{
+    (void)relay_publish(replica, &replica->channels->relay, message, 0);
 }
 
 struct channels_sent channels_publish(struct replica *replica, struct channels_share *share,
                                       const struct published *message)
 {
     struct channels *channels = replica->channels;
-    const struct audience audience = find_audience(replica, message);
+    const struct audience audience = find_audience(replica, message, NULL);
     if (audience.is_here) {
         delivery_add(&channels->delivery, message);
         share->bytes = (share->round == channels->round ? share->bytes : 0) + MESSAGE_FRAME_BYTES +
@@ -224,7 +240,8 @@ uint64_t channels_announce_users(struct replica *replica)
 {
     struct relay *relay = &replica->channels->relay;
     relay->has_users = true;
-    relay->message_index = map_get_meta(replica->map)->applied_index + replica->is_within_entry;
+    relay->users_index = map_get_meta(replica->map)->applied_index + replica->is_within_entry;
+    relay->message_index = relay->users_index;
     return relay_announce_entry(replica, relay);
 }
 
@@ -245,7 +262,7 @@ void channels_begin_entry(struct replica *replica, uint64_t index)
     struct channels *channels = replica->channels;
     const bool goes_on = channels->keeps;
     channels->next_place = (struct message_place){index, 0};
-    channels->keeps = !TAILQ_EMPTY(&replica->gateways->gateways);
+    channels->keeps = gateway_table_has_any(replica->gateways);
     if (!goes_on || !channels->keeps) {
         kept_messages_restart(&channels->kept, (struct message_place){index + !channels->keeps, 0});
     }
@@ -257,20 +274,21 @@ static bool may_be_wanted_here(const struct channels *channels, const struct pub
     return channels->table.here_counts[CHANNEL_PATTERN] > 0 || (found != NULL && found->here_count > 0);
 }
 
-void channels_tell_here(struct replica *replica, const struct published *message, bool is_new)
+void channels_tell_here(struct replica *replica, const struct published *message, struct flight_id flight,
+                        bool is_new)
 {
     struct channels *channels = replica->channels;
-    const struct message_place place = channels->next_place;
+    const struct message_stamp stamp = {channels->next_place, flight};
     channels->next_place.number++;
     if (channels->keeps) {
-        kept_messages_add(&channels->kept, message, place, replica->now_ms,
+        kept_messages_add(&channels->kept, message, stamp, replica->now_ms,
                           replica->options.pending_bytes_max / KEPT_PARTS);
     }
     if (is_new && may_be_wanted_here(channels, message)) {
         channels_follow_log(replica);
         const uint64_t index = channels->delivery.applied_index + 1;
         delivery_add_logged(&channels->delivery, message, index > channels->since_index ? UINT64_MAX : index,
-                            place);
+                            stamp);
     }
 }
 
@@ -293,7 +311,7 @@ void channels_repeat_kept(struct replica *replica, struct message_place from)
     const uint64_t round = channels->delivery.added;
     struct kept_message kept;
     for (size_t at = 0; kept_messages_next(&channels->kept, &at, &kept);) {
-        if (!message_place_is_before(kept.place, from) && may_be_wanted_here(channels, &kept.message)) {
+        if (!message_place_is_before(kept.stamp.place, from) && may_be_wanted_here(channels, &kept.message)) {
             delivery_add_kept(&channels->delivery, &kept, round, find_next_place(replica));
         }
     }

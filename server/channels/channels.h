@@ -92,12 +92,19 @@ uint64_t channels_announce_users(struct replica *replica);
 /* Its receivers; nothing is sent. */
 uint64_t channels_count_audience(struct replica *replica, const struct published *message);
 bool channels_may_reach_gateway(struct replica *replica, const struct published *message);
+/* Appends a pointer to its channel and to each pattern that matches, if they have subscribers. False: some of
+ * these are at other nodes, or there is no time to find out. */
+bool channels_find_targets_here(struct replica *replica, const struct published *message,
+                                struct byte_buffer *targets);
+/* It has gone to those. A member whose subscribers are not known here is told of the gap later. */
+void channels_note_shortcut(struct replica *replica, const struct published *message);
 /* In the whole cluster. */
 uint64_t channels_count_subscribers(const struct replica *replica, const struct channel *channel);
 /* Before the messages of an entry. */
 void channels_begin_entry(struct replica *replica, uint64_t index);
 /* A message of that entry gets its place. `is_new`: it is for the subscribers of this node, too. */
-void channels_tell_here(struct replica *replica, const struct published *message, bool is_new);
+void channels_tell_here(struct replica *replica, const struct published *message, struct flight_id flight,
+                        bool is_new);
 /* All messages of the log before this place are handed out. */
 struct message_place channels_handed_place(const struct replica *replica);
 /* Hands out the kept messages again, from this place on. */

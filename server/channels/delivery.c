@@ -25,14 +25,14 @@ struct head {
     uint16_t kind, source;
     uint32_t channel_size, text_size;
     uint64_t number; /* `index` of struct handout; of a gap `missed_ms`; of a kept one its round */
-    struct message_place place;
+    struct message_stamp stamp;
 } __attribute__((packed));
 
 static void write_message(struct byte_buffer *out, const struct published *message,
-                          enum delivery_source source, uint64_t number, struct message_place place)
+                          enum delivery_source source, uint64_t number, struct message_stamp stamp)
 {
     const struct head head = {(uint16_t)message->kind,      (uint16_t)source, (uint32_t)message->channel.size,
-                              (uint32_t)message->text.size, number,           place};
+                              (uint32_t)message->text.size, number,           stamp};
     (void)byte_buffer_reserve(out, sizeof head + head.channel_size + head.text_size);
     byte_buffer_append(out, &head, sizeof head);
     byte_buffer_append(out, message->channel.bytes, message->channel.size);
@@ -73,12 +73,12 @@ static struct byte_buffer *make_place(struct delivery *delivery)
 
 void delivery_add(struct delivery *delivery, const struct published *message)
 {
-    write_message(make_place(delivery), message, FROM_BUS, UINT64_MAX, (struct message_place){0});
+    write_message(make_place(delivery), message, FROM_BUS, UINT64_MAX, (struct message_stamp){0});
 }
 
 void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms)
 {
-    write_message(make_place(delivery), message, FROM_GAP, missed_ms, (struct message_place){0});
+    write_message(make_place(delivery), message, FROM_GAP, missed_ms, (struct message_stamp){0});
 }
 
 static void count_logged(struct delivery *delivery, const struct published *message,
@@ -92,17 +92,17 @@ static void count_logged(struct delivery *delivery, const struct published *mess
 }
 
 void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index,
-                         struct message_place place)
+                         struct message_stamp stamp)
 {
-    write_message(&delivery->queue, message, FROM_LOG, index, place);
-    count_logged(delivery, message, place);
+    write_message(&delivery->queue, message, FROM_LOG, index, stamp);
+    count_logged(delivery, message, stamp.place);
 }
 
 void delivery_add_kept(struct delivery *delivery, const struct kept_message *kept, uint64_t round,
                        struct message_place next)
 {
     write_message(&delivery->queue, &kept->message, kept->lacks_text ? FROM_KEPT_GAP : FROM_KEPT, round,
-                  kept->place);
+                  kept->stamp);
     count_logged(delivery, &kept->message, next);
 }
 
@@ -139,7 +139,7 @@ void delivery_stop_waiting(struct delivery *delivery)
 
 /* ---- who gets the first message ------------------------------------------------------------------ */
 
-static bool have_same_channel(const struct published *one, const struct published *other)
+bool delivery_have_same_channel(const struct published *one, const struct published *other)
 {
     return one->kind == other->kind && one->channel.size == other->channel.size &&
            memcmp(one->channel.bytes, other->channel.bytes, one->channel.size) == 0;
@@ -217,17 +217,17 @@ static void begin_run(struct delivery *delivery, const struct channel_table *tab
     const struct head head = read_head(front);
     const bool may_go_on =
         delivery->targets_count <= 1 && delivery->additions == table->additions && head.source != FROM_GAP;
-    delivery->run.last = head.place;
+    delivery->run.last = head.stamp.place;
     while (may_go_on && bytes < byte_buffer_size(&delivery->queue)) {
         const size_t size = read_message(front + bytes, &next);
         const struct head other = read_head(front + bytes);
-        if (bytes + size + count * extra > RUN_BYTES_MAX || !have_same_channel(&first, &next) ||
+        if (bytes + size + count * extra > RUN_BYTES_MAX || !delivery_have_same_channel(&first, &next) ||
             other.source != head.source || other.number != head.number) {
             break;
         }
         bytes += size;
         count++;
-        delivery->run.last = other.place;
+        delivery->run.last = other.stamp.place;
     }
     delivery->run.count = count;
     delivery->run.bytes = bytes;
@@ -244,7 +244,7 @@ static void end_run(struct delivery *delivery, struct channel_table *table)
     if (keeps_targets) {
         (void)read_message(front, &first);
         (void)read_message(front + delivery->run.bytes, &next);
-        keeps_targets = have_same_channel(&first, &next);
+        keeps_targets = delivery_have_same_channel(&first, &next);
     }
     if (!keeps_targets) {
         drop_targets(delivery, table);
@@ -330,7 +330,7 @@ void delivery_write(const struct handout *handout, bool with_places, struct repl
     for (uint32_t i = 0; i < handout->count; i++) {
         struct published message;
         if (with_places) {
-            frame_write_place(reply->out, (struct place_note){read_head(at).place, subscription});
+            frame_write_place(reply->out, (struct place_note){read_head(at).stamp, subscription});
         }
         at += read_message(at, &message);
         delivery_write_message(&message, to->kind == CHANNEL_PATTERN ? to : NULL, reply);

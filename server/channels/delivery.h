@@ -23,7 +23,7 @@ struct published {
 
 struct kept_message {
     struct published message;
-    struct message_place place;
+    struct message_stamp stamp;
     bool lacks_text; /* it was too large */
 };
 
@@ -74,7 +74,7 @@ void delivery_add(struct delivery *delivery, const struct published *message);
 void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms);
 /* From the entry that is being applied: it is never held. `index`: as in struct handout. */
 void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index,
-                         struct message_place place);
+                         struct message_stamp stamp);
 /* One that was handed out before. All that are added together have the same `round`. `next`: the place of
  * the next new one. */
 void delivery_add_kept(struct delivery *delivery, const struct kept_message *kept, uint64_t round,
@@ -92,6 +92,8 @@ void delivery_write(const struct handout *handout, bool with_places, struct repl
 /* The same for one message. `pattern`: NULL for a subscriber of the channel itself. */
 void delivery_write_message(const struct published *message, const struct channel *pattern,
                             struct reply *reply);
+
+bool delivery_have_same_channel(const struct published *one, const struct published *other);
 
 static inline bool delivery_awaits_entry(const struct delivery *delivery)
 {

@@ -10,7 +10,7 @@ enum {
 
 /* Before channel and text. */
 struct head {
-    struct message_place place;
+    struct message_stamp stamp;
     uint32_t channel_size, text_size;
     uint8_t kind, lacks_text;
     uint64_t added_ms;
@@ -31,7 +31,7 @@ static size_t size_of(struct head head)
 static void drop_first(struct kept_messages *kept)
 {
     const struct head head = read_head(kept, 0);
-    kept->first = message_place_after(head.place);
+    kept->first = message_place_after(head.stamp.place);
     byte_buffer_consume(&kept->bytes, size_of(head));
 }
 
@@ -42,10 +42,10 @@ void kept_messages_restart(struct kept_messages *kept, struct message_place firs
 }
 
 void kept_messages_add(struct kept_messages *kept, const struct published *message,
-                       struct message_place place, uint64_t now_ms, size_t bytes_max)
+                       struct message_stamp stamp, uint64_t now_ms, size_t bytes_max)
 {
     const bool is_large = message->text.size > bytes_max / LARGE_PARTS;
-    const struct head head = {.place = place,
+    const struct head head = {.stamp = stamp,
                               .channel_size = (uint32_t)message->channel.size,
                               .text_size = is_large ? 0 : (uint32_t)message->text.size,
                               .kind = (uint8_t)message->kind,
@@ -86,7 +86,7 @@ bool kept_messages_next(const struct kept_messages *kept, size_t *at, struct kep
     *next = (struct kept_message){.message = {(enum channel_kind)head.kind,
                                               {channel, head.channel_size},
                                               {channel + head.channel_size, head.text_size}},
-                                  .place = head.place,
+                                  .stamp = head.stamp,
                                   .lacks_text = head.lacks_text != 0};
     *at += size_of(head);
     return true;

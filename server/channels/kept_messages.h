@@ -16,7 +16,7 @@ struct kept_messages {
 void kept_messages_restart(struct kept_messages *kept, struct message_place first);
 /* Copies it. The oldest ones make room. */
 void kept_messages_add(struct kept_messages *kept, const struct published *message,
-                       struct message_place place, uint64_t now_ms, size_t bytes_max);
+                       struct message_stamp stamp, uint64_t now_ms, size_t bytes_max);
 void kept_messages_drop_old(struct kept_messages *kept, uint64_t now_ms);
 uint64_t kept_messages_deadline_ms(const struct kept_messages *kept);
 /* Begin with *at = 0. False: there are no more. */

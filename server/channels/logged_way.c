@@ -5,11 +5,6 @@
 #include "gateway_table.h"
 #include "rules.h"
 
-static bool has_gateways(const struct replica *replica)
-{
-    return !TAILQ_EMPTY(&replica->gateways->gateways);
-}
-
 static bool may_lack_subscriptions(const struct replica *replica)
 {
     const struct relay *relay = &replica->channels->relay;
@@ -37,16 +32,49 @@ static void look(struct replica *replica)
     channels->looked_ms = replica->now_ms;
 }
 
+static bool is_in_force(const struct replica *replica)
+{
+    return gateway_table_has_any(replica->gateways) &&
+           rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_LONE_MESSAGES;
+}
+
+bool logged_way_expects_gateways(const struct replica *replica)
+{
+    return replica->now_ms < replica->channels->relay.expects_gateways_until_ms;
+}
+
 bool logged_way_is_needed(struct replica *replica, const struct published *message)
 {
-    const struct channels *channels = replica->channels;
-    if (!has_gateways(replica) || rules_in_force(replica) < COMMAND_RULES_VERSION_OF_LONE_MESSAGES) {
+    if (!is_in_force(replica)) {
         return false;
     }
     look(replica);
-    return replica->now_ms < channels->relay.expects_gateways_until_ms ||
-           (channels->table.gateway_interests_count > 0 &&
+    return logged_way_expects_gateways(replica) ||
+           (replica->channels->table.gateway_interests_count > 0 &&
             (message == NULL || channels_may_reach_gateway(replica, message)));
+}
+
+/* What this node has yet to hand out must not be overtaken. */
+bool logged_way_has_shortcut(struct replica *replica)
+{
+    const struct channels *channels = replica->channels;
+    if (!is_in_force(replica)) {
+        return false;
+    }
+    look(replica);
+    channels_follow_log(replica);
+    return !logged_way_expects_gateways(replica) && channels_have_room(replica) && !channels->relay.has_gap &&
+           delivery_is_empty(&channels->delivery) && !delivery_awaits_entry(&channels->delivery);
+}
+
+/* Only a leader knows that its table of gateways is the newest. */
+void logged_way_note_gateways_here(struct replica *replica, size_t count)
+{
+    const struct map_meta *meta = replica_can_propose(replica) ? map_get_meta(replica->map) : NULL;
+    if (meta != NULL && meta->applied_term == raft_get_term(replica->raft) &&
+        meta->applied_index >= raft_get_commit(replica->raft) && count == replica->gateways->by_id.count) {
+        replica->channels->relay.expects_gateways_until_ms = 0;
+    }
 }
 
 void logged_way_note_lost_gateway(struct replica *replica)
@@ -56,7 +84,7 @@ void logged_way_note_lost_gateway(struct replica *replica)
 
 void logged_way_end_turn(struct replica *replica)
 {
-    if (has_gateways(replica)) {
+    if (gateway_table_has_any(replica->gateways)) {
         look(replica);
     }
 }

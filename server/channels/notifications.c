@@ -23,9 +23,10 @@ void notifications_deinit(struct notifications *notifications)
     byte_buffer_deinit(&notifications->channel);
 }
 
-static void send(struct replica *replica, const struct published *message, bool is_new)
+static void send(struct replica *replica, const struct published *message, struct flight_id flight,
+                 bool is_new)
 {
-    channels_tell_here(replica, message, is_new);
+    channels_tell_here(replica, message, flight, is_new);
     map_add_work(replica->map, MESSAGE_WORK + message->channel.size + message->text.size);
 }
 
@@ -33,17 +34,21 @@ static void note_message(struct replica *replica, const struct command *command,
                          const struct argument *arguments)
 {
     struct relay *relay = &replica->channels->relay;
+    const struct lane_mark *mark = replica->notifications->mark;
     relay->message_index = map_get_meta(replica->map)->applied_index + 1;
     raft_await_commit(replica->raft, relay->message_index); /* followers may hold messages for it */
     send(replica, &(struct published){command_channel_kind(command), arguments[1], arguments[2]},
+         (struct flight_id){mark->flight, mark->gateway},
          replica->notifications->is_new && relay->message_index > relay->old_index);
 }
 
 /* An entry of a later term has taken the place of one that was in the log at the start. */
-void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events)
+void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events,
+                               const struct lane_mark *mark)
 {
     struct notifications *notifications = replica->notifications;
     const struct raft_entry_id old = notifications->last_at_start;
+    notifications->mark = mark;
     notifications->is_new = id.index > old.index || id.term > old.term;
     events->note_message =
         rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES ? note_message : NULL;
@@ -65,7 +70,8 @@ static void tell(struct replica *replica, const char *prefix, uint8_t database, 
     byte_buffer_append(channel, "__:", 3);
     byte_buffer_append(channel, end.bytes, end.size);
     const struct argument name = {byte_buffer_front(channel), byte_buffer_size(channel)};
-    send(replica, &(struct published){CHANNEL_PLAIN, name, message}, replica->notifications->is_new);
+    send(replica, &(struct published){CHANNEL_PLAIN, name, message}, (struct flight_id){0},
+         replica->notifications->is_new);
     byte_buffer_consume(channel, name.size);
 }
 

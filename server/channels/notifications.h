@@ -8,11 +8,13 @@
 #define NOTIFICATIONS_H
 
 #include "key_events.h"
+#include "lane_mark.h"
 #include "raft.h"
 
 struct replica;
 
 struct notifications {
+    const struct lane_mark *mark;       /* of the command that is being applied */
     struct raft_entry_id last_at_start; /* of the log. Its events, and earlier ones, may have left before */
     bool is_new;                /* the entry that is being applied: it was not in the log at the start */
     struct byte_buffer channel; /* room for a name */
@@ -22,7 +24,8 @@ struct notifications {
 void notifications_start(struct replica *replica, struct raft_entry_id last);
 void notifications_deinit(struct notifications *notifications);
 /* Says in the record which ones are wanted of this entry. */
-void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events);
+void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events,
+                               const struct lane_mark *mark);
 /* True: the next command waits for a later turn. This limits the backlog that SUBSCRIBE and new messages
  * wait behind. */
 bool notifications_are_far_behind(const struct replica *replica);

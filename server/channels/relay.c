@@ -14,7 +14,8 @@
  * A publisher is answered in the same way, when the members that its message went to have acknowledged it. So
  * no later message overtakes it. For a message in the log, all members get an AFTER with the entry's index.
  * Otherwise one that applies it late would hand it to somebody who has subscribed after the answer. A change
- * of users is announced in the same way, so no later message reaches a subscriber who has lost his rights.
+ * of users is announced in the same way, so no later message reaches a subscriber who has lost his rights, or
+ * comes from such a publisher.
  *
  * A session ends when a connection breaks, a frame is missing, or an answer is overdue. Both sides forget all
  * of it. Either begins the next one, with a higher number; a higher number than its own makes the other side
@@ -83,6 +84,26 @@ static void say_all_interest(const struct replica *replica, struct relay_link *l
     }
 }
 
+static void say_index(const struct replica *replica, struct relay_link *link, uint64_t index,
+                      bool is_of_users)
+{
+    uint8_t bytes[sizeof index];
+    if (link->keeps_order && link->now.after < index) {
+        link->now.after = index;
+        storage_put_u64(bytes, index);
+        relay_say(replica, link,
+                  &(struct channels_record){
+                      .type = CHANNELS_RECORD_AFTER, .name = {bytes, sizeof bytes}, .number = is_of_users});
+    }
+}
+
+/* What this node has applied stays ahead of what it publishes afterwards. */
+static void say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link)
+{
+    say_index(replica, link, relay->users_index, true);
+    say_index(replica, link, relay->message_index, false);
+}
+
 static void tell_all_interest(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
     for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
@@ -93,6 +114,7 @@ static void tell_all_interest(const struct replica *replica, struct relay *relay
             }
         }
     }
+    say_index(replica, link, relay->users_index, true); /* before it sends any message */
     relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_TOLD});
     mark_as_needed(relay, link);
     link->now.asked = link->now.last;
@@ -119,18 +141,6 @@ void relay_tell_of_lost_gateway(struct replica *replica, struct relay *relay)
         if (relay->links[i].now.is_open && relay->links[i].knows_gateways) {
             relay_say(replica, &relay->links[i], &(struct channels_record){.type = CHANNELS_RECORD_LOST});
         }
-    }
-}
-
-/* What this node has applied stays ahead of what it publishes afterwards. */
-static void say_after(const struct replica *replica, const struct relay *relay, struct relay_link *link)
-{
-    uint8_t index[sizeof(uint64_t)];
-    if (link->keeps_order && link->now.after < relay->message_index) {
-        link->now.after = relay->message_index;
-        storage_put_u64(index, relay->message_index);
-        relay_say(replica, link,
-                  &(struct channels_record){.type = CHANNELS_RECORD_AFTER, .name = {index, sizeof index}});
     }
 }
 
@@ -247,8 +257,13 @@ static void take_missed(const struct replica *replica, struct relay *relay,
 
 /* A node that has just started may be far behind, and nobody here waits for those messages. But it must not
  * judge its subscribers by old users. */
-static void take_after(struct relay *relay, uint64_t index)
+static void take_after(struct relay *relay, const struct channels_record *record)
 {
+    const uint64_t index = storage_get_u64(record->name.bytes);
+    if (record->number != 0) {
+        relay->has_users = true;
+        relay->awaited_users_index = max_u64(relay->awaited_users_index, index);
+    }
     const bool has_begun = relay->confirmed != 0 || relay->delivery->added != 0;
     if (!has_begun) {
         relay->old_index = max_u64(relay->old_index, index);
@@ -285,7 +300,7 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
         take_missed(replica, relay, record);
         break;
     case CHANNELS_RECORD_AFTER:
-        take_after(relay, storage_get_u64(record->name.bytes));
+        take_after(relay, record);
         break;
     case CHANNELS_RECORD_OPEN:
         break;

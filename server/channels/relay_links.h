@@ -63,7 +63,8 @@ struct relay {
     uint64_t changes;       /* since the start: of this node's subscriptions, and each of its messages */
     uint64_t published;     /* the last of them that was a message for the bus; 0: none was */
     uint64_t message_index; /* the last entry with a message or new users that this node has applied */
-    bool has_users;     /* they were ever changed, so any entry that is missing here may take rights away */
+    bool has_users; /* they were ever changed, so any entry that is missing here may take rights away */
+    uint64_t users_index, awaited_users_index; /* of their last change: as applied here; as members tell */
     uint64_t old_index; /* the messages of entries up to this one are older than all subscriptions here */
     uint64_t confirmed; /* all members that are awaited know the changes up to this one */
     /* Any subscriber may have missed messages. Whoever dismisses them sets it back, before any further

@@ -181,7 +181,7 @@ static bool begin_commands(struct replica *replica, const struct raft_entry *ent
     map_begin_entry(replica->map, entry->id.index, entry->id.term, log_time_ms);
     raise_rules(replica, entry, header->rules_version);
     skips_begin_entry(replica, &application->commands, entry->id.index);
-    notifications_begin_entry(replica, entry->id, &application->events);
+    notifications_begin_entry(replica, entry->id, &application->events, &application->mark);
     application->events.listener = replica;
     feeding_follow(&application->events, replica->map);
     raft_payload_ref(entry->payload);

@@ -23,7 +23,9 @@ enum channels_record_type {
     CHANNELS_RECORD_MESSAGE = 5,  /* to kind and name, of `number` bytes */
     /* From BUS_PROTOCOL_VERSION_OF_ORDER on: */
     CHANNELS_RECORD_MISSED = 6, /* kind and name had a message `number` ms ago, which may not have come */
-    CHANNELS_RECORD_AFTER = 7,  /* later messages follow those of this log entry. `name`: its index, as u64 */
+    /* Later messages follow those of this log entry. `name`: its index, as u64. `number`: 1 if it changes
+     * users, which nodes before BUS_PROTOCOL_VERSION_OF_GATEWAYS neither say nor notice */
+    CHANNELS_RECORD_AFTER = 7,
     /* From BUS_PROTOCOL_VERSION_OF_GATEWAYS on, where INTEREST counts only the node's own clients: */
     CHANNELS_RECORD_GATEWAY = 8, /* the same as INTEREST, for those of the gateway in `text` */
     CHANNELS_RECORD_LOST = 9,    /* a gateway with subscribers has lost the sender */

@@ -27,8 +27,10 @@ enum {
     GATEWAY_NARROW_BYTES = 16 * 1024,       /* see FLIGHT_IS_NARROW */
     GATEWAY_SMALL_FLIGHT_BYTES = 32 * 1024, /* a larger one waits for FRAME_GO */
     GATEWAY_FLIGHT_REQUESTS_MAX = 4096,
-    GATEWAY_KEPT_BYTES_MAX = 64 << 20, /* of all replies that a node keeps */
-    GATEWAY_SERIALS = 1000000000,      /* a client's id ends with its serial number */
+    GATEWAY_FLIGHT_TRIES = 256, /* 2: flights are numbered in such steps. Those between are for repeats */
+    GATEWAY_SHORTCUT_BYTES_MAX = 128 * 1024, /* of a flight with FLIGHT_ONLY_PUBLISHES */
+    GATEWAY_KEPT_BYTES_MAX = 64 << 20,       /* of all replies that a node keeps */
+    GATEWAY_SERIALS = 1000000000,            /* a client's id ends with its serial number */
 };
 
 enum frame_kind {
@@ -55,6 +57,10 @@ enum frame_kind {
     /* 2, to the gateway: a struct message_place. Its subscribers have got all earlier messages, but for the
      * lanes that follow (u16 each) */
     FRAME_PLACE,
+    /* 2, to the gateway: struct frame_messages, then a FRAME_DATA for each subscriber. An empty one stands for
+     * the same bytes again. The frame's own lane is the publisher's, at its gateway */
+    FRAME_MESSAGES,
+    FRAME_RECEIPT, /* 2, to the node: the u64 `serial` of the last of those that had one */
 };
 
 /* Among the replies of a lane. Those with content have the form of a bulk string, but for NOTE_PLACE. */
@@ -92,10 +98,17 @@ struct lane_origin {
 } __attribute__((packed));
 
 struct place_note {
-    struct message_place place;
+    struct message_stamp stamp;
     /* Stands for the channel or pattern by which the next message comes. 0: no message follows, and the lane
      * has got all before that place. */
     uint32_t subscription;
+} __attribute__((packed));
+
+/* See server/session/lanes/shortcut.h. */
+struct frame_messages {
+    uint64_t serial; /* 0: the node wants no receipt */
+    uint64_t series; /* see seen_flights.h */
+    struct flight_id flight;
 } __attribute__((packed));
 
 struct frame_pong {
@@ -111,6 +124,7 @@ enum {
     FLIGHT_IS_NARROW = 4,
     FLIGHT_TAKES_MORE_STATE = 8, /* the gateway knows NOTE_MORE_STATE, which that of 0.4.0 does not */
     FLIGHT_PUTS_BACK = 16,       /* it returns what was popped for an application that has left */
+    FLIGHT_ONLY_PUBLISHES = 32,  /* 2: and it is no repeat. So it may take the shortcut */
 };
 
 struct frame_flight {

@@ -17,6 +17,17 @@ struct message_place {
     uint32_t number; /* among the messages of that entry */
 } __attribute__((packed));
 
+struct flight_id {
+    uint64_t number;
+    uint32_t gateway; /* 0: there is no flight */
+} __attribute__((packed));
+
+/* What a gateway has to know to pass on a message of the log once. */
+struct message_stamp {
+    struct message_place place;
+    struct flight_id flight; /* that has published it */
+} __attribute__((packed));
+
 static inline bool message_place_is_before(struct message_place one, struct message_place other)
 {
     return one.index != other.index ? one.index < other.index : one.number < other.number;

@@ -8,6 +8,7 @@ import pytest
 from gateways import Gateway, lossy_gateway
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, standalone, wait_until
+from resp import ConnectionLost, ErrorReply
 
 
 @pytest.fixture(scope="module", name="cluster")
@@ -71,6 +72,19 @@ def test_a_node_that_has_missed_a_password_reaches_no_clients_of_other_nodes():
             stranger.send("CLIENT", "KILL", "ID", number)
             behind.resume()
             assert stranger.read_reply() != 1 and owner.command("PING") == "PONG"
+
+
+def test_a_node_that_has_missed_a_password_lets_no_stranger_publish():
+    with Cluster(3, STEADY, plain=True) as cluster, standalone(cluster.wait_for_leader()) as owner, standalone(cluster.wait_for_leader()) as subscriber:
+        cluster.wait_until_all_follow()
+        behind = cluster.followers()[0]
+        subscriber.command("SUBSCRIBE", "orders")
+        behind.pause()
+        assert owner.pipeline([("SET", "pad", "x" * 1000000)] * 100 + [("CONFIG", "SET", "requirepass", "secret")]) == ["OK"] * 101
+        with standalone(behind) as stranger, contextlib.suppress(ConnectionLost):
+            behind.resume()
+            wait_until(lambda: isinstance(stranger.command("PUBLISH", "orders", "forged"), ErrorReply), 30, "a refusal", 0)
+        assert owner.command("PUBLISH", "orders", "true") == 1 and subscriber.read_reply()[2] == b"true"
 
 
 def test_a_setting_of_one_machine_names_its_node(cluster):

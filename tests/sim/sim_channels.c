@@ -40,7 +40,7 @@ struct message {
     uint64_t sent_us;
     uint64_t answered_us; /* 0: it is not acknowledged */
     bool is_refused;
-    bool is_from_outside;                    /* its node has not joined yet */
+    bool may_take_shortcut;                  /* then some get it before its place in the log */
     bool is_in_log;                          /* while the run lasts: for certain */
     const struct subscription *was_late_for; /* then it must not be acknowledged */
     int64_t receivers;                       /* that PUBLISH has answered */
@@ -98,7 +98,8 @@ static bool is_for(uint32_t topic, const struct message *message)
 static bool may_be_in_log(const struct message *message)
 {
     const struct sim_knobs *knobs = &message->connection->sim->knobs;
-    return message->is_in_log || knobs->gateway_percent > 0 || knobs->gateway_clients > 0;
+    return message->is_in_log || knobs->gateway_percent > 0 || knobs->gateway_chat > 0 ||
+           knobs->gateway_clients > 0;
 }
 
 /* When it is calm, with members only. */
@@ -164,7 +165,8 @@ static void check_order(struct subscriber *subscriber, const struct subscription
     subscriber->last =
         sim_grow_to(subscriber->last, publisher, &subscriber->last_count, sizeof *subscriber->last);
     struct last_messages *last = &subscriber->last[publisher];
-    const uint32_t latest = message->is_in_log || is_calm ? last->any : last->of_bus;
+    const uint32_t latest =
+        message->is_in_log || message->may_take_shortcut || is_calm ? last->any : last->of_bus;
     if (number < latest) {
         if (!may_be_in_log(message) || message->answered_us != 0) {
             fail(sim, subscription, number, "comes behind a later one");
@@ -300,17 +302,24 @@ static uint32_t add_message(struct sim_caller *publisher, uint32_t first, uint64
     const uint32_t number = (uint32_t)channels->count;
     channels->messages =
         sim_grow(channels->messages, channels->count++, &channels->capacity, sizeof *channels->messages);
-    channels->messages[number] = (struct message){
-        .connection = publisher->connection,
-        .channel = (uint32_t)channel,
-        .first = first == 0 ? number : first,
-        .is_in_log = publisher->connection->gateway != NULL,
-        .is_from_outside =
-            sim_node_raft(publisher->connection->node) == NULL ||
-            map_get_meta(replica_map(publisher->connection->node->replica))->applied_index == 0,
-        .sent_us = publisher->sim->now_us};
+    channels->messages[number] = (struct message){.connection = publisher->connection,
+                                                  .channel = (uint32_t)channel,
+                                                  .first = first == 0 ? number : first,
+                                                  .sent_us = publisher->sim->now_us};
     publisher->sim->counts.commands++;
     return number;
+}
+
+/* As libraries send it. An inline command takes no shortcut. */
+static void send_alone(struct sim_caller *publisher, uint32_t number)
+{
+    struct message *message = &publisher->sim->channels->messages[number];
+    char digits[NUMBER_TEXT_BYTES_MAX];
+    const struct argument words[] = {argument_of_text("PUBLISH"),
+                                     argument_of_text(TOPIC_ROWS[message->channel].name),
+                                     {(const uint8_t *)digits, number_write_uint64(digits, number)}};
+    message->may_take_shortcut = publisher->connection->gateway != NULL;
+    sim_caller_send_words(publisher, number, words, sizeof words / sizeof *words);
 }
 
 static void publish(struct sim_caller *publisher)
@@ -323,7 +332,7 @@ static void publish(struct sim_caller *publisher)
             sim_caller_send(publisher, SIM_CALLER_IGNORED,
                             "INCR w"); /* the message takes a place behind it */
         }
-        sim_caller_send(publisher, first, "PUBLISH n%" PRIu64 " %" PRIu32, channel, first);
+        send_alone(publisher, first);
         return;
     }
     const uint32_t second = add_message(publisher, first, other);
@@ -421,7 +430,7 @@ static void check_gap_behind_gateway(struct sim *sim, const struct subscription 
         is_due |=
             got->connection == message->connection ? got > message : got->sent_us > message->answered_us;
     }
-    if (is_due && (message->is_in_log || !message->is_from_outside)) {
+    if (is_due) {
         fail(sim, subscription, number, "is missing behind a gateway");
     }
 }
@@ -469,7 +478,8 @@ static void check_order_of_log(struct sim *sim, const struct subscription *one, 
 {
     memset(places, 0, sim->channels->count * sizeof *places);
     for (size_t i = 0; i < one->count; i++) {
-        places[one->got[i]] = sim->channels->messages[one->got[i]].is_in_log ? i + 1 : 0;
+        const struct message *message = &sim->channels->messages[one->got[i]];
+        places[one->got[i]] = message->is_in_log && !message->may_take_shortcut ? i + 1 : 0;
     }
     for (const struct subscription *other = one->next; other != NULL; other = other->next) {
         size_t last = 0;
@@ -506,7 +516,7 @@ static void publish_last(struct sim *sim)
         while (!connect_somewhere(publisher)) {
         }
         const uint32_t number = add_message(publisher, 0, channel);
-        sim_caller_send(publisher, number, "PUBLISH n%" PRIu32 " %" PRIu32, channel, number);
+        send_alone(publisher, number);
     }
     sim_run_until(sim, sim->now_us + sim->knobs.election_timeout_ms * 1000);
     for (uint32_t number = first; number < channels->count; number++) {
@@ -586,6 +596,8 @@ void sim_channels_create(struct sim *sim)
     static const struct sim_caller_functions of_subscriber = {on_subscriber_answer, on_subscriber_end};
     static const struct sim_caller_functions of_publisher = {on_publisher_answer, NULL};
     struct sim_channels *channels = sim_keep(sim, sizeof *channels);
+    const struct sim_wishes wishes = {.way = sim->knobs.gateway_chat != 0 ? SIM_WAY_GATEWAY : SIM_WAY_ANY,
+                                      .takes_any_gateway = true};
     sim->channels = channels;
     channels->random.state = sim->seed * UINT64_C(0x94D049BB133111EB) + 13;
     channels->calm_us = UINT64_MAX;
@@ -596,14 +608,16 @@ void sim_channels_create(struct sim *sim)
         channels->subscribers[i].caller = (struct sim_caller){.sim = sim,
                                                               .random = &channels->random,
                                                               .functions = &of_subscriber,
-                                                              .wishes = {.takes_any_gateway = true},
+                                                              .wishes = wishes,
                                                               .owner = &channels->subscribers[i]};
     }
     for (uint32_t i = 0; i < PUBLISHERS; i++) {
-        channels->publishers[i] = (struct sim_caller){.sim = sim,
-                                                      .random = &channels->random,
-                                                      .functions = &of_publisher,
-                                                      .owner = &channels->publishers[i]};
+        channels->publishers[i] = (struct sim_caller){
+            .sim = sim,
+            .random = &channels->random,
+            .functions = &of_publisher,
+            .wishes = {.way = wishes.way, .takes_any_gateway = sim->knobs.gateway_chat != 0},
+            .owner = &channels->publishers[i]};
     }
 }
 

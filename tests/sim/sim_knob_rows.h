@@ -110,6 +110,7 @@ SIM_KNOB(eviction_policy, 7, 1, 7, 800, "of that cache, by enum eviction_policy"
 /* Messages. */
 SIM_KNOB(subscribers, 0, 1, 6, 150, "clients that subscribe to channels and patterns")
 SIM_KNOB(key_listeners, 0, 2, 3, 90, "clients that subscribe to all keyspace events")
+SIM_KNOB(gateway_chat, 0, 1, 1, 300, "1: those subscribers and their publishers are all behind gateways")
 SIM_KNOB(publish_ms, 100, 10, 1000, 700, "mean pause of a publisher, if there are subscribers")
 
 /* Client-side caching. */

@@ -62,6 +62,12 @@ static bool is_of_sentinel(const struct argument *channel)
     return false;
 }
 
+bool command_may_publish(const struct command_call *call)
+{
+    const struct argument *name = &call->arguments[1];
+    return name->size <= CHANNEL_NAME_BYTES_MAX && !is_of_sentinel(name);
+}
+
 void command_publish(struct command_context *context)
 {
     const enum channel_kind kind = command_channel_kind(context->command);

@@ -3,7 +3,7 @@
 #ifndef COMMANDS_PUBSUB_H
 #define COMMANDS_PUBSUB_H
 
-#include "command.h"
+#include "command_call.h"
 
 /* Each kind has names of its own. The numbers travel between members. */
 enum channel_kind { CHANNEL_PLAIN, CHANNEL_PATTERN, CHANNEL_SHARD, CHANNEL_KINDS };
@@ -30,5 +30,7 @@ struct pubsub_functions {
 enum channel_kind command_channel_kind(const struct command *command);
 /* How many of its arguments, from the first on, are channels or patterns for which it takes a right. */
 uint32_t command_count_channels(const struct command *command, uint32_t arguments_count);
+/* Of a PUBLISH or SPUBLISH. True: the name of its channel is no reason to refuse it. */
+bool command_may_publish(const struct command_call *call);
 
 #endif

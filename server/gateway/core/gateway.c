@@ -38,6 +38,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->sending);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
+    seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
     return gateway;
 }
@@ -48,6 +49,7 @@ void gateway_destroy(struct gateway *gateway)
     while (!TAILQ_EMPTY(&gateway->all)) {
         lane_free(TAILQ_FIRST(&gateway->all));
     }
+    seen_flights_clear(&gateway->seen);
     resp_parser_deinit(&gateway->parser);
     free(gateway->slots);
     free(gateway);
@@ -127,6 +129,8 @@ static bool take_frame(struct gateway *gateway, struct frame frame)
         take_pong(gateway, frame.body);
     } else if (frame.kind == FRAME_PLACE) {
         return messages_take_place(gateway, frame.body);
+    } else if (frame.kind == FRAME_MESSAGES) {
+        return shortcut_take_messages(gateway, frame);
     } else if (frame.kind == FRAME_NODES) {
         char *line = allocate_copy(frame.body.bytes, frame.body.size);
         nodes_learn(gateway, line);
@@ -193,7 +197,7 @@ static void release_replies(struct gateway *gateway)
         struct lane_slot *slot = &gateway->slots[i];
         const bool is_awaited = slot->lane != NULL && flight_is_on(&slot->lane->flight) &&
                                 slot->lane->flight.head.number == slot->kept_flight;
-        if (slot->kept_flight != 0 && slot->kept_flight <= gateway->released_count && !is_awaited) {
+        if (slot->kept_flight != 0 && slot->kept_flight <= gateway->released_flight && !is_awaited) {
             list[count++] = (struct frame_release){slot->kept_flight, i};
             slot->kept_flight = 0;
         }
@@ -203,7 +207,7 @@ static void release_replies(struct gateway *gateway)
             count = 0;
         }
     }
-    gateway->released_count = gateway->flights_count;
+    gateway->released_flight = gateway->last_flight;
     gateway->release_ms = gateway->now_ms + RELEASE_MS;
 }
 
@@ -246,6 +250,7 @@ void gateway_end_turn(struct gateway *gateway)
     for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
         advance(gateway, lane);
     }
+    shortcut_send_receipt(gateway);
     if (gateway->life == GATEWAY_STOPS && TAILQ_EMPTY(&gateway->all) &&
         (gateway->node == NULL || gateway_is_attached(gateway))) {
         gateway->life = GATEWAY_HAS_LEFT;

@@ -114,6 +114,7 @@ static void end_request(struct gateway_lane *lane)
     byte_buffer_consume(&lane->input, request->size);
     flight->unanswered_bytes -= request->size;
     flight->answered_count++;
+    lane->repeat.count -= lane->repeat.count > 0;
     lane->waiting_since_ms = flight_is_on(flight) ? lane->gateway->now_ms : 0;
 }
 

@@ -11,6 +11,7 @@ static void check_requests(const struct gateway_lane *lane)
         assert((flight->requests[i].traits & REQUESTS_THAT_END_A_FLIGHT) == 0 || i + 1 == flight->head.count);
         bytes += flight->requests[i].size;
     }
+    assert(lane->repeat.count == 0 || lane->repeat.count == flight->head.count - flight->answered_count);
     assert(bytes == flight->unanswered_bytes && bytes <= byte_buffer_size(&lane->input));
     assert(flight->head.logged_count <= flight->head.count &&
            (flight->has_write || flight->head.logged_count == 0));
@@ -26,7 +27,7 @@ static void check_flight(const struct gateway_lane *lane)
         return;
     }
     assert((flight->stage == FLIGHT_IS_NEW) == (flight->head.number == 0));
-    assert(flight->head.number <= lane->gateway->flights_count);
+    assert(flight->head.number < lane->gateway->last_flight + GATEWAY_FLIGHT_TRIES);
     assert(flight->stage == FLIGHT_HAS_LEFT || flight->unsent_bytes == flight->head.bytes);
     if (flight_restores(flight)) {
         assert(flight->head.bytes == byte_buffer_size(&lane->restore) && !flight->has_write);
@@ -76,7 +77,7 @@ void gateway_check(const struct gateway *gateway)
     uint64_t slots_count = 0, clients = 0, memory_bytes = 0, promised_bytes = 0;
     check_nodes(gateway);
     assert(TAILQ_EMPTY(&gateway->due) && byte_buffer_size(&gateway->frames) == 0);
-    assert(gateway->released_count <= gateway->flights_count);
+    assert(gateway->released_flight <= gateway->last_flight);
     FOR_EACH_LANE (lane, gateway) {
         check_lane(lane);
         slots_count++;

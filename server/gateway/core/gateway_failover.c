@@ -39,6 +39,7 @@ void failover_begin(struct gateway *gateway)
 {
     assert(!gateway_is_attached(gateway));
     byte_buffer_deinit(&gateway->frames);
+    gateway->receipt = 0;
     failover_flush_caches(gateway);
     FOR_EACH_LANE (lane, gateway) {
         messages_begin_failover(lane);
@@ -100,7 +101,8 @@ static void fail_request(struct gateway_lane *lane)
         return;
     }
     const unsigned traits = flight_next_traits(&lane->flight);
-    const bool is_in_doubt = lane->flight.stage == FLIGHT_HAS_LEFT && (traits & REQUEST_WRITES) != 0;
+    const bool is_in_doubt =
+        lane->repeat.count > 0 || (lane->flight.stage == FLIGHT_HAS_LEFT && (traits & REQUEST_WRITES) != 0);
     lane->gateway->numbers.unknown_total += is_in_doubt;
     lane->gateway->numbers.refused_total += !is_in_doubt && (traits & REQUEST_PREPARES) == 0;
     answer_or_fail(lane, is_in_doubt ? REPLY_UNKNOWN : REPLY_DOWN);
@@ -122,11 +124,15 @@ static bool can_go_on(const struct gateway_lane *lane)
 /* Only a cluster that knows the gateway can check a token, or go on with messages. */
 static bool needs_old_cluster(const struct gateway_lane *lane)
 {
-    return lane->messages.place.index != 0 || (lane->has_logged_in && byte_buffer_size(&lane->token) > 0);
+    return lane->messages.place.index != 0 || lane->repeat.count > 0 ||
+           (lane->has_logged_in && byte_buffer_size(&lane->token) > 0);
 }
 
 void failover_end(struct gateway *gateway, bool is_known)
 {
+    if (!is_known) {
+        seen_flights_clear(&gateway->seen);
+    }
     FOR_EACH_LANE (lane, gateway) {
         const struct flight *flight = &lane->flight;
         assert(lane->at_node == LANE_CLOSED && !flight_restores(flight));
@@ -137,6 +143,7 @@ void failover_end(struct gateway *gateway, bool is_known)
         if (!can_go_on(lane) || (!is_known && needs_old_cluster(lane))) {
             lane_drop(lane);
         }
+        shortcut_prepare_repeat(lane);
         if (gateway->node->level < GATEWAY_LEVEL) {
             messages_forget(lane);
         }

@@ -69,8 +69,18 @@ static struct flight_request describe(const struct gateway_lane *lane, size_t si
     return request;
 }
 
-static void add(struct flight *flight, struct flight_request request)
+static bool is_publish(const struct flight_request *request)
 {
+    return (request->traits & (REQUEST_PUBLISHES | REQUEST_IS_EXEC)) == REQUEST_PUBLISHES;
+}
+
+static void add(struct gateway_lane *lane, struct flight_request request)
+{
+    struct flight *flight = &lane->flight;
+    const bool only_publishes =
+        (flight->head.count == 0 ? lane->repeat.count == 0
+                                 : (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0) &&
+        is_publish(&request);
     assert(flight->stage == FLIGHT_IS_NEW && flight->answered_count == 0 && !flight_restores(flight));
     if ((request.traits & REQUEST_WRITES) != 0) {
         flight->has_write = true;
@@ -80,8 +90,10 @@ static void add(struct flight *flight, struct flight_request request)
     flight->requests = allocate_reserve(flight->requests, &flight->capacity, flight->head.count + 1,
                                         sizeof *flight->requests);
     flight->requests[flight->head.count++] = request;
-    flight->head.flags =
-        (request.traits & REQUEST_CHANGES_STATE) != 0 ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE : 0;
+    flight->head.flags = (request.traits & REQUEST_CHANGES_STATE) != 0
+                             ? FLIGHT_ASKS_STATE | FLIGHT_TAKES_MORE_STATE
+                         : only_publishes ? FLIGHT_ONLY_PUBLISHES
+                                          : 0;
     flight->unanswered_bytes = flight->unsent_bytes = flight->head.bytes += request.size;
 }
 
@@ -90,14 +102,17 @@ static void gather(struct gateway_lane *lane)
     struct flight *flight = &lane->flight;
     bool takes_writes = true;
     size_t size;
-    while (flight->head.count < GATEWAY_FLIGHT_REQUESTS_MAX && (size = parse_next(lane)) > 0) {
+    const uint32_t count_max = lane->repeat.count > 0 ? lane->repeat.count : GATEWAY_FLIGHT_REQUESTS_MAX;
+    while (flight->head.count < count_max && (size = parse_next(lane)) > 0) {
         const struct flight_request request = describe(lane, size);
-        if ((flight->head.count > 0 && flight->head.bytes + size > FLIGHT_BYTES_MAX) ||
+        const size_t bytes_max =
+            (flight->head.flags & FLIGHT_ONLY_PUBLISHES) != 0 ? GATEWAY_SHORTCUT_BYTES_MAX : FLIGHT_BYTES_MAX;
+        if ((flight->head.count > 0 && flight->head.bytes + size > bytes_max) ||
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
         }
-        add(flight, request);
+        add(lane, request);
         if ((request.traits & REQUESTS_THAT_END_A_FLIGHT) != 0) {
             return;
         }
@@ -200,7 +215,9 @@ static void announce(struct gateway_lane *lane)
     struct gateway *gateway = lane->gateway;
     struct flight *flight = &lane->flight;
     assert(lane->at_node == LANE_OPEN && flight_is_on(flight) && flight->unsent_bytes == flight->head.bytes);
-    flight->head.number = ++gateway->flights_count;
+    const bool repeats = lane->repeat.count > 0 && !flight_restores(flight);
+    gateway->last_flight += repeats ? 0 : GATEWAY_FLIGHT_TRIES;
+    flight->head.number = repeats ? lane->repeat.number : gateway->last_flight;
     if ((flight_next_traits(flight) & REQUEST_BLOCKS) != 0) {
         flight->head.waited_ms = (uint32_t)min_u64(gateway->now_ms - lane->waiting_since_ms, UINT32_MAX);
     }

@@ -5,6 +5,7 @@
 #include "gateway.h"
 #include "reply_scanner.h"
 #include "request_traits.h"
+#include "seen_flights.h"
 #include "subscription_set.h"
 
 #include <assert.h>
@@ -72,7 +73,12 @@ struct gateway_lane {
 
     struct flight flight;
     struct byte_buffer restore; /* the requests of a flight that restores */
-    uint64_t waiting_since_ms;  /* of its first unanswered request; 0: it has none */
+    /* Its first so many requests may have taken the shortcut, and are the flight of this number. */
+    struct {
+        uint32_t count;
+        uint64_t number;
+    } repeat;
+    uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
 
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
@@ -173,7 +179,9 @@ struct gateway {
     uint64_t woken_ms;    /* when this process last went on after it stood still */
     struct gateway_probe probe;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
-    uint64_t flights_count, released_count;  /* the second is what the first was at the last release */
+    uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
+    struct seen_flights seen;
+    uint64_t receipt;          /* that the node is owed; 0: none */
     struct byte_buffer frames; /* for the node, and not packed into a request yet; none after a turn */
     enum { GATEWAY_RUNS, GATEWAY_STOPS, GATEWAY_HAS_LEFT } life;
 
@@ -298,6 +306,14 @@ void messages_begin_failover(struct gateway_lane *lane);
 /* It has been without a node for so long that it may have missed some. */
 bool messages_are_lost(const struct gateway_lane *lane);
 void messages_forget(struct gateway_lane *lane);
+
+/* ---- gateway_shortcut.c ---- */
+
+/* A FRAME_MESSAGES. False: it is broken. */
+bool shortcut_take_messages(struct gateway *gateway, struct frame frame);
+void shortcut_send_receipt(struct gateway *gateway);
+/* Before the lane's flight is dropped, to be sent again. */
+void shortcut_prepare_repeat(struct gateway_lane *lane);
 
 /* ---- gateway_probe.c ---- */
 

@@ -22,7 +22,7 @@ void messages_take_note(struct gateway_lane *lane, struct argument note)
     memcpy(&messages->next, note.bytes + 1, sizeof messages->next);
     if (messages->next.subscription == 0) {
         messages->is_unsure |= lane->whole_bytes > 0;
-        move_to(messages, messages->next.place);
+        move_to(messages, messages->next.stamp.place);
     }
 }
 
@@ -41,18 +41,18 @@ bool messages_is_new(struct gateway_lane *lane)
     struct lane_messages *messages = &lane->messages;
     const struct place_note note = messages->next;
     messages->next.subscription = 0;
-    if (message_place_is_before(note.place, messages->place)) {
+    if (message_place_is_before(note.stamp.place, messages->place)) {
         return false;
     }
-    if (message_place_is_before(messages->place, note.place)) {
-        move_to(messages, note.place);
+    if (message_place_is_before(messages->place, note.stamp.place)) {
+        move_to(messages, note.stamp.place);
         messages->may_repeat = false;
     } else if (messages->may_repeat && has_passed(messages, note.subscription)) {
         return false;
     }
     byte_buffer_append(&messages->passed, &(uint32_t){note.subscription}, sizeof(uint32_t));
     messages->is_unsure |= lane->whole_bytes > 0;
-    return true;
+    return !seen_flights_has(&lane->gateway->seen, note.stamp.flight);
 }
 
 bool messages_take_place(struct gateway *gateway, struct argument body)

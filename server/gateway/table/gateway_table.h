@@ -92,4 +92,9 @@ void gateway_table_keep(struct gateway_table *table, const struct lane_mark *mar
 /* The last command of a flight was undone: a pop whose items went back. */
 void gateway_table_take_back(struct gateway_table *table, const struct lane_mark *mark);
 
+static inline bool gateway_table_has_any(const struct gateway_table *table)
+{
+    return !TAILQ_EMPTY(&table->gateways);
+}
+
 #endif

@@ -6,8 +6,10 @@
 #include "lane_state.h"
 #include "logged_way.h"
 #include "minimum.h"
-#include "replica_state.h"
+#include "node_lane.h"
 #include "request_sizes.h"
+#include "resuming.h"
+#include "shortcut.h"
 #include "ticket_reports.h"
 
 #include <stdlib.h>
@@ -18,46 +20,6 @@ enum {
     LINK_OUTPUT_BYTES_MAX = 256 * 1024, /* then replies wait in their lanes */
     RESERVED_PARTS = 4,                 /* of request-memory: then flights wait in their gateways */
 };
-
-/* lanes_check() asserts what the comments say. */
-struct node_lane {
-    struct gateway_link *link;
-    struct replica_client *client; /* open; its marks have the link's gateway and generation */
-    struct frame_flight flight;
-    uint32_t missing_bytes;  /* of the flight */
-    uint32_t reserved_bytes; /* none, or all of the flight */
-    struct lane_login login; /* of the token that the gateway has */
-    bool restores;           /* its flight does, and is not answered yet */
-    size_t watched_bytes;    /* that the gateway has */
-    uint64_t credit_bytes;
-    uint64_t
-        narrow_bytes; /* that may still be sent under FLIGHT_IS_NARROW; without it, more than ever will */
-    struct byte_buffer input;
-    struct resp_parser parser;
-    char *refusal;              /* of the request that is being skipped; it is answered at its end */
-    bool is_held;               /* its client takes no input now */
-    bool is_ready;              /* it is in its link's list */
-    struct lane_list *waits_in; /* `held`; `asking`, before any byte of its flight; `ended`; NULL: none */
-    uint16_t number;            /* when it has ended, and has no client: what that had */
-    uint64_t ticket;
-    TAILQ_ENTRY(node_lane) of_ready, of_waiting;
-};
-
-static struct links *links_of(const struct gateway_link *link)
-{
-    return link->client->replica->sessions->links;
-}
-
-static void wait_in(struct node_lane *lane, struct lane_list *list)
-{
-    if (lane->waits_in != NULL) {
-        TAILQ_REMOVE(lane->waits_in, lane, of_waiting);
-    }
-    lane->waits_in = list;
-    if (list != NULL) {
-        TAILQ_INSERT_TAIL(list, lane, of_waiting);
-    }
-}
 
 void lanes_mark_ready(struct node_lane *lane)
 {
@@ -105,7 +67,7 @@ void lanes_admit(struct replica *replica)
              reserved + lane->flight.bytes <= replica_request_bytes_max(replica) / RESERVED_PARTS) &&
             replica_client_wants_input(replica, lane->client)) {
             reserve(lane, lane->flight.bytes);
-            wait_in(lane, NULL);
+            lane_wait_in(lane, NULL);
             send_signal(lane->link, FRAME_GO, lane->client->lane.mark.lane);
         }
     }
@@ -218,11 +180,17 @@ static void parse(struct node_lane *lane)
     byte_buffer_trim(&lane->input, IDLE_INPUT_BYTES);
 }
 
+void lanes_restart_parser(struct node_lane *lane)
+{
+    resp_parser_deinit(&lane->parser);
+    resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+}
+
 void lanes_parse_held(struct links *links)
 {
     struct node_lane *lane;
     while ((lane = TAILQ_FIRST(&links->held)) != NULL) {
-        wait_in(lane, NULL);
+        lane_wait_in(lane, NULL);
         parse(lane);
     }
 }
@@ -284,6 +252,7 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
         return false;
     }
     reserve(lane, 0);
+    shortcut_forget(lane);
     maybe_end_restoring(lane);
     lane->restores = (flight.flags & FLIGHT_RESTORES) != 0;
     if (lane->restores && lane->flight.number == 0) {
@@ -304,8 +273,14 @@ static bool begin_flight(struct node_lane *lane, struct argument body)
     client->lane.waited_ms = flight.waited_ms;
     client->lane.puts_back = (flight.flags & FLIGHT_PUTS_BACK) != 0;
     client->lane.may_return_job = client->has_hung_up || client->lane.puts_back;
-    wait_in(lane, flight.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? &links_of(lane->link)->asking : NULL);
+    lane_wait_in(lane, flight.bytes > GATEWAY_SMALL_FLIGHT_BYTES ? &links_of(lane->link)->asking : NULL);
     return true;
+}
+
+static bool may_take_shortcut(const struct frame_flight *flight)
+{
+    return (flight->flags & (FLIGHT_ONLY_PUBLISHES | FLIGHT_RESTORES)) == FLIGHT_ONLY_PUBLISHES &&
+           flight->bytes <= GATEWAY_SHORTCUT_BYTES_MAX && flight->count > 0;
 }
 
 static bool take_data(struct node_lane *lane, struct argument data)
@@ -316,7 +291,10 @@ static bool take_data(struct node_lane *lane, struct argument data)
     lane->missing_bytes -= (uint32_t)data.size;
     lane->client->info.last_command_ms = lane->client->replica->now_ms;
     byte_buffer_append(&lane->input, data.bytes, data.size);
-    parse(lane);
+    if (!may_take_shortcut(&lane->flight) ||
+        (data.size > 0 && lane->missing_bytes == 0 && !shortcut_holds(lane))) {
+        parse(lane);
+    }
     return true;
 }
 
@@ -351,9 +329,10 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
 
 /* ---- replies ---- */
 
-static uint64_t allowed_bytes(const struct node_lane *lane)
+bool lanes_is_behind(const struct replica_client *client)
 {
-    return min_u64(lane->credit_bytes, lane->narrow_bytes);
+    return byte_buffer_size(&client->output) > 0 || client_mail_bytes(client) > 0 ||
+           byte_buffer_size(&client->held) > 0 || client->closing || !resuming_is_over(client);
 }
 
 /* Returns how many bytes are left. */
@@ -361,7 +340,8 @@ static size_t send_replies(struct node_lane *lane)
 {
     struct replica_client *client = lane->client;
     const struct byte_buffer *output = replica_client_output(client);
-    const size_t size = min_u64(min_u64(byte_buffer_size(output), allowed_bytes(lane)), GATEWAY_CHUNK_BYTES);
+    const size_t size =
+        min_u64(min_u64(byte_buffer_size(output), lane_allowed_bytes(lane)), GATEWAY_CHUNK_BYTES);
     if (size > 0) {
         frame_write(&lane->link->client->output, FRAME_DATA, client->lane.mark.lane,
                     byte_buffer_front(output), size);
@@ -408,6 +388,7 @@ static void flush(struct node_lane *lane)
     struct replica_client *client = lane->client;
     if (is_answered(lane)) {
         reserve(lane, 0);
+        shortcut_forget(lane);
         maybe_end_restoring(lane);
         lanes_maybe_send_state(lane);
     }
@@ -419,11 +400,11 @@ static void flush(struct node_lane *lane)
         replica_client_close(client->replica, client);
         return;
     }
-    if (left > 0 && allowed_bytes(lane) > 0) {
+    if (left > 0 && lane_allowed_bytes(lane) > 0) {
         lanes_mark_ready(lane);
     }
     if (lane->is_held && replica_client_wants_input(client->replica, client)) {
-        wait_in(lane, &links_of(lane->link)->held);
+        lane_wait_in(lane, &links_of(lane->link)->held);
     }
 }
 
@@ -445,7 +426,7 @@ static void finish(struct node_lane *lane)
 {
     send_signal(lane->link, FRAME_CLOSE, lane->number);
     links_of(lane->link)->lanes_count--;
-    wait_in(lane, NULL);
+    lane_wait_in(lane, NULL);
     free(lane);
 }
 
@@ -494,8 +475,9 @@ void lanes_free(struct node_lane *lane)
     if (lane->is_ready) {
         TAILQ_REMOVE(&link->ready, lane, of_ready);
     }
-    wait_in(lane, &link->ended);
+    lane_wait_in(lane, &link->ended);
     reserve(lane, 0);
+    shortcut_forget(lane);
     resp_parser_deinit(&lane->parser);
     byte_buffer_deinit(&lane->input);
     free(lane->refusal);
@@ -536,6 +518,7 @@ static void check_lane(const struct node_lane *lane, const struct gateway_link *
     assert(lane->reserved_bytes == 0 || lane->reserved_bytes == lane->flight.bytes);
     assert(lane->waits_in != &links_of(link)->asking ||
            (lane->reserved_bytes == 0 && lane->missing_bytes == lane->flight.bytes));
+    assert((lane->waits_in == &links_of(link)->shortcut.waiting) == (lane->shortcut.serial != 0));
     assert(!lane->is_held || byte_buffer_size(&lane->input) > 0);
 }
 
@@ -554,8 +537,7 @@ void lanes_check(const struct replica *replica)
 {
     const struct links *links = replica->sessions->links;
     uint64_t lanes_count = 0, waiting_count = 0, reserved_bytes[2] = {0};
-    for (const struct gateway_link *link = LIST_FIRST(&links->all); link != NULL;
-         link = LIST_NEXT(link, of_all)) {
+    FOR_EACH_LINK (link, replica) {
         uint32_t ready_count = 0;
         assert(link->client->open && link->client->link == link && !client_is_lane(link->client));
         assert(link->is.id != 0 || link->lanes_capacity == 0);
@@ -577,7 +559,8 @@ void lanes_check(const struct replica *replica)
         lanes_count += count_waiting(&link->ended);
     }
     assert(lanes_count == links->lanes_count);
-    assert(waiting_count == count_waiting(&links->held) + count_waiting(&links->asking));
+    assert(waiting_count == count_waiting(&links->held) + count_waiting(&links->asking) +
+                                count_waiting(&links->shortcut.waiting));
     assert(reserved_bytes[0] == links->reserved_bytes[0] && reserved_bytes[1] == links->reserved_bytes[1]);
     gateway_table_check(replica->gateways);
 }

@@ -7,6 +7,7 @@
 #include "errands.h"
 #include "forwarding.h"
 #include "gateway_row.h"
+#include "logged_way.h"
 #include "membership.h"
 #include "minimum.h"
 #include "peers.h"
@@ -14,6 +15,7 @@
 #include "resuming.h"
 #include "rules.h"
 #include "sentinel.h"
+#include "shortcut.h"
 #include "snapshot.h"
 #include "storage_hash.h"
 #include "subscribers.h"
@@ -29,10 +31,6 @@ enum {
     SILENT_MS_MAX = 10 * 1000, /* of a gateway: then its workers get no more jobs */
     ERRANDS_MAX = 1000,        /* then releases are dropped */
 };
-
-#define FOR_EACH_LINK(link, replica)                                                                         \
-    for (struct gateway_link * (link) = LIST_FIRST(&(replica)->sessions->links->all); (link) != NULL;        \
-         (link) = LIST_NEXT(link, of_all))
 
 /* Returns the number of its errand. */
 static uint64_t change_table(const struct gateway_link *link, enum gateway_change kind, struct argument more)
@@ -146,12 +144,6 @@ static uint32_t hash_logins(const struct replica *replica)
     return (uint16_t)storage_hash_key(of_users, password.bytes, password.size) + 1u;
 }
 
-static bool is_behind(const struct replica_client *client)
-{
-    return byte_buffer_size(&client->output) > 0 || client_mail_bytes(client) > 0 ||
-           byte_buffer_size(&client->held) > 0 || client->closing || !resuming_is_over(client);
-}
-
 /* Otherwise a subscriber who gets no messages would go on from a place that no node has kept. */
 static void maybe_send_place(struct gateway_link *link)
 {
@@ -163,7 +155,8 @@ static void maybe_send_place(struct gateway_link *link)
         return;
     }
     FOR_EACH_CLIENT (client, replica) {
-        if (client->lane.link == link->client && client->subscribers->uses_channels && is_behind(client)) {
+        if (client->lane.link == link->client && client->subscribers->uses_channels &&
+            lanes_is_behind(client)) {
             byte_buffer_append(&behind, &(uint16_t){client->lane.mark.lane}, sizeof(uint16_t));
         }
     }
@@ -197,8 +190,20 @@ static void maybe_send_pong(struct gateway_link *link)
 
 /* ---- frames ---- */
 
+static bool has_resuming_lane(const struct gateway_link *link)
+{
+    FOR_EACH_CLIENT (client, link->client->replica) {
+        if (client->lane.link == link->client && !resuming_is_over(client)) {
+            return true;
+        }
+    }
+    return false;
+}
+
+/* The gateway has opened all its lanes before its first ping. */
 static void take_ping(struct gateway_link *link, struct argument body)
 {
+    link->is_complete = link->is_complete || !has_resuming_lane(link);
     const bool is_locked_out = body.size > 0 && body.bytes[0] != 0;
     if (is_locked_out && !link->is_locked_out) {
         replica_log(link->client->replica, REPLICA_LOG_WARNING, "gateway-locked-out",
@@ -220,6 +225,8 @@ static bool take_frame(struct gateway_link *link, struct frame frame)
         (void)change_table(link, GATEWAY_LEAVES, (struct argument){0});
     } else if (frame.kind == FRAME_PING) {
         take_ping(link, frame.body);
+    } else if (frame.kind == FRAME_RECEIPT) {
+        return shortcut_take_receipt(link, frame.body);
     } else {
         return lanes_take_frame(link, frame);
     }
@@ -289,6 +296,7 @@ static bool has_to_go(const struct replica *replica, const struct gateway_link *
 
 bool links_flush(struct replica *replica)
 {
+    size_t complete_count = 0;
     FOR_EACH_LINK (link, replica) {
         if (link->client->closing) {
             continue;
@@ -302,6 +310,10 @@ bool links_flush(struct replica *replica)
             follow_key(replica, link);
         }
         lanes_flush(link);
+        complete_count += link->is_complete && !link->client->closing;
+    }
+    if (logged_way_expects_gateways(replica)) {
+        logged_way_note_gateways_here(replica, complete_count);
     }
     lanes_admit(replica);
     return !LIST_EMPTY(&replica->sessions->links->all);
@@ -309,6 +321,7 @@ bool links_flush(struct replica *replica)
 
 static void tick(struct replica *replica)
 {
+    shortcut_tick(replica);
     lanes_parse_held(replica->sessions->links);
 }
 
@@ -326,6 +339,7 @@ static void start(struct replica *replica)
 {
     TAILQ_INIT(&replica->sessions->links->held);
     TAILQ_INIT(&replica->sessions->links->asking);
+    TAILQ_INIT(&replica->sessions->links->shortcut.waiting);
 }
 
 static void on_close(struct replica *replica, struct replica_client *client)
@@ -338,6 +352,7 @@ static void on_close(struct replica *replica, struct replica_client *client)
         return;
     }
     lanes_close_all(link);
+    shortcut_note_closed(link);
     if (links_are_taken(replica) &&
         gateway_table_admits(replica->gateways, &(struct lane_mark){.gateway = link->is.id,
                                                                     .generation = link->is.generation})) {
@@ -368,6 +383,8 @@ bool replica_has_locked_out_gateway(const struct replica *replica)
 
 const struct feature links_feature = {.node_bytes = sizeof(struct links),
                                       .start = start,
+                                      .destroy = shortcut_deinit,
+                                      .deadline_ms = shortcut_deadline_ms,
                                       .close = on_close,
                                       .tick = tick,
                                       .is_busy = is_busy,

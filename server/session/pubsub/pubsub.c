@@ -2,7 +2,7 @@
  *
  * They are local commands: any node runs them, when all earlier requests of the connection are answered.
  * - A message goes over the bus. Its reply waits until the nodes of its subscribers have it. But see
- *   logged_way.h.
+ *   logged_way.h and lanes/shortcut.h.
  * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
  * - In a transaction with writes, PUBLISH is in the log, and each node takes the message from there
  *   (notifications.h). The reply waits until all members know of the entry. By older rules
@@ -66,7 +66,8 @@ static void subscribe(struct command_context *context, enum channel_kind kind)
     struct reply reply = {&replies, client->info.protocol};
     const bool resumes = client->resuming->place.index != 0 && !resuming_is_over(client);
     if (client->lane.takes_notes && !resumes) {
-        frame_write_place(&replies, (struct place_note){.place = channels_handed_place(client->replica)});
+        frame_write_place(&replies,
+                          (struct place_note){.stamp.place = channels_handed_place(client->replica)});
     }
     for (uint32_t i = 1; i < context->arguments_count; i++) {
         channels_subscribe(client->replica, subscriber, kind, context->arguments[i],
@@ -127,12 +128,25 @@ static uint64_t send_by_log(struct replica_client *client, const struct publishe
     return sent.receivers;
 }
 
+/* Its subscribers have it already. */
+static uint32_t count_shortcut(struct replica_client *client)
+{
+    const uint32_t count = client->lane.receivers[client->first_slot - client->lane.first_slot];
+    client->replica->channels->published_total++;
+    client->replica->sessions->subscribers->delivered_total += count;
+    return count;
+}
+
 static void publish(struct command_context *context, enum channel_kind kind)
 {
     struct replica_client *client = context->session.handle;
     struct replica *replica = client->replica;
     const struct published message = {kind, context->arguments[1], context->arguments[2]};
     client->subscribers->uses_channels = true; /* its next script waits for room */
+    if (client->lane.receivers != NULL) {
+        reply_integer(context->reply, count_shortcut(client));
+        return;
+    }
     if (context->read.can_wait) {
         struct byte_buffer *kept = &replica->sessions->subscribers->kept_back;
         const struct command_call call = command_call_of(context);

@@ -68,11 +68,6 @@ static bool dismiss(struct replica *replica, struct replica_client *client)
     return true;
 }
 
-static struct replica_client *client_of(const struct subscription *subscription)
-{
-    return ((struct client_subscribers *)subscription->subscriber)->client;
-}
-
 static uint32_t dismiss_all(struct replica *replica)
 {
     uint32_t count = 0;
@@ -87,7 +82,7 @@ static uint32_t dismiss_who_missed(struct replica *replica, const struct handout
     uint32_t count = 0;
     for (uint32_t i = 0; i < gap->to->here_count; i++) {
         const struct subscription *subscription = gap->to->here[i];
-        struct replica_client *client = client_of(subscription);
+        struct replica_client *client = subscribers_client_of(subscription);
         const bool has_missed = gap->source == FROM_GAP ? subscription->since_ms <= gap->missed_ms
                                                         : resuming_takes(client->resuming, gap);
         count += has_missed && dismiss(replica, client);
@@ -112,7 +107,7 @@ static void hand_to_all(struct replica *replica, const struct handout *handout)
     struct subscribers *subscribers = replica->sessions->subscribers;
     struct parcel *parcels[4] = {NULL}; /* RESP2 and RESP3; the same with places */
     for (uint32_t i = 0; i < handout->to->here_count; i++) {
-        struct replica_client *client = client_of(handout->to->here[i]);
+        struct replica_client *client = subscribers_client_of(handout->to->here[i]);
         if (client->closing || handout->index <= handout->to->here[i]->since_index ||
             !resuming_takes(client->resuming, handout)) {
             continue;
@@ -243,9 +238,21 @@ static bool may_have_old_monitors(const struct replica *replica)
     return replica->has_monitors && channels->delivery.awaited_index > channels->relay.old_index;
 }
 
+/* Its publishers may have been let in by users or a password that are gone. */
+static bool lacks_users(const struct replica *replica)
+{
+    return replica->channels->relay.awaited_users_index > replica->channels->delivery.applied_index;
+}
+
+/* Such a node knows neither subscribers nor gateways. */
+static bool has_not_joined(const struct replica *replica)
+{
+    return replica->raft == NULL || map_get_meta(replica->map)->applied_index == 0;
+}
+
 bool subscribers_need_log(struct replica_client *client, uint64_t number, const struct command_call *call)
 {
-    return (call->command->flags & COMMAND_PUBLISHES) != 0 &&
+    return (call->command->flags & COMMAND_PUBLISHES) != 0 && client->lane.receivers == NULL &&
            (client_must_log(client, number) ||
             logged_way_is_needed(client->replica,
                                  &(struct published){command_channel_kind(call->command), call->arguments[1],
@@ -262,6 +269,10 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     if (!subscribes && client->mail != NULL && client->mail->gate != 0) {
         return true;
     }
+    if ((command->flags & COMMAND_PUBLISHES) != 0 && has_not_joined(replica)) {
+        replica->sessions->freshness.wants_to_know = replica->sessions->freshness.is_awaited = true;
+        return true;
+    }
     const bool may_publish =
         (command->flags & (COMMAND_PUBLISHES | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT)) != 0;
     if (may_publish && channels_share_is_used(replica, &client->subscribers->published)) {
@@ -270,7 +281,8 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
     }
     const bool listens = subscribes || client_info_is_subscriber(&client->info);
     if ((may_publish && waits_for_relayed(client, command, needs_log)) ||
-        (((listens && !client->info.is_sentinel) || (may_publish && may_have_old_monitors(replica))) &&
+        (((listens && !client->info.is_sentinel) ||
+          (may_publish && (may_have_old_monitors(replica) || lacks_users(replica)))) &&
          waits_for_entry(replica, client))) {
         return true;
     }
@@ -283,8 +295,9 @@ bool subscribers_hold(struct replica *replica, struct replica_client *client, co
 bool subscribers_lack_leader(const struct replica_client *client)
 {
     const struct channels *channels = client->replica->channels;
-    return client->subscribers->awaited_index > channels->delivery.applied_index &&
-           channels->relay.old_index > channels->delivery.applied_index;
+    return has_not_joined(client->replica) ||
+           (client->subscribers->awaited_index > channels->delivery.applied_index &&
+            channels->relay.old_index > channels->delivery.applied_index);
 }
 
 /* ---- the turn ------------------------------------------------------------------------------------ */

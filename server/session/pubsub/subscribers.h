@@ -32,6 +32,11 @@ struct client_subscribers {
     struct channels_share published;
 };
 
+static inline struct replica_client *subscribers_client_of(const struct subscription *subscription)
+{
+    return ((struct client_subscribers *)subscription->subscriber)->client;
+}
+
 /* Gives the client a mailbox, if it has none. */
 struct subscriber *subscribers_open(struct replica_client *client);
 /* After its subscriptions have changed. */

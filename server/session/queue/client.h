@@ -112,12 +112,13 @@ struct client_lane {
     uint64_t logged_end;         /* requests before this slot must go through the log */
     uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
     uint64_t ticket;             /* the number of its last blocking pop; 0: none */
-    bool is_unanswered;          /* it closes, and its blocking command gets no reply */
-    bool may_return_job;         /* it had left when this flight began, so no pause drops the flight */
-    bool puts_back;              /* FLIGHT_PUTS_BACK */
-    bool takes_notes;            /* of GATEWAY_LEVEL 2 */
-    struct lane_grants grants;   /* are on while its state is restored */
-    uint32_t waited_ms;          /* by its blocking command, at other nodes */
+    uint32_t *receivers;       /* of each message of its flight, if that has taken the shortcut; else NULL */
+    bool is_unanswered;        /* it closes, and its blocking command gets no reply */
+    bool may_return_job;       /* it had left when this flight began, so no pause drops the flight */
+    bool puts_back;            /* FLIGHT_PUTS_BACK */
+    bool takes_notes;          /* of GATEWAY_LEVEL 2 */
+    struct lane_grants grants; /* are on while its state is restored */
+    uint32_t waited_ms;        /* by its blocking command, at other nodes */
 };
 
 enum client_kind {
@@ -235,6 +236,7 @@ struct sessions {
     void (*end_lane_request)(struct node_lane *lane);
     bool (*take_request)(struct replica *replica, struct replica_client *client,
                          const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
+    bool (*would_begin)(struct replica_client *client, const struct command_call *call);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
     void (*end_with_error)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;

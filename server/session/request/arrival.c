@@ -117,6 +117,45 @@ static const char *refuse_sizes(const struct replica_client *client, struct comm
                                 has_inner || client->transaction.is_open, buffer);
 }
 
+/* Of a command that the client has the right to send. */
+static const char *find_objection(struct replica_client *client, const struct command_call *call,
+                                  char buffer[COMMAND_ERROR_BYTES_MAX])
+{
+    const struct command *command = call->command;
+    const struct argument *arguments = call->arguments;
+    const uint32_t count = call->count;
+    const char *error = NULL;
+    if (client->subscribers->uses_channels) {
+        error = subscribers_refuse(client, command, arguments, count, buffer);
+    }
+    if (error == NULL) {
+        error = client->transaction.is_open
+                    ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
+                    : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    }
+    if (error == NULL && (request_sizes_matter(command, arguments, count) || command->cost == COST_ONCE)) {
+        error = refuse_sizes(client, *call, buffer);
+    }
+    if (error == NULL && client->sentinel->wants_none) {
+        error = sentinel_access_refuses(client, command, arguments, count);
+    }
+    if (error == NULL && client->replica->options.busy_reply_ms != 0) {
+        error = scripting_refuses_as_busy(client, command, arguments, count);
+    }
+    if (error == NULL && is_too_much_to_gather(client, command)) {
+        error = ERROR_MAXMEMORY;
+    }
+    return error;
+}
+
+bool arrival_would_begin(struct replica_client *client, const struct command_call *call)
+{
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    return !client->transaction.is_open && find_objection(client, call, buffer) == NULL &&
+           (!client->access->is_limited ||
+            access_allows(client, call->command, call->arguments, call->count));
+}
+
 /* Why the command is neither carried out nor gathered: the text of an error, or NULL. */
 static const char *find_refusal(struct replica *replica, struct replica_client *client,
                                 const struct command *command, const struct argument *arguments,
@@ -127,25 +166,8 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
     }
     const char *error =
         !client->access->is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
-    if (error == NULL && client->subscribers->uses_channels) {
-        error = subscribers_refuse(client, command, arguments, count, buffer);
-    }
     if (error == NULL) {
-        error = client->transaction.is_open
-                    ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
-                    : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
-    }
-    if (error == NULL && (request_sizes_matter(command, arguments, count) || command->cost == COST_ONCE)) {
-        error = refuse_sizes(client, (struct command_call){command, arguments, count, 0}, buffer);
-    }
-    if (error == NULL && client->sentinel->wants_none) {
-        error = sentinel_access_refuses(client, command, arguments, count);
-    }
-    if (error == NULL && replica->options.busy_reply_ms != 0) {
-        error = scripting_refuses_as_busy(client, command, arguments, count);
-    }
-    if (error == NULL && is_too_much_to_gather(client, command)) {
-        error = ERROR_MAXMEMORY;
+        error = find_objection(client, &(struct command_call){command, arguments, count, 0}, buffer);
     }
     if (error != NULL && error != COMES_AGAIN) {
         note_rejected(replica, command, arguments, count);

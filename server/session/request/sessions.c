@@ -44,6 +44,7 @@ void sessions_start(struct replica *replica)
     sessions->lane_ready = lanes_mark_ready;
     sessions->end_lane_request = lanes_maybe_send_state;
     sessions->take_request = replica_client_large_request;
+    sessions->would_begin = arrival_would_begin;
     sessions->refuse_request = replica_client_refuse_request;
     sessions->end_with_error = replica_client_protocol_error;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);

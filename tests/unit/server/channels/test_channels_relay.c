@@ -181,12 +181,26 @@ static void who_was_confirmed_without_a_member_is_closed_when_that_has_published
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 7);
     struct cluster_node *away = cluster_follower(cluster, 0), *here = cluster_find_leader(cluster);
+    cluster_run(cluster, 500);
     cluster_isolate(cluster, away->id);
     struct cluster_client *client = subscriber_at(here);
     assert_string_equal(cluster_ask(away, "PUBLISH c m"), ":0\r\n");
     cluster_heal(cluster);
     cluster_run(cluster, 5000);
     assert_true(client->ended_by_node);
+    cluster_destroy(cluster);
+}
+
+static void a_node_that_has_applied_nothing_acknowledges_no_message(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 7);
+    struct cluster_node *away = cluster_follower(cluster, 0);
+    cluster_isolate(cluster, away->id);
+    assert_int_equal(map_get_meta(away->replica->map)->applied_index, 0);
+    assert_non_null(strstr(cluster_ask(away, "PUBLISH c m"), "-CLUSTERDOWN"));
+    cluster_heal(cluster);
+    assert_string_equal(cluster_ask(away, "PUBLISH c m"), ":0\r\n");
     cluster_destroy(cluster);
 }
 
@@ -574,6 +588,7 @@ int main(void)
         cmocka_unit_test(a_restart_disturbs_no_subscriber_of_other_nodes),
         cmocka_unit_test(who_may_have_missed_a_message_is_closed_and_nobody_else),
         cmocka_unit_test(who_was_confirmed_without_a_member_is_closed_when_that_has_published),
+        cmocka_unit_test(a_node_that_has_applied_nothing_acknowledges_no_message),
         cmocka_unit_test(only_the_subscribers_of_a_missed_message_are_closed),
         cmocka_unit_test(all_are_closed_if_too_many_channels_have_a_gap),
         cmocka_unit_test(a_gap_before_the_confirmation_closes_who_has_a_message),

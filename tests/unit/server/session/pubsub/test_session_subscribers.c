@@ -311,7 +311,8 @@ static void publish_does_not_wait_for_events_that_meet_many_patterns(void **stat
         (void)snprintf(line, sizeof line, "__keyspace@0__:item:%d", i);
         channels_tell_here(
             node->replica,
-            &(struct published){CHANNEL_PLAIN, argument_of_text(line), argument_of_text("set")}, true);
+            &(struct published){CHANNEL_PLAIN, argument_of_text(line), argument_of_text("set")},
+            (struct flight_id){0}, true);
     }
     replica_end_turn(node->replica);
     const struct argument words[] = {argument_of_text("PUBLISH"), argument_of_text("c"),
@@ -336,7 +337,7 @@ static void applying_does_not_wait_for_the_messages_of_the_bus(void **state)
         delivery_add(&node->replica->channels->delivery, &message);
     }
     node->replica->channels->is_behind = true;
-    channels_tell_here(node->replica, &message, true);
+    channels_tell_here(node->replica, &message, (struct flight_id){0}, true);
     assert_false(notifications_are_far_behind(node->replica));
     cluster_destroy(cluster);
 }
