@@ -1,4 +1,4 @@
-"""Three nodes of 256 MiB with default settings: no single request ends a node or unseats the leader.
+"""Three nodes of 256 MiB with default limits of memory: no single request ends a node or unseats the leader.
 
 KVD_TEST_PATTERNS: only those requests whose names match this regular expression. KVD_TEST_MEMORY_MIB: another size.
 """
@@ -20,6 +20,7 @@ from resp import Connection, ConnectionLost, ErrorReply, encode_command
 MEMORY_MIB = int(os.environ.get("KVD_TEST_MEMORY_MIB", "256"))
 WANTED = re.compile(os.environ.get("KVD_TEST_PATTERNS", ""))
 TRIES = 5
+SHORT_SCRIPTS = {"script-timeout": "10s"}  # some would run for hours, and a minute of processor time can be long on a busy machine
 
 
 def all_requests(special):
@@ -50,7 +51,7 @@ def test_the_patterns_have_every_write():
 
 @pytest.mark.seconds(3600)
 def test_no_request_ends_a_node():
-    with Limits() as limits, Cluster(3, plain=True) as cluster:
+    with Limits() as limits, Cluster(3, SHORT_SCRIPTS, plain=True) as cluster:
         large_requests.fill(cluster.wait_for_leader().connect(120))  # with all memory, which is quicker
         limits.reboot(cluster, MEMORY_MIB)
         term = cluster.wait_for_leader().status()["term"]
@@ -107,7 +108,8 @@ def refusals(binary, names=None):
         cluster.wait_for_leader(120)
         return connect()
 
-    with Limits() as limits, Cluster(1, {"command-timeout": "60s"}, plain=True, configure=configure) as cluster:
+    settings = {"command-timeout": "60s", **(SHORT_SCRIPTS if binary is None else {})}
+    with Limits() as limits, Cluster(1, settings, plain=True, configure=configure) as cluster:
         node = cluster.wait_for_leader()
         large_requests.fill(node.connect(120))
         limits.reboot(cluster, 512)
