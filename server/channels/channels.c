@@ -209,7 +209,7 @@ bool channels_find_targets_here(struct replica *replica, const struct published 
 
 void channels_note_shortcut(struct replica *replica, const struct published *message)
 {
-    (void)relay_publish(replica, &replica->channels->relay, message, 0);
+    relay_note_message(replica, &replica->channels->relay, message, true);
 }
 
 struct channels_sent channels_publish(struct replica *replica, struct channels_share *share,

@@ -96,7 +96,7 @@ bool channels_may_reach_gateway(struct replica *replica, const struct published 
  * these are at other nodes, or there is no time to find out. */
 bool channels_find_targets_here(struct replica *replica, const struct published *message,
                                 struct byte_buffer *targets);
-/* It has gone to those. A member whose subscribers are not known here is told of the gap later. */
+/* It has gone to those. */
 void channels_note_shortcut(struct replica *replica, const struct published *message);
 /* In the whole cluster. */
 uint64_t channels_count_subscribers(const struct replica *replica, const struct channel *channel);

@@ -76,9 +76,10 @@ void delivery_add(struct delivery *delivery, const struct published *message)
     write_message(make_place(delivery), message, FROM_BUS, UINT64_MAX, (struct message_stamp){0});
 }
 
-void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms)
+void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms,
+                      enum delivery_source source)
 {
-    write_message(make_place(delivery), message, FROM_GAP, missed_ms, (struct message_stamp){0});
+    write_message(make_place(delivery), message, source, missed_ms, (struct message_stamp){0});
 }
 
 static void count_logged(struct delivery *delivery, const struct published *message,
@@ -215,8 +216,8 @@ static void begin_run(struct delivery *delivery, const struct channel_table *tab
     /* A pattern is written out with each message. */
     const size_t extra = delivery->targets_count == 1 ? delivery->targets[0]->name_size : 0;
     const struct head head = read_head(front);
-    const bool may_go_on =
-        delivery->targets_count <= 1 && delivery->additions == table->additions && head.source != FROM_GAP;
+    const bool may_go_on = delivery->targets_count <= 1 && delivery->additions == table->additions &&
+                           !delivery_is_gap(head.source);
     delivery->run.last = head.stamp.place;
     while (may_go_on && bytes < byte_buffer_size(&delivery->queue)) {
         const size_t size = read_message(front + bytes, &next);
@@ -289,7 +290,7 @@ bool delivery_next(struct delivery *delivery, struct channel_table *table, uint6
                                         .source = (enum delivery_source)head.source,
                                         .serial = delivery->handed,
                                         .last = delivery->run.last,
-                                        .missed_ms = head.source == FROM_GAP ? head.number : 0};
+                                        .missed_ms = delivery_is_gap(head.source) ? head.number : 0};
             delivery->work += (uint64_t)handout->to->here_count * STEPS_OF_SUBSCRIBER +
                               delivery->run.bytes / BYTES_PER_STEP;
             return true;

@@ -29,7 +29,8 @@ struct kept_message {
 
 enum delivery_source {
     FROM_BUS,
-    FROM_GAP, /* there is no message: one is missing, which was published at `missed_ms` */
+    FROM_GAP,         /* there is no message: one is missing, which was published at `missed_ms` */
+    FROM_GAP_AT_NODE, /* the same, but not for subscribers behind gateways */
     FROM_LOG,
     FROM_KEPT,     /* of the log too, for subscribers who resume (kept_messages.h) */
     FROM_KEPT_GAP, /* the same, without its text */
@@ -71,7 +72,8 @@ struct delivery {
 void delivery_deinit(struct delivery *delivery, struct channel_table *table);
 /* These three copy. */
 void delivery_add(struct delivery *delivery, const struct published *message);
-void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms);
+void delivery_add_gap(struct delivery *delivery, const struct published *message, uint64_t missed_ms,
+                      enum delivery_source source);
 /* From the entry that is being applied: it is never held. `index`: as in struct handout. */
 void delivery_add_logged(struct delivery *delivery, const struct published *message, uint64_t index,
                          struct message_stamp stamp);
@@ -94,6 +96,11 @@ void delivery_write_message(const struct published *message, const struct channe
                             struct reply *reply);
 
 bool delivery_have_same_channel(const struct published *one, const struct published *other);
+
+static inline bool delivery_is_gap(enum delivery_source source)
+{
+    return source == FROM_GAP || source == FROM_GAP_AT_NODE;
+}
 
 static inline bool delivery_awaits_entry(const struct delivery *delivery)
 {

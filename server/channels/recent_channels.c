@@ -44,13 +44,14 @@ static struct recent_channel *find_or_add(struct recent_channels *recent, enum c
 }
 
 void recent_channels_add(struct recent_channels *recent, enum channel_kind kind, struct argument name,
-                         uint64_t change, uint64_t now_ms)
+                         uint64_t change, uint64_t now_ms, bool is_shortcut)
 {
     struct recent_channel *channel = TAILQ_LAST(&recent->all, recent_channel_list);
     if (channel == NULL || !has_name(channel, kind, name)) {
         channel = find_or_add(recent, kind, name);
     }
     channel->change = change;
+    channel->bus_change = is_shortcut ? channel->bus_change : change;
     channel->published_ms = now_ms;
     recent_channels_forget(recent, 0);
 }

@@ -19,6 +19,7 @@ struct recent_channel {
     struct hash_link link;
     TAILQ_ENTRY(recent_channel) of_all;
     uint64_t change, published_ms; /* of its last message; changes are counted as in relay.h */
+    uint64_t bus_change;           /* of the last one that has not taken the shortcut between gateways */
     enum channel_kind kind;
     uint32_t name_size;
     uint8_t name[];
@@ -35,7 +36,7 @@ struct recent_channels {
 void recent_channels_init(struct recent_channels *recent, uint64_t seed);
 void recent_channels_deinit(struct recent_channels *recent);
 void recent_channels_add(struct recent_channels *recent, enum channel_kind kind, struct argument name,
-                         uint64_t change, uint64_t now_ms);
+                         uint64_t change, uint64_t now_ms, bool is_shortcut);
 /* Those without a message after this change, down to RECENT_CHANNELS_KEEP_BYTES. */
 void recent_channels_forget(struct recent_channels *recent, uint64_t change);
 

@@ -144,6 +144,14 @@ void relay_tell_of_lost_gateway(struct replica *replica, struct relay *relay)
     }
 }
 
+void relay_note_message(const struct replica *replica, struct relay *relay, const struct published *message,
+                        bool is_shortcut)
+{
+    relay->published = ++relay->changes;
+    recent_channels_add(&relay->recent, message->kind, message->channel, relay->published, replica->now_ms,
+                        is_shortcut);
+}
+
 uint64_t relay_publish(struct replica *replica, struct relay *relay, const struct published *message,
                        relay_members to)
 {
@@ -153,8 +161,7 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
                                            .number = (uint32_t)message->text.size,
                                            .text = message->text.bytes};
     uint64_t gate = 0;
-    relay->published = ++relay->changes;
-    recent_channels_add(&relay->recent, message->kind, message->channel, relay->published, replica->now_ms);
+    relay_note_message(replica, relay, message, false);
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
         if ((to >> i & 1) == 0 || !link->now.is_known) {
@@ -199,7 +206,8 @@ static bool tell_missed_channels(const struct replica *replica, const struct rel
          channel != NULL && channel->change > link->safe;
          channel = TAILQ_PREV(channel, recent_channel_list, of_all)) {
         const struct channels_record record = {
-            .type = CHANNELS_RECORD_MISSED,
+            .type = channel->bus_change <= link->safe && link->knows_gateways ? CHANNELS_RECORD_MISSED_AT_NODE
+                                                                              : CHANNELS_RECORD_MISSED,
             .kind = (uint8_t)channel->kind,
             .name = {channel->name, channel->name_size},
             .number = (uint32_t)min_u64(replica->now_ms - channel->published_ms, UINT32_MAX)};
@@ -252,7 +260,8 @@ static void take_missed(const struct replica *replica, struct relay *relay,
     const uint64_t age_ms = min_u64(record->number - record->number / 4, replica->now_ms);
     delivery_add_gap(relay->delivery,
                      &(struct published){.kind = (enum channel_kind)record->kind, .channel = record->name},
-                     replica->now_ms - age_ms);
+                     replica->now_ms - age_ms,
+                     record->type == CHANNELS_RECORD_MISSED ? FROM_GAP : FROM_GAP_AT_NODE);
 }
 
 /* A node that has just started may be far behind, and nobody here waits for those messages. But it must not
@@ -296,6 +305,7 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
         }
         break;
     case CHANNELS_RECORD_MISSED:
+    case CHANNELS_RECORD_MISSED_AT_NODE:
         relay->missed_of = link->node_id;
         take_missed(replica, relay, record);
         break;

@@ -27,8 +27,9 @@ enum channels_record_type {
      * users, which nodes before BUS_PROTOCOL_VERSION_OF_GATEWAYS neither say nor notice */
     CHANNELS_RECORD_AFTER = 7,
     /* From BUS_PROTOCOL_VERSION_OF_GATEWAYS on, where INTEREST counts only the node's own clients: */
-    CHANNELS_RECORD_GATEWAY = 8, /* the same as INTEREST, for those of the gateway in `text` */
-    CHANNELS_RECORD_LOST = 9,    /* a gateway with subscribers has lost the sender */
+    CHANNELS_RECORD_GATEWAY = 8,         /* the same as INTEREST, for those of the gateway in `text` */
+    CHANNELS_RECORD_LOST = 9,            /* a gateway with subscribers has lost the sender */
+    CHANNELS_RECORD_MISSED_AT_NODE = 10, /* the same as MISSED, but subscribers behind gateways have it */
 };
 
 struct channels_record {

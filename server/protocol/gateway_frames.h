@@ -29,6 +29,7 @@ enum {
     GATEWAY_FLIGHT_REQUESTS_MAX = 4096,
     GATEWAY_FLIGHT_TRIES = 256, /* 2: flights are numbered in such steps. Those between are for repeats */
     GATEWAY_SHORTCUT_BYTES_MAX = 128 * 1024, /* of a flight with FLIGHT_ONLY_PUBLISHES */
+    GATEWAY_MESSAGES_BYTES_MAX = 4 << 20,    /* that FRAME_MESSAGES brings beyond the last FRAME_RECEIPT */
     GATEWAY_KEPT_BYTES_MAX = 64 << 20,       /* of all replies that a node keeps */
     GATEWAY_SERIALS = 1000000000,            /* a client's id ends with its serial number */
 };
@@ -60,7 +61,7 @@ enum frame_kind {
     /* 2, to the gateway: struct frame_messages, then a FRAME_DATA for each subscriber. An empty one stands for
      * the same bytes again. The frame's own lane is the publisher's, at its gateway */
     FRAME_MESSAGES,
-    FRAME_RECEIPT, /* 2, to the node: the u64 `serial` of the last of those that had one */
+    FRAME_RECEIPT, /* 2, to the node: struct frame_receipt */
 };
 
 /* Among the replies of a lane. Those with content have the form of a bulk string, but for NOTE_PLACE. */
@@ -110,6 +111,11 @@ struct frame_messages {
     uint64_t series; /* see seen_flights.h */
     struct flight_id flight;
 } __attribute__((packed));
+
+struct frame_receipt {
+    uint64_t serial; /* of the last FRAME_MESSAGES that had one */
+    uint64_t bytes;  /* that all of them have brought, counted for each subscriber */
+};
 
 struct frame_pong {
     uint8_t can_serve; /* the node is in contact with a leader, or leads a majority */

@@ -1,12 +1,14 @@
 """Messages between the gateways of one node need no log. Each still arrives once, whatever is lost on the way."""
 
 import contextlib
+import time
 
 import pytest
 
 from gateways import Gateway, lossy_gateway
 from kvd_cluster import STEADY, Cluster, wait_until
 from resp import ErrorReply, encode_command
+from silent_leader import frozen
 
 
 @pytest.fixture(scope="module")
@@ -120,3 +122,53 @@ def test_a_slow_subscriber_and_one_at_a_node_get_all_in_order(cluster):
         with subscribed(cluster.followers()[0], "SUBSCRIBE", "bulk") as direct:
             assert publish(publisher, "bulk", [count]) == [2] and take_all(direct) == [count]
         assert take_all(slow) == list(range(count + 1))
+
+
+def test_a_late_receipt_changes_no_reply(cluster):
+    with Gateway(cluster) as own, Gateway(cluster) as slow, own.connect() as publisher, own.connect() as admin, subscribed(slow, "SUBSCRIBE", "news") as far:
+        assert admin.command("ACL", "SETUSER", "fired", "on", "nopass", "+publish", "allchannels") == publisher.command("AUTH", "fired", "x") == "OK"
+        with subscribed(own, "SUBSCRIBE", "news") as near:
+            wait_for_shortcut(cluster, admin)
+            with frozen(slow):
+                publisher.send("PUBLISH", "news", 1)
+                assert near.read_reply()[2] == b"1"
+                near.command("UNSUBSCRIBE")
+                assert admin.command("ACL", "SETUSER", "fired", "-publish") == "OK"
+                assert publisher.read_reply() == 2
+        assert take_all(far) == [1] and publisher.command("PUBLISH", "news", 2).code == "NOPERM"
+
+
+def test_a_repeat_that_is_refused_may_have_arrived(cluster):
+    with (lossy_gateway(cluster, cluster.wait_for_leader()) as (lossy, proxy), Gateway(cluster) as other, lossy.connect() as publisher,
+          other.connect() as admin, subscribed(other, "SUBSCRIBE", "news") as far):
+        assert admin.command("ACL", "SETUSER", "late", "on", "nopass", "+publish", "allchannels") == publisher.command("AUTH", "late", "x") == "OK"
+        wait_for_shortcut(cluster, admin)
+        proxy.loses_replies = True
+        publisher.send("PUBLISH", "news", 1)
+        assert far.read_reply()[2] == b"1" and admin.command("ACL", "SETUSER", "late", "-publish") == "OK"
+        proxy.cut()
+        assert publisher.read_reply().code == "UNKNOWN" and publisher.command("PUBLISH", "news", 2).code == "NOPERM"
+
+
+@pytest.mark.parametrize("subscribers_count, texts", [(60, ["x" * 100000]), (200, ["x"] * 1000)], ids=["memory of a gateway", "time of a node"])
+def test_what_would_take_too_much_goes_through_the_log(cluster, subscribers_count, texts):
+    with Gateway(cluster) as gateway, gateway.connect() as publisher, contextlib.ExitStack() as stack:
+        subscribers = [stack.enter_context(subscribed(gateway, "PSUBSCRIBE", "wide:*")) for _ in range(subscribers_count)]
+        wait_for_shortcut(cluster, publisher)
+        before = last_index(cluster)
+        replies = publisher.pipeline([("PUBLISH", "wide:%d" % number, text) for number, text in enumerate(texts)])
+        assert replies == [subscribers_count] * len(texts) and last_index(cluster) > before
+        assert [subscribers[-1].read_reply()[3].decode() for _ in texts] == texts
+
+
+def test_subscribers_outlive_the_waking_of_their_old_node():
+    with Cluster() as cluster, Gateway(cluster) as gateway, gateway.connect() as publisher, subscribed(gateway, "SUBSCRIBE", "news") as subscriber:
+        wait_for_shortcut(cluster, publisher)
+        publish(publisher, "news", [0])
+        with frozen(gateway.node()):
+            for number in range(1, 31):
+                publish(publisher, "news", [number])
+                time.sleep(0.05)
+        cluster.wait_until_all_follow()
+        time.sleep(1)
+        assert take_all(subscriber) == list(range(31))

@@ -87,6 +87,24 @@ static void undo_multi(struct gateway_lane *lane)
     }
 }
 
+static bool is_unknown(const uint8_t *reply, size_t size)
+{
+    return size >= strlen(REPLY_UNKNOWN) && memcmp(reply, REPLY_UNKNOWN, strlen(REPLY_UNKNOWN)) == 0;
+}
+
+/* The message may have taken the shortcut at the last node. */
+static void doubt_refusal(struct gateway_lane *lane)
+{
+    const uint8_t *front = byte_buffer_front(&lane->replies);
+    if (lane->whole_bytes > 0 && front[0] == '-' && !is_unknown(front, lane->whole_bytes)) {
+        const size_t size = (size_t)((const uint8_t *)memchr(front, '\n', lane->whole_bytes) - front) + 1;
+        byte_buffer_consume(&lane->replies, size);
+        lane->whole_bytes -= size;
+        byte_buffer_append(&lane->output, REPLY_UNKNOWN, strlen(REPLY_UNKNOWN));
+        lane->gateway->numbers.unknown_total++;
+    }
+}
+
 static void end_request(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
@@ -101,6 +119,9 @@ static void end_request(struct gateway_lane *lane)
     if (lane->has_error && lane->puts_back) {
         lane->gateway->io.log(lane->gateway->io.context, true, "item-lost", NULL,
                               "its worker has left, and the push that returns it was refused");
+    }
+    if (lane->has_error && lane->repeat.count > 0) {
+        doubt_refusal(lane);
     }
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;

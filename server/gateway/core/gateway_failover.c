@@ -5,8 +5,7 @@
 #define REPLY_ABORTED "-EXECABORT Transaction discarded because of previous errors.\r\n"
 #define REPLY_DROPPED                                                                                        \
     "-DONE the command was carried out, but its reply was too large to keep through a failover\r\n"
-#define REPLY_DOWN    "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
-#define REPLY_UNKNOWN "-UNKNOWN the write may or may not have happened; do not retry it blindly\r\n"
+#define REPLY_DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
 
 /* NULL: it is gone. A connection for invalidations is mostly opened just before those that use it. */
 static struct gateway_lane *find_redirect(struct gateway_lane *tracker)
@@ -39,7 +38,7 @@ void failover_begin(struct gateway *gateway)
 {
     assert(!gateway_is_attached(gateway));
     byte_buffer_deinit(&gateway->frames);
-    gateway->receipt = 0;
+    gateway->receipt = gateway->last_receipt = (struct frame_receipt){0};
     failover_flush_caches(gateway);
     FOR_EACH_LANE (lane, gateway) {
         messages_begin_failover(lane);

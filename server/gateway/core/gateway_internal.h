@@ -13,6 +13,8 @@
 
 enum { REQUESTS_THAT_END_A_FLIGHT = REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS };
 
+#define REPLY_UNKNOWN "-UNKNOWN the write may or may not have happened; do not retry it blindly\r\n"
+
 enum memory_line { LINE_OF_REPLIES, LINE_OF_REQUESTS, MEMORY_LINES };
 
 struct flight_request {
@@ -181,7 +183,7 @@ struct gateway {
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
     struct seen_flights seen;
-    uint64_t receipt;          /* that the node is owed; 0: none */
+    struct frame_receipt receipt, last_receipt; /* of now, and as the node knows it */
     struct byte_buffer frames; /* for the node, and not packed into a request yet; none after a turn */
     enum { GATEWAY_RUNS, GATEWAY_STOPS, GATEWAY_HAS_LEFT } life;
 

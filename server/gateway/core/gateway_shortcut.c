@@ -39,13 +39,14 @@ bool shortcut_take_messages(struct gateway *gateway, struct frame frame)
         return false;
     }
     seen_flights_add(&gateway->seen, &head, frame.lane);
-    gateway->receipt = head.serial != 0 ? head.serial : gateway->receipt;
+    gateway->receipt.serial = head.serial != 0 ? head.serial : gateway->receipt.serial;
     while (frame_take(&frame.body, &part)) {
         struct gateway_lane *lane = part.lane < gateway->slots_count ? gateway->slots[part.lane].lane : NULL;
         bytes = part.body.size > 0 ? part.body : bytes;
         if (lane == NULL || lane->at_node == LANE_CLOSED) {
             return false;
         }
+        gateway->receipt.bytes += bytes.size;
         if (!pass_on(lane, bytes)) {
             lane_drop(lane);
         }
@@ -55,9 +56,10 @@ bool shortcut_take_messages(struct gateway *gateway, struct frame frame)
 
 void shortcut_send_receipt(struct gateway *gateway)
 {
-    if (gateway->receipt != 0) {
+    if (gateway->receipt.serial != gateway->last_receipt.serial ||
+        gateway->receipt.bytes - gateway->last_receipt.bytes >= GATEWAY_MESSAGES_BYTES_MAX / 4) {
         frame_write(&gateway->frames, FRAME_RECEIPT, 0, &gateway->receipt, sizeof gateway->receipt);
-        gateway->receipt = 0;
+        gateway->last_receipt = gateway->receipt;
     }
 }
 

@@ -50,6 +50,6 @@ static bool may_pop(const struct user *user, struct argument key)
 bool lane_rights_allow(const struct client_lane *lane, const struct user *user,
                        const struct command_call *call)
 {
-    return (lane->grants.are_on && restores(&lane->grants, call)) ||
+    return lane->receivers != NULL || (lane->grants.are_on && restores(&lane->grants, call)) ||
            (lane->puts_back && put_back_is_push(call) && may_pop(user, call->arguments[1]));
 }

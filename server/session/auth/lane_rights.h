@@ -1,7 +1,8 @@
 /* lane_rights.h: what a gateway may do for one of its clients beyond that user's permissions.
  *
  * At a failover it makes the connection again as it was, also if the user could not do so today. And it
- * returns a job that was popped for a worker who has left.
+ * returns a job that was popped for a worker who has left. Messages that have taken the shortcut were judged
+ * when they left.
  */
 #ifndef LANE_RIGHTS_H
 #define LANE_RIGHTS_H

@@ -12,8 +12,9 @@
 
 enum {
     RECEIPT_MS_MAX = 100,
-    REST_MS = 1000,             /* of a gateway whose receipt was late */
-    FRAMES_BYTES_MAX = 4 << 20, /* of one flight, for all gateways */
+    REST_MS = 1000,           /* of a gateway whose receipt was late */
+    STEPS_OF_SUBSCRIBER = 32, /* in channels.work */
+    BYTES_PER_STEP = 4,
     KEEP_BYTES = 256 * 1024,
 };
 
@@ -29,7 +30,6 @@ struct attempt {
     struct shortcut *all;
     struct node_lane *publisher;
     struct gateway_link *first_link; /* of those that have a frame */
-    uint64_t frames_bytes;
 };
 
 static void empty(struct byte_buffer *buffer)
@@ -82,6 +82,7 @@ static bool can_take(const struct attempt *attempt, const struct replica_client 
     return !lanes_is_behind(client) && client->long_count == 0 && client->lane.state_end == 0 &&
            !lane->restores && lane_allowed_bytes(lane) >= size && !link->client->closing &&
            attempt->replica->now_ms >= link->shortcut.rests_until_ms && !link->shortcut.is_late &&
+           link->shortcut.sent_bytes + size <= link->shortcut.received_bytes + GATEWAY_MESSAGES_BYTES_MAX &&
            byte_buffer_size(&link->client->output) <= GATEWAY_WINDOW_BYTES;
 }
 
@@ -95,7 +96,8 @@ static void add_for_lane(struct attempt *attempt, struct node_lane *lane, struct
     const size_t size = own->part == attempt->all->parts_count ? 0 : bytes.size;
     own->part = attempt->all->parts_count;
     frame_write(&own->frame, FRAME_DATA, lane->client->lane.mark.lane, bytes.bytes, size);
-    attempt->frames_bytes += sizeof(struct frame_head) + size;
+    attempt->replica->channels->work += STEPS_OF_SUBSCRIBER + size / BYTES_PER_STEP;
+    own->sent_bytes += bytes.size;
     lane->credit_bytes -= bytes.size;
     lane->narrow_bytes -= bytes.size;
     byte_buffer_append(&attempt->all->charges, &(struct charge){lane, bytes.size}, sizeof(struct charge));
@@ -118,7 +120,8 @@ static bool add_part(struct attempt *attempt, const struct channel *to, int prot
             delivery_write_message(&messages[j], to->kind == CHANNEL_PATTERN ? to : NULL,
                                    &(struct reply){part, protocol});
         }
-        if (!can_take(attempt, client, byte_buffer_size(part)) || attempt->frames_bytes > FRAMES_BYTES_MAX) {
+        if (!can_take(attempt, client, byte_buffer_size(part)) ||
+            attempt->replica->channels->work > CHANNELS_WORK_PER_TURN) {
             return false;
         }
         add_for_lane(attempt, client->lane.own, argument_of_buffer(part));
@@ -178,6 +181,7 @@ static void drop_frames(struct attempt *attempt)
     while (frame_take_fixed(&charges, &charge, sizeof charge)) {
         charge.lane->credit_bytes += charge.bytes;
         charge.lane->narrow_bytes += charge.bytes;
+        charge.lane->link->shortcut.sent_bytes -= charge.bytes;
     }
     for (struct gateway_link *link = attempt->first_link; link != NULL; link = link->shortcut.next_link) {
         byte_buffer_deinit(&link->shortcut.frame);
@@ -225,13 +229,14 @@ bool shortcut_holds(struct node_lane *lane)
     if (!may_try(client->replica, client)) {
         return false;
     }
-    client->lane.receivers = allocate_zeroed(lane->flight.count, sizeof(uint32_t));
-    if (read_messages(&attempt) && make_frames(&attempt, client->lane.receivers)) {
+    uint32_t *receivers = allocate_zeroed(lane->flight.count, sizeof *receivers);
+    if (read_messages(&attempt) && make_frames(&attempt, receivers)) {
+        client->lane.receivers = receivers;
         client->lane.logged_end = 0;
         lane->shortcut.serial = send_frames(&attempt);
     } else {
         drop_frames(&attempt);
-        shortcut_forget(lane);
+        free(receivers);
     }
     empty(&all->messages);
     empty(&all->charges);
@@ -260,7 +265,6 @@ static void send_all_by_log(struct shortcut *all)
 {
     struct node_lane *lane;
     while ((lane = TAILQ_FIRST(&all->waiting)) != NULL) {
-        shortcut_forget(lane);
         lane->client->lane.logged_end = lane->client->lane.first_slot + lane->flight.count;
         lane->link->shortcut.series = 0;
         release(lane);
@@ -275,12 +279,14 @@ static bool owes_receipt(const struct gateway_link *link)
 bool shortcut_take_receipt(struct gateway_link *link, struct argument body)
 {
     struct link_shortcut *own = &link->shortcut;
-    uint64_t serial;
-    if (!frame_take_fixed(&body, &serial, sizeof serial) || serial <= own->received || serial > own->sent) {
+    struct frame_receipt receipt;
+    if (!frame_take_fixed(&body, &receipt, sizeof receipt) || receipt.serial > own->sent ||
+        receipt.bytes > own->sent_bytes) {
         return false;
     }
-    own->received = serial;
-    own->is_late = own->is_late && serial < own->sent;
+    own->received = max_u64(own->received, receipt.serial);
+    own->received_bytes = receipt.bytes;
+    own->is_late = own->is_late && own->received < own->sent;
     return true;
 }
 

@@ -128,12 +128,17 @@ static uint64_t send_by_log(struct replica_client *client, const struct publishe
     return sent.receivers;
 }
 
-/* Its subscribers have it already. */
-static uint32_t count_shortcut(struct replica_client *client)
+/* Those count who were there when it left, also if the log has to bring it to some of them. */
+static uint32_t end_shortcut(struct command_context *context, const struct published *message)
 {
+    struct replica_client *client = context->session.handle;
     const uint32_t count = client->lane.receivers[client->first_slot - client->lane.first_slot];
-    client->replica->channels->published_total++;
-    client->replica->sessions->subscribers->delivered_total += count;
+    if (key_events_take_messages(context)) {
+        (void)send_by_log(client, message);
+    } else {
+        client->replica->channels->published_total++;
+        client->replica->sessions->subscribers->delivered_total += count;
+    }
     return count;
 }
 
@@ -143,8 +148,8 @@ static void publish(struct command_context *context, enum channel_kind kind)
     struct replica *replica = client->replica;
     const struct published message = {kind, context->arguments[1], context->arguments[2]};
     client->subscribers->uses_channels = true; /* its next script waits for room */
-    if (client->lane.receivers != NULL) {
-        reply_integer(context->reply, count_shortcut(client));
+    if (client_took_shortcut(client)) {
+        reply_integer(context->reply, end_shortcut(context, &message));
         return;
     }
     if (context->read.can_wait) {

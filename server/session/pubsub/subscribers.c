@@ -83,8 +83,10 @@ static uint32_t dismiss_who_missed(struct replica *replica, const struct handout
     for (uint32_t i = 0; i < gap->to->here_count; i++) {
         const struct subscription *subscription = gap->to->here[i];
         struct replica_client *client = subscribers_client_of(subscription);
-        const bool has_missed = gap->source == FROM_GAP ? subscription->since_ms <= gap->missed_ms
-                                                        : resuming_takes(client->resuming, gap);
+        const bool has_missed = gap->source == FROM_KEPT_GAP
+                                    ? resuming_takes(client->resuming, gap)
+                                    : subscription->since_ms <= gap->missed_ms &&
+                                          (gap->source == FROM_GAP || !client_is_lane(client));
         count += has_missed && dismiss(replica, client);
     }
     return count;
@@ -139,7 +141,7 @@ static void hand_out(struct replica *replica)
     channels_follow_log(replica);
     dismissed += resuming_maybe_begin_round(replica);
     while (channels_next_handout(replica, &handout)) {
-        if (handout.source == FROM_GAP || handout.source == FROM_KEPT_GAP) {
+        if (delivery_is_gap(handout.source) || handout.source == FROM_KEPT_GAP) {
             dismissed += dismiss_who_missed(replica, &handout);
         } else {
             hand_to_all(replica, &handout);
@@ -252,11 +254,12 @@ static bool has_not_joined(const struct replica *replica)
 
 bool subscribers_need_log(struct replica_client *client, uint64_t number, const struct command_call *call)
 {
-    return (call->command->flags & COMMAND_PUBLISHES) != 0 && client->lane.receivers == NULL &&
+    return (call->command->flags & COMMAND_PUBLISHES) != 0 &&
            (client_must_log(client, number) ||
-            logged_way_is_needed(client->replica,
-                                 &(struct published){command_channel_kind(call->command), call->arguments[1],
-                                                     call->arguments[2]}));
+            (!client_took_shortcut(client) &&
+             logged_way_is_needed(client->replica,
+                                  &(struct published){command_channel_kind(call->command), call->arguments[1],
+                                                      call->arguments[2]})));
 }
 
 bool subscribers_hold(struct replica *replica, struct replica_client *client, const struct command *command,

@@ -280,6 +280,12 @@ static inline bool client_must_log(const struct replica_client *client, uint64_t
     return number < client->lane.logged_end;
 }
 
+/* The messages of its flight have left. So none of its requests may be refused any more. */
+static inline bool client_took_shortcut(const struct replica_client *client)
+{
+    return client->lane.receivers != NULL;
+}
+
 /* A gateway has its own timeout. */
 static inline uint64_t client_patient_until_ms(const struct replica_client *client)
 {

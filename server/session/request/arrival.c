@@ -166,7 +166,7 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
     }
     const char *error =
         !client->access->is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
-    if (error == NULL) {
+    if (error == NULL && !client_took_shortcut(client)) {
         error = find_objection(client, &(struct command_call){command, arguments, count, 0}, buffer);
     }
     if (error != NULL && error != COMES_AGAIN) {

@@ -32,7 +32,7 @@ static void a_record_has_these_bytes_and_is_read_when_it_is_whole(void **state)
 static void a_wrong_head_is_refused_before_its_rest_has_come(void **state)
 {
     /* Types; an AFTER without an index; a message to a pattern; a kind; the sizes of name and text. */
-    static const uint8_t PLACES_AND_BYTES[][2] = {{0, 0}, {0, 10}, {0, 7}, {1, 1}, {1, 3}, {4, 2}, {9, 5}};
+    static const uint8_t PLACES_AND_BYTES[][2] = {{0, 0}, {0, 11}, {0, 7}, {1, 1}, {1, 3}, {4, 2}, {9, 5}};
     (void)state;
     for (size_t i = 0; i < sizeof PLACES_AND_BYTES / sizeof PLACES_AND_BYTES[0]; i++) {
         uint8_t head[10];
