@@ -4,14 +4,15 @@
 # Each node has two client listeners. Containers of this network use node1:7000, node2:7000, node3:7000; the host uses
 # 127.0.0.1:7001, :7002, :7003. A redirect names the leader's address of the listener that the client came in by, so both
 # are sent where they can go. Clients that know no clusters use node1:6379 and so on, and 127.0.0.1:7011, :7012, :7013. The same
-# addresses serve as Sentinels, and in the network also node1:26379 and so on; the master's name is mymaster. A browser on
+# addresses serve as Sentinels, and in the network also node1:26379 and so on; the master's name is mymaster. Sentinel's
+# clients are told the role ports: node1:6382 and so on, or 127.0.0.1:7051, :7052, :7053. A browser on
 # the host sees the cluster at http://127.0.0.1:7021/, :7022 and :7023. The gateway, which hides failovers, is gateway:6379 and 127.0.0.1:7040.
 #
 # Nobody needs a password, so the ports are published on 127.0.0.1 only. protected-mode stays off: clients from the host come to a
 # container from the address of its network, and not from 127.0.0.1.
 #
 # Settings of this file, from the environment: COMPOSE_HOST_ADDRESS (127.0.0.1), COMPOSE_NODE1_PORT (7001), COMPOSE_NODE1_PLAIN_PORT (7011),
-# COMPOSE_NODE1_HTTP_PORT (7021) and so on, COMPOSE_GATEWAY_PORT (7040).
+# COMPOSE_NODE1_ROLE_PORT (7051), COMPOSE_NODE1_HTTP_PORT (7021) and so on, COMPOSE_GATEWAY_PORT (7040).
 # KVD_SKIP_COMMAND is handed on to the nodes, if it is set: see docs/troubleshooting.md.
 #
 # Every service builds the image, from one cache: builders that work in parallel refuse to write one name several times.
@@ -38,12 +39,14 @@ services:
       KVD_BUS_LISTEN: "0.0.0.0:17000"
       KVD_LISTEN: "inside=0.0.0.0:7000@node1:7000,outside=0.0.0.0:7100@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_PORT:-7001}"
       KVD_PLAIN_LISTEN: "0.0.0.0:6379@node1:6379,0.0.0.0:6479@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_PLAIN_PORT:-7011}"
+      KVD_ROLE_LISTEN: "0.0.0.0:6382@node1:6382,0.0.0.0:6482@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_ROLE_PORT:-7051}"
       KVD_SENTINEL_LISTEN: "0.0.0.0:26379"
       KVD_SKIP_COMMAND:
       KVD_HTTP_LISTEN: "0.0.0.0:8000@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_HTTP_PORT:-7021}"
     ports:
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_PORT:-7001}:7100"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_PLAIN_PORT:-7011}:6479"
+      - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_ROLE_PORT:-7051}:6482"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE1_HTTP_PORT:-7021}:8000"
     volumes: ["node1:/var/lib/kvd", "/tmp"]
 
@@ -55,12 +58,14 @@ services:
       KVD_BUS_LISTEN: "0.0.0.0:17000"
       KVD_LISTEN: "inside=0.0.0.0:7000@node2:7000,outside=0.0.0.0:7100@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_PORT:-7002}"
       KVD_PLAIN_LISTEN: "0.0.0.0:6379@node2:6379,0.0.0.0:6479@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_PLAIN_PORT:-7012}"
+      KVD_ROLE_LISTEN: "0.0.0.0:6382@node2:6382,0.0.0.0:6482@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_ROLE_PORT:-7052}"
       KVD_SENTINEL_LISTEN: "0.0.0.0:26379"
       KVD_SKIP_COMMAND:
       KVD_HTTP_LISTEN: "0.0.0.0:8000@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_HTTP_PORT:-7022}"
     ports:
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_PORT:-7002}:7100"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_PLAIN_PORT:-7012}:6479"
+      - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_ROLE_PORT:-7052}:6482"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE2_HTTP_PORT:-7022}:8000"
     volumes: ["node2:/var/lib/kvd", "/tmp"]
 
@@ -72,12 +77,14 @@ services:
       KVD_BUS_LISTEN: "0.0.0.0:17000"
       KVD_LISTEN: "inside=0.0.0.0:7000@node3:7000,outside=0.0.0.0:7100@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_PORT:-7003}"
       KVD_PLAIN_LISTEN: "0.0.0.0:6379@node3:6379,0.0.0.0:6479@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_PLAIN_PORT:-7013}"
+      KVD_ROLE_LISTEN: "0.0.0.0:6382@node3:6382,0.0.0.0:6482@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_ROLE_PORT:-7053}"
       KVD_SENTINEL_LISTEN: "0.0.0.0:26379"
       KVD_SKIP_COMMAND:
       KVD_HTTP_LISTEN: "0.0.0.0:8000@${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_HTTP_PORT:-7023}"
     ports:
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_PORT:-7003}:7100"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_PLAIN_PORT:-7013}:6479"
+      - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_ROLE_PORT:-7053}:6482"
       - "${COMPOSE_HOST_ADDRESS:-127.0.0.1}:${COMPOSE_NODE3_HTTP_PORT:-7023}:8000"
     volumes: ["node3:/var/lib/kvd", "/tmp"]
 

@@ -24,6 +24,7 @@ spec:
     - {name: clients, port: 7000}
     - {name: http, port: 8000}
     - {name: members, port: 17000}
+    - {name: role, port: 6382}
     - {name: sentinel, port: 26379}
 ---
 # Standalone clients: any pod that is ready serves them, as one Redis server does.
@@ -92,7 +93,8 @@ spec:
               value: "1=kvd-0.kvd.$(POD_NAMESPACE).svc:17000,2=kvd-1.kvd.$(POD_NAMESPACE).svc:17000,3=kvd-2.kvd.$(POD_NAMESPACE).svc:17000"
             - {name: KVD_BUS_LISTEN, value: "0.0.0.0:17000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:17000"}
             - {name: KVD_LISTEN, value: "0.0.0.0:7000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:7000"}
-            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these two tell the host of KVD_LISTEN
+            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these three tell the host of KVD_LISTEN
+            - {name: KVD_ROLE_LISTEN, value: "0.0.0.0:6382"}
             - {name: KVD_SENTINEL_LISTEN, value: "0.0.0.0:26379"}
             - {name: KVD_HTTP_LISTEN, value: "0.0.0.0:8000@$(POD_NAME).kvd.$(POD_NAMESPACE).svc:8000"}
             - {name: KVD_DATA, value: /var/lib/kvd/node} # the top of a volume may have a folder lost+found
@@ -106,6 +108,7 @@ spec:
             - {name: http, containerPort: 8000}
             - {name: members, containerPort: 17000}
             - {name: plain, containerPort: 6379}
+            - {name: role, containerPort: 6382}
             - {name: sentinel, containerPort: 26379}
           lifecycle: # a pod that stops serves on until no service sends it clients any more
             preStop: {exec: {command: [sleep, "5"]}}

@@ -61,6 +61,7 @@ struct connections {
     uint32_t plain_from;    /* listeners from this number on are plain */
     uint32_t sentinel_from; /* ... and from this one on, for Sentinel's clients */
     uint32_t replica_from;  /* ... and from this one on, for those that expect a replica */
+    uint32_t role_ports;    /* a bit for each listener of `role-listen` */
     uint64_t next_id;
     uint64_t input_bytes; /* capacity of all input buffers and parsers, but for backlogs */
     uint64_t large_bytes; /* reserved: see connection_large.c */

@@ -266,7 +266,8 @@ void connections_begin_client(struct connection *connection, int file, uint32_t 
                                      .is_plain = listener >= connection->owner->plain_from,
                                      .is_sentinel =
                                          listener >= connection->owner->sentinel_from && !expects_replica,
-                                     .expects_replica = expects_replica};
+                                     .expects_replica = expects_replica,
+                                     .expects_role = (connection->owner->role_ports >> listener & 1) != 0};
 
     begin(connection, file, &info);
     if (denial != NULL) {

@@ -35,7 +35,8 @@ enum {
     BUS_PROTOCOL_VERSION_OF_MEMORY = 13,   /* hellos and vitals tell request-memory */
     BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13, /* members tell which subscribers are behind one */
     BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,  /* sent to nodes of this version and later */
-    BUS_PROTOCOL_VERSION_MIN = 1,          /* the oldest that we still understand */
+    BUS_PROTOCOL_VERSION_OF_ROLE_PORTS = 13, /* hellos tell them */
+    BUS_PROTOCOL_VERSION_MIN = 1,            /* the oldest that we still understand */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,
@@ -119,7 +120,7 @@ struct bus_plain_listeners {
     struct bus_plain_address {
         char host[BUS_HOST_BYTES_MAX + 1];
         uint16_t port;
-        bool has_tls, is_sentinel, is_replica;
+        bool has_tls, is_sentinel, is_replica, tells_role; /* at most one of the last three */
     } list[BUS_PLAIN_LISTENERS_MAX];
 };
 

@@ -34,19 +34,30 @@ enum {
     HELLO_VERSION_WITH_REPLICAS = 12,
 };
 
-static void encode_plain(struct byte_buffer *out, const struct bus_plain_listeners *plain, bool replicas)
+/* Each newer kind of plain listeners has a list of its own. */
+enum plain_list { LIST_OF_FIRST_PORTS, LIST_OF_REPLICA_PORTS, LIST_OF_ROLE_PORTS };
+
+static enum plain_list list_of(const struct bus_plain_address *address)
+{
+    return address->is_replica   ? LIST_OF_REPLICA_PORTS
+           : address->tells_role ? LIST_OF_ROLE_PORTS
+                                 : LIST_OF_FIRST_PORTS;
+}
+
+static void encode_plain(struct byte_buffer *out, const struct bus_plain_listeners *plain,
+                         enum plain_list list)
 {
     uint32_t count = 0;
 
     assert(plain->count <= BUS_PLAIN_LISTENERS_MAX);
     for (uint32_t i = 0; i < plain->count; i++) {
-        count += plain->list[i].is_replica == replicas;
+        count += list_of(&plain->list[i]) == list;
     }
     put_number(out, count, 1);
     for (uint32_t i = 0; i < plain->count; i++) {
         const struct bus_plain_address *address = &plain->list[i];
 
-        if (address->is_replica != replicas) {
+        if (list_of(address) != list) {
             continue;
         }
         put_number(out,
@@ -93,19 +104,22 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
         put_state(out, &hello->state);
     }
     if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN) {
-        encode_plain(out, &hello->plain, false);
+        encode_plain(out, &hello->plain, LIST_OF_FIRST_PORTS);
     }
     if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS) {
-        encode_plain(out, &hello->plain, true);
+        encode_plain(out, &hello->plain, LIST_OF_REPLICA_PORTS);
     }
     if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
         put_number(out, hello->request_bytes_max, 8);
     }
+    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_ROLE_PORTS) {
+        encode_plain(out, &hello->plain, LIST_OF_ROLE_PORTS);
+    }
 }
 
-static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain, bool replicas)
+static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plain, enum plain_list list)
 {
-    const uint32_t first = replicas ? plain->count : 0;
+    const uint32_t first = list == LIST_OF_FIRST_PORTS ? 0 : plain->count;
 
     plain->count = first + (uint32_t)take_number(cursor, 1);
     if (plain->count > BUS_PLAIN_LISTENERS_MAX) {
@@ -117,8 +131,9 @@ static bool decode_plain(struct cursor *cursor, struct bus_plain_listeners *plai
 
         address->has_tls = (flags & FLAG_TLS) != 0;
         address->is_sentinel = (flags & FLAG_SENTINEL) != 0;
-        address->is_replica = replicas;
-        if ((flags & ~(uint64_t)(replicas ? FLAG_TLS : FLAG_TLS | FLAG_SENTINEL)) != 0 ||
+        address->is_replica = list == LIST_OF_REPLICA_PORTS;
+        address->tells_role = list == LIST_OF_ROLE_PORTS;
+        if ((flags & ~(uint64_t)(list == LIST_OF_FIRST_PORTS ? FLAG_TLS | FLAG_SENTINEL : FLAG_TLS)) != 0 ||
             !take_address(cursor, address->host, &address->port) || address->port == 0) {
             return false;
         }
@@ -178,15 +193,20 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
         hello->process_id = take_number(cursor, 8);
         take_state(cursor, &hello->state);
     }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN && !decode_plain(cursor, &hello->plain, false)) {
+    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN &&
+        !decode_plain(cursor, &hello->plain, LIST_OF_FIRST_PORTS)) {
         return false;
     }
     if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS &&
-        !decode_plain(cursor, &hello->plain, true)) {
+        !decode_plain(cursor, &hello->plain, LIST_OF_REPLICA_PORTS)) {
         return false;
     }
     if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
         hello->request_bytes_max = take_number(cursor, 8);
+    }
+    if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_ROLE_PORTS &&
+        !decode_plain(cursor, &hello->plain, LIST_OF_ROLE_PORTS)) {
+        return false;
     }
     if (hello->rules_version_min > hello->rules_version) {
         return false;

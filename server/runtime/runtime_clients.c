@@ -29,7 +29,8 @@ void runtime_announce_listeners(const struct runtime *runtime,
             *plain = (struct bus_plain_address){.port = address.port,
                                                 .has_tls = listener->is_encrypted,
                                                 .is_sentinel = listener->is_sentinel,
-                                                .is_replica = listener->is_replica};
+                                                .is_replica = listener->is_replica,
+                                                .tells_role = listener->tells_role};
             memcpy(plain->host, address.host, sizeof plain->host);
         } else {
             announced[options->listeners_count++] = address;
@@ -72,6 +73,7 @@ void runtime_open_to_clients(struct runtime *runtime)
         runtime->connections.plain_from += !config->listeners[i].is_plain;
         runtime->connections.sentinel_from +=
             !config->listeners[i].is_sentinel && !config->listeners[i].is_replica;
+        runtime->connections.role_ports |= (uint32_t)config->listeners[i].tells_role << i;
         runtime->connections.replica_from += !config->listeners[i].is_replica;
         listener_start(&runtime->listeners[i], &runtime->loop, startup->client_files[i], i,
                        on_client_accepted, runtime);

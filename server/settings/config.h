@@ -27,7 +27,7 @@ enum {
     CONFIG_TEXT_BYTES_MAX = 4096, /* of one value */
     CONFIG_HIDDEN_PASSWORD_BYTES = 65,
     CONFIG_FILE_BYTES_MAX = 1024 * 1024,
-    CONFIG_SETTINGS_MAX = 96,
+    CONFIG_SETTINGS_MAX = 128,
     CONFIG_LISTENERS_MAX = BUS_LISTENERS_MAX + BUS_PLAIN_LISTENERS_MAX,
     CONFIG_MASTER_NAME_BYTES_MAX = 128,
     CONFIG_HTTP_LISTENERS_MAX = 2, /* one of them with TLS */
@@ -41,6 +41,7 @@ struct config_listener {
     bool is_plain;                          /* for clients that know no clusters */
     bool is_sentinel;                       /* ... and only ask it as a Sentinel */
     bool is_replica;                        /* ... or expect a replica */
+    bool tells_role;                        /* ... or the real role of this node */
     bool is_encrypted;                      /* of a setting that begins with `tls-` */
     bool is_only_here;                      /* see config_open_to_others() */
 };
@@ -61,6 +62,7 @@ struct config {
     char *listen;
     char *plain_listen;
     char *sentinel_listen, *tls_sentinel_listen;
+    char *role_listen, *tls_role_listen;
     char *replica_listen, *tls_replica_listen;
     char *sentinel_master_name;
     uint64_t sentinel_login; /* 0 no, 1 yes */

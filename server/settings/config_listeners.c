@@ -6,12 +6,14 @@
 
 static const struct kind {
     const char *setting;
-    bool is_plain, is_sentinel, is_replica, is_encrypted;
+    bool is_plain, is_sentinel, is_replica, tells_role, is_encrypted;
 } kinds[] = {
     {.setting = "listen"},
     {.setting = "tls-listen", .is_encrypted = true},
     {.setting = "plain-listen", .is_plain = true},
     {.setting = "tls-plain-listen", .is_plain = true, .is_encrypted = true},
+    {.setting = "role-listen", .is_plain = true, .tells_role = true},
+    {.setting = "tls-role-listen", .is_plain = true, .tells_role = true, .is_encrypted = true},
     {.setting = "sentinel-listen", .is_plain = true, .is_sentinel = true},
     {.setting = "tls-sentinel-listen", .is_plain = true, .is_sentinel = true, .is_encrypted = true},
     {.setting = "replica-listen", .is_plain = true, .is_replica = true},
@@ -149,8 +151,9 @@ static void add_listener(struct config *config, struct config_errors *errors, co
         config_complain(config, errors, setting, "there are more than %d listeners for clients that know %s.",
                         alike_max, listener->is_plain ? "no clusters" : "clusters");
     } else if ((listener->is_sentinel || listener->is_replica) && !has_data) {
-        config_complain(config, errors, setting,
-                        "a Sentinel names plain listeners: set plain-listen or tls-plain-listen too.");
+        config_complain(
+            config, errors, setting,
+            "a Sentinel names plain listeners: set plain-listen or tls-plain-listen too, or role-listen.");
     } else {
         config->listeners[config->listeners_count++] = *listener;
     }
@@ -158,7 +161,7 @@ static void add_listener(struct config *config, struct config_errors *errors, co
 
 static bool is_standalone(const struct config_listener *listener)
 {
-    return listener->is_plain && !listener->is_sentinel && !listener->is_replica;
+    return listener->is_plain && !listener->is_sentinel && !listener->is_replica && !listener->tells_role;
 }
 
 static bool is_for_this_machine(const struct config_listener *listener)
@@ -176,7 +179,8 @@ static void maybe_add_replica_ports(struct config *config)
     uint32_t needed = 0;
     for (uint32_t i = 0; i < count; i++) {
         const struct config_listener *listener = &config->listeners[i];
-        if (listener->is_replica || (is_standalone(listener) && !is_for_this_machine(listener))) {
+        if (listener->is_replica || listener->tells_role ||
+            (is_standalone(listener) && !is_for_this_machine(listener))) {
             return;
         }
         needed += is_standalone(listener) ? 2 : listener->is_sentinel;
@@ -202,6 +206,7 @@ static void finish_list(struct config *config, struct config_errors *errors, con
         struct config_listener listener = {.is_plain = kind->is_plain,
                                            .is_sentinel = kind->is_sentinel,
                                            .is_replica = kind->is_replica,
+                                           .tells_role = kind->tells_role,
                                            .is_encrypted = kind->is_encrypted};
         const bool is_right = kind->is_plain ? parse_plain_listener(config, part, size, &listener)
                                              : parse_listener(part, size, &listener);

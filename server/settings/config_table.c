@@ -93,15 +93,20 @@ const struct setting config_settings[] = {
      "What a standalone client gets if its command finds no majority in time. error: -CLUSTERDOWN or "
      "-UNKNOWN. close: its connection is closed. That suits programs that exit on such errors, but some "
      "libraries then retry a write that may have happened."},
+    {GROUP_CLIENTS, "role-listen", FIXED, SETTING_LIST, AT(role_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]",
+     "The role ports: standalone ports that report the leader as the master, and the others as its replicas. "
+     "Sentinel clients are told these, if there are any."},
     {GROUP_CLIENTS, "sentinel-listen", FIXED, SETTING_LIST, AT(sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
-     "Ports that answer Sentinel commands and serve no data. They pair up with the ports of `plain-listen`, "
+     "Ports that answer Sentinel commands and serve no data. They pair up with the ports of `role-listen` or "
+     "`plain-listen`, "
      "in order: that decides which address a client is told."},
     {GROUP_CLIENTS, "replica-listen", FIXED, SETTING_LIST, AT(replica_listen), "auto", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]|auto|no",
      "Standalone ports that report the role of a replica, for Sentinel clients that read from replicas. They "
      "pair up with the ports of `plain-listen`, in order. auto: free ports if all standalone ports are for "
-     "this machine only, otherwise none."},
+     "this machine only and there is no `role-listen`, otherwise none."},
     {GROUP_CLIENTS, "sentinel-master-name", FIXED, SETTING_TEXT, AT(sentinel_master_name), "mymaster", 0, 0,
      NULL, "NAME", "The master name that Sentinel clients ask for; the same on all nodes."},
     {GROUP_CLIENTS, "sentinel-login", FIXED, SETTING_CHOICE, AT(sentinel_login), "yes", 0, 0, yes_choices,
@@ -183,6 +188,8 @@ const struct setting config_settings[] = {
      "is no cluster port without TLS."},
     {GROUP_TLS, "tls-plain-listen", FIXED, SETTING_LIST, AT(tls_plain_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]", "Like `plain-listen`, with TLS."},
+    {GROUP_TLS, "tls-role-listen", FIXED, SETTING_LIST, AT(tls_role_listen), "", 0, 0, NULL,
+     "HOST:PORT[@HOST:PORT]", "Like `role-listen`, with TLS."},
     {GROUP_TLS, "tls-sentinel-listen", FIXED, SETTING_LIST, AT(tls_sentinel_listen), "", 0, 0, NULL,
      "HOST:PORT[@HOST:PORT]",
      "Like `sentinel-listen`, with TLS. Its clients are told a standalone port with TLS, if there is one."},
@@ -355,6 +362,8 @@ const struct setting config_settings[] = {
 };
 
 const size_t config_settings_count = sizeof config_settings / sizeof *config_settings;
+_Static_assert(sizeof config_settings / sizeof *config_settings <= CONFIG_SETTINGS_MAX,
+               "struct config has room");
 
 const struct setting_table CONFIG_NODE_TABLE = {
     config_settings, sizeof config_settings / sizeof config_settings[0], "kvd", "KVD_"};

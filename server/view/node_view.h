@@ -223,6 +223,7 @@ struct node_view {
     bool is_plain;                 /* for a client that takes this node for one Redis server */
     bool is_sentinel;              /* ... or for a Sentinel */
     bool is_replica;               /* ... or for a replica of the master in `sentinel` */
+    bool tells_role;               /* it came by a role port */
     struct sentinel_view sentinel; /* for such a client; the command SENTINEL gets nothing but this */
     /* consensus */
     const char *role; /* raft_role_name(), "forming" before the cluster is formed */

@@ -26,10 +26,19 @@ struct sentinel_view {
     bool has_leader;
     bool is_open; /* no login is needed */
     struct sentinel_view_node master;
+    struct sentinel_view_node
+        followed; /* the master, as a replica names it: between two leaders the old one */
     uint32_t sentinels_count;
     struct sentinel_view_node sentinels[SENTINEL_VIEW_NODES_MAX]; /* all but this node */
     uint32_t replicas_count;
+    bool is_own_replica; /* the only one is on the master's node, and no copy of its data */
     struct sentinel_view_node replicas[SENTINEL_VIEW_NODES_MAX];
 };
+
+/* The first so many of `replicas` are what a master lists. Clients wait for as many copies of their writes. */
+static inline uint32_t sentinel_view_copies_count(const struct sentinel_view *view)
+{
+    return view->is_own_replica ? 0 : view->replicas_count;
+}
 
 #endif

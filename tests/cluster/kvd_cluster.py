@@ -314,7 +314,7 @@ class Node:
         if settings.get("join"):  # else its bus would be 10,000 ports higher, where outgoing connections have theirs
             settings.setdefault("bus-listen", "%s:%d" % (self.bus_host, self.bus_port))
         if tls_settings():
-            settings = {"tls-" + name if name in ("listen", "plain-listen", "sentinel-listen") else name: value
+            settings = {"tls-" + name if name in ("listen", "plain-listen", "role-listen", "sentinel-listen") else name: value
                         for name, value in {**tls_settings(), **settings}.items()}
         arguments = [self.binary or kvd_binary()]
         for name, value in settings.items():

@@ -1,6 +1,11 @@
-"""sentinels.py: nodes that are asked as Sentinels."""
+"""sentinels.py: nodes that are asked as Sentinels, and those of Redis."""
 
-from kvd_cluster import free_ports
+import contextlib
+import os
+
+from kvd_cluster import free_ports, spawn, wait_until
+from redis_reference import RedisReference
+from resp import Connection, ConnectionLost
 
 
 def listen_as_sentinels(cluster):
@@ -18,3 +23,31 @@ def named(connection, name="mymaster"):
     reply = connection.command("SENTINEL", "get-master-addr-by-name", name)
     assert isinstance(reply, list), reply
     return b":".join(reply).decode()
+
+
+@contextlib.contextmanager
+def redis_replica(directory, master):
+    with RedisReference(directory) as replica, Connection("127.0.0.1:%d" % replica.port) as connection:
+        assert connection.command("REPLICAOF", "127.0.0.1", master.port) == "OK"
+        yield replica
+
+
+@contextlib.contextmanager
+def redis_sentinel(directory, master, *replicas):
+    port, = free_ports(1)
+    path = os.path.join(directory, "sentinel-%d.conf" % port)
+    with open(path, "w", encoding="ascii") as file:
+        file.write("bind 127.0.0.1\nport %d\ndir %s\nsentinel monitor mymaster 127.0.0.1 %d 2\n" % (port, directory, master.port))
+        file.writelines("sentinel known-replica mymaster 127.0.0.1 %d\n" % replica.port for replica in replicas)
+    process = spawn(["redis-server", path, "--sentinel"], path + ".log")
+
+    def connect():
+        with contextlib.suppress(ConnectionLost):
+            return Connection("127.0.0.1:%d" % port)
+
+    try:
+        with wait_until(connect, 30, "Redis' Sentinel") as connection:
+            yield connection
+    finally:
+        process.kill()
+        process.wait()

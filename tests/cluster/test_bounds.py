@@ -20,7 +20,7 @@ MIB = 1 << 20
 @contextlib.contextmanager
 def local_cluster(output=subprocess.DEVNULL):
     """deploy/run-local-cluster with its three nodes: (the script, the nodes' process ids). Nothing is left behind."""
-    ports = free_ports(41, second_at=10000)  # plain clients are 10 above, HTTP 20, Sentinel 30, the gateway 40, the bus 10,000
+    ports = free_ports(53, second_at=10000)  # plain clients are 10 above, HTTP 20, Sentinel 30, the gateway 40, role ports 50, the bus 10,000
     first = ports[0]
     pids = []
 

@@ -1,15 +1,12 @@
 """Nodes that are asked as Sentinels: their answers beside those of Redis, their addresses, and what their subscribers hear. Real clients
 are in tests/applications, and nodes that are cut off in tests/unit/server/session/sentinel/test_session_sentinel.c too."""
 
-import contextlib
-import os
-
 import pytest
 
-from kvd_cluster import EXIT_USAGE, STEADY, Cluster, free_ports, run_kvd, spawn, wait_until
+from kvd_cluster import EXIT_USAGE, STEADY, Cluster, run_kvd, wait_until
 from redis_reference import RedisReference
-from resp import Connection, ConnectionLost, ErrorReply
-from sentinels import listen_as_sentinels, named
+from resp import Connection, ErrorReply
+from sentinels import listen_as_sentinels, named, redis_replica, redis_sentinel
 
 
 def sentinel_cluster(**settings):
@@ -20,34 +17,6 @@ def sentinel_cluster(**settings):
 def sentinels():
     with sentinel_cluster() as cluster:
         yield cluster
-
-
-@contextlib.contextmanager
-def redis_replica(directory, master):
-    with RedisReference(directory) as replica, Connection("127.0.0.1:%d" % replica.port) as connection:
-        assert connection.command("REPLICAOF", "127.0.0.1", master.port) == "OK"
-        yield replica
-
-
-@contextlib.contextmanager
-def redis_sentinel(directory, master, replica):
-    port, = free_ports(1)
-    path = os.path.join(directory, "sentinel-%d.conf" % port)
-    with open(path, "w", encoding="ascii") as file:
-        file.write("bind 127.0.0.1\nport %d\ndir %s\nsentinel monitor mymaster 127.0.0.1 %d 2\n" % (port, directory, master.port))
-        file.write("sentinel known-replica mymaster 127.0.0.1 %d\n" % replica.port)
-    process = spawn(["redis-server", path, "--sentinel"], path + ".log")
-
-    def connect():
-        with contextlib.suppress(ConnectionLost):
-            return Connection("127.0.0.1:%d" % port)
-
-    try:
-        with wait_until(connect, 30, "Redis' Sentinel") as connection:
-            yield connection
-    finally:
-        process.kill()
-        process.wait()
 
 
 def form(reply):

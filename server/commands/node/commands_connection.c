@@ -106,7 +106,7 @@ static void reply_hello(struct command_context *context)
                                                                : "cluster");
     if (!is_sentinel) {
         reply_bulk_text(reply, "role");
-        reply_bulk_text(reply, leads && !context->session.client->expects_replica ? "master" : "replica");
+        reply_bulk_text(reply, leads && !context->local.node->is_replica ? "master" : "replica");
     }
     reply_bulk_text(reply, "modules");
     reply_array(reply, 0);
@@ -149,7 +149,8 @@ void command_hello(struct command_context *context)
     if (user != NULL && !log_in(context, user, user + 1)) {
         return;
     }
-    if (context->session.client->is_stranger && !context->local.node->sentinel.is_open) {
+    if (context->session.client->is_stranger &&
+        !(context->session.client->is_sentinel && context->local.node->sentinel.is_open)) {
         reply_error(context->reply, ERROR_HELLO_NEEDS_LOGIN);
         return;
     }

@@ -300,6 +300,12 @@ static void write_stats(struct byte_buffer *text, const struct node_view *node)
     append(text, node, "elections_total", METRIC_ELECTIONS);
 }
 
+static void write_copy(struct byte_buffer *text, uint32_t number, const struct sentinel_view_node *copy)
+{
+    command_text_append(text, "slave%u:ip=%s,port=%u,state=online,offset=%llu,lag=%llu\r\n", number,
+                        copy->host, copy->port, (ull)copy->applied_index, (ull)copy->silent_ms / 1000);
+}
+
 static void write_replicas(struct byte_buffer *text, const struct node_view *node)
 {
     uint32_t count = 0;
@@ -311,21 +317,32 @@ static void write_replicas(struct byte_buffer *text, const struct node_view *nod
     for (uint32_t i = 0; i < node->members_count; i++) {
         const struct node_view_member *member = &node->members[i];
         if (!member->is_self && member->connected) {
-            command_text_append(text, "slave%u:ip=%s,port=%u,state=online,offset=%llu,lag=%llu\r\n", number++,
-                                member->host, member->port,
-                                (ull)(member->progress_known ? member->match_index : 0),
-                                (ull)member->silent_ms / 1000);
+            write_copy(text, number++,
+                       &(struct sentinel_view_node){.host = member->host,
+                                                    .port = member->port,
+                                                    .silent_ms = member->silent_ms,
+                                                    .applied_index =
+                                                        member->progress_known ? member->match_index : 0});
         }
     }
 }
 
-/* The link is always up: commands wait for a leader, as they do at a standalone port. */
-static void write_replica_port(struct byte_buffer *text, const struct node_view *node)
+static void write_plain_master(struct byte_buffer *text, const struct sentinel_view *view)
 {
-    const struct sentinel_view_node *master = &node->sentinel.master;
+    command_text_append(text, "role:master\r\nconnected_slaves:%u\r\n", sentinel_view_copies_count(view));
+    for (uint32_t i = 0; i < sentinel_view_copies_count(view); i++) {
+        write_copy(text, i, &view->replicas[i]);
+    }
+}
+
+/* At a replica port the link is always up: commands wait for a leader, as they do at a standalone port. */
+static void write_plain_replica(struct byte_buffer *text, const struct node_view *node)
+{
+    const struct sentinel_view_node *master = &node->sentinel.followed;
     command_text_append(text, "role:slave\r\nmaster_host:%s\r\nmaster_port:%u\r\n", master->host,
                         master->port);
-    command_text_append(text, "master_link_status:up\r\nmaster_last_io_seconds_ago:%llu\r\n",
+    command_text_append(text, "master_link_status:%s\r\nmaster_last_io_seconds_ago:%llu\r\n",
+                        !node->tells_role || node->sentinel.has_leader ? "up" : "down",
                         (ull)master->silent_ms / 1000);
     command_text_append(text, "master_sync_in_progress:0\r\nslave_read_repl_offset:%llu\r\n",
                         (ull)node->last_index);
@@ -337,9 +354,9 @@ static void write_replica_port(struct byte_buffer *text, const struct node_view 
 static void write_replication(struct byte_buffer *text, const struct node_view *node)
 {
     if (node->is_replica) {
-        write_replica_port(text, node);
+        write_plain_replica(text, node);
     } else if (node->is_plain) {
-        command_text_append(text, "role:master\r\nconnected_slaves:0\r\n");
+        write_plain_master(text, &node->sentinel);
     } else if (is_leader(node)) {
         command_text_append(text, "role:master\r\n");
         write_replicas(text, node);

@@ -3,19 +3,30 @@
 #include "node_rows.h"
 #include "number_parse.h"
 
+static void reply_copy(struct reply *reply, const char *host, uint16_t port, uint64_t offset)
+{
+    reply_array(reply, 3);
+    reply_bulk_text(reply, host);
+    reply_unsigned_text(reply, port);
+    reply_unsigned_text(reply, offset);
+}
+
 static void reply_master(struct reply *reply, const struct node_view *node)
 {
+    const uint32_t count =
+        node->is_plain ? sentinel_view_copies_count(&node->sentinel) : node->members_count - 1;
     reply_array(reply, 3);
     reply_bulk_text(reply, "master");
     reply_integer(reply, (int64_t)node->commit_index);
-    reply_array(reply, node->is_plain ? 0 : node->members_count - 1);
+    reply_array(reply, count);
+    for (uint32_t i = 0; i < count && node->is_plain; i++) {
+        const struct sentinel_view_node *copy = &node->sentinel.replicas[i];
+        reply_copy(reply, copy->host, copy->port, copy->applied_index);
+    }
     for (uint32_t i = 0; i < node->members_count && !node->is_plain; i++) {
         const struct node_view_member *member = &node->members[i];
         if (!member->is_self) {
-            reply_array(reply, 3);
-            reply_bulk_text(reply, member->host);
-            reply_unsigned_text(reply, member->port);
-            reply_unsigned_text(reply, member->match_index);
+            reply_copy(reply, member->host, member->port, member->match_index);
         }
     }
 }
@@ -48,7 +59,8 @@ void command_role(struct command_context *context)
         return;
     }
     if (node->is_replica) {
-        reply_replica(context->reply, node, node->sentinel.master.host, node->sentinel.master.port, true);
+        reply_replica(context->reply, node, node->sentinel.followed.host, node->sentinel.followed.port,
+                      !node->tells_role || node->sentinel.has_leader);
     } else if (node->is_plain || leader->is_self) {
         reply_master(context->reply, node);
     } else {

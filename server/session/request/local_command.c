@@ -51,6 +51,12 @@ static void release_memory(struct replica_client *client)
     }
 }
 
+/* Also while it hands over. */
+static bool leads(const struct replica *replica)
+{
+    return replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER;
+}
+
 void local_command_fill(struct replica_client *client, struct command_context *context)
 {
     struct replica *replica = client->replica;
@@ -82,15 +88,14 @@ void local_command_fill(struct replica_client *client, struct command_context *c
 
             view->is_plain = true;
             view->port = port == NULL ? 0 : (uint16_t)strtoul(port + 1, NULL, 10);
-        }
-        if (client->info.is_sentinel || client->info.expects_replica) {
             view->is_sentinel = client->info.is_sentinel;
-            view->is_replica = client->info.expects_replica;
+            view->is_replica = client->info.expects_replica || (client->info.expects_role && !leads(replica));
+            view->tells_role = client->info.expects_role;
             sentinel_fill_view(replica, &client->info, &view->sentinel);
         }
         context->local.node = view;
     } else if (context->command->opcode == OPCODE_sentinel) { /* the whole view walks all clients */
-        sentinel_fill_view(replica, &client->info, &replica->sessions->view.sentinel);
+        sentinel_answer(replica, &client->info, &replica->sessions->view.sentinel);
         context->local.node = &replica->sessions->view;
     } else if (context->command->opcode == OPCODE_time) {
         replica->sessions->view.wall_clock_us = replica->io.wall_clock_us(replica->io.context);

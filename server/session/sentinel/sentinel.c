@@ -8,9 +8,9 @@
  * - another member, once it sends its plain clients away (plain_clients.c). Clients take the first answer
  *   that they get, and several give up after a nil or an error.
  *
- * Clients check that a replica says `slave`. A standalone port must say `master`, and a cluster port must
- * redirect reads. So replicas are named by a third kind of port, which serves as a standalone port does and
- * always says `slave`. Its clients can stay when their node becomes the leader.
+ * Clients check the role of what they are told. A role port tells the node's real one, so there each node has
+ * one address, as with Redis. Where there is none, the master is a standalone port, which always says `master`,
+ * and a replica is a replica port, which always says `slave`. All three kinds serve alike.
  */
 #include "sentinel.h"
 
@@ -34,6 +34,7 @@ static enum sentinel_role role_of(const struct bus_plain_address *address)
 {
     return address->is_sentinel  ? SENTINEL_FOR_QUESTIONS
            : address->is_replica ? SENTINEL_FOR_READERS
+           : address->tells_role ? SENTINEL_FOR_ROLES
                                  : SENTINEL_FOR_DATA;
 }
 
@@ -72,26 +73,50 @@ static const struct bus_plain_address *find_replica_port(const struct bus_plain_
     return found != NULL && place_of(plain, found) == place ? found : NULL;
 }
 
+/* The administrator counts as a client of the first one. */
+static const struct bus_plain_address *find_door(const struct replica *replica,
+                                                 const struct client_info *client)
+{
+    const struct bus_plain_listeners *own = &replica->options.plain;
+    const uint32_t number = client->listener - replica->options.listeners_count;
+    return &own->list[number < own->count ? number : 0];
+}
+
+/* Some clients can use TLS for data and not for sentinels. */
+static bool gets_tls(const struct bus_plain_listeners *own, const struct bus_plain_address *door)
+{
+    const bool has_alike = find_alike(own, SENTINEL_FOR_DATA, door->has_tls, 0) != NULL ||
+                           find_alike(own, SENTINEL_FOR_ROLES, door->has_tls, 0) != NULL;
+    return has_alike ? door->has_tls : !door->has_tls;
+}
+
 /* A client is told of listeners like the one that it came by, and at the same place among them: that is the
- * same network. The administrator counts as a client of the first one. */
+ * same network. */
 static const struct bus_plain_address *find_address(const struct replica *replica,
                                                     const struct client_info *client, const struct peer *peer,
                                                     enum sentinel_role role)
 {
-    const struct bus_plain_listeners *own = &replica->options.plain;
-    const uint32_t number = client->listener - replica->options.listeners_count;
-    const struct bus_plain_address *door = &own->list[number < own->count ? number : 0];
-    const struct bus_plain_listeners *theirs = listeners_of(replica, peer);
+    const struct bus_plain_listeners *own = &replica->options.plain, *theirs = listeners_of(replica, peer);
+    const struct bus_plain_address *door = find_door(replica, client);
     const uint32_t place = place_of(own, door);
     if (role == SENTINEL_FOR_QUESTIONS) {
         return find_alike(theirs, role_of(door), door->has_tls, place);
     }
-    /* Some clients can use TLS for data and not for sentinels. */
-    const bool has_tls =
-        find_alike(own, SENTINEL_FOR_DATA, door->has_tls, 0) != NULL ? door->has_tls : !door->has_tls;
+    const bool has_tls = gets_tls(own, door);
+    const struct bus_plain_address *role_port = find_alike(theirs, SENTINEL_FOR_ROLES, has_tls, place);
     const struct bus_plain_address *standalone = find_alike(theirs, SENTINEL_FOR_DATA, has_tls, place);
+    if (role_port != NULL) {
+        return role == SENTINEL_FOR_READERS && peer == sentinel_master(replica) ? NULL : role_port;
+    }
     return role == SENTINEL_FOR_READERS && standalone != NULL ? find_replica_port(theirs, standalone)
                                                               : standalone;
+}
+
+bool sentinel_has_role_port(const struct replica *replica, const struct client_info *client,
+                            const struct peer *peer)
+{
+    const struct bus_plain_address *address = find_address(replica, client, peer, SENTINEL_FOR_DATA);
+    return address != NULL && address->tells_role;
 }
 
 bool sentinel_can_name(const struct replica *replica, const struct peer *peer)
@@ -215,6 +240,7 @@ static void fill_replicas(const struct replica *replica, const struct client_inf
         view->replicas_count =
             sentinel_describe(replica, client, master, SENTINEL_FOR_READERS, &view->replicas[0]);
         view->replicas[0].is_down = false;
+        view->is_own_replica = true;
     }
 }
 
@@ -241,13 +267,15 @@ static void fill_others(const struct replica *replica, const struct client_info 
     }
 }
 
-void sentinel_fill_view(struct replica *replica, const struct client_info *client, struct sentinel_view *view)
+void sentinel_fill_view(const struct replica *replica, const struct client_info *client,
+                        struct sentinel_view *view)
 {
     *view = (struct sentinel_view){0};
     if (!client->is_plain || replica->options.plain.count == 0) {
         return;
     }
     sentinel_describe_master(replica, client, &view->master);
+    view->followed = view->master;
     view->name = replica->options.sentinel_master_name;
     peers_write_hex_id(replica, replica->options.node_id, view->own_hex_id);
     view->term = replica->seen.term;
@@ -257,12 +285,24 @@ void sentinel_fill_view(struct replica *replica, const struct client_info *clien
     view->has_leader = replica->leaderless_since_ms == 0;
     fill_others(replica, client, view);
     fill_replicas(replica, client, view);
-    replica->sessions->sentinel->has_named_itself |= sentinel_master(replica)->is_self;
+    const struct peer *last = peers_find_const(replica, replica->last_leader_known);
+    if (client->expects_role && !view->has_leader && last != NULL) {
+        (void)sentinel_describe(replica, client, last, SENTINEL_FOR_DATA, &view->followed);
+    }
+}
+
+void sentinel_answer(struct replica *replica, const struct client_info *client, struct sentinel_view *view)
+{
+    sentinel_fill_view(replica, client, view);
+    replica->sessions->sentinel->has_named_itself |= view->name != NULL && sentinel_master(replica)->is_self;
 }
 
 const struct bus_plain_address *sentinel_standalone_address(const struct replica *replica,
                                                             const struct client_info *client,
                                                             const struct peer *peer)
 {
-    return find_address(replica, client, peer, SENTINEL_FOR_DATA);
+    const struct bus_plain_address *door = find_door(replica, client);
+    const struct bus_plain_address *alike = find_address(replica, client, peer, SENTINEL_FOR_QUESTIONS);
+    return alike != NULL && !door->is_replica ? alike
+                                              : find_address(replica, client, peer, SENTINEL_FOR_DATA);
 }

@@ -32,14 +32,19 @@ bool sentinel_can_name(const struct replica *replica, const struct peer *peer);
 /* Whether readers may be sent to this member, if it has a replica port. */
 bool sentinel_serves_readers(const struct replica *replica, const struct peer *peer);
 
-enum sentinel_role { SENTINEL_FOR_DATA, SENTINEL_FOR_READERS, SENTINEL_FOR_QUESTIONS };
-/* False: the member has no such listener for this client, who is a plain one. */
+enum sentinel_role { SENTINEL_FOR_DATA, SENTINEL_FOR_READERS, SENTINEL_FOR_QUESTIONS, SENTINEL_FOR_ROLES };
+/* False: the member has no such listener for this client, who is a plain one. Its role port serves for data
+ * and for readers, if it has one. */
 bool sentinel_describe(const struct replica *replica, const struct client_info *client,
                        const struct peer *peer, enum sentinel_role role, struct sentinel_view_node *node);
+bool sentinel_has_role_port(const struct replica *replica, const struct client_info *client,
+                            const struct peer *peer);
 void sentinel_describe_master(const struct replica *replica, const struct client_info *client,
                               struct sentinel_view_node *node);
-/* For a client that asks. */
-void sentinel_fill_view(struct replica *replica, const struct client_info *client,
+/* For a client that asks SENTINEL. */
+void sentinel_answer(struct replica *replica, const struct client_info *client, struct sentinel_view *view);
+/* For INFO and ROLE. */
+void sentinel_fill_view(const struct replica *replica, const struct client_info *client,
                         struct sentinel_view *view);
 
 /* The member's standalone port that this client can reach. NULL: it has none. */

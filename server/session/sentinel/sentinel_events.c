@@ -2,14 +2,15 @@
  *
  *   +switch-master  NAME OLD-HOST OLD-PORT NEW-HOST NEW-PORT
  *   +sentinel       sentinel ID HOST PORT @ NAME MASTER-HOST MASTER-PORT       a member is new to this node
- *   +slave, +sdown  slave HOST:PORT HOST PORT @ NAME MASTER-HOST MASTER-PORT   a replica port comes, or goes
+ *   +slave, +sdown  slave HOST:PORT HOST PORT @ NAME MASTER-HOST MASTER-PORT   a replica comes, or goes
  *
  * Each node tells its own subscribers, and each of them the addresses for its listener. The master switches
  * when another leader is known, and once when this node sends its plain clients away. That it names itself
  * between two leaders is not told: clients would close connections that are about to go on.
  *
  * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's
- * messages. But Lettuce listens to its Sentinels by PSUBSCRIBE *, and asks again only after an event.
+ * messages. But Lettuce listens to its Sentinels by PSUBSCRIBE *, and asks again only after an event. So
+ * it hears them at a standalone port, which may be its Sentinel. A gateway, a role port or a replica port is not.
  */
 #include "client.h"
 #include "command_text.h"
@@ -25,11 +26,13 @@ enum { LOOK_AGAIN_MS = 1000 }; /* members have a turn each second at least */
 
 /* ---- telling ------------------------------------------------------------------------------------- */
 
-static bool is_for_events(const struct client_info *client, struct argument pattern)
+static bool is_for_events(const struct replica_client *client, struct argument pattern)
 {
     static const char LETTUCE[] = "Lettuce"; /* frameworks add to the name */
-    return client->is_sentinel || (command_word_is(&pattern, "*") &&
-                                   strncmp(client->library_name, LETTUCE, sizeof LETTUCE - 1) == 0);
+    const struct client_info *info = &client->info;
+    const bool is_for_data = client_is_lane(client) || info->expects_role || info->expects_replica;
+    return info->is_sentinel || (!is_for_data && command_word_is(&pattern, "*") &&
+                                 strncmp(info->library_name, LETTUCE, sizeof LETTUCE - 1) == 0);
 }
 
 static void post(struct replica *replica, struct replica_client *client, const struct published *message)
@@ -44,7 +47,7 @@ static void post(struct replica *replica, struct replica_client *client, const s
     const struct subscription *pattern = LIST_FIRST(&subscriber->subscriptions[CHANNEL_PATTERN]);
     for (uint64_t steps = 0; pattern != NULL; pattern = LIST_NEXT(pattern, of_subscriber)) {
         const struct argument name = channel_name(pattern->channel);
-        if (is_for_events(&client->info, name) && channel_matches(name, message->channel, &steps)) {
+        if (is_for_events(client, name) && channel_matches(name, message->channel, &steps)) {
             delivery_write_message(message, pattern->channel, &reply);
         }
     }
@@ -120,6 +123,24 @@ static void tell(struct replica *replica, const char *channel, write_event *writ
 
 /* ---- noticing ------------------------------------------------------------------------------------ */
 
+static bool write_role_port(const struct replica *replica, const struct client_info *client,
+                            const struct peer *peer, const struct sentinel_view_node *master,
+                            struct byte_buffer *text)
+{
+    return sentinel_has_role_port(replica, client, peer) &&
+           write_replica(replica, client, peer, master, text);
+}
+
+/* As Redis' Sentinel does after a switch. Replica ports stay what they were. */
+static void tell_of_new_roles(struct replica *replica)
+{
+    for (uint32_t i = 0; i < replica->peers->count; i++) {
+        if (sentinel_serves_readers(replica, &replica->peers->list[i])) {
+            tell(replica, "+slave", write_role_port, &replica->peers->list[i]);
+        }
+    }
+}
+
 static void follow_master(struct replica *replica)
 {
     struct sentinel *told = replica->sessions->sentinel;
@@ -132,6 +153,7 @@ static void follow_master(struct replica *replica)
     const bool has_changed = told->master_id != 0 && told->master_id != master->member.node_id;
     if (has_changed || (told->has_named_itself && master != self)) {
         tell(replica, PUBSUB_SWITCH_MASTER, write_switch, former);
+        tell_of_new_roles(replica);
     }
     told->master_id = master->member.node_id;
     told->has_named_itself = false;

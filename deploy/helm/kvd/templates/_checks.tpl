@@ -6,7 +6,7 @@
 {{- $value := last . }}
 {{- if regexMatch "^(requirepass|cluster-secret|secret-file)$" $setting }}
 {{- fail (printf "settings.%s: passwords come from the secret that the value `secret` names" $setting) }}
-{{- else if regexMatch "^(id|cluster|join|data|(tls-)?((bus|plain|sentinel|http)-)?listen|tls-(cert-file|key-file|ca-cert-file|auth-clients|replication))$" $setting }}
+{{- else if regexMatch "^(id|cluster|join|data|(tls-)?((bus|plain|role|sentinel|http)-)?listen|tls-(cert-file|key-file|ca-cert-file|auth-clients|replication))$" $setting }}
 {{- fail (printf "settings.%s: the chart sets this itself" $setting) }}
 {{- else if kindIs "bool" $value }}
 {{- ternary "yes" "no" $value }}

@@ -53,11 +53,13 @@ http: 8000
 {{- if ne (include "kvd.tls" .) "yes" }}
 clients: 7000
 plain: 6379
+role: 6382
 sentinel: 26379
 {{- end }}
 {{- if .Values.tls.secret }}
 clients-tls: 7443
 plain-tls: 6380
+role-tls: 6383
 sentinel-tls: 26380
 {{- end }}
 {{- end }}

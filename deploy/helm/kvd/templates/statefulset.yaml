@@ -65,13 +65,15 @@ spec:
             {{- include "kvd.memberVariables" (list . "$(POD_NAME)") | nindent 12 }}
             {{- if ne $tls "yes" }}
             - {name: KVD_LISTEN, value: "0.0.0.0:7000@{{ $host }}:7000"}
-            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these two tell the host of KVD_LISTEN
+            - {name: KVD_PLAIN_LISTEN, value: "0.0.0.0:6379"} # these three tell the host of KVD_LISTEN
+            - {name: KVD_ROLE_LISTEN, value: "0.0.0.0:6382"}
             - {name: KVD_SENTINEL_LISTEN, value: "0.0.0.0:26379"}
             {{- end }}
             - {name: KVD_{{ if eq $tls "yes" }}TLS_{{ end }}HTTP_LISTEN, value: "0.0.0.0:8000@{{ $host }}:8000"}
             {{- if ne $tls "no" }}
             - {name: KVD_TLS_LISTEN, value: "0.0.0.0:7443@{{ $host }}:7443"}
             - {name: KVD_TLS_PLAIN_LISTEN, value: "0.0.0.0:6380@{{ $host }}:6380"}
+            - {name: KVD_TLS_ROLE_LISTEN, value: "0.0.0.0:6383@{{ $host }}:6383"}
             - {name: KVD_TLS_SENTINEL_LISTEN, value: "0.0.0.0:26380@{{ $host }}:26380"}
             - {name: KVD_TLS_CERT_FILE, value: /etc/kvd-tls/tls.crt}
             - {name: KVD_TLS_KEY_FILE, value: /etc/kvd-tls/tls.key}

@@ -34,7 +34,9 @@ static inline struct bus_message bus_frame_hello(void)
         .bus_host = "node1",
         .bus_port = 17000,
         .rules_version_min = 2,
-        .plain = {2, {{"plain1", 6379, false, false, false}, {"asked1", 26379, true, true, false}}},
+        .plain = {2,
+                  {{"plain1", 6379, false, false, false, false},
+                   {"asked1", 26379, true, true, false, false}}},
     };
     for (int i = 0; i < BUS_NONCE_BYTES; i++) {
         hello->nonce[i] = (uint8_t)i;

@@ -22,12 +22,12 @@ static inline void sentinel_listen(struct cluster_node *node, struct replica_opt
 {
     options->sentinel_master_name = "shop";
     options->plain = (struct bus_plain_listeners){6,
-                                                  {{"in", 6379, false, false, false},
-                                                   {"out", 6380, false, false, false},
-                                                   {"in", 26379, false, true, false},
-                                                   {"out", 26380, false, true, false},
-                                                   {"tls", 26381, true, true, false},
-                                                   {"tls", 6381, true, false, false}}};
+                                                  {{"in", 6379, false, false, false, false},
+                                                   {"out", 6380, false, false, false, false},
+                                                   {"in", 26379, false, true, false, false},
+                                                   {"out", 26380, false, true, false, false},
+                                                   {"tls", 26381, true, true, false, false},
+                                                   {"tls", 6381, true, false, false, false}}};
     for (uint32_t i = 0; i < options->plain.count; i++) {
         char *host = options->plain.list[i].host;
         (void)snprintf(host + strlen(host), 8, "%u", (unsigned)node->id);
