@@ -24,6 +24,7 @@
 #include "client.h"
 #include "client_description.h"
 #include "command_cost.h"
+#include "command_key_use.h"
 #include "commands_databases.h"
 #include "databases.h"
 #include "disk_waits.h"
@@ -228,12 +229,30 @@ static bool waits_for_values(const struct request *request)
            request->client->proposed_count > 0;
 }
 
+static bool names_keys(const struct command_call *call)
+{
+    FOR_EACH_COMMAND (walk, call) {
+        struct command room;
+        if (command_first_key(command_with_named_keys(walk.call.command, &room), walk.call.arguments,
+                              walk.call.count) > 0) {
+            return true;
+        }
+    }
+    return false;
+}
+
 /* Cluster clients send CONFIG SET and CLIENT UNPAUSE to every node, and messages to any. */
 static bool may_travel(const struct request *request)
 {
     return request->client->info.is_plain || request->call.command->opcode == COMMAND_OPCODE_CLUSTER_CONFIG ||
            command_shares(request->call.command) || (request->call.command->flags & COMMAND_PUBLISHES) != 0 ||
            client_slot(request->client, request->number)->only_publishes;
+}
+
+/* A replica of Redis Cluster answers SCRIPT and ACL itself, and after READONLY all scripts that do not write. */
+static bool script_may_travel(const struct request *request)
+{
+    return may_travel(request) || request->client->info.readonly || !names_keys(&request->call);
 }
 
 /* The leader tries it first. */
@@ -360,9 +379,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
         client_note_proposed(replica, client, request->number);
         return BEGUN;
     }
-    if (!leads && !client->info.readonly && !client->info.is_plain &&
-        (transaction_is(request->call.command) ||
-         command_first_key(request->call.command, request->call.arguments, request->call.count) > 0)) {
+    if (!leads && !client->info.readonly && !client->info.is_plain && names_keys(&request->call)) {
         return redirect(replica, request);
     }
     if (!leads && client->info.readonly && !client->info.is_plain && replica->options.follower_reads_stale &&
@@ -423,7 +440,7 @@ static enum begin_result begin_script(struct replica *replica, const struct requ
     if (replica->raft == NULL) {
         return WAIT_LEADER;
     }
-    if (!replica_leads(replica) && !may_travel(request)) {
+    if (!replica_leads(replica) && !script_may_travel(request)) {
         return redirect(replica, request);
     }
     if (request->number != request->client->first_slot &&

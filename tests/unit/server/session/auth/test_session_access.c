@@ -122,7 +122,7 @@ static void test_users_are_changed_at_any_node(void **state)
     cluster_expect_prefix(plain, "-ERR Error in ACL SETUSER modifier 'what'");
     struct cluster_client *clustered = cluster_connect(follower, 0);
     cluster_send(clustered, "ACL SETUSER bob on");
-    cluster_expect_prefix(clustered, "-MOVED 0 ");
+    cluster_expect(clustered, OK);
     /* Whoever asks another node sees it. */
     assert_non_null(strstr(cluster_ask(cluster_follower(cluster, 1), "ACL LIST"), "user bob on #30c952fab"));
     assert_null(strstr(cluster_ask(cluster_find_leader(cluster), "ACL LIST"), "pw"));
