@@ -34,6 +34,7 @@ enum {
     COMMAND_RULES_VERSION_OF_LONE_MESSAGES = 10, /* a PUBLISH without a gateway's mark in an entry */
     COMMAND_RULES_VERSION_OF_TICKET_USERS = 10,  /* a blocking pop names its user */
     COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10,  /* the row of scripts has those of EVAL apart */
+    COMMAND_RULES_VERSION_OF_WHOLE_SCANS = 10,   /* of small collections, in what ONCE keeps */
     COMMAND_RULES_VERSION_MIN = 1,               /* the oldest that this kvd can go by */
 };
 

@@ -1,5 +1,5 @@
 /* encoding_settings.h: up to which sizes Redis would pack a collection. OBJECT ENCODING answers by them, and
- * nothing else depends on them. */
+ * such a collection comes whole in one scan. Nothing else depends on them. */
 #ifndef ENCODING_SETTINGS_H
 #define ENCODING_SETTINGS_H
 

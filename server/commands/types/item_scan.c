@@ -5,13 +5,19 @@
  */
 #include "item_scan.h"
 
+#include "encoding_settings.h"
 #include "item_limits.h"
 #include "key_access.h"
 #include "large_replies.h"
+#include "minimum.h"
+#include "number_parse.h"
 #include "request_memory.h"
 #include "scan_options.h"
 
-enum { CURSOR_SHIFT = 64 - 53 };
+enum {
+    CURSOR_SHIFT = 64 - 53,
+    PACKED_SET_ENTRIES = 128, /* of Redis 7.2 and later */
+};
 
 struct scan {
     struct command_context *context;
@@ -21,6 +27,9 @@ struct scan {
     bool no_values;
     struct reply found; /* their number comes first, and is not known yet */
     size_t visited, replies;
+    /* Redis would have packed it, as far as its items were seen. Then it comes whole, whatever COUNT says. */
+    bool is_packed, needs_integers;
+    uint64_t packed_bytes_max; /* of a member, field or value */
 };
 
 static void add_value(struct scan *scan, struct pieces value)
@@ -33,9 +42,38 @@ static void add_value(struct scan *scan, struct pieces value)
     }
 }
 
+static void judge_packing(struct scan *scan)
+{
+    const struct command_context *context = scan->context;
+    const struct encoding_settings settings = context->encodings != NULL && !context->write.keeps_reply
+                                                  ? *context->encodings
+                                                  : ENCODING_SETTINGS_DEFAULT;
+    const uint64_t count = open_key_count(scan->open);
+    struct listpack_limits limits = scan->type == COLLECTION_HASH  ? settings.hash
+                                    : scan->type == COLLECTION_SET ? settings.set
+                                                                   : settings.sorted_set;
+    if (scan->type == COLLECTION_SET) {
+        limits.entries = max_u64(limits.entries, PACKED_SET_ENTRIES);
+        scan->needs_integers = count > limits.entries;
+    }
+    scan->packed_bytes_max = limits.value_bytes;
+    scan->is_packed = count <= (scan->needs_integers ? settings.intset_entries : limits.entries) &&
+                      !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_WHOLE_SCANS);
+}
+
+static bool can_be_packed(const struct scan *scan, const struct item *item)
+{
+    int64_t number;
+    return item->a.size <= scan->packed_bytes_max &&
+           (!scan->needs_integers || number_parse_int64(item->a.bytes, item->a.size, &number)) &&
+           (scan->type != COLLECTION_HASH ||
+            open_key_bytes(scan->open, item->b).size <= scan->packed_bytes_max);
+}
+
 static void visit(void *pointer, const struct item *item)
 {
     struct scan *scan = pointer;
+    scan->is_packed = scan->is_packed && can_be_packed(scan, item);
     scan->visited++;
     if (!items_may_read(scan->context, item->a.size + item->b.size) ||
         (scan->pattern != NULL && !key_matches(scan->context, scan->pattern, item->a.bytes, item->a.size))) {
@@ -58,12 +96,13 @@ static uint64_t scan_leaves(struct open_key *open, const struct scan_options *op
     const uint64_t begin = options->cursor << CURSOR_SHIFT;
     uint64_t hash = begin;
     bool is_enough;
+    judge_packing(scan);
     do {
         collection_scan_ahead(&open->it, hash,
                               scan->visited < options->count ? options->count - scan->visited : 0);
         hash = collection_scan(&open->it, hash, 0, visit, scan);
-        is_enough = scan->visited >= options->count || context->write.keeps_reply ||
-                    map_work_bytes(context->map) >= work_end;
+        is_enough = !scan->is_packed && (scan->visited >= options->count || context->write.keeps_reply ||
+                                         map_work_bytes(context->map) >= work_end);
     } while (hash != 0 && (!is_enough || hash >> CURSOR_SHIFT == begin >> CURSOR_SHIFT));
     return hash >> CURSOR_SHIFT;
 }

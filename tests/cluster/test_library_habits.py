@@ -1,0 +1,38 @@
+"""What today's libraries rely on by default, at the leader, a follower and a gateway."""
+
+import time
+
+import pytest
+
+from gateways import Gateway, lossy_gateway
+from kvd_cluster import STEADY, Cluster, standalone
+from redis_reference import RedisReference
+from resp import Connection, encode_command
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster(3, STEADY, plain=True) as made, Gateway(made) as made.gateway:
+        yield made
+
+
+@pytest.fixture(params=["leader", "follower", "gateway"])
+def connect(cluster, request):
+    cluster.wait_for_leader().command("FLUSHALL")
+    return {"leader": lambda: standalone(cluster.wait_for_leader()), "follower": lambda: standalone(cluster.followers()[0]),
+            "gateway": cluster.gateway.connect}[request.param]
+
+
+def test_a_small_collection_comes_whole_in_the_first_scan(connect):
+    def first_scan(kind, count, words):
+        key = "%s:%d:%d" % (kind, count, len(str(words(0))))
+        assert client.command({"H": "HSET", "S": "SADD", "Z": "ZADD"}[kind], key, *(word for n in range(count) for word in words(n))) == count
+        cursor, items = client.command(kind + "SCAN", key, 0, "COUNT", 5)
+        assert client.pipeline([("MULTI",), (kind + "SCAN", key, 0, "COUNT", 5), ("INCR", "n"), ("EXEC",)])[-1][0] == [cursor, items]
+        return cursor == b"0" and len(items) == count * len(words(0))
+
+    with connect() as client:
+        assert first_scan("S", 128, lambda n: ["%064d" % n]) and not first_scan("S", 129, lambda n: ["%064d" % n])
+        assert first_scan("S", 512, lambda n: [10 ** 18 + n]) and not first_scan("S", 513, lambda n: [10 ** 18 + n])
+        assert first_scan("Z", 128, lambda n: [n, "%064d" % n]) and not first_scan("Z", 129, lambda n: [n, "%064d" % n])
+        assert first_scan("H", 512, lambda n: ["%064d" % n, "v" * 64]) and not first_scan("H", 512, lambda n: ["%064d" % n, "v" * 65])
