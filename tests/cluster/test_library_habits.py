@@ -36,3 +36,29 @@ def test_a_small_collection_comes_whole_in_the_first_scan(connect):
         assert first_scan("S", 512, lambda n: [10 ** 18 + n]) and not first_scan("S", 513, lambda n: [10 ** 18 + n])
         assert first_scan("Z", 128, lambda n: [n, "%064d" % n]) and not first_scan("Z", 129, lambda n: [n, "%064d" % n])
         assert first_scan("H", 512, lambda n: ["%064d" % n, "v" * 64]) and not first_scan("H", 512, lambda n: ["%064d" % n, "v" * 65])
+
+
+def end_batch(client, watches):
+    """As Redisson skips the results of a batch. Returns what the first read brings, and what comes for the next command."""
+    assert client.pipeline([("SET", "count", 0), ("WATCH", watches), ("SET", "changed", 1), ("MULTI",), ("INCR", "count")])[-1] == "QUEUED"
+    client.send_raw(encode_command("CLIENT", "REPLY", "OFF") + encode_command("EXEC") + encode_command("CLIENT", "REPLY", "ON"))
+    first = rest = client.socket.recv(4096)
+    client.send("ECHO", "end")
+    while not rest.endswith(b"end\r\n"):
+        rest += client.socket.recv(4096)
+    return first, rest
+
+
+def test_a_batch_that_skips_its_results_gets_the_bytes_of_redis_in_one_piece(connect, scratch):
+    with RedisReference(scratch) as redis, Connection(redis.address) as reference, connect() as client:
+        wanted = end_batch(reference, "unchanged")
+        assert [end_batch(client, "unchanged") for _ in range(20)] == [wanted] * 20
+        assert end_batch(client, "changed")[1] == end_batch(reference, "changed")[1]
+
+
+def test_replies_that_a_transaction_has_switched_off_stay_so_through_a_failover(cluster):
+    with lossy_gateway(cluster, cluster.wait_for_leader()) as (gateway, proxy), gateway.connect() as client:
+        assert client.pipeline([("MULTI",), ("CLIENT", "REPLY", "OFF"), ("EXEC",)]) == ["OK", "QUEUED", ["OK"]]
+        proxy.cut()
+        client.send_raw(encode_command("SET", "quiet", 1) + encode_command("CLIENT", "REPLY", "ON"))
+        assert client.command("GET", "quiet") == b"1"

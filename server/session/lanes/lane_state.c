@@ -87,7 +87,11 @@ static void add_all(struct commands *commands, const struct replica_client *clie
     if (info->tracking.is_on) {
         add_tracking(commands, client);
     }
-    if (client->silence.off) {
+    if (client->silence.has_said_on) {
+        ADD(commands, "multi");
+        ADD(commands, "client", "reply", "off");
+        ADD(commands, "exec");
+    } else if (client->silence.off) {
         ADD(commands, "client", "reply", "off");
     }
 }

@@ -237,6 +237,10 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     }
     slot->state = SLOT_DONE;
     drop_encoded(slot);
+    if (slot->ends_silent && client_takes_replies(client)) {
+        silence_end_transaction(&client->silence, client_reply_target(client, number));
+        client->awaits_exec = false;
+    }
     if (slot->is_silent) {
         byte_buffer_deinit(&slot->reply);
     }

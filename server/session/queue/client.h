@@ -49,6 +49,7 @@ struct slot {
     /* Before SLOT_DONE: */
     bool selects;        /* an EXEC with SELECT inside */
     bool replies_alone;  /* an EXEC that stands for one command: see large_writes.c */
+    bool ends_silent;    /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
     bool only_publishes; /* an EXEC that is a write for the sake of its messages: see logged_way.h */
     bool has_order;      /* the log is still to tell of it: see audit.h */
     bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
@@ -195,8 +196,9 @@ struct replica_client {
     struct byte_buffer held;  /* ... so messages wait here */
     uint64_t sent_bytes;      /* that its socket has taken so far */
     size_t doubted_bytes;     /* with `is_deaf`: it may have taken so many more */
-    bool is_deaf;             /* nothing reaches it any more */
-    bool tells_of_sent;       /* a feature waits for `sent_bytes` */
+    bool awaits_exec;   /* a few replies wait for that of a slot with `ends_silent`, and leave with it */
+    bool is_deaf;       /* nothing reaches it any more */
+    bool tells_of_sent; /* a feature waits for `sent_bytes` */
 
 #define CLIENT_STATE(name) struct client_##name *name;
     SESSION_FEATURES(CLIENT_STATE)

@@ -12,6 +12,8 @@
 
 #include <stdlib.h>
 
+enum { AWAITING_BYTES_MAX = 16 * 1024 }; /* more would not come in one read anyway */
+
 struct client_mail *client_open_mail(struct replica *replica, struct replica_client *client)
 {
     if (client->mail == NULL) {
@@ -111,6 +113,10 @@ struct byte_buffer *client_next_output(struct replica_client *client)
     struct client_mail *mail = client->mail;
     if (client_mail_bytes(client) > 0) {
         return mailbox_front(&mail->box, client->replica->channels->relay.confirmed);
+    }
+    if (client->awaits_exec && client->long_count == 0 &&
+        byte_buffer_size(&client->output) <= AWAITING_BYTES_MAX && client->output_open == 0) {
+        return &client->replica->sessions->nothing_watched;
     }
     if (mail == NULL || mail->replies.gate == 0) {
         client->output_open = byte_buffer_size(&client->output);

@@ -335,6 +335,9 @@ static void arrive(struct replica *replica, struct replica_client *client, const
         if (answer[0] == '+' && command != NULL && command->opcode == OPCODE_multi) {
             statistics_note_done(replica, command);
         }
+        if (answer[0] == '+') {
+            silence_note_queued(&client->silence, arguments, count);
+        }
         answer_at_arrival(replica, client, answer);
     } else if (!client->transaction.is_open) {
         pipeline_add(replica, client, command, arguments, count);

@@ -60,6 +60,9 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
                       (transaction_is(command) && client->transaction.has_clear);
     slot->caching = client->caching;
     slot->only_publishes = transaction_is(command) && client->transaction.only_publishes;
+    slot->ends_silent = transaction_is(command) && client->silence.is_queued && !client->is_silent;
+    client->awaits_exec = slot->ends_silent && number == client->first_slot;
+    client->holds_input |= slot->ends_silent;
     slot->selects = transaction_is(command) && client->transaction.has_select;
     client->blocking->pops_end =
         pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;
