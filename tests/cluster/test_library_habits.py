@@ -62,3 +62,19 @@ def test_replies_that_a_transaction_has_switched_off_stay_so_through_a_failover(
         proxy.cut()
         client.send_raw(encode_command("SET", "quiet", 1) + encode_command("CLIENT", "REPLY", "ON"))
         assert client.command("GET", "quiet") == b"1"
+
+
+@pytest.mark.parametrize("write", [[("DEL", "price")], [("MSET", "other", 1, "price", "new")], [("MULTI",), ("UNLINK", "price"), ("EXEC",)],
+                                   [("EVAL", "redis.call('DEL', KEYS[1])", 1, "price")], [("FLUSHDB",)]], ids=lambda write: write[0][0])
+def test_a_read_does_not_pass_a_write_that_came_before(connect, write):
+    """Spring evicts from its caches so. On a busy machine, the two may reach the node in the other order."""
+    with connect() as writer, connect() as reader:
+        stale = 0
+        for _ in range(30):
+            assert reader.command("SET", "price", "old") == "OK"
+            writer.send_raw(b"".join(encode_command(*request) for request in write))
+            time.sleep(0.0001)
+            stale += reader.command("GET", "price") == b"old"
+            for _ in write:
+                writer.read_reply()
+        assert stale <= 5

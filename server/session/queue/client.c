@@ -14,6 +14,7 @@
 #include "replica_state.h"
 #include "statistics.h"
 #include "transaction_walk.h"
+#include "writes_in_flight.h"
 
 #include <endian.h>
 #include <stddef.h>
@@ -235,6 +236,9 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         assert(client->reading_count > 0);
         client->reading_count--;
     }
+    if (slot->write_serial != 0) {
+        writes_in_flight_remove(replica, slot);
+    }
     slot->state = SLOT_DONE;
     drop_encoded(slot);
     if (slot->ends_silent && client_takes_replies(client)) {
@@ -321,6 +325,9 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
         memcpy(client_keep_encoded(slot, size), encoded, size);
     }
     assert(slot->encoded != NULL);
+    if (slot->write_serial != 0) {
+        writes_in_flight_remove(replica, slot);
+    }
     slot->state = SLOT_QUEUED;
     if (number < client->next_slot) {
         client->next_slot = number;

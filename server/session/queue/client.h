@@ -63,12 +63,15 @@ struct slot {
     uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
     uint64_t waiting_since_ms; /* when its time began: see patience.c */
     uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
+    /* See writes_in_flight.h: of a write that has begun; of the one that a read waits for. 0: none. */
+    uint32_t write_serial, awaited_serial;
     /* In SLOT_PROPOSED: */
     uint32_t reach; /* counted in reach_on_way; 0: it is no long write (long_writes.c) */
     /* In SLOT_READING: */
-    bool is_long;           /* long_reads.c has it, perhaps without `encoded` */
-    bool is_unconfirmed;    /* a script that runs before the leader knows that it still leads */
-    uint64_t read_begun_ms; /* waiting_since_ms at the time when it asked for a read index */
+    bool is_long;        /* long_reads.c has it, perhaps without `encoded` */
+    bool is_unconfirmed; /* a script that runs before the leader knows that it still leads */
+    uint64_t
+        read_begun_ms; /* waiting_since_ms at the time when it asked for a read index. Before that: when it got `awaited_serial` */
     /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
      * never in SLOT_DONE. In SLOT_PROPOSED only scripts, uploads and blocking commands have it. */
     uint8_t *encoded;

@@ -24,6 +24,7 @@
     ROW(shared_settings)                                                                                     \
     ROW(shared_state)                                                                                        \
     ROW(all_clients)                                                                                         \
+    ROW(writes_in_flight)                                                                                    \
     ROW(reads)                                                                                               \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \

@@ -293,13 +293,17 @@ static void test_others_go_on_while_a_script_takes_long(void **state)
     cluster_start_all(cluster);
     struct cluster_node *leader = cluster_await_leader(cluster);
     const uint64_t term = cluster_status(leader).term, before_ms = cluster->now_ms;
-    cluster_tell_leader(cluster, "SET k1 old", "+OK");
+    cluster_tell_leader(cluster, "MSET k1 old k2 old", "+OK");
     struct cluster_client *client = begin_long_script(cluster, leader), *writer = cluster_connect(leader, 0);
     struct cluster_client *reader = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
     cluster_send(writer, "SET k1 new");
-    for (int i = 0; i < 20; i++) {
+    cluster_expect_nothing(writer, 50);
+    for (int i = 0; i < 10; i++) {
+        const uint64_t asked_ms = cluster->now_ms;
         cluster_send(client, "PING"); /* its requests find other places in memory */
-        assert_string_equal(cluster_ask(leader, "GET k1"), "$3\r\nold\r\n");
+        assert_string_equal(cluster_ask(leader, i == 0 ? "GET k1" : "GET k2"), "$3\r\nold\r\n");
+        assert_int_equal(cluster->now_ms - asked_ms >= 200,
+                         i == 0); /* it gives the write to its key some time */
         cluster_send(reader, "GET n");
         cluster_expect(reader, "$-1\r\n");
         cluster_expect_nothing(writer, 50);

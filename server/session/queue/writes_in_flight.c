@@ -1,0 +1,155 @@
+/* writes_in_flight.c: see writes_in_flight.h. */
+#include "writes_in_flight.h"
+
+#include "command_key_use.h"
+#include "minimum.h"
+#include "replica_state.h"
+#include "storage_hash.h"
+#include "transaction_walk.h"
+
+enum {
+    BUCKETS = 2048,
+    BUCKET_KEYS = 8,
+    SERIALS = 32768,   /* an older write counts as answered */
+    WAIT_MS_MAX = 500, /* reads go on beside a long script, or a disk that hangs */
+};
+
+struct written_key {
+    uint32_t hash, serial;
+};
+
+struct writes_in_flight {
+    uint32_t last_serial; /* writes are numbered from 1, and the numbers wrap */
+    uint32_t count;
+    uint32_t clear_serial;  /* of the last write that is about all keys */
+    uint64_t due_ms;        /* when the reads that wait are looked at again; 0: none waits */
+    uint32_t open[SERIALS]; /* the serial number of a write in flight, at its place; else another one, or 0 */
+    struct written_key keys[BUCKETS][BUCKET_KEYS];
+};
+
+static bool is_open(const struct writes_in_flight *all, uint32_t serial)
+{
+    return serial != 0 && all->open[serial % SERIALS] == serial;
+}
+
+/* Its place, or else that of the oldest key in its bucket. */
+static struct written_key *find(struct replica *replica, struct argument key, uint32_t *hash)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    const uint64_t whole = storage_hash_key(replica->options.seed, key.bytes, key.size);
+    struct written_key *bucket = all->keys[whole % BUCKETS], *oldest = bucket;
+    *hash = (uint32_t)(whole >> 32);
+    for (struct written_key *one = bucket; one < bucket + BUCKET_KEYS; one++) {
+        if (one->hash == *hash) {
+            return one;
+        }
+        oldest = all->last_serial - one->serial > all->last_serial - oldest->serial ? one : oldest;
+    }
+    return oldest;
+}
+
+static void add_keys(struct replica *replica, const struct command_call *call, uint32_t serial)
+{
+    struct command room;
+    const struct command *command = command_with_named_keys(call->command, &room);
+    for (uint32_t at = 0, hash; (at = command_next_key(command, call->arguments, call->count, at)) != 0;) {
+        struct written_key *place = find(replica, call->arguments[at], &hash);
+        *place = (struct written_key){hash, serial};
+    }
+}
+
+void writes_in_flight_add(struct replica_client *client, uint64_t number, const struct command_call *call)
+{
+    struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
+    if ((call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) == 0 || client->kind != CLIENT_LOCAL ||
+        client->wait != NULL) {
+        return;
+    }
+    struct slot *slot = client_slot(client, number);
+    assert(slot->write_serial == 0);
+    all->last_serial += all->last_serial == UINT32_MAX ? 2 : 1;
+    all->open[all->last_serial % SERIALS] = slot->write_serial = all->last_serial;
+    all->count++;
+    FOR_EACH_COMMAND (walk, call) {
+        const uint32_t flags = (uint32_t)walk.call.command->flags;
+        if ((flags & COMMAND_CLEARS) != 0) {
+            all->clear_serial = slot->write_serial;
+        } else if ((flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 &&
+                   (flags & COMMAND_ONLY_READS) == 0) {
+            add_keys(client->replica, &walk.call, slot->write_serial);
+        }
+    }
+}
+
+void writes_in_flight_remove(struct replica *replica, struct slot *slot)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    if (is_open(all, slot->write_serial)) {
+        all->open[slot->write_serial % SERIALS] = 0;
+    }
+    slot->write_serial = 0;
+    all->count--;
+    if (all->due_ms != 0) {
+        all->due_ms = 0;
+        replica_wake(replica, WAKE_ORDER);
+    }
+}
+
+/* Of the writes in flight to its keys, the latest; 0: there is none. */
+static uint32_t find_latest(struct replica *replica, const struct command_call *call)
+{
+    const struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    uint32_t latest = is_open(all, all->clear_serial) ? all->clear_serial : 0;
+    FOR_EACH_COMMAND (walk, call) {
+        const struct command_call *one = &walk.call;
+        for (uint32_t at = 0, hash;
+             (at = command_next_key(one->command, one->arguments, one->count, at)) != 0;) {
+            const struct written_key *key = find(replica, one->arguments[at], &hash);
+            if (key->hash == hash && is_open(all, key->serial) &&
+                (latest == 0 || all->last_serial - key->serial < all->last_serial - latest)) {
+                latest = key->serial;
+            }
+        }
+    }
+    return latest;
+}
+
+/* It looks once, so that later writes cannot hold it up. */
+bool writes_in_flight_hold(struct replica_client *client, uint64_t number, const struct command_call *call)
+{
+    struct replica *replica = client->replica;
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    struct slot *slot = client_slot(client, number);
+    if (all->count == 0 || slot->was_begun) {
+        return false;
+    }
+    if (slot->awaited_serial == 0) {
+        slot->awaited_serial = find_latest(replica, call);
+        slot->read_begun_ms = replica->now_ms;
+    }
+    const uint64_t due_ms =
+        slot->read_begun_ms + min_u64(WAIT_MS_MAX, client_leader_wait_ms(replica, client) / 2);
+    if (!is_open(all, slot->awaited_serial) || replica->now_ms >= due_ms) {
+        return false;
+    }
+    all->due_ms = all->due_ms == 0 ? due_ms : min_u64(all->due_ms, due_ms);
+    return true;
+}
+
+static void tick(struct replica *replica)
+{
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
+    if (all->due_ms != 0 && replica->now_ms >= all->due_ms) {
+        all->due_ms = 0;
+        replica_wake(replica, WAKE_ORDER);
+    }
+}
+
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    const uint64_t due_ms = replica->sessions->writes_in_flight->due_ms;
+    return due_ms == 0 ? UINT64_MAX : due_ms;
+}
+
+const struct feature writes_in_flight_feature = {
+    .node_bytes = sizeof(struct writes_in_flight), .tick = tick, .deadline_ms = deadline_ms};
