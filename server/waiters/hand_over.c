@@ -292,6 +292,7 @@ static bool serve_one(struct waiters *waiters, const struct command_context *con
 void hand_over_serve(struct waiters *waiters, const struct command_context *context, uint64_t term)
 {
     struct ready_key ready;
+    waiters->is_serving = true;
     while (ready_keys_take(&waiters->ready, &waiters->lines, &ready)) {
         struct pop_waiter *waiter;
         struct line_walk walk = {.ready = ready};
@@ -300,6 +301,7 @@ void hand_over_serve(struct waiters *waiters, const struct command_context *cont
             command_maybe_pause(context);
         }
     }
+    waiters->is_serving = false;
 }
 
 /* ---- drafts ---- */

@@ -58,6 +58,7 @@ struct pop_process {
 };
 
 struct waiters {
+    bool is_serving; /* the changes that are made now are pops for them */
     struct waiting_lines lines;
     TAILQ_HEAD(, pop_process) processes;
     uint64_t sequence;              /* counts what happens to waiters; none in the table is higher */

@@ -5,7 +5,7 @@ import time
 import pytest
 
 from gateways import Gateway, lossy_gateway
-from kvd_cluster import STEADY, Cluster, standalone
+from kvd_cluster import STEADY, Cluster, standalone, wait_until
 from redis_reference import RedisReference
 from resp import Connection, encode_command
 
@@ -18,9 +18,11 @@ def cluster():
 
 @pytest.fixture(params=["leader", "follower", "gateway"])
 def connect(cluster, request):
-    cluster.wait_for_leader().command("FLUSHALL")
-    return {"leader": lambda: standalone(cluster.wait_for_leader()), "follower": lambda: standalone(cluster.followers()[0]),
-            "gateway": cluster.gateway.connect}[request.param]
+    way = {"leader": lambda: standalone(cluster.wait_for_leader()), "follower": lambda: standalone(cluster.followers()[0]),
+           "gateway": cluster.gateway.connect}[request.param]
+    with way() as client:
+        assert client.command("FLUSHALL") == "OK"
+    return way
 
 
 def test_a_small_collection_comes_whole_in_the_first_scan(connect):
@@ -78,3 +80,46 @@ def test_a_read_does_not_pass_a_write_that_came_before(connect, write):
             for _ in write:
                 writer.read_reply()
         assert stale <= 5
+
+
+def tracking(connection, *keys):
+    assert connection.pipeline([("HELLO", 3), ("CLIENT", "TRACKING", "ON"), *(("GET", key) for key in keys)])[1] == "OK"
+    return connection
+
+
+@pytest.mark.parametrize("wrap", [[], [("MULTI",), ("EXEC",)]], ids=["pipeline", "transaction"])
+def test_a_worker_hears_of_a_change_before_the_job_that_follows_it(connect, wrap):
+    with connect() as producer, tracking(connect(), "record") as worker:
+        worker.send("BLPOP", "jobs", 0)
+        wait_until(lambda: b"blocked_clients:1" in producer.command("INFO", "clients"), 10, "the worker")
+        producer.pipeline([*wrap[:1], ("SET", "record", "new"), ("RPUSH", "jobs", "work"), *wrap[1:]])
+        assert [worker.read_reply(), worker.read_reply()] == [[b"invalidate", [b"record"]], [b"jobs", b"work"]]
+
+
+def named_until_null(listener):
+    return [key for keys in iter(lambda: listener.read_reply()[-1], None) for key in keys]
+
+
+def test_a_failover_names_the_keys_of_caches(cluster):
+    """Lettuce ignores an invalidation with a null."""
+    keys = [b"key%d" % number for number in range(3000)]
+    with (lossy_gateway(cluster, cluster.wait_for_leader()) as (gateway, proxy), tracking(gateway.connect(), *keys, *keys) as own,
+          gateway.connect() as listener, gateway.connect() as reader):
+        assert reader.command("CLIENT", "TRACKING", "ON", "REDIRECT", listener.command("CLIENT", "ID")) == "OK"
+        listener.command("SUBSCRIBE", "__redis__:invalidate")
+        reader.pipeline([("MGET", "a", "b"), ("SET", "written", 1), ("MULTI",), ("HGETALL", "c"), ("EXEC",),
+                         ("EVAL", "return redis.call('GET', KEYS[1])", 1, "d")])
+        proxy.cut()
+        assert sorted(named_until_null(own)) == sorted(keys) and sorted(named_until_null(listener)) == [b"a", b"b", b"c", b"d"]
+
+
+def test_keys_that_a_gateway_has_no_room_for_are_invalidated(cluster):
+    keys = [b"%01000d" % number for number in range(200)]
+    with lossy_gateway(cluster, cluster.wait_for_leader(), client_memory="1MiB") as (gateway, proxy), tracking(gateway.connect()) as cache:
+        named = []
+        for key in keys:
+            cache.send("GET", key)
+            named += [push[1][0] for push in iter(cache.read_reply, None)]
+        assert len(named) > 100 and named == keys[:len(named)]
+        proxy.cut()
+        assert sorted(named + named_until_null(cache)) == keys

@@ -38,6 +38,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->sending);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
+    TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
     return gateway;
@@ -246,6 +247,7 @@ void gateway_end_turn(struct gateway *gateway)
         gateway->outage_ms = gateway->now_ms + OUTAGE_LOOK_MS;
         failover_time_out(gateway);
     }
+    caches_shrink(gateway);
     memory_tick(gateway);
     for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {
         advance(gateway, lane);

@@ -156,7 +156,7 @@ static void end_restoring_request(struct gateway_lane *lane)
         lane->messages.lost_ms = 0;
         lane_drop_flight(lane);
         if (lane->hears_of_caches) {
-            lane_state_flush_cache(lane);
+            caches_flush(lane);
         }
     }
 }

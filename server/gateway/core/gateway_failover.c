@@ -7,39 +7,12 @@
     "-DONE the command was carried out, but its reply was too large to keep through a failover\r\n"
 #define REPLY_DOWN "-CLUSTERDOWN The cluster is down, or the gateway cannot reach it: see its log\r\n"
 
-/* NULL: it is gone. A connection for invalidations is mostly opened just before those that use it. */
-static struct gateway_lane *find_redirect(struct gateway_lane *tracker)
-{
-    const uint64_t serial = tracker->state.redirect_id % GATEWAY_SERIALS;
-    struct gateway_lane *lane = tracker;
-    while (lane != NULL && lane->open.serial != serial) {
-        lane = serial < tracker->open.serial ? TAILQ_PREV(lane, lanes, of_all) : TAILQ_NEXT(lane, of_all);
-    }
-    return lane;
-}
-
-void failover_flush_caches(struct gateway *gateway)
-{
-    FOR_EACH_LANE (lane, gateway) {
-        lane->hears_of_caches = false;
-    }
-    FOR_EACH_LANE (lane, gateway) {
-        struct gateway_lane *target = !lane->state.is_tracking       ? NULL
-                                      : lane->state.redirect_id == 0 ? lane
-                                                                     : find_redirect(lane);
-        if (target != NULL && !target->hears_of_caches) {
-            target->hears_of_caches = true;
-            lane_state_flush_cache(target);
-        }
-    }
-}
-
 void failover_begin(struct gateway *gateway)
 {
     assert(!gateway_is_attached(gateway));
     byte_buffer_deinit(&gateway->frames);
     gateway->receipt = gateway->last_receipt = (struct frame_receipt){0};
-    failover_flush_caches(gateway);
+    caches_flush_all(gateway);
     FOR_EACH_LANE (lane, gateway) {
         messages_begin_failover(lane);
         lane->at_node = LANE_CLOSED;

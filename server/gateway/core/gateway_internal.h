@@ -99,6 +99,9 @@ struct gateway_lane {
     struct byte_buffer login;       /* an AUTH, while it has no token */
     struct lane_messages messages;
     struct subscription_set subscriptions;
+    LIST_HEAD(, cached_key) cached; /* whose invalidations it gets */
+    size_t cached_count;
+    uint16_t listener_hint;      /* the lane to which its invalidations went last */
     struct byte_buffer prepared; /* the last requests, if they have REQUEST_PREPARES */
     uint32_t prepared_count;
 
@@ -153,6 +156,13 @@ struct gateway_node {
     struct byte_buffer input, output;
 };
 
+/* See gateway_caches.c. */
+struct cached_keys {
+    struct hash_chains by_name;
+    TAILQ_HEAD(, cached_key) by_age;
+    uint64_t bytes;
+};
+
 /* See gateway_probe.c. */
 struct gateway_probe {
     uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
@@ -182,6 +192,7 @@ struct gateway {
     struct gateway_probe probe;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
+    struct cached_keys cached;
     struct seen_flights seen;
     struct frame_receipt receipt, last_receipt; /* of now, and as the node knows it */
     struct byte_buffer frames; /* for the node, and not packed into a request yet; none after a turn */
@@ -274,7 +285,17 @@ void lane_state_end_exec(struct gateway_lane *lane, bool has_run);
 bool lane_state_can_move(const struct gateway_lane *lane);
 /* Fills `restore`, and returns the number of its requests. The prepared ones are last. */
 uint32_t lane_state_write(struct gateway_lane *lane);
-void lane_state_flush_cache(struct gateway_lane *lane);
+
+/* ---- gateway_caches.c ---- */
+
+/* These requests of a tracking client are answered. */
+void caches_note_reads(struct gateway_lane *lane, struct argument requests);
+/* Between two replies. Invalidates the keys for which there is no room. */
+void caches_shrink(struct gateway *gateway);
+/* Of a lane that gets invalidations, and of all such lanes. */
+void caches_flush(struct gateway_lane *lane);
+void caches_flush_all(struct gateway *gateway);
+void caches_forget(struct gateway_lane *lane);
 
 /* ---- gateway_flights.c ---- */
 
@@ -340,7 +361,6 @@ bool locals_complete(struct gateway_lane *lane);
 
 /* ---- gateway_failover.c ---- */
 
-void failover_flush_caches(struct gateway *gateway);
 /* The connection to the node is gone. */
 void failover_begin(struct gateway *gateway);
 bool failover_take_kept(struct gateway_lane *lane, struct argument body);

@@ -167,6 +167,7 @@ void lane_end(struct gateway_lane *lane)
     byte_buffer_deinit(&lane->login);
     byte_buffer_deinit(&lane->token);
     messages_forget(lane);
+    caches_forget(lane);
     byte_buffer_deinit(&lane->prepared);
     subscription_set_clear(&lane->subscriptions);
     lane_end_turn(lane);

@@ -280,7 +280,7 @@ static void watch_attached(struct gateway *gateway)
         give_up_node(gateway);
     } else if (was_ready) {
         close_candidates(gateway); /* what they have answered to a probe is old */
-        failover_flush_caches(gateway);
+        caches_flush_all(gateway);
     }
 }
 

@@ -49,6 +49,10 @@ void lane_state_follow(struct gateway_lane *lane, struct argument request, unsig
 {
     static const char ABORTS[] = "*1\r\n$0\r\n\r\n"; /* an unknown command */
     if ((traits & REQUEST_PREPARES) == 0) {
+        if (lane->state.is_tracking && !has_failed) {
+            caches_note_reads(lane, (traits & REQUEST_IS_EXEC) != 0 ? argument_of_buffer(&lane->prepared)
+                                                                    : request);
+        }
         byte_buffer_consume(&lane->prepared, byte_buffer_size(&lane->prepared));
         lane->prepared_count = 0;
     } else if (!has_failed || (traits & (REQUEST_IS_QUEUED | REQUEST_IS_IGNORED)) == REQUEST_IS_QUEUED) {
@@ -126,19 +130,4 @@ uint32_t lane_state_write(struct gateway_lane *lane)
     byte_buffer_append(to, byte_buffer_front(&lane->prepared), byte_buffer_size(&lane->prepared));
     return (byte_buffer_size(&lane->login) > 0) + lane->state.commands_count + subscriptions_count +
            lane->prepared_count;
-}
-
-void lane_state_flush_cache(struct gateway_lane *lane)
-{
-    struct reply reply = {&lane->output, lane->state.protocol};
-    if (lane->is_over || (reply.protocol != 3 && lane->state.subscriptions_count == 0)) {
-        return;
-    }
-    reply_push(&reply, reply.protocol == 3 ? 2 : 3);
-    if (reply.protocol != 3) {
-        reply_bulk_text(&reply, "message");
-    }
-    reply_bulk_text(&reply, reply.protocol == 3 ? "invalidate" : INVALIDATION_CHANNEL);
-    reply_null(&reply);
-    lane_mark_due(lane);
 }

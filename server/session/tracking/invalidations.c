@@ -4,6 +4,7 @@
 #include "minimum.h"
 #include "replica.h"
 #include "tickets.h"
+#include "waiters.h"
 
 /* ---- clients by their ids ---- */
 
@@ -56,11 +57,13 @@ void invalidations_follow_reply(struct replica_client *client)
 }
 
 /* The change may be the client's own blocked pop, which the command that runs serves. As in Redis, the reply
- * comes first. */
+ * comes first. Earlier changes come before it: the job may be about them. */
 static bool may_have_popped(const struct replica_client *client)
 {
     const struct blocked *blocked = blocked_of(client);
-    return blocked != NULL && (client->replica->is_within_command || tickets_has_offer(blocked));
+    const struct replica *replica = client->replica;
+    return blocked != NULL && (replica->waiters->is_serving ||
+                               replica->sessions->tracking->writer == client || tickets_has_offer(blocked));
 }
 
 static bool awaits_reply(const struct replica_client *client)
@@ -74,10 +77,21 @@ static struct parcel *pack(const struct replica_client *client, const struct byt
     return parcel_create(&client->replica->sessions->mail.memory_bytes, bytes);
 }
 
+static void maybe_release(struct replica *replica, struct client_tracking *state)
+{
+    if (byte_buffer_size(&state->held) > 0 && !state->has_lost_some && !awaits_reply(state->client)) {
+        struct parcel *parcel = pack(state->client, &state->held);
+        client_post(replica, state->client, parcel);
+        parcel_unref(parcel);
+        drop_held(replica, state);
+    }
+}
+
 static void post(struct replica_client *client, struct parcel *parcel)
 {
     struct replica *replica = client->replica;
     struct client_tracking *state = client->tracking;
+    maybe_release(replica, state);
     if (byte_buffer_size(&state->held) == 0) {
         if (!awaits_reply(client)) {
             client_post(replica, client, parcel);
@@ -103,11 +117,8 @@ void invalidations_release(struct replica *replica)
         if (state->has_lost_some && !replica->is_within_command) {
             replica_client_cut_off(replica, state->client);
             drop_held(replica, state);
-        } else if (!state->has_lost_some && !awaits_reply(state->client)) {
-            struct parcel *parcel = pack(state->client, &state->held);
-            client_post(replica, state->client, parcel);
-            parcel_unref(parcel);
-            drop_held(replica, state);
+        } else {
+            maybe_release(replica, state);
         }
     }
 }

@@ -144,11 +144,13 @@ static void note_change(struct replica *replica, const struct key_change *change
     if (change->writer != NULL) {
         invalidations_follow_reply(change->writer);
     }
+    replica->sessions->tracking->writer = change->writer;
     if (change->key != NULL) {
         invalidate_key(replica, change->key, change->writer);
     } else {
         invalidate_all(replica);
     }
+    replica->sessions->tracking->writer = NULL;
 }
 
 static void send_waiting(struct replica *replica)

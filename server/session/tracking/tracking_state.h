@@ -21,7 +21,8 @@ struct client_tracking {
 };
 
 struct tracking {
-    uint64_t clients_count; /* that have tracking on */
+    const struct replica_client *writer; /* of the change that is being told; NULL: none, or not here */
+    uint64_t clients_count;              /* that have tracking on */
     struct hash_chains clients;
     LIST_HEAD(, client_tracking) holding;
     uint64_t held_bytes;            /* of these clients */

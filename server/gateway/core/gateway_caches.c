@@ -1,0 +1,170 @@
+/* gateway_caches.c: at a failover, client-side caches are told to forget what they have.
+ *
+ * The next node tracks nothing yet. An invalidation with a null says "everything", but Lettuce drops only keys
+ * that are named. So the gateway remembers the keys that tracking clients have read, and names them first. When
+ * they take too much memory, the oldest one is invalidated at once.
+ */
+#include "allocate.h"
+#include "command_key_use.h"
+#include "command_text.h"
+#include "gateway_internal.h"
+#include "storage_bytes.h"
+#include "storage_hash.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    MEMORY_PARTS = 16,     /* of client-memory */
+    NAMED_KEYS_MAX = 1024, /* in one invalidation */
+};
+
+struct cached_key {
+    struct hash_link link;
+    TAILQ_ENTRY(cached_key) by_age;
+    LIST_ENTRY(cached_key) of_lane;
+    struct gateway_lane *lane; /* that gets its invalidation */
+    size_t size;
+    uint8_t name[];
+};
+
+/* Where its invalidations go. NULL: that connection is gone. It is mostly opened just before those that use
+ * it. */
+static struct gateway_lane *find_listener(struct gateway_lane *tracker)
+{
+    const uint64_t serial = tracker->state.redirect_id % GATEWAY_SERIALS;
+    struct gateway_lane *lane = tracker->gateway->slots[tracker->listener_hint].lane;
+    if (tracker->state.redirect_id == 0) {
+        return tracker;
+    }
+    lane = lane != NULL && lane->open.serial == serial ? lane : tracker;
+    while (lane != NULL && lane->open.serial != serial) {
+        lane = serial < tracker->open.serial ? TAILQ_PREV(lane, lanes, of_all) : TAILQ_NEXT(lane, of_all);
+    }
+    tracker->listener_hint = lane != NULL ? lane->number : 0;
+    return lane;
+}
+
+/* ---- invalidations ---- */
+
+/* Of so many keys, whose names follow; 0: of all. Its `out` is NULL if the lane cannot hear it. */
+static struct reply begin_invalidation(struct gateway_lane *lane, size_t count)
+{
+    const bool is_resp3 = lane->state.protocol == 3;
+    const bool hears = !lane->is_over && (is_resp3 || lane->state.subscriptions_count > 0);
+    struct reply reply = {hears ? &lane->output : NULL, lane->state.protocol};
+    reply_push(&reply, is_resp3 ? 2 : 3);
+    if (!is_resp3) {
+        reply_bulk_text(&reply, "message");
+    }
+    reply_bulk_text(&reply, is_resp3 ? "invalidate" : INVALIDATION_CHANNEL);
+    if (count == 0) {
+        reply_null(&reply);
+    } else {
+        reply_array(&reply, count);
+    }
+    lane_mark_due(lane);
+    return reply;
+}
+
+static void forget(struct cached_key *key)
+{
+    struct cached_keys *all = &key->lane->gateway->cached;
+    hash_chains_remove(&all->by_name, &key->link);
+    TAILQ_REMOVE(&all->by_age, key, by_age);
+    LIST_REMOVE(key, of_lane);
+    key->lane->cached_count--;
+    all->bytes -= sizeof *key + key->size;
+    free(key);
+}
+
+void caches_flush(struct gateway_lane *lane)
+{
+    struct reply reply = {0};
+    size_t left = 0; /* of the invalidation that is being written */
+    for (struct cached_key *key = LIST_FIRST(&lane->cached), *next; key != NULL; key = next, left--) {
+        next = LIST_NEXT(key, of_lane);
+        if (left == 0) {
+            left = lane->cached_count < NAMED_KEYS_MAX ? lane->cached_count : NAMED_KEYS_MAX;
+            reply = begin_invalidation(lane, left);
+        }
+        reply_bulk(&reply, key->name, key->size);
+        forget(key);
+    }
+    (void)begin_invalidation(lane, 0);
+}
+
+void caches_flush_all(struct gateway *gateway)
+{
+    FOR_EACH_LANE (lane, gateway) {
+        lane->hears_of_caches = false;
+    }
+    FOR_EACH_LANE (lane, gateway) {
+        struct gateway_lane *listener = lane->state.is_tracking ? find_listener(lane) : NULL;
+        if (listener != NULL && !listener->hears_of_caches) {
+            listener->hears_of_caches = true;
+            caches_flush(listener);
+        }
+    }
+}
+
+void caches_forget(struct gateway_lane *lane)
+{
+    for (struct cached_key *key = LIST_FIRST(&lane->cached), *next; key != NULL; key = next) {
+        next = LIST_NEXT(key, of_lane);
+        forget(key);
+    }
+}
+
+/* ---- reads ---- */
+
+static void remember(struct gateway_lane *lane, struct argument name)
+{
+    struct cached_keys *all = &lane->gateway->cached;
+    const uint64_t hash = storage_hash_key(storage_get_u64(lane->gateway->options.secret) + lane->number,
+                                           name.bytes, name.size);
+    for (struct hash_link *link = hash_chains_first(&all->by_name, hash); link != NULL; link = link->next) {
+        struct cached_key *key = HASH_CHAINS_ITEM(link, struct cached_key, link);
+        if (key->lane == lane && key->size == name.size && memcmp(key->name, name.bytes, name.size) == 0) {
+            TAILQ_REMOVE(&all->by_age, key, by_age);
+            TAILQ_INSERT_TAIL(&all->by_age, key, by_age);
+            return;
+        }
+    }
+    struct cached_key *key = allocate(sizeof *key + name.size);
+    *key = (struct cached_key){.lane = lane, .size = name.size};
+    memcpy(key->name, name.bytes, name.size);
+    hash_chains_add(&all->by_name, &key->link, hash);
+    TAILQ_INSERT_TAIL(&all->by_age, key, by_age);
+    LIST_INSERT_HEAD(&lane->cached, key, of_lane);
+    lane->cached_count++;
+    all->bytes += sizeof *key + name.size;
+}
+
+void caches_note_reads(struct gateway_lane *lane, struct argument requests)
+{
+    struct gateway_lane *listener = find_listener(lane);
+    while (listener != NULL && !listener->is_over && requests.size > 0) {
+        const struct command_call call = request_traits_parse(&lane->gateway->parser, &requests);
+        struct command room;
+        if (call.command == NULL || (call.command->flags & (COMMAND_READ | COMMAND_RUNS_SCRIPT)) == 0) {
+            continue;
+        }
+        const struct command *command = command_with_named_keys(call.command, &room);
+        for (uint32_t at = 0; (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
+            remember(listener, call.arguments[at]);
+        }
+    }
+}
+
+void caches_shrink(struct gateway *gateway)
+{
+    struct cached_keys *all = &gateway->cached;
+    for (struct cached_key *key = TAILQ_FIRST(&all->by_age), *next;
+         key != NULL && all->bytes > gateway->options.memory_bytes_max / MEMORY_PARTS; key = next) {
+        struct reply reply = begin_invalidation(key->lane, 1);
+        next = TAILQ_NEXT(key, by_age);
+        reply_bulk(&reply, key->name, key->size);
+        forget(key);
+    }
+}
