@@ -106,7 +106,7 @@ PATTERNS = {
         |SADD set #|SREM set member-of-a-large-set-#0|SMOVE set t:# member-of-a-large-set-#1|SPOP set
         |ZADD zset #7 member-of-a-large-sorted-set-#0|ZINCRBY zset 500 member-of-a-large-sorted-set-#1
         |ZREM zset member-of-a-large-sorted-set-#2|BZPOPMIN zset 1|BZPOPMAX zset 1|GEOADD places 1 1 #
-        |LPUSH t:# x|RPUSH list #|LPUSHX list #|RPUSHX list #|LSET list #0 x|LINSERT list BEFORE PIVOT #
+        |LINSERT list AFTER PIVOT #|LPUSH t:# x|RPUSH list #|LPUSHX list #|RPUSHX list #|LSET list #0 x
         |LMOVE fat-list t:# LEFT LEFT|RPOPLPUSH fat-list t:#|BLMOVE fat-list t:# LEFT LEFT 1|BRPOPLPUSH list t:# 1
         |BLPOP fat-list 1|BRPOP list 1""",
 }

@@ -212,3 +212,10 @@ def test_a_slow_client_gets_what_it_has_popped_while_the_data_file_grows():
         with plain(cluster.wait_for_leader()) as other:
             other.pipeline([("SET", "other", VALUE), ("SAVE",)] * 5)
         assert [slow.read_reply(), slow.read_reply()] == [VALUE] * 2
+
+
+def test_a_blocking_pop_may_answer_with_more_than_all_clients_may_leave_unread():
+    with Cluster(1, {"pending-bytes": "4MiB", "request-memory": "224MiB"}, plain=True) as cluster, plain(cluster.wait_for_leader()) as worker:
+        for _ in range(60):
+            worker.command("RPUSH", "jobs", *[VALUE[:100000]] * 10)
+        assert worker.command("BLMPOP", 1, 1, "jobs", "RIGHT", "COUNT", 600) == [b"jobs", [VALUE[:100000]] * 600]

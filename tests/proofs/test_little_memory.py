@@ -103,8 +103,12 @@ def refusals(binary, names=None):
     def connect_again(name):
         time.sleep(1)
         assert node.running or binary is not None, "%s has ended the node" % name
-        if not node.running:
+        if not node.running:  # with as little memory, it would end again while it applies its log
+            limit, node.prefix = node.prefix, []
             cluster.restart_all()
+            cluster.wait_for_leader(120).connect(120).command("SET", "applied", 1)
+            node.prefix = limit
+            limits.reboot(cluster, 512)
         cluster.wait_for_leader(120)
         return connect()
 

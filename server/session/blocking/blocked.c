@@ -63,13 +63,16 @@ void blocked_fall_asleep(struct blocked *blocked)
 void blocked_answer(struct replica_client *client, const struct byte_buffer *reply)
 {
     assert(client->wait != NULL);
+    const bool is_spared = client_may_get_any_reply(client->replica, client);
     struct byte_buffer *out = client_reply_target(client, client->first_slot);
     if (out != NULL) {
         byte_buffer_append(out, byte_buffer_front(reply), byte_buffer_size(reply));
     }
     client->info.written_index = copies_index_now(client->replica);
     client_finish_slot(client->replica, client, client->first_slot);
-    client_limit_output(client->replica, client);
+    if (!is_spared) {
+        client_limit_output(client->replica, client);
+    }
 }
 
 void blocked_time_out(struct replica_client *client)

@@ -217,10 +217,10 @@ struct sessions {
     uint64_t parked_next_ms;                /* when the time of the first parked command is over */
     bool anybody_throttled;
     bool has_leavers; /* a blocked client may have left: writes wait for the next tick, which reports that */
-    uint64_t gathered_bytes;            /* commands between MULTI and EXEC */
-    uint64_t reach_on_way;              /* of the slots that are proposed */
-    uint64_t output_bytes;              /* replies that are not sent yet */
-    struct byte_buffer nothing_watched; /* always empty */
+    uint64_t gathered_bytes;    /* commands between MULTI and EXEC */
+    uint64_t reach_on_way;      /* of the slots that are proposed */
+    uint64_t output_bytes;      /* replies that are not sent yet */
+    struct byte_buffer nothing; /* always empty */
     struct {
         uint64_t memory_bytes;                /* of parcels and mailboxes */
         LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */
@@ -321,6 +321,8 @@ void client_send_gateway_away(struct replica *replica, const struct replica_clie
 /* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some
  * programs end at an error that one Redis server never gives, and go on after a connection that breaks. */
 void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error);
+/* It has taken its replies, and others leave room. Then its next one need not be limited, however large. */
+bool client_may_get_any_reply(const struct replica *replica, const struct replica_client *client);
 /* Cuts off a client that asks for more than it reads. */
 void client_limit_output(struct replica *replica, struct replica_client *client);
 /* True: no reply may be added now, because this client, or all together, have too many unsent ones. Commands

@@ -116,7 +116,7 @@ struct byte_buffer *client_next_output(struct replica_client *client)
     }
     if (client->awaits_exec && client->long_count == 0 &&
         byte_buffer_size(&client->output) <= AWAITING_BYTES_MAX && client->output_open == 0) {
-        return &client->replica->sessions->nothing_watched;
+        return &client->replica->sessions->nothing;
     }
     if (mail == NULL || mail->replies.gate == 0) {
         client->output_open = byte_buffer_size(&client->output);

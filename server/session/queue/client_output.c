@@ -83,21 +83,30 @@ void replica_client_cut_off(struct replica *replica, struct replica_client *clie
     client_cut_off(replica, client);
 }
 
+/* Replies of others must not have to wait for monitors. Writes begin up to twice pending-bytes, so their replies
+ * need room beyond that. */
+static uint64_t find_limit_together(const struct replica *replica, const struct replica_client *client)
+{
+    return client->info.is_monitor ? replica->options.pending_bytes_max / 2
+                                   : 2 * (replica->options.pending_bytes_max +
+                                          request_whole_bytes_max(replica_request_bytes_max(replica)));
+}
+
+bool client_may_get_any_reply(const struct replica *replica, const struct replica_client *client)
+{
+    return byte_buffer_size(&client->output) <= OUTPUT_SPARED_BYTES &&
+           replica->sessions->output_bytes <= find_limit_together(replica, client);
+}
+
 /* Other replies wait when there is no room. Replies to commands in the log cannot wait, so they may cut the
  * client off. */
 void client_limit_output(struct replica *replica, struct replica_client *client)
 {
     size_t size = byte_buffer_size(&client->output);
     bool too_much = size > replica->options.client_pending_bytes_max * OUTPUT_LIMIT_FACTOR;
-    /* Replies of others must not have to wait for monitors. Writes begin up to twice pending-bytes, so their
-     * replies need room beyond that. */
-    const uint64_t limit_together = client->info.is_monitor
-                                        ? replica->options.pending_bytes_max / 2
-                                        : 2 * (replica->options.pending_bytes_max +
-                                               request_whole_bytes_max(replica_request_bytes_max(replica)));
     bool too_much_together =
         size > (client->info.is_monitor ? replica->options.client_pending_bytes_max : OUTPUT_SPARED_BYTES) &&
-        replica->sessions->output_bytes > limit_together;
+        replica->sessions->output_bytes > find_limit_together(replica, client);
     if (too_much || too_much_together) {
         replica_client_cut_off(replica, client);
     }

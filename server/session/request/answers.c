@@ -53,9 +53,8 @@ static struct answer begin_answer(struct replica *replica, struct requester requ
         .reply = {client_reply_target(client, requester.number), client->info.protocol},
         .info = &client->info,
         /* Behind a long read, the keys of an earlier EXEC may still be there. */
-        .watched = slot->ends_watch || requester.number == client->first_slot
-                       ? &client->transaction.watched
-                       : &replica->sessions->nothing_watched,
+        .watched = slot->ends_watch || requester.number == client->first_slot ? &client->transaction.watched
+                                                                              : &replica->sessions->nothing,
         .selection = &client->info.selection,
         .run_inside = local_command_run_inside,
         .sent = slot->command,

@@ -181,7 +181,7 @@ static void prepare_run(struct long_read *read, const struct command_context *qu
         .trial.is_on = (call.command->flags & COMMAND_WRITE) != 0,
         .counts.capitals = quick->counts.capitals,
         .session = {.handle = read->client,
-                    .watched = &read->client->replica->sessions->nothing_watched,
+                    .watched = &read->client->replica->sessions->nothing,
                     .run_inside = local_command_run_inside},
     };
 }
