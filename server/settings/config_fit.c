@@ -25,6 +25,11 @@ static bool is_default(const struct config *config, const struct setting *settin
     return config->origins[setting - config_table_of(config)->rows] == NULL;
 }
 
+bool config_is_set(const struct config *config, const char *name)
+{
+    return !is_default(config, config_find_in(config_table_of(config), name));
+}
+
 void config_fit_size(struct config *config, const char *name, uint64_t most)
 {
     const struct setting *setting = config_find_in(config_table_of(config), name);

@@ -183,6 +183,7 @@ bool config_say_errors(struct config_errors *errors, char *problem, size_t probl
 /* All of them. */
 void config_fit_machine(struct config *config);
 /* Where there is little memory, buffers are smaller. */
+bool config_is_set(const struct config *config, const char *name);
 /* So much at most, if nobody has set it. */
 void config_fit_size(struct config *config, const char *name, uint64_t most);
 void config_fit_memory(struct config *config, uint64_t memory_bytes);

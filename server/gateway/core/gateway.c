@@ -38,6 +38,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->sending);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
+    TAILQ_INIT(&gateway->abandoned.settled);
     TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);
@@ -50,6 +51,7 @@ void gateway_destroy(struct gateway *gateway)
     while (!TAILQ_EMPTY(&gateway->all)) {
         lane_free(TAILQ_FIRST(&gateway->all));
     }
+    retries_deinit(gateway);
     seen_flights_clear(&gateway->seen);
     resp_parser_deinit(&gateway->parser);
     free(gateway->slots);
@@ -241,12 +243,14 @@ static struct gateway_lane *find_next(const struct gateway *gateway)
 
 void gateway_end_turn(struct gateway *gateway)
 {
+    gateway->unready_ms = gateway->numbers.is_ready ? gateway->unready_ms : gateway->now_ms;
     nodes_tick(gateway);
     if (!gateway_is_attached(gateway) && gateway->now_ms >= gateway->outage_ms &&
         gateway->now_ms - gateway->ready_ms >= gateway->options.outage_timeout_ms) {
         gateway->outage_ms = gateway->now_ms + OUTAGE_LOOK_MS;
         failover_time_out(gateway);
     }
+    retries_tick(gateway);
     caches_shrink(gateway);
     memory_tick(gateway);
     for (struct gateway_lane *lane; (lane = find_next(gateway)) != NULL;) {

@@ -34,6 +34,9 @@ struct gateway_options {
     uint32_t nodes_count;
     struct gateway_address nodes[GATEWAY_NODES_MAX];
     uint64_t node_timeout_ms, outage_timeout_ms, memory_bytes_max, clients_max;
+    /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and their connection
+     * is closed after so long. */
+    uint64_t close_after_ms;
     bool keeps_subscribers;
 };
 
@@ -54,7 +57,7 @@ struct gateway_numbers {
     uint64_t is_ready, clients, memory_bytes;
     uint64_t clients_total, requests_total, failovers_total;
     uint64_t recovered_total, resent_total; /* requests that were in flight at a failover */
-    uint64_t unknown_total, refused_total, dropped_clients_total;
+    uint64_t taken_over_total, unknown_total, refused_total, dropped_clients_total;
 };
 
 struct gateway *gateway_create(const struct gateway_options *options, const struct gateway_io *io,

@@ -123,6 +123,12 @@ static void end_request(struct gateway_lane *lane)
     if (lane->has_error && lane->repeat.count > 0) {
         doubt_refusal(lane);
     }
+    if (lane->hides_reply && lane->has_error) { /* the transaction is still open */
+        lane_drop(lane);
+        return;
+    }
+    lane->hides_reply = false;
+    retries_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
     lane->needs_login &= lane->has_error || (request->traits & REQUEST_CHANGES_STATE) != 0;
@@ -253,6 +259,10 @@ static void take_reply(struct gateway_lane *lane, struct argument reply)
     const struct flight *flight = &lane->flight;
     const bool has_place = lane->messages.next.subscription != 0;
     if (has_place && !messages_is_new(lane)) {
+        cut_out(lane, reply.size);
+        return;
+    }
+    if (lane->hides_reply && flight_is_on(flight) && !flight_restores(flight) && reply.bytes[0] == '+') {
         cut_out(lane, reply.size);
         return;
     }

@@ -89,7 +89,7 @@ static bool can_go_on(const struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
     const bool was_sent = flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT;
-    return lane_state_can_move(lane) && (!lane->has_given_up || lane->puts_back) &&
+    return lane_state_can_move(lane) && !lane->is_sent_away && (!lane->has_given_up || lane->puts_back) &&
            !(was_sent && (flight->requests[flight->head.count - 1].traits & REQUEST_IS_NOT_REPEATED) != 0);
 }
 
@@ -131,6 +131,28 @@ void failover_end(struct gateway *gateway, bool is_known)
     }
 }
 
+/* No library knows the errors of an outage, but all know a closed connection. A write in flight is kept until
+ * its outcome is known, for it may be retried. */
+static void maybe_send_away(struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    const struct flight *flight = &lane->flight;
+    const bool is_late = lane->waiting_since_ms != 0 && (flight_next_traits(flight) & REQUEST_BLOCKS) == 0 &&
+                         (gateway->now_ms - lane->waiting_since_ms >= gateway->options.close_after_ms ||
+                          gateway->life != GATEWAY_RUNS);
+    const bool is_in_doubt = flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT && flight->has_write;
+    if (lane->is_over || !(is_late || lane->has_given_up)) {
+        return;
+    }
+    if (!is_in_doubt || gateway->life != GATEWAY_RUNS) {
+        lane_drop(lane);
+    } else if (is_late && !lane->is_sent_away) {
+        lane->gateway->numbers.dropped_clients_total += !lane->has_left;
+        lane->is_sent_away = true;
+        lane_mark_due(lane);
+    }
+}
+
 void failover_time_out(struct gateway *gateway)
 {
     FOR_EACH_LANE (lane, gateway) {
@@ -143,6 +165,10 @@ void failover_time_out(struct gateway *gateway)
         }
         if (lane->puts_back ||
             gateway->now_ms - lane->waiting_since_ms < gateway->options.outage_timeout_ms) {
+            continue;
+        }
+        if (gateway->options.close_after_ms != 0) {
+            maybe_send_away(lane);
             continue;
         }
         while (flight_is_on(flight) && (flight_next_traits(flight) & REQUEST_BLOCKS) == 0) {

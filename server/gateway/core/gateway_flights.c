@@ -101,6 +101,8 @@ static void gather(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
     bool takes_writes = true;
+    const bool may_retry = lane->gateway->abandoned.by_hash.count > 0 && lane->repeat.count == 0;
+    struct request_chain chain = may_retry ? retries_begin_chain(lane) : (struct request_chain){0};
     size_t size;
     const uint32_t count_max = lane->repeat.count > 0 ? lane->repeat.count : GATEWAY_FLIGHT_REQUESTS_MAX;
     while (flight->head.count < count_max && (size = parse_next(lane)) > 0) {
@@ -111,6 +113,16 @@ static void gather(struct gateway_lane *lane)
             ((request.traits & REQUEST_WRITES) != 0 &&
              (!takes_writes || ((request.traits & REQUEST_BLOCKS) != 0 && lane->has_left)))) {
             return;
+        }
+        const enum retry retry = may_retry ? retries_look(lane, &chain, &request) : RETRY_NONE;
+        if (retry == RETRY_WAITS) {
+            lane->waiting_since_ms =
+                lane->waiting_since_ms != 0 ? lane->waiting_since_ms : lane->gateway->now_ms;
+            return;
+        }
+        if (retry == RETRY_IS_ANSWERED) {
+            lane->waiting_since_ms = 0;
+            continue;
         }
         add(lane, request);
         if ((request.traits & REQUESTS_THAT_END_A_FLIGHT) != 0) {

@@ -46,6 +46,8 @@ struct lane_messages {
     uint64_t lost_ms;           /* until when its subscriptions surely were at a node; 0: they are */
 };
 
+TAILQ_HEAD(abandoned_list, abandoned_write);
+
 struct gateway_lane {
     struct gateway *gateway;
     void *connection; /* NULL: the application is gone */
@@ -63,6 +65,8 @@ struct gateway_lane {
     bool has_hung_up;     /* ... and the node knows that */
     bool puts_back;       /* ... and `input` returns what was popped for it */
     bool is_over;         /* no request is carried out any more: it has no input and no flight */
+    bool is_sent_away;    /* it has waited too long, and its connection is to be closed. Its flight stays */
+    bool hides_reply;     /* of its first request, which is the gateway's own */
     bool needs_login;     /* the node has said so, and has served no ordinary request since */
     bool has_logged_in;   /* with a password */
     bool needs_restore;   /* its state is not at the node yet */
@@ -80,7 +84,8 @@ struct gateway_lane {
         uint32_t count;
         uint64_t number;
     } repeat;
-    uint64_t waiting_since_ms; /* of its first unanswered request; 0: it has none */
+    struct abandoned_list abandoned; /* the writes of its flight that may be retried */
+    uint64_t waiting_since_ms;       /* of its first unanswered request; 0: it has none */
 
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
@@ -97,6 +102,7 @@ struct gateway_lane {
     struct byte_buffer state_bytes; /* what follows a struct lane_state */
     struct byte_buffer token;       /* of NOTE_TOKEN */
     struct byte_buffer login;       /* an AUTH, while it has no token */
+    uint64_t login_hash;            /* 0: it has given no password */
     struct lane_messages messages;
     struct subscription_set subscriptions;
     LIST_HEAD(, cached_key) cached; /* whose invalidations it gets */
@@ -163,6 +169,14 @@ struct cached_keys {
     uint64_t bytes;
 };
 
+/* See gateway_retries.c. */
+struct abandoned_writes {
+    struct hash_chains by_hash;
+    struct abandoned_list settled; /* the oldest first */
+    uint64_t last_serial, bytes;
+    bool is_awaited, has_news;
+};
+
 /* See gateway_probe.c. */
 struct gateway_probe {
     uint64_t begun_ms, ended_ms; /* the first is 0 between two of them */
@@ -187,11 +201,13 @@ struct gateway {
     uint32_t id, generation;
     uint32_t tries_count; /* to attach, since the last success */
     uint64_t ready_ms;    /* when it last heard that its node can serve */
+    uint64_t unready_ms;  /* when it last was not ready */
     uint64_t linked_ms;   /* when its node last surely had its subscriptions */
     uint64_t woken_ms;    /* when this process last went on after it stood still */
     struct gateway_probe probe;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
+    struct abandoned_writes abandoned;
     struct cached_keys cached;
     struct seen_flights seen;
     struct frame_receipt receipt, last_receipt; /* of now, and as the node knows it */
@@ -286,6 +302,29 @@ bool lane_state_can_move(const struct gateway_lane *lane);
 /* Fills `restore`, and returns the number of its requests. The prepared ones are last. */
 uint32_t lane_state_write(struct gateway_lane *lane);
 
+/* ---- gateway_retries.c ---- */
+
+/* Tells whether requests are the same, from the first unanswered one of a lane on. */
+struct request_chain {
+    uint64_t of_sender, hash;
+};
+
+enum retry { RETRY_NONE, RETRY_WAITS, RETRY_IS_ANSWERED };
+
+void retries_note_login(struct gateway_lane *lane, const struct argument *words, uint32_t count);
+/* Its application has given up. */
+void retries_expect(struct gateway_lane *lane);
+/* Its whole bytes answer its first request. */
+void retries_note_reply(struct gateway_lane *lane);
+/* The rest of its flight has not run, and will not. */
+void retries_note_dropped(struct gateway_lane *lane);
+struct request_chain retries_begin_chain(struct gateway_lane *lane);
+/* At the request that would join the lane's new flight next. One that is answered has left the input. */
+enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,
+                        const struct flight_request *request);
+void retries_tick(struct gateway *gateway);
+void retries_deinit(struct gateway *gateway);
+
 /* ---- gateway_caches.c ---- */
 
 /* These requests of a tracking client are answered. */
@@ -366,7 +405,7 @@ void failover_begin(struct gateway *gateway);
 bool failover_take_kept(struct gateway_lane *lane, struct argument body);
 /* The gateway is attached. `is_known`: the cluster had not forgotten it. */
 void failover_end(struct gateway *gateway, bool is_known);
-/* Without a node: gives errors to those who have waited too long. */
+/* Without a node: ends the wait of those who have waited too long. */
 void failover_time_out(struct gateway *gateway);
 
 /* ---- gateway_nodes.c ---- */

@@ -79,6 +79,7 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct g
     gateway->first_free = gateway->slots[lane->number].next_free;
     gateway->numbers.clients++;
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
+    TAILQ_INIT(&lane->abandoned);
     TAILQ_INSERT_TAIL(&gateway->all, lane, of_all);
     lane_mark_due(lane);
     return lane;
@@ -108,8 +109,11 @@ void gateway_client_input(struct gateway_lane *lane, const uint8_t *bytes, size_
 void gateway_client_end_of_input(struct gateway_lane *lane)
 {
     const struct gateway *gateway = lane->gateway;
-    lane->has_given_up |= !lane->has_left && gateway->life == GATEWAY_RUNS && lane->waiting_since_ms != 0 &&
-                          gateway->now_ms - lane->waiting_since_ms >= TIMEOUT_MS_MIN;
+    if (!lane->has_left && gateway->life == GATEWAY_RUNS && lane->waiting_since_ms != 0 &&
+        gateway->now_ms - lane->waiting_since_ms >= TIMEOUT_MS_MIN) {
+        lane->has_given_up = true;
+        retries_expect(lane);
+    }
     lane->has_left = true;
     lane_mark_due(lane);
 }
@@ -131,7 +135,7 @@ void gateway_client_sent(struct gateway_lane *lane, size_t size)
 
 bool gateway_client_is_over(const struct gateway_lane *lane)
 {
-    return lane->is_over && byte_buffer_size(&lane->output) == 0;
+    return (lane->is_over || lane->is_sent_away) && byte_buffer_size(&lane->output) == 0;
 }
 
 void gateway_client_close(struct gateway_lane *lane)
@@ -144,9 +148,9 @@ void gateway_client_close(struct gateway_lane *lane)
 
 void lane_drop_flight(struct gateway_lane *lane)
 {
+    retries_note_dropped(lane);
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
-
     resp_parser_deinit(&lane->parser);
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
     byte_buffer_deinit(&lane->restore);

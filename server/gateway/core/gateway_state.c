@@ -16,6 +16,7 @@ static void keep_login(struct gateway_lane *lane, const struct argument *words, 
     struct reply request = {&lane->login, 2};
     byte_buffer_deinit(&lane->login);
     lane->has_logged_in = true;
+    retries_note_login(lane, words, count);
     if (byte_buffer_size(&lane->token) > 0) {
         return;
     }
@@ -33,6 +34,7 @@ static void follow_call(struct gateway_lane *lane, const struct command_call *ca
         keep_login(lane, call->arguments + 1, call->count - 1);
     } else if (opcode == OPCODE_reset) {
         lane->has_logged_in = false;
+        lane->login_hash = 0;
         byte_buffer_deinit(&lane->login);
         subscription_set_clear(&lane->subscriptions);
     } else if ((call->command->flags & COMMAND_SUBSCRIBES) != 0) {

@@ -7,6 +7,7 @@
 #include "node_rows.h"
 #include "once.h"
 #include "pop_ticket.h"
+#include "request_sizes.h"
 #include "transaction_rows.h"
 
 #include <assert.h>
@@ -144,15 +145,29 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
                                                                                   : traits_alone(call)));
 }
 
-struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes)
+bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call)
 {
-
     size_t size = 0;
-    const enum resp_parser_result result = resp_parser_feed(parser, bytes->bytes, bytes->size, &size);
-    assert(result == RESP_PARSER_REQUEST && parser->arguments_count > 0);
+    if (bytes->size == 0) {
+        return false;
+    }
+    if (resp_parser_feed(parser, bytes->bytes, bytes->size, &size) != RESP_PARSER_REQUEST ||
+        parser->arguments_count == 0) {
+        resp_parser_deinit(parser);
+        resp_parser_init(parser, &REQUEST_LIMITS);
+        return false;
+    }
     bytes->bytes += size;
     bytes->size -= size;
+    *call = (struct command_call){command_find(parser->arguments[0].bytes, parser->arguments[0].size),
+                                  parser->arguments, parser->arguments_count, 0};
+    return true;
+}
 
-    return (struct command_call){command_find(parser->arguments[0].bytes, parser->arguments[0].size),
-                                 parser->arguments, parser->arguments_count, 0};
+struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes)
+{
+    struct command_call call;
+    const bool is_whole = request_traits_try_parse(parser, bytes, &call);
+    assert(is_whole);
+    return call;
 }

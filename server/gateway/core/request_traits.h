@@ -33,5 +33,7 @@ uint16_t request_traits_find(struct request_mode *mode, const struct command_cal
 /* Parses the whole request at the front of `bytes`, and moves behind it. It is valid until the parser's
  * next use. */
 struct command_call request_traits_parse(struct resp_parser *parser, struct argument *bytes);
+/* The same for bytes that a node has written. False: no whole request is left. */
+bool request_traits_try_parse(struct resp_parser *parser, struct argument *bytes, struct command_call *call);
 
 #endif

@@ -27,6 +27,8 @@ static void write_metrics(const struct gateway_numbers *numbers, struct evbuffer
         {"kvd_gateway_recovered_total", numbers->recovered_total,
          "Requests in flight that were answered from kept replies."},
         {"kvd_gateway_resent_total", numbers->resent_total, "Requests in flight that were sent again."},
+        {"kvd_gateway_taken_over_total", numbers->taken_over_total,
+         "Retries that got the reply of the write that their client had given up."},
         {"kvd_gateway_unknown_total", numbers->unknown_total, "Writes that got -UNKNOWN."},
         {"kvd_gateway_refused_total", numbers->refused_total, "Requests that got -CLUSTERDOWN."},
         {"kvd_gateway_dropped_clients_total", numbers->dropped_clients_total,

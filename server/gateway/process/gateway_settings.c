@@ -2,6 +2,7 @@
 #include "gateway_settings.h"
 
 #include "config_internal.h"
+#include "minimum.h"
 #include "number_parse.h"
 #include "process_memory.h"
 #include "typed_text.h"
@@ -11,7 +12,11 @@
 #include <string.h>
 #include <unistd.h>
 
-enum { DAY_MS = 24 * 60 * 60 * 1000, NODE_PORT = 7000 };
+enum {
+    DAY_MS = 24 * 60 * 60 * 1000,
+    NODE_PORT = 7000,
+    OUTAGE_MS = 2500, /* then it leaves a node without a leader, unless outage-timeout is set */
+};
 
 #define ROW(name, ...)                                                                                       \
     {                                                                                                        \
@@ -39,10 +44,10 @@ static const struct setting ROWS[] = {
         "A file with the password of that user."),
     ROW("password", SETTING_SECRET, AT(gateway.password), "", 0, 0, NULL, "TEXT",
         "The password itself, instead of the file."),
-    ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "2500ms", 500, DAY_MS, NULL,
-        "TIME",
-        "How long a command waits while no leader can be reached. Keep it below the timeout of your client "
-        "library."),
+    ROW("outage-timeout", SETTING_DURATION, AT(gateway.outage_timeout_ms), "60s", 500, DAY_MS, NULL, "TIME",
+        "How long a command waits while no leader can be reached. Then its connection is closed. If this is "
+        "set, the command gets an error instead, and "
+        "the value should be below the timeout of your client library."),
     ROW("node-timeout", SETTING_DURATION, AT(gateway.node_timeout_ms), "500ms", 200, DAY_MS, NULL, "TIME",
         "After so much silence of its node, the gateway looks for another one."),
     ROW("keep-subscribers", SETTING_CHOICE, AT(gateway.keeps_subscribers), "yes", 0, 0, yes_choices, "yes|no",
@@ -209,17 +214,20 @@ static void finish(struct gateway_settings *settings, struct config_errors *erro
     const bool has_host_name = gethostname(settings->name, sizeof settings->name) == 0 &&
                                gateway_name_is_valid(argument_of_text(settings->name));
     config_fit_size(config, "client-memory", process_memory_limit_bytes() / 2 >> 20 << 20);
-    settings->options =
-        (struct gateway_options){.name = config->gateway.name[0] != '\0' ? config->gateway.name
-                                         : has_host_name                 ? settings->name
-                                                                         : "gateway",
-                                 .user = config->gateway.user,
-                                 .password = settings->password,
-                                 .node_timeout_ms = config->gateway.node_timeout_ms,
-                                 .outage_timeout_ms = config->gateway.outage_timeout_ms,
-                                 .memory_bytes_max = config->client_memory_bytes,
-                                 .clients_max = config->clients_max,
-                                 .keeps_subscribers = config->gateway.keeps_subscribers != 0};
+    const bool gives_errors = config_is_set(config, "outage-timeout");
+    const uint64_t outage_ms = config->gateway.outage_timeout_ms;
+    settings->options = (struct gateway_options){
+        .name = config->gateway.name[0] != '\0' ? config->gateway.name
+                : has_host_name                 ? settings->name
+                                                : "gateway",
+        .user = config->gateway.user,
+        .password = settings->password,
+        .node_timeout_ms = config->gateway.node_timeout_ms,
+        .outage_timeout_ms = gives_errors ? outage_ms : max_u64(OUTAGE_MS, config->gateway.node_timeout_ms),
+        .close_after_ms = gives_errors ? 0 : outage_ms,
+        .memory_bytes_max = config->client_memory_bytes,
+        .clients_max = config->clients_max,
+        .keeps_subscribers = config->gateway.keeps_subscribers != 0};
     settings->options.nodes_count =
         read_addresses(config, errors, "nodes", settings->options.nodes, GATEWAY_NODES_MAX);
     settings->plain_ports_count =

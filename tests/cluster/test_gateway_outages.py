@@ -1,0 +1,95 @@
+"""With default settings, an outage gives no errors, and a library that retries after its own timeout doubles no write."""
+
+import contextlib
+import threading
+import time
+
+import pytest
+import redis
+from redis.backoff import ConstantBackoff
+from redis.retry import Retry
+
+from gateways import Gateway, lossy_gateway
+from kvd_cluster import STEADY, Cluster, rounds, wait_until
+from resp import encode_command
+from silent_leader import frozen
+
+
+@pytest.fixture(scope="module")
+def cluster():
+    with Cluster(1, STEADY) as made:
+        yield made
+
+
+@contextlib.contextmanager
+def given_up(cluster, *requests, first=(), is_run=True):
+    """They are in flight when the outage begins, and their client leaves. Yields the gateway during the outage."""
+    node = cluster.wait_for_leader()
+    node.command("FLUSHALL")
+    with lossy_gateway(cluster, node, outage_timeout=None) as (gateway, proxy), gateway.connect() as client, gateway.connect() as gateway.pooled:
+        client.pipeline(first)
+        gateway.pooled.command("PING")
+        index = node.status()["applied_index"]
+        proxy.loses_replies, proxy.holds_requests = True, not is_run
+        client.send_raw(b"".join(encode_command(*request) for request in requests))
+        wait_until(lambda: node.status()["applied_index"] > index if is_run else proxy.held.count(b"count"), 10, "the write")
+        with frozen(node):
+            proxy.cut()
+            time.sleep(0.1)
+            client.close()
+            assert gateway.metric("ready") == 0  # by then it has also seen the client leave
+            gateway.pooled.send("INCRBY", "count", 5)
+        yield gateway
+
+
+@pytest.mark.parametrize("is_run", [True, False])
+def test_a_retry_during_the_outage_counts_once(cluster, is_run):
+    with given_up(cluster, ("INCRBY", "count", 5), is_run=is_run) as gateway:
+        assert gateway.pooled.read_reply() == 5 and gateway.metric("taken_over_total") == is_run
+        assert gateway.pooled.command("INCRBY", "count", 5) == 10
+
+
+def test_a_pipeline_with_a_transaction_gets_its_first_replies(cluster):
+    requests = [("RPUSH", "jobs", "a"), ("RPUSH", "jobs", "a"), ("MULTI",), ("INCR", "n"), ("LLEN", "jobs"), ("EXEC",), ("INCR", "n")]
+    with given_up(cluster, *requests, first=[("SELECT", 2)]) as gateway, gateway.connect() as again:
+        assert again.pipeline([("SELECT", 2), *requests, ("GET", "n")]) == ["OK", 1, 2, "OK", "QUEUED", "QUEUED", [1, 2], 2, b"2"]
+        assert again.pipeline(requests) == [3, 4, "OK", "QUEUED", "QUEUED", [3, 4], 4]
+
+
+def test_other_users_and_databases_take_nothing_over(cluster):
+    assert cluster.wait_for_leader().command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all") == "OK"
+    with given_up(cluster, ("INCR", "n"), first=[("AUTH", "shop", "secret")]) as gateway, gateway.connect() as other:
+        assert other.pipeline([("INCR", "n"), ("AUTH", "shop", "secret"), ("SELECT", 1), ("INCR", "n"), ("INCR", "n")]) == [2, "OK", "OK", 1, 2]
+        assert other.pipeline([("SELECT", 0), ("INCR", "n"), ("INCR", "n")]) == ["OK", 1, 3]
+
+
+def test_a_write_that_only_overwrites_runs_again(cluster):
+    with given_up(cluster, ("SET", "state", "on")) as gateway, gateway.connect() as other:
+        assert other.pipeline([("SET", "state", "off"), ("SET", "state", "on"), ("GET", "state")]) == ["OK", "OK", b"on"]
+
+
+def test_counters_of_redis_py_are_exact():
+    def count(client, number):
+        while not is_over.is_set():
+            replies[number].append(client.incr("count:%d" % (number % 2)))
+
+    with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
+        client = redis.Redis(gateway.host, gateway.client_port, socket_timeout=1.5, retry_on_timeout=True, retry=Retry(ConstantBackoff(0.01), 100))
+        is_over, replies = threading.Event(), [[] for _ in range(8)]
+        threads = [threading.Thread(target=count, args=(client, number), daemon=True) for number in range(len(replies))]
+        for thread in threads:
+            thread.start()
+        for _ in range(rounds(1)):
+            before = [len(own) for own in replies]
+            wait_until(lambda: all(len(own) > old + 10 for own, old in zip(replies, before)), 30, "the counters")
+            for node in cluster.nodes:
+                node.kill9()
+            time.sleep(3.5)
+            assert gateway.metric("ready") == 0
+            cluster.restart_all()
+        is_over.set()
+        for thread in threads:
+            thread.join(30)
+        for key in (0, 1):
+            assert sorted(sum(replies[key::2], [])) == list(range(1, int(client.get("count:%d" % key)) + 1))
+        assert gateway.metric("unknown_total") == gateway.metric("refused_total") == 0
