@@ -71,12 +71,13 @@ static void count_input(struct connection *connection)
 /* True if the input may grow by `size`. */
 static bool may_hold(const struct connection *connection, size_t size)
 {
-    size_t needed =
-        byte_buffer_size(&connection->input) + size + resp_parser_memory_bytes(&connection->parser);
+    const size_t bytes = byte_buffer_size(&connection->input) + size;
+    const size_t needed = bytes + resp_parser_memory_bytes(&connection->parser);
+    const uint64_t of_others = connection->owner->input_bytes - connection->input_counted;
 
+    /* Its list of arguments counts only against the others. So the largest request fits alone. */
     return needed <= CONNECTION_INPUT_BYTES_FREE || connection->large.is_arriving ||
-           needed <= connection->input_counted ||
-           connection->owner->input_bytes + needed <= connection->owner->input_bytes_max;
+           needed <= connection->input_counted || of_others + bytes <= connection->owner->input_bytes_max;
 }
 
 static void drop_input(struct connection *connection)
@@ -345,13 +346,13 @@ static void on_bytes(void *context, const uint8_t *bytes, size_t size)
         memcpy(owner->scratch, byte_buffer_front(&connection->input), have);
         memcpy(owner->scratch + have, bytes, size);
         take(connection, owner->scratch, have + size);
-    } else if (may_hold(connection, size)) {
+    } else {
+        if (!may_hold(connection, size)) {
+            refuse_for_memory(connection);
+            take_own(connection); /* that drops all but the beginning of a line */
+        }
         byte_buffer_append(&connection->input, bytes, size);
         take_own(connection);
-    } else {
-        refuse_for_memory(connection);
-        take_own(connection);
-        take(connection, bytes, size);
     }
     if (connection->had_password || replica_client_is_stranger(connection->client)) {
         wipe(bytes, size);

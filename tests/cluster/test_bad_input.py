@@ -323,3 +323,14 @@ def test_a_client_that_writes_without_reading_is_held_back_not_dropped():
                 assert connection.read_reply(60) == number + 1
             sender.join()
         assert leader.command("GET", "pipeline") == b"%d" % count
+
+
+def test_a_request_that_is_refused_for_memory_is_skipped_wherever_its_bytes_are_cut():
+    with Cluster(1, {"client-memory": "1MiB"}) as cluster, cluster.wait_for_leader().connect() as connection:
+        for size in range(10, 40):
+            assert "client-memory" in connection.command("DEL", *["k" * size] * 70000) and connection.command("PING") == "PONG"
+
+
+def test_a_request_of_a_million_arguments_fits_into_the_least_default_memory():
+    with Cluster(1, {"client-memory": "32MiB", "command-timeout": "60s"}) as cluster, cluster.wait_for_leader().connect(60) as connection:
+        assert connection.command("EXISTS", *["k" * 9] * 1000000) == 0
