@@ -214,5 +214,6 @@ def single_requests():
 def remove_made_keys(connection):
     for database in (1, 0):
         connection.command("SELECT", database)
-        keys = connection.command("KEYS", "t:*" if database == 0 else "*")
-        _expect_no_error([keys] + [connection.command("DEL", *keys[at:at + PIECE]) for at in range(0, len(keys), PIECE)])
+        for pattern in ["t:%d*" % digit for digit in range(10)] if database == 0 else ["*"]:  # earlier releases limit KEYS
+            keys = connection.command("KEYS", pattern)
+            _expect_no_error([keys] + [connection.command("DEL", *keys[at:at + PIECE]) for at in range(0, len(keys), PIECE)])

@@ -128,6 +128,9 @@ def refusals(binary, names=None):
             except ConnectionLost:
                 errors = ["the connection was closed"]
                 connection = connect_again(name)
+            if name == "SUBSCRIBE":  # it takes no other commands now
+                connection.close()
+                connection = connect()
             print("%4d MiB  %-70.70s %.100s" % (node.anonymous_bytes() >> 20, name, errors[0] if errors else ""), flush=True)
             if errors:
                 yield name, errors[0]
@@ -139,6 +142,7 @@ def refusals(binary, names=None):
                 except ConnectionLost:
                     assert binary is not None, "the connection was closed after " + name
                     connection = connect_again(name)
+                    yield name, "the node has ended after it"
 
 
 @pytest.mark.seconds(3 * 3600)

@@ -12,7 +12,6 @@
 #include "replica_state.h"
 #include "uploads.h"
 #include "versions.h"
-#include "writes_in_flight.h"
 
 void dispatch_keep(struct slot *slot, const struct request *request)
 {
@@ -56,9 +55,6 @@ enum begin_result dispatch_forward(struct replica *replica, const struct request
     }
     patience_begin(replica, client_slot(client, request->number));
     forwarding_add(replica, (struct requester){client, request->number}, &request->call, is_read);
-    if (!command_runs_script(request->call.command)) { /* that has more arguments than its client has sent */
-        writes_in_flight_add(client, request->number, &request->call);
-    }
     client_note_proposed(replica, client, request->number);
     return BEGUN;
 }
@@ -89,7 +85,6 @@ static inline enum begin_result propose(struct replica *replica, const struct re
     }
     patience_begin(replica, client_slot(client, request->number));
     batch_add_write(replica, (struct requester){client, request->number}, &request->call);
-    writes_in_flight_add(client, request->number, &request->call);
     client_note_proposed(replica, client, request->number);
     return BEGUN;
 }
