@@ -63,9 +63,33 @@ def test_other_users_and_databases_take_nothing_over(cluster):
         assert other.pipeline([("SELECT", 0), ("INCR", "n"), ("INCR", "n")]) == ["OK", 1, 3]
 
 
-def test_a_write_that_only_overwrites_runs_again(cluster):
-    with given_up(cluster, ("SET", "state", "on")) as gateway, gateway.connect() as other:
-        assert other.pipeline([("SET", "state", "off"), ("SET", "state", "on"), ("GET", "state")]) == ["OK", "OK", b"on"]
+@pytest.mark.parametrize("requests", [[("HSET", "route", "method", "GET")], [("MULTI",), ("HSET", "route", "method", "GET"), ("EXEC",)]])
+def test_writes_that_only_overwrite_run_again(cluster, requests):
+    with given_up(cluster, *requests) as gateway, gateway.connect() as other:
+        assert other.pipeline([("HSET", "route", "method", "POST"), *requests, ("HGET", "route", "method")])[-1] == b"GET"
+
+
+def test_a_pipeline_is_taken_over_as_a_whole(cluster):
+    requests = [("DEL", "list"), ("RPUSH", "list", "a", "b"), ("SET", "n", 10), ("INCR", "n")]
+    with given_up(cluster, *requests) as gateway, gateway.connect() as again:
+        assert again.pipeline([*requests, ("LLEN", "list"), ("GET", "n")]) == [0, 2, "OK", 11, 2, b"11"]
+    with given_up(cluster, *requests) as gateway, gateway.connect() as other:
+        assert [other.command("DEL", "list"), other.command("LLEN", "list"), other.command("INCR", "n")] == [1, 0, 12]
+
+
+def test_a_client_that_gives_up_before_the_gateway_notices_counts_once(cluster):
+    node = cluster.wait_for_leader()
+    node.command("FLUSHALL")
+    with Gateway(cluster, outage_timeout=None) as gateway, gateway.connect() as first, gateway.connect() as unsent, gateway.connect() as again:
+        with frozen(node):
+            first.send("INCR", "n")
+            unsent.send_raw(encode_command("GET", "other") + encode_command("INCR", "unsent"))
+            time.sleep(0.1)
+            first.close()
+            unsent.close()
+            wait_until(lambda: gateway.metric("ready") == 0, 10, "the outage")
+            again.send("INCR", "n")
+        assert [again.read_reply(), again.command("MGET", "n", "unsent")] == [1, [b"1", None]]
 
 
 def test_counters_of_redis_py_are_exact():

@@ -67,14 +67,15 @@ def test_replies_that_a_transaction_has_switched_off_stay_so_through_a_failover(
 
 
 @pytest.mark.parametrize("write", [[("DEL", "price")], [("MSET", "other", 1, "price", "new")], [("MULTI",), ("UNLINK", "price"), ("EXEC",)],
-                                   [("EVAL", "redis.call('DEL', KEYS[1])", 1, "price")], [("FLUSHDB",)]], ids=lambda write: write[0][0])
+                                   [("EVAL", "redis.call('DEL', KEYS[1])", 1, "price")], [("FLUSHDB",)], [("GET", "other"), ("DEL", "price")],
+                                   [("ONCE", None, 100, "DEL", "price")]], ids=lambda write: write[0][0])
 def test_a_read_does_not_pass_a_write_that_came_before(connect, write):
     """Spring evicts from its caches so. On a busy machine, the two may reach the node in the other order."""
     with connect() as writer, connect() as reader:
         stale = 0
-        for _ in range(30):
+        for number in range(30):
             assert reader.command("SET", "price", "old") == "OK"
-            writer.send_raw(b"".join(encode_command(*request) for request in write))
+            writer.send_raw(b"".join(encode_command(*(number if word is None else word for word in request)) for request in write))
             time.sleep(0.0001)
             stale += reader.command("GET", "price") == b"old"
             for _ in write:
@@ -111,6 +112,16 @@ def test_a_failover_names_the_keys_of_caches(cluster):
                          ("EVAL", "return redis.call('GET', KEYS[1])", 1, "d")])
         proxy.cut()
         assert sorted(named_until_null(own)) == sorted(keys) and sorted(named_until_null(listener)) == [b"a", b"b", b"c", b"d"]
+
+
+def test_the_names_of_keys_reach_no_other_client(cluster):
+    with (lossy_gateway(cluster, cluster.wait_for_leader()) as (gateway, proxy), Gateway(cluster) as other, other.connect() as listener,
+          gateway.connect() as stranger, gateway.connect() as reader):
+        stranger.command("HELLO", 3)
+        assert reader.pipeline([("CLIENT", "TRACKING", "ON", "REDIRECT", listener.command("CLIENT", "ID")), ("GET", "secret")]) == ["OK", None]
+        proxy.cut()
+        wait_until(lambda: gateway.metric("failovers_total") == 1, 10, "the failover")
+        assert stranger.command("PING") == "PONG"
 
 
 def test_keys_that_a_gateway_has_no_room_for_are_invalidated(cluster):

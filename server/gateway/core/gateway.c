@@ -38,7 +38,7 @@ struct gateway *gateway_create(const struct gateway_options *options, const stru
     TAILQ_INIT(&gateway->sending);
     TAILQ_INIT(&gateway->lines[LINE_OF_REPLIES].waiting);
     TAILQ_INIT(&gateway->lines[LINE_OF_REQUESTS].waiting);
-    TAILQ_INIT(&gateway->abandoned.settled);
+    TAILQ_INIT(&gateway->retries.settled);
     TAILQ_INIT(&gateway->cached.by_age);
     seen_flights_init(&gateway->seen);
     resp_parser_init(&gateway->parser, &REQUEST_LIMITS);

@@ -5,6 +5,7 @@
  * they take too much memory, the oldest one is invalidated at once.
  */
 #include "allocate.h"
+#include "client_info.h"
 #include "command_key_use.h"
 #include "command_text.h"
 #include "gateway_internal.h"
@@ -28,7 +29,7 @@ struct cached_key {
     uint8_t name[];
 };
 
-/* Where its invalidations go. NULL: that connection is gone. It is mostly opened just before those that use
+/* Where its invalidations go. NULL: that connection is gone, or not at this gateway. It is mostly opened just before those that use
  * it. */
 static struct gateway_lane *find_listener(struct gateway_lane *tracker)
 {
@@ -36,6 +37,9 @@ static struct gateway_lane *find_listener(struct gateway_lane *tracker)
     struct gateway_lane *lane = tracker->gateway->slots[tracker->listener_hint].lane;
     if (tracker->state.redirect_id == 0) {
         return tracker;
+    }
+    if (tracker->state.redirect_id - serial != client_first_id_of_gateway(tracker->gateway->id)) {
+        return NULL;
     }
     lane = lane != NULL && lane->open.serial == serial ? lane : tracker;
     while (lane != NULL && lane->open.serial != serial) {

@@ -89,7 +89,7 @@ static bool can_go_on(const struct gateway_lane *lane)
 {
     const struct flight *flight = &lane->flight;
     const bool was_sent = flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT;
-    return lane_state_can_move(lane) && !lane->is_sent_away && (!lane->has_given_up || lane->puts_back) &&
+    return lane_state_can_move(lane) && (!(lane->has_given_up || lane->is_sent_away) || lane->puts_back) &&
            !(was_sent && (flight->requests[flight->head.count - 1].traits & REQUEST_IS_NOT_REPEATED) != 0);
 }
 

@@ -101,7 +101,7 @@ static void gather(struct gateway_lane *lane)
 {
     struct flight *flight = &lane->flight;
     bool takes_writes = true;
-    const bool may_retry = lane->gateway->abandoned.by_hash.count > 0 && lane->repeat.count == 0;
+    const bool may_retry = lane->gateway->retries.by_first.count > 0 && lane->repeat.count == 0;
     struct request_chain chain = may_retry ? retries_begin_chain(lane) : (struct request_chain){0};
     size_t size;
     const uint32_t count_max = lane->repeat.count > 0 ? lane->repeat.count : GATEWAY_FLIGHT_REQUESTS_MAX;
@@ -116,6 +116,7 @@ static void gather(struct gateway_lane *lane)
         }
         const enum retry retry = may_retry ? retries_look(lane, &chain, &request) : RETRY_NONE;
         if (retry == RETRY_WAITS) {
+            lane->awaits_original = true;
             lane->waiting_since_ms =
                 lane->waiting_since_ms != 0 ? lane->waiting_since_ms : lane->gateway->now_ms;
             return;
@@ -157,11 +158,14 @@ void flights_maybe_begin(struct gateway_lane *lane)
     if (flight_is_on(flight)) {
         return;
     }
-    gather(lane);
+    lane->awaits_original = false;
+    if (lane->puts_back || !retries_are_likely(lane)) { /* else the rest comes again, on another connection */
+        gather(lane);
+    }
     if (flight_is_on(flight) && lane->waiting_since_ms == 0) {
         lane->waiting_since_ms = lane->gateway->now_ms;
     }
-    if (!flight_is_on(flight) && lane->has_left) {
+    if (!flight_is_on(flight) && lane->has_left && (lane->has_given_up || !lane->awaits_original)) {
         lane_end(lane);
     }
 }

@@ -46,8 +46,6 @@ struct lane_messages {
     uint64_t lost_ms;           /* until when its subscriptions surely were at a node; 0: they are */
 };
 
-TAILQ_HEAD(abandoned_list, abandoned_write);
-
 struct gateway_lane {
     struct gateway *gateway;
     void *connection; /* NULL: the application is gone */
@@ -66,6 +64,7 @@ struct gateway_lane {
     bool puts_back;       /* ... and `input` returns what was popped for it */
     bool is_over;         /* no request is carried out any more: it has no input and no flight */
     bool is_sent_away;    /* it has waited too long, and its connection is to be closed. Its flight stays */
+    bool awaits_original; /* its next request may be a retry, of writes that are still in flight */
     bool hides_reply;     /* of its first request, which is the gateway's own */
     bool needs_login;     /* the node has said so, and has served no ordinary request since */
     bool has_logged_in;   /* with a password */
@@ -84,8 +83,9 @@ struct gateway_lane {
         uint32_t count;
         uint64_t number;
     } repeat;
-    struct abandoned_list abandoned; /* the writes of its flight that may be retried */
-    uint64_t waiting_since_ms;       /* of its first unanswered request; 0: it has none */
+    uint64_t given_up_wait_ms; /* what waiting_since_ms was when it gave up; 0: it has not, or gets errors */
+    struct abandoned_writes *abandoned; /* of its flight, if they may be retried; else NULL */
+    uint64_t waiting_since_ms;          /* of its first unanswered request; 0: it has none */
 
     struct byte_buffer replies; /* from the node, and not passed on yet */
     struct reply_scanner scanner;
@@ -170,10 +170,10 @@ struct cached_keys {
 };
 
 /* See gateway_retries.c. */
-struct abandoned_writes {
-    struct hash_chains by_hash;
-    struct abandoned_list settled; /* the oldest first */
-    uint64_t last_serial, bytes;
+struct retries {
+    struct hash_chains by_first;
+    TAILQ_HEAD(, abandoned_writes) settled; /* the oldest first */
+    uint64_t bytes;
     bool is_awaited, has_news;
 };
 
@@ -207,7 +207,7 @@ struct gateway {
     struct gateway_probe probe;
     uint64_t ping_ms, outage_ms, release_ms; /* when these are due */
     uint64_t last_flight, released_flight;   /* the second is what the first was at the last release */
-    struct abandoned_writes abandoned;
+    struct retries retries;
     struct cached_keys cached;
     struct seen_flights seen;
     struct frame_receipt receipt, last_receipt; /* of now, and as the node knows it */
@@ -312,12 +312,14 @@ struct request_chain {
 enum retry { RETRY_NONE, RETRY_WAITS, RETRY_IS_ANSWERED };
 
 void retries_note_login(struct gateway_lane *lane, const struct argument *words, uint32_t count);
-/* Its application has given up. */
+/* Its application has given up while there was no leader. */
+bool retries_are_likely(const struct gateway_lane *lane);
+/* Its application gives up now. */
 void retries_expect(struct gateway_lane *lane);
 /* Its whole bytes answer its first request. */
 void retries_note_reply(struct gateway_lane *lane);
 /* The rest of its flight has not run, and will not. */
-void retries_note_dropped(struct gateway_lane *lane);
+void retries_settle(struct gateway_lane *lane);
 struct request_chain retries_begin_chain(struct gateway_lane *lane);
 /* At the request that would join the lane's new flight next. One that is answered has left the input. */
 enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,

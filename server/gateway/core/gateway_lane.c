@@ -79,7 +79,6 @@ struct gateway_lane *gateway_client_open(struct gateway *gateway, const struct g
     gateway->first_free = gateway->slots[lane->number].next_free;
     gateway->numbers.clients++;
     resp_parser_init(&lane->parser, &REQUEST_LIMITS);
-    TAILQ_INIT(&lane->abandoned);
     TAILQ_INSERT_TAIL(&gateway->all, lane, of_all);
     lane_mark_due(lane);
     return lane;
@@ -148,7 +147,7 @@ void gateway_client_close(struct gateway_lane *lane)
 
 void lane_drop_flight(struct gateway_lane *lane)
 {
-    retries_note_dropped(lane);
+    retries_settle(lane);
     free(lane->flight.requests);
     lane->flight = (struct flight){0};
     resp_parser_deinit(&lane->parser);

@@ -1,11 +1,12 @@
-/* gateway_retries.c: a library that times out in an outage, and sends its write again, does not double it.
+/* gateway_retries.c: a library that times out in an outage, and sends its writes again, does not double them.
  *
- * Its connection has closed while the write was in flight. The gateway still finds out what has become of it.
- * If it has run, the next request that is the same, byte for byte, gets that reply instead of running. Until
- * the outcome is known, such a request waits.
+ * Its connection has closed while they were in flight. The gateway still finds out what has become of them. If
+ * they have run, the next requests that are the same, byte for byte, get those replies instead of running. Until
+ * the outcome is known, such requests wait.
  *
- * The gateway cannot tell a retry from a new request that looks the same. So replies are kept briefly, and not
- * for commands that can simply run again.
+ * The unit is all from the first write of a flight to its last one: DEL and RPUSH make sense only together. The
+ * gateway cannot tell a retry from new requests that look the same. So replies are kept briefly, and not if all
+ * the writes can simply run again.
  */
 #include "allocate.h"
 #include "command_text.h"
@@ -14,6 +15,7 @@
 #include "minimum.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
+#include "transaction_rows.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -21,18 +23,20 @@
 enum {
     KEPT_MS = 15000,   /* redis-py waits up to 10 s between two tries */
     MEMORY_PARTS = 16, /* of client-memory */
-    NOT_TAKEN_OVER =
-        REQUEST_BLOCKS | REQUEST_CHANGES_STATE | REQUEST_HAS_LOCALS | REQUEST_IS_SILENT | REQUEST_PREPARES,
+    NOT_TAKEN_OVER = REQUESTS_THAT_END_A_FLIGHT | REQUEST_IS_SILENT | REQUEST_PREPARES,
 };
 
-struct abandoned_write {
-    struct hash_link link;
-    struct abandoned_list *list; /* of its lane, while it is in flight; then that of the gateway */
-    TAILQ_ENTRY(abandoned_write) of_list;
-    uint64_t serial;
-    uint32_t place;      /* in its flight */
-    uint64_t settled_ms; /* 0: it is in flight */
-    struct byte_buffer reply;
+struct abandoned_writes {
+    struct hash_link link; /* by the first one, with what prepares it */
+    TAILQ_ENTRY(abandoned_writes) of_settled;
+    uint64_t settled_ms;     /* 0: they are in flight */
+    uint32_t first, end;     /* their places in the flight */
+    size_t size;             /* of all these requests */
+    uint64_t hash;           /* ... and of their bytes */
+    size_t answered_size;    /* of those that are answered */
+    size_t run_size;         /* ... up to the last write among them, */
+    size_t run_replies_size; /* ... and of their replies */
+    struct byte_buffer replies;
 };
 
 /* ---- which requests are the same ---- */
@@ -64,7 +68,8 @@ static uint64_t hash_sender(struct gateway_lane *lane)
         struct selection chosen;
         selection = call.command != NULL && command_selects(&call, &chosen) ? chosen : selection;
     }
-    const uint64_t facts[] = {lane->login_hash, selection.database, lane->state.protocol == 3};
+    const uint64_t facts[] = {lane->login_hash, selection.database, lane->state.protocol == 3,
+                              lane->peer.flags};
     return hash_more(hash_more(storage_get_u64(lane->gateway->options.secret), facts, sizeof facts),
                      lane->peer.host, strlen(lane->peer.host));
 }
@@ -96,114 +101,158 @@ static bool may_be_taken_over(unsigned traits)
 
 /* It has the same effect if it runs twice. And if another write has come between the two, the second one must
  * win. */
-static bool only_overwrites(const struct command_call *call)
+static bool can_run_again(const struct command_call *call)
 {
-    static const char *const NAMES[] = {"set", "setex",  "psetex", "mset", "hset", "hmset",  "sadd",   "zadd",
-                                        "del", "unlink", "hdel",   "srem", "zrem", "expire", "pexpire"};
-    static const char *const OPTIONS[] = {"nx", "get", "incr", "ifeq", "ifne"};
-    bool is_one = false;
+    static const char *const NAMES[] = {"set",  "setnx", "setex", "psetex", "mset",
+                                        "hset", "hmset", "sadd",  "del",    "unlink",
+                                        "hdel", "srem",  "zrem",  "expire", "pexpire"};
+    if (call->command == NULL) {
+        return false;
+    }
+    bool can = (call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT | COMMAND_PUBLISHES)) == 0 ||
+               (call->command->flags & COMMAND_ONLY_READS) != 0 || call->command->opcode == OPCODE_exec ||
+               (command_word_is(&call->arguments[0], "zadd") &&
+                !command_has_word(call->arguments, 2, call->count, "incr"));
     for (size_t i = 0; i < sizeof NAMES / sizeof *NAMES; i++) {
-        is_one = is_one || command_word_is(&call->arguments[0], NAMES[i]);
+        can = can || command_word_is(&call->arguments[0], NAMES[i]);
     }
-    for (size_t i = 0; is_one && i < sizeof OPTIONS / sizeof *OPTIONS; i++) {
-        is_one = !command_has_word(call->arguments, 2, call->count, OPTIONS[i]);
+    return can;
+}
+
+static bool all_can_run_again(struct gateway *gateway, struct argument requests)
+{
+    bool can = true;
+    while (can && requests.size > 0) {
+        const struct command_call call = request_traits_parse(&gateway->parser, &requests);
+        can = can_run_again(&call);
     }
-    return is_one;
+    return can;
 }
 
 /* ---- the writes that were left ---- */
 
-static void move_to(struct abandoned_write *write, struct abandoned_list *list)
+static size_t bytes_of(const struct abandoned_writes *writes)
 {
-    if (write->list != NULL) {
-        TAILQ_REMOVE(write->list, write, of_list);
-    }
-    write->list = list;
-    if (list != NULL) {
-        TAILQ_INSERT_TAIL(list, write, of_list);
-    }
+    return sizeof *writes + byte_buffer_size(&writes->replies);
 }
 
-static void forget(struct gateway *gateway, struct abandoned_write *write)
+static void forget(struct gateway *gateway, struct abandoned_writes *writes)
 {
-    hash_chains_remove(&gateway->abandoned.by_hash, &write->link);
-    gateway->abandoned.bytes -= byte_buffer_size(&write->reply);
-    gateway->abandoned.has_news = true;
-    move_to(write, NULL);
-    byte_buffer_deinit(&write->reply);
-    free(write);
-}
-
-static void forget_all(struct gateway *gateway, struct abandoned_list *list)
-{
-    for (struct abandoned_write *write = TAILQ_FIRST(list), *next; write != NULL; write = next) {
-        next = TAILQ_NEXT(write, of_list);
-        forget(gateway, write);
+    struct retries *all = &gateway->retries;
+    hash_chains_remove(&all->by_first, &writes->link);
+    if (writes->settled_ms != 0) {
+        TAILQ_REMOVE(&all->settled, writes, of_settled);
     }
+    all->bytes -= bytes_of(writes);
+    all->has_news = true;
+    byte_buffer_deinit(&writes->replies);
+    free(writes);
 }
 
+bool retries_are_likely(const struct gateway_lane *lane)
+{
+    const struct gateway *gateway = lane->gateway;
+    return lane->given_up_wait_ms != 0 &&
+           (!gateway->numbers.is_ready || lane->given_up_wait_ms <= gateway->unready_ms);
+}
+
+/* It may give up before the gateway has noticed the outage. */
 void retries_expect(struct gateway_lane *lane)
 {
     struct gateway *gateway = lane->gateway;
     const struct flight *flight = &lane->flight;
-    const bool is_in_outage = !gateway->numbers.is_ready || lane->waiting_since_ms <= gateway->unready_ms;
-    if (gateway->options.close_after_ms == 0 || !is_in_outage || !flight_is_on(flight) ||
-        !flight->has_write || flight->stage != FLIGHT_HAS_LEFT || locals_are_asked(lane)) {
+    lane->given_up_wait_ms = gateway->options.close_after_ms != 0 ? lane->waiting_since_ms : 0;
+    if (lane->given_up_wait_ms == 0 || !flight_is_on(flight) || !flight->has_write ||
+        flight->stage != FLIGHT_HAS_LEFT || locals_are_asked(lane)) {
         return;
     }
     struct request_chain chain = retries_begin_chain(lane);
-    struct argument rest = argument_of_buffer(&lane->input);
-    for (uint32_t i = flight->answered_count; i < flight->head.count; i++) {
+    struct abandoned_writes found = {0};
+    const uint8_t *input = byte_buffer_front(&lane->input);
+    size_t at = 0, begin = 0, end = 0;
+    for (uint32_t i = flight->answered_count; i < flight->head.count; at += flight->requests[i++].size) {
         const struct flight_request *request = &flight->requests[i];
         const uint64_t hash =
-            add_to_chain(&chain, (struct argument){rest.bytes, request->size}, request->traits);
-        const struct command_call call = request_traits_parse(&gateway->parser, &rest);
-        if (may_be_taken_over(request->traits) && !only_overwrites(&call)) {
-            struct abandoned_write *write = allocate(sizeof *write);
-            *write = (struct abandoned_write){.serial = ++gateway->abandoned.last_serial, .place = i};
-            hash_chains_add(&gateway->abandoned.by_hash, &write->link, hash);
-            move_to(write, &lane->abandoned);
+            add_to_chain(&chain, (struct argument){input + at, request->size}, request->traits);
+        if (may_be_taken_over(request->traits) && end == 0) {
+            found = (struct abandoned_writes){.link.hash = hash, .first = i};
+            begin = at;
+        }
+        if (may_be_taken_over(request->traits)) {
+            found.end = i + 1;
+            end = at + request->size;
         }
     }
+    if (end == 0 || (all_can_run_again(gateway, argument_of_buffer(&lane->prepared)) &&
+                     all_can_run_again(gateway, (struct argument){input, end}))) {
+        return;
+    }
+    found.size = end - begin;
+    found.hash = hash_more(found.link.hash, input + begin, found.size);
+    lane->abandoned = allocate(sizeof found);
+    *lane->abandoned = found;
+    hash_chains_add(&gateway->retries.by_first, &lane->abandoned->link, found.link.hash);
+    gateway->retries.bytes += sizeof found;
+}
+
+void retries_settle(struct gateway_lane *lane)
+{
+    struct gateway *gateway = lane->gateway;
+    struct abandoned_writes *writes = lane->abandoned;
+    lane->abandoned = NULL;
+    if (writes == NULL) {
+        return;
+    }
+    if (writes->run_size == 0 || !retries_are_likely(lane) ||
+        gateway->retries.bytes > gateway->options.memory_bytes_max / MEMORY_PARTS) {
+        forget(gateway, writes);
+        return;
+    }
+    writes->settled_ms = gateway->now_ms;
+    TAILQ_INSERT_TAIL(&gateway->retries.settled, writes, of_settled);
+    gateway->retries.has_news = true;
 }
 
 void retries_note_reply(struct gateway_lane *lane)
 {
-    struct abandoned_writes *all = &lane->gateway->abandoned;
-    struct abandoned_write *write = TAILQ_FIRST(&lane->abandoned);
-    if (write == NULL || write->place != lane->flight.answered_count) {
+    struct abandoned_writes *writes = lane->abandoned;
+    const uint32_t place = lane->flight.answered_count;
+    if (writes == NULL || place < writes->first) {
         return;
     }
-    if (lane->whole_bytes == 0 ||
-        all->bytes + lane->whole_bytes > lane->gateway->options.memory_bytes_max / MEMORY_PARTS) {
-        forget(lane->gateway, write);
-        return;
+    byte_buffer_append(&writes->replies, byte_buffer_front(&lane->replies), lane->whole_bytes);
+    lane->gateway->retries.bytes += lane->whole_bytes;
+    writes->answered_size += lane->flight.requests[place].size;
+    if (may_be_taken_over(lane->flight.requests[place].traits)) {
+        writes->run_size = writes->answered_size;
+        writes->run_replies_size = byte_buffer_size(&writes->replies);
     }
-    byte_buffer_append(&write->reply, byte_buffer_front(&lane->replies), lane->whole_bytes);
-    write->settled_ms = lane->gateway->now_ms;
-    all->bytes += lane->whole_bytes;
-    all->has_news = true;
-    move_to(write, &all->settled);
+    if (place + 1 == writes->end) {
+        retries_settle(lane);
+    }
 }
 
-void retries_note_dropped(struct gateway_lane *lane)
+static void forget_settled(struct gateway *gateway, bool all_of_them)
 {
-    forget_all(lane->gateway, &lane->abandoned);
+    for (struct abandoned_writes *writes = TAILQ_FIRST(&gateway->retries.settled), *next;
+         writes != NULL &&
+         (all_of_them || gateway->now_ms - max_u64(writes->settled_ms, gateway->unready_ms) > KEPT_MS);
+         writes = next) {
+        next = TAILQ_NEXT(writes, of_settled);
+        forget(gateway, writes);
+    }
 }
 
 void retries_tick(struct gateway *gateway)
 {
-    struct abandoned_writes *all = &gateway->abandoned;
-    for (struct abandoned_write *write = TAILQ_FIRST(&all->settled), *next;
-         write != NULL && gateway->now_ms - max_u64(write->settled_ms, gateway->unready_ms) > KEPT_MS;
-         write = next) {
-        next = TAILQ_NEXT(write, of_list);
-        forget(gateway, write);
-    }
+    struct retries *all = &gateway->retries;
+    forget_settled(gateway, false);
     if (all->has_news && all->is_awaited) {
         all->is_awaited = false;
         FOR_EACH_LANE (lane, gateway) {
-            lane_mark_due(lane);
+            if (lane->awaits_original) {
+                lane_mark_due(lane);
+            }
         }
     }
     all->has_news = false;
@@ -211,21 +260,26 @@ void retries_tick(struct gateway *gateway)
 
 void retries_deinit(struct gateway *gateway)
 {
-    forget_all(gateway, &gateway->abandoned.settled);
+    forget_settled(gateway, true);
 }
 
 /* ---- the retry ---- */
 
-/* The oldest one: a pipeline may have the same request several times. NULL: there is none. */
-static struct abandoned_write *find(const struct gateway *gateway, uint64_t hash)
+/* Those with which `input` begins. Settled ones come first. NULL: there are none. */
+static struct abandoned_writes *find(const struct gateway *gateway, uint64_t of_first, struct argument input)
 {
-    struct abandoned_write *found = NULL;
-    for (struct hash_link *link = hash_chains_first(&gateway->abandoned.by_hash, hash); link != NULL;
-         link = link->next) {
-        struct abandoned_write *write = HASH_CHAINS_ITEM(link, struct abandoned_write, link);
-        if (link->hash == hash && (found == NULL || write->serial < found->serial)) {
-            found = write;
+    struct abandoned_writes *found = NULL;
+    size_t hashed_size = 0;
+    uint64_t hash = 0;
+    for (struct hash_link *link = hash_chains_first(&gateway->retries.by_first, of_first);
+         link != NULL && (found == NULL || found->settled_ms == 0); link = link->next) {
+        struct abandoned_writes *writes = HASH_CHAINS_ITEM(link, struct abandoned_writes, link);
+        if (link->hash != of_first || writes->size > input.size) {
+            continue;
         }
+        hash = writes->size == hashed_size ? hash : hash_more(of_first, input.bytes, writes->size);
+        hashed_size = writes->size;
+        found = hash == writes->hash ? writes : found;
     }
     return found;
 }
@@ -246,19 +300,20 @@ enum retry retries_look(struct gateway_lane *lane, struct request_chain *chain,
                         const struct flight_request *request)
 {
     struct gateway *gateway = lane->gateway;
-    const struct argument bytes = {byte_buffer_front(&lane->input) + lane->flight.head.bytes, request->size};
-    const uint64_t hash = add_to_chain(chain, bytes, request->traits);
-    struct abandoned_write *write = may_be_taken_over(request->traits) ? find(gateway, hash) : NULL;
-    if (write == NULL) {
+    const size_t at = lane->flight.head.bytes;
+    const struct argument rest = {byte_buffer_front(&lane->input) + at, byte_buffer_size(&lane->input) - at};
+    const uint64_t hash = add_to_chain(chain, (struct argument){rest.bytes, request->size}, request->traits);
+    struct abandoned_writes *writes = may_be_taken_over(request->traits) ? find(gateway, hash, rest) : NULL;
+    if (writes == NULL) {
         return RETRY_NONE;
     }
-    if (lane->flight.head.count > 0 || write->settled_ms == 0) {
-        gateway->abandoned.is_awaited = true;
+    if (at > 0 || writes->settled_ms == 0) {
+        gateway->retries.is_awaited = true;
         return RETRY_WAITS;
     }
-    byte_buffer_append(&lane->output, byte_buffer_front(&write->reply), byte_buffer_size(&write->reply));
-    byte_buffer_consume(&lane->input, request->size);
-    forget(gateway, write);
+    byte_buffer_append(&lane->output, byte_buffer_front(&writes->replies), writes->run_replies_size);
+    byte_buffer_consume(&lane->input, writes->run_size);
+    forget(gateway, writes);
     gateway->numbers.taken_over_total++;
     if ((request->traits & REQUEST_IS_EXEC) != 0) {
         discard(lane);

@@ -221,6 +221,15 @@ static void drop_front_slot(struct replica_client *client)
     }
 }
 
+static void end_slot(struct replica *replica, struct slot *slot)
+{
+    if (slot->write_serial != 0) {
+        writes_in_flight_remove(replica, slot);
+    }
+    slot->state = SLOT_DONE;
+    drop_encoded(slot);
+}
+
 static void finish_slot(struct replica *replica, struct replica_client *client, uint64_t number,
                         bool is_error)
 {
@@ -236,11 +245,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
         assert(client->reading_count > 0);
         client->reading_count--;
     }
-    if (slot->write_serial != 0) {
-        writes_in_flight_remove(replica, slot);
-    }
-    slot->state = SLOT_DONE;
-    drop_encoded(slot);
+    end_slot(replica, slot);
     if (slot->ends_silent && client_takes_replies(client)) {
         silence_end_transaction(&client->silence, client_reply_target(client, number));
         client->awaits_exec = false;
@@ -325,9 +330,6 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
         memcpy(client_keep_encoded(slot, size), encoded, size);
     }
     assert(slot->encoded != NULL);
-    if (slot->write_serial != 0) {
-        writes_in_flight_remove(replica, slot);
-    }
     slot->state = SLOT_QUEUED;
     if (number < client->next_slot) {
         client->next_slot = number;
@@ -484,8 +486,7 @@ static void drop_unbegun_slots(struct replica *replica, struct replica_client *c
         struct slot *slot = client_slot(client, n);
         byte_buffer_deinit(&slot->reply);
         if (slot->state == SLOT_QUEUED || slot->state == SLOT_DONE) {
-            drop_encoded(slot);
-            slot->state = SLOT_DONE;
+            end_slot(replica, slot);
             client_count_slot(replica, client, slot, 0);
         }
     }
@@ -497,7 +498,7 @@ void client_drop_behind(struct replica *replica, struct replica_client *client, 
     for (uint64_t n = number + 1; n < client->end_slot; n++) {
         struct slot *slot = client_slot(client, n);
         assert(slot->state == SLOT_QUEUED || slot->state == SLOT_DONE);
-        drop_encoded(slot);
+        end_slot(replica, slot);
         byte_buffer_deinit(&slot->reply);
         client_count_slot(replica, client, slot, 0);
     }

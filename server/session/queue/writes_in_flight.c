@@ -1,8 +1,10 @@
 /* writes_in_flight.c: see writes_in_flight.h. */
 #include "writes_in_flight.h"
 
+#include "batch.h"
 #include "command_key_use.h"
 #include "minimum.h"
+#include "once.h"
 #include "replica_state.h"
 #include "storage_hash.h"
 #include "transaction_walk.h"
@@ -48,25 +50,27 @@ static struct written_key *find(struct replica *replica, struct argument key, ui
     return oldest;
 }
 
-static void add_keys(struct replica *replica, const struct command_call *call, uint32_t serial)
+static void add_keys(struct replica *replica, struct command_call call, uint32_t serial)
 {
+    enum { ONCE_WORDS = 3 };
     struct command room;
-    const struct command *command = command_with_named_keys(call->command, &room);
-    for (uint32_t at = 0, hash; (at = command_next_key(command, call->arguments, call->count, at)) != 0;) {
-        struct written_key *place = find(replica, call->arguments[at], &hash);
+    if (once_is(call.command) && call.count > ONCE_WORDS) {
+        call.arguments += ONCE_WORDS;
+        call.count -= ONCE_WORDS;
+        call.command = command_find(call.arguments[0].bytes, call.arguments[0].size);
+    }
+    const struct command *command =
+        call.command == NULL ? NULL : command_with_named_keys(call.command, &room);
+    for (uint32_t at = 0, hash;
+         command != NULL && (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
+        struct written_key *place = find(replica, call.arguments[at], &hash);
         *place = (struct written_key){hash, serial};
     }
 }
 
-void writes_in_flight_add(struct replica_client *client, uint64_t number, const struct command_call *call)
+static void add_write(struct replica *replica, struct slot *slot, const struct command_call *call)
 {
-    struct writes_in_flight *all = client->replica->sessions->writes_in_flight;
-    if ((call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) == 0 || client->kind != CLIENT_LOCAL ||
-        client->wait != NULL) {
-        return;
-    }
-    struct slot *slot = client_slot(client, number);
-    assert(slot->write_serial == 0);
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
     all->last_serial += all->last_serial == UINT32_MAX ? 2 : 1;
     all->open[all->last_serial % SERIALS] = slot->write_serial = all->last_serial;
     all->count++;
@@ -76,7 +80,7 @@ void writes_in_flight_add(struct replica_client *client, uint64_t number, const 
             all->clear_serial = slot->write_serial;
         } else if ((flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0 &&
                    (flags & COMMAND_ONLY_READS) == 0) {
-            add_keys(client->replica, &walk.call, slot->write_serial);
+            add_keys(replica, walk.call, slot->write_serial);
         }
     }
 }
@@ -114,22 +118,24 @@ static uint32_t find_latest(struct replica *replica, const struct command_call *
     return latest;
 }
 
-/* It looks once, so that later writes cannot hold it up. */
-bool writes_in_flight_hold(struct replica_client *client, uint64_t number, const struct command_call *call)
+void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call)
 {
-    struct replica *replica = client->replica;
-    struct writes_in_flight *all = replica->sessions->writes_in_flight;
-    struct slot *slot = client_slot(client, number);
-    if (all->count == 0 || slot->was_begun) {
-        return false;
-    }
-    if (slot->awaited_serial == 0) {
+    if ((call->command->flags & (COMMAND_WRITE | COMMAND_RUNS_SCRIPT)) != 0) {
+        add_write(replica, slot, call);
+    } else if (replica->sessions->writes_in_flight->count > 0) {
         slot->awaited_serial = find_latest(replica, call);
         slot->read_begun_ms = replica->now_ms;
     }
+}
+
+bool writes_in_flight_hold(const struct replica_client *client, const struct slot *slot)
+{
+    const struct replica *replica = client->replica;
+    struct writes_in_flight *all = replica->sessions->writes_in_flight;
     const uint64_t due_ms =
         slot->read_begun_ms + min_u64(WAIT_MS_MAX, client_leader_wait_ms(replica, client) / 2);
-    if (!is_open(all, slot->awaited_serial) || replica->now_ms >= due_ms) {
+    if (!is_open(all, slot->awaited_serial) || replica->now_ms >= due_ms || slot->was_begun ||
+        replica->batches->is_paused) {
         return false;
     }
     all->due_ms = all->due_ms == 0 ? due_ms : min_u64(all->due_ms, due_ms);

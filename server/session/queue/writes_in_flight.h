@@ -10,11 +10,11 @@
 
 #include "client.h"
 
-/* The request leaves SLOT_QUEUED now. Nothing happens if it only reads, or may block. */
-void writes_in_flight_add(struct replica_client *client, uint64_t number, const struct command_call *call);
-/* A slot with `write_serial` is answered, or has not begun any more. */
+/* A request has arrived, and no blocking command holds it up. */
+void writes_in_flight_note(struct replica *replica, struct slot *slot, const struct command_call *call);
+/* A slot with `write_serial` is answered, or dropped. */
 void writes_in_flight_remove(struct replica *replica, struct slot *slot);
-/* Of a read that is about to begin. True: it has to wait, and its client is woken. */
-bool writes_in_flight_hold(struct replica_client *client, uint64_t number, const struct command_call *call);
+/* Of a read with `awaited_serial` that is about to begin. True: it has to wait, and its client is woken. */
+bool writes_in_flight_hold(const struct replica_client *client, const struct slot *slot);
 
 #endif

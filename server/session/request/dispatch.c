@@ -336,7 +336,6 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
         return WAIT_LEADER; /* in the second case, this node is handing over */
     }
     leave_queue(replica, request);
-    writes_in_flight_add(client, request->number, &request->call);
     /* What a script writes is not committed unless this node still leads. So the log confirms it. */
     slot->is_unconfirmed = command_runs_script(request->call.command) && replica_leads(replica) &&
                            (client->scripting->scripts_write || client->kind == CLIENT_REMOTE);
@@ -384,7 +383,7 @@ static enum begin_result begin_read(struct replica *replica, const struct reques
     if (!leads && !client->info.readonly && !client->info.is_plain && names_keys(&request->call)) {
         return redirect(replica, request);
     }
-    if (writes_in_flight_hold(client, request->number, &request->call)) {
+    if (slot->awaited_serial != 0 && writes_in_flight_hold(client, slot)) {
         return WAIT_LEADER; /* so its time runs */
     }
     if (!leads && client->info.readonly && !client->info.is_plain && replica->options.follower_reads_stale &&
@@ -432,11 +431,7 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     dispatch_keep(client_slot(client, request->number), request);
     whole.call.arguments = arguments;
     whole.call.count++;
-    const uint32_t proposed_count = client->proposed_count;
     const enum begin_result result = dispatch_forward(replica, &whole, false);
-    if (result == BEGUN && client->proposed_count > proposed_count) {
-        writes_in_flight_add(client, request->number, &request->call);
-    }
     byte_buffer_deinit(&description);
     free(arguments);
     client->scripting->script_travels = client->proposed_count > 0;

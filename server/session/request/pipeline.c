@@ -10,6 +10,7 @@
 #include "replica_state.h"
 #include "returning_clients.h"
 #include "transaction_walk.h"
+#include "writes_in_flight.h"
 
 /* The command at next_slot waits. If neither earlier requests nor a missing leader are the reason, the client
  * itself is, so the command's time begins anew. */
@@ -68,6 +69,10 @@ void pipeline_add(struct replica *replica, struct replica_client *client, const 
         pop_ticket_is_needed(&request.call) ? client->end_slot : client->blocking->pops_end;
     /* The client may do this: arrival.c has looked. Whether it may do a transaction is still to be judged. */
     slot->judged = transaction_is(command) ? 0 : client->access->version;
+    if (client->kind == CLIENT_LOCAL && client->wait == NULL &&
+        client->blocking->pops_end <= client->first_slot) {
+        writes_in_flight_note(replica, slot, &request.call);
+    }
     if (client->lent != NULL) {
         keep_large(replica, slot, &request);
         return;
