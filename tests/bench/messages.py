@@ -73,9 +73,11 @@ def measure(builds: dict[str, Kvd], redis: Redis, subscribers: int, options: arg
         for name, kvd in builds.items():
             ports = [node.client_port for node in kvd.cluster.nodes]
             if options.gateway:
-                gateway = Gateway(kvd.cluster)
-                gateway.binary = kvd.cluster.nodes[0].binary
-                cases.append((name + ", a gateway", kvd, [stack.enter_context(gateway).client_port]))
+                gateways = [Gateway(kvd.cluster), Gateway(kvd.cluster)]
+                for gateway in gateways:
+                    gateway.binary = kvd.cluster.nodes[0].binary
+                ports = [stack.enter_context(gateway).client_port for gateway in gateways]
+                cases += [(name + ", a gateway", kvd, ports[:1]), (name + ", two gateways", kvd, ports)]
             else:
                 cases += [(name + ", one node", kvd, ports[:1]), (name + ", three nodes", kvd, ports)]
         fans = []
@@ -101,7 +103,7 @@ def main() -> int:
     parser = argparse.ArgumentParser(description=__doc__.splitlines()[0])
     parser.add_argument("--subscribers", type=int, nargs="+", default=[5, 10000], help="of the channel (5 10000)")
     parser.add_argument("--pipelines", type=int, nargs="+", default=[1, 32], help="messages that are published at once (1 32)")
-    parser.add_argument("--gateway", action="store_true", help="the publisher and the subscribers are behind a gateway")
+    parser.add_argument("--gateway", action="store_true", help="the publisher and the subscribers are behind one gateway, or spread over two")
     parser.add_argument("--bytes", type=int, default=100, help="of a message (100)")
     parser.add_argument("--rounds", type=int, default=5, help="how often each cell is measured (5)")
     parser.add_argument("--seconds", type=float, default=1.0, help="for how long a run publishes (1)")

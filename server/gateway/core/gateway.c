@@ -81,6 +81,9 @@ void gateway_set_time(struct gateway *gateway, uint64_t now_ms)
 static bool take_for_lane(struct gateway_lane *lane, struct frame frame)
 {
     lane_mark_due(lane);
+    if ((lane->flight.head.flags & FLIGHT_ONLY_PUBLISHES) != 0) {
+        lane_move_to_front(lane); /* its next message can travel while the subscribers get this one */
+    }
     if (frame.kind == FRAME_DATA) {
         if (!answers_take(lane, frame.body)) { /* to send its requests again would give the same */
             lane->gateway->io.log(lane->gateway->io.context, true, "client-dropped", NULL,

@@ -265,6 +265,8 @@ static inline bool lane_needs_credit(const struct gateway_lane *lane)
 void lane_move_to(struct gateway_lane *lane, struct lanes *list);
 /* It is looked at when the turn ends. */
 void lane_mark_due(struct gateway_lane *lane);
+/* Of the list that it is in. */
+void lane_move_to_front(struct gateway_lane *lane);
 void lane_leave_line(struct gateway_lane *lane, enum memory_line kind);
 /* If it is the first of a line, the next one may have its turn. */
 void lane_end_turn(struct gateway_lane *lane);

@@ -32,6 +32,12 @@ void lane_mark_due(struct gateway_lane *lane)
     }
 }
 
+void lane_move_to_front(struct gateway_lane *lane)
+{
+    TAILQ_REMOVE(lane->list, lane, of_list);
+    TAILQ_INSERT_HEAD(lane->list, lane, of_list);
+}
+
 void lane_leave_line(struct gateway_lane *lane, enum memory_line kind)
 {
     if (lane->is_in_line[kind]) {
