@@ -16,7 +16,8 @@ bool logged_way_is_needed(struct replica *replica, const struct published *messa
 bool logged_way_has_shortcut(struct replica *replica);
 /* A gateway may yet come back with subscriptions that this node does not know. */
 bool logged_way_expects_gateways(const struct replica *replica);
-/* So many gateways are at this node with all their subscriptions. If there are no others, none is expected. */
+/* So many gateways are at this node with all their subscriptions. If there are no others, none is
+ * expected. */
 void logged_way_note_gateways_here(struct replica *replica, size_t count);
 /* A gateway has lost this node, and its subscriptions are about to end here. */
 void logged_way_note_lost_gateway(struct replica *replica);

@@ -9,7 +9,8 @@ void relay_tell_interest(struct replica *replica, struct relay *relay, const str
                          struct channel_gateway gateway);
 /* relay_expect_gateways(), at all members. */
 void relay_tell_of_lost_gateway(struct replica *replica, struct relay *relay);
-/* A member whose subscribers are not known here is told of the gap later. relay_publish() does this itself. */
+/* A member whose subscribers are not known here is told of the gap later. relay_publish() does this
+ * itself. */
 void relay_note_message(const struct replica *replica, struct relay *relay, const struct published *message,
                         bool is_shortcut);
 /* Also if it goes to nobody. These two return the change that has to be confirmed before the publisher gets

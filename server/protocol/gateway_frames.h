@@ -58,8 +58,8 @@ enum frame_kind {
     /* 2, to the gateway: a struct message_place. Its subscribers have got all earlier messages, but for the
      * lanes that follow (u16 each) */
     FRAME_PLACE,
-    /* 2, to the gateway: struct frame_messages, then a FRAME_DATA for each subscriber. An empty one stands for
-     * the same bytes again. The frame's own lane is the publisher's, at its gateway */
+    /* 2, to the gateway: struct frame_messages, then a FRAME_DATA for each subscriber. An empty one stands
+     * for the same bytes again. The frame's own lane is the publisher's, at its gateway */
     FRAME_MESSAGES,
     FRAME_RECEIPT, /* 2, to the node: struct frame_receipt */
 };

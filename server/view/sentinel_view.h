@@ -35,7 +35,8 @@ struct sentinel_view {
     struct sentinel_view_node replicas[SENTINEL_VIEW_NODES_MAX];
 };
 
-/* The first so many of `replicas` are what a master lists. Clients wait for as many copies of their writes. */
+/* The first so many of `replicas` are what a master lists. Clients wait for as many copies of their
+ * writes. */
 static inline uint32_t sentinel_view_copies_count(const struct sentinel_view *view)
 {
     return view->is_own_replica ? 0 : view->replicas_count;

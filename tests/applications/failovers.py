@@ -12,6 +12,7 @@ from secured import SecuredCluster
 FAILOVERS = 20
 PROGRAMS = os.path.join(os.path.dirname(os.path.abspath(__file__)), "programs")
 BUILT = os.path.join(REPOSITORY, "build", "applications")
+OUTAGES_S = [3, 4, 6, 8, 11, 3, 5, 7, 16, 30] * 2  # how long all nodes are away
 
 
 def node_program(name):

@@ -4,12 +4,17 @@ its connection broke."""
 
 import os
 import sys
+import time
+import types
 import typing
 
 import pytest
 
-from failovers import BUILT, PROGRAMS, after_failovers, chosen_names
+from failovers import BUILT, OUTAGES_S, PROGRAMS, after_failovers, chosen_names
+from gateways import Gateway
 from jobs import Exclusion
+from kvd_cluster import Cluster, wait_until
+from program import Program
 from resp import Connection
 
 HERE = os.path.dirname(os.path.abspath(__file__))
@@ -102,3 +107,28 @@ def test_pitfall_29_client(name, outcome, capsys):
         more = uses[name].check(programs[name], connection)
     with capsys.disabled():
         print(", %d more counted than acknowledged" % more)
+
+
+@pytest.mark.seconds(900)
+def test_go_redis_counts_no_write_twice_through_outages():
+    """All settings are the defaults. So it sends a command again after 3 s, and gives up after the fourth time."""
+    with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
+        programs = [Program("count:%d" % number, GO_REDIS, types.SimpleNamespace(port=gateway.client_port)) for number in range(8)]
+        for program in programs:
+            program.start(lambda own, _: own.ask("incr", own.name))
+        for seconds in OUTAGES_S:
+            before = [program.acknowledged["incr"] for program in programs]
+            wait_until(lambda: all(program.acknowledged["incr"] > old + 20 for program, old in zip(programs, before)), 60, "the counters")
+            for node in cluster.nodes:
+                node.kill9()
+            time.sleep(seconds)
+            cluster.restart_all()
+        for program in programs:
+            program.stop()
+        with gateway.connect() as client:
+            counts = [int(client.command("GET", program.name)) for program in programs]
+        print("\n%d counted, %d acknowledged, %d errors, %d retries taken over" % (
+            sum(counts), sum(program.acknowledged["incr"] for program in programs), sum(len(program.errors) for program in programs),
+            gateway.metric("taken_over_total")))
+        for program, count in zip(programs, counts):
+            assert program.failure is None and program.acknowledged["incr"] <= count <= program.acknowledged["incr"] + len(program.errors)

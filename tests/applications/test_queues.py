@@ -10,7 +10,7 @@ import types
 
 import pytest
 
-from failovers import BUILT, PROGRAMS, hand_over, kill_and_start_again, node_program
+from failovers import BUILT, OUTAGES_S, PROGRAMS, hand_over, kill_and_start_again, node_program
 from gateways import Gateway
 from kvd_cluster import Cluster
 from queue_runs import Library, Run
@@ -20,7 +20,6 @@ JOBS = int(os.environ.get("KVD_TEST_JOBS", 300))
 PER_SECOND = 100
 ROUND_S = 10 if JOBS > 1000 else 0
 WORKERS_KILLED = 5 if JOBS > 1000 else 1
-OUTAGES_S = [3, 4, 6, 8, 11, 3, 5, 7, 16, 30] * 2 if JOBS > 1000 else [3, 7]
 pytestmark = pytest.mark.seconds(600 + JOBS // 5)
 
 
@@ -103,11 +102,12 @@ def test_jobs_run_through_failovers(name, doubts, scratch):
 @pytest.mark.parametrize("name", WITH_DEFAULTS)
 def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
     """All settings are the defaults. All nodes are away for 3 to 30 s."""
+    outages_s = OUTAGES_S if JOBS > 1000 else [3, 11]
     library = WITH_DEFAULTS[name]._replace(environment={"TEST_DEFAULTS": "1"})
     with Cluster() as cluster, Gateway(cluster, outage_timeout=None) as gateway:
         address = types.SimpleNamespace(port=gateway.client_port, plain_port=gateway.client_port)
         with Run(library, [address] * 3, scratch, PER_SECOND, address) as run:
-            for seconds in OUTAGES_S:
+            for seconds in outages_s:
                 done = len(run.done)
                 run.wait(lambda: len(run.done) > done + 50, 90, "jobs")
                 for node in cluster.nodes:
@@ -117,7 +117,7 @@ def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
             run.wait_until_all_work()
             run.finish()
             run.work_until(time.monotonic() + 2)
-        print("\n%s through %d outages, %d retries taken over: %s" % (name, len(OUTAGES_S), gateway.metric("taken_over_total"), run))
+        print("\n%s through %d outages, %d retries taken over: %s" % (name, len(outages_s), gateway.metric("taken_over_total"), run))
         assert (run.lost(), run.twice(), run.ends()) == (set(), set(), 0)
         assert gateway.metric("unknown_total") == gateway.metric("refused_total") == 0
 

@@ -11,7 +11,7 @@ from redis.retry import Retry
 
 from gateways import Gateway, lossy_gateway
 from kvd_cluster import STEADY, Cluster, rounds, wait_until
-from resp import encode_command
+from resp import ConnectionLost, encode_command
 from silent_leader import frozen
 
 
@@ -90,6 +90,30 @@ def test_a_client_that_gives_up_before_the_gateway_notices_counts_once(cluster):
             wait_until(lambda: gateway.metric("ready") == 0, 10, "the outage")
             again.send("INCR", "n")
         assert [again.read_reply(), again.command("MGET", "n", "unsent")] == [1, [b"1", None]]
+
+
+def test_workers_are_closed_with_the_subscriber_of_their_application(cluster):
+    """Celery drops a job that comes after it has lost its subscriber."""
+    node = cluster.wait_for_leader()
+    assert node.command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all") == "OK" and node.command("FLUSHALL") == "OK"
+    with lossy_gateway(cluster, node, outage_timeout=None) as (gateway, proxy), contextlib.ExitStack() as stack:
+        subscriber, served, idle, writer, stranger = (stack.enter_context(gateway.connect()) for _ in range(5))
+        assert subscriber.command("SUBSCRIBE", "news")[2] == 1 and stranger.command("AUTH", "shop", "secret") == "OK"
+        assert idle.command("BRPOP", "jobs", 0.01) is None and writer.pipeline([("BRPOP", "jobs", 0.01), ("PING",)]) == [None, "PONG"]
+        node.command("RPUSH", "jobs", "first")
+        proxy.loses_replies = True
+        served.send("BRPOP", "jobs", 1)
+        wait_until(lambda: node.command("LLEN", "jobs") == 0, 10, "the pop")
+        with frozen(node):
+            proxy.cut()
+            writer.send("RPUSH", "other", "second")
+            stranger.send("BRPOP", "other", 0)
+            wait_until(lambda: gateway.metric("clients") == 2, 30, "the end of three connections")
+            for closed in subscriber, served, idle:
+                with pytest.raises(ConnectionLost):
+                    closed.read_reply()
+        assert [writer.read_reply(), stranger.read_reply()] == [1, [b"other", b"second"]]
+        assert writer.command("BRPOP", "jobs", 10) == [b"jobs", b"first"]
 
 
 def test_counters_of_redis_py_are_exact():

@@ -17,7 +17,7 @@ from sentinels import listen_as_sentinels
 
 pytestmark = pytest.mark.without_tls
 CLIENT_PORTS = ("listen", "plain-listen", "tls-listen", "tls-plain-listen")
-REPLICA_PORTS = ("replica-listen", "tls-replica-listen")
+PORTS_WITH_ROLES = ("replica-listen", "tls-replica-listen", "role-listen", "tls-role-listen")
 SENTINEL_PORTS = ("sentinel-listen", "tls-sentinel-listen")
 # After these, a connection is not what it was.
 CHANGES_CONNECTION = re.compile(r"auth|hello|quit|reset|multi|monitor|[ps]?subscribe|client\|reply|raft\|backup")
@@ -52,7 +52,7 @@ class Secured(Cluster):
         self.authority = authority
         self.certificate = authority.issue("node")
         self.tls_ports = free_ports(9)
-        self.replica_ports = free_ports(6)
+        self.ports_with_roles = free_ports(12)
         super().__init__(3, {**STEADY, "cluster-secret": "0123456789abcdef", "tls-replication": "yes", "tls-auth-clients": "optional",
                              "tls-cert-file": self.certificate[0], "tls-key-file": self.certificate[1],
                              "tls-ca-cert-file": authority.file}, plain=True, configure=self._configure)
@@ -69,12 +69,12 @@ class Secured(Cluster):
                               "bus-listen": "127.0.0.1:%d" % node.bus_port,
                               "admin-socket": os.path.join(node.directory, "admin.sock")}
             node.settings.update({name: node.addresses[name] for name in CLIENT_PORTS + SENTINEL_PORTS if name.startswith("tls")})
-            for name, replica_port in zip(REPLICA_PORTS, self.replica_ports[node.id - 1::3]):
-                node.settings[name] = node.addresses[name] = "127.0.0.1:%d" % replica_port
+            for name, number in zip(PORTS_WITH_ROLES, self.ports_with_roles[node.id - 1::3]):
+                node.settings[name] = node.addresses[name] = "127.0.0.1:%d" % number
 
     def close(self, check=True):
         super().close(check)
-        release_ports(self.tls_ports + self.replica_ports)
+        release_ports(self.tls_ports + self.ports_with_roles)
 
 
 @pytest.fixture(scope="module")
@@ -223,7 +223,7 @@ def try_http(cluster, port, who):
     return {(200, 200): SEES_STATE, (200, 401): SEES_READINESS}[tuple(codes)]
 
 
-TRIES = {**dict.fromkeys(CLIENT_PORTS + REPLICA_PORTS, try_client_port), **dict.fromkeys(SENTINEL_PORTS, try_sentinel_port),
+TRIES = {**dict.fromkeys(CLIENT_PORTS + PORTS_WITH_ROLES, try_client_port), **dict.fromkeys(SENTINEL_PORTS, try_sentinel_port),
          "admin-socket": try_admin_socket, "bus-listen": try_bus,
          "http-listen": try_http, "tls-http-listen": try_http}
 

@@ -28,8 +28,9 @@ enum kind { KIND_SETUP = 1, KIND_READ, KIND_WRITE, KIND_WRITE_AND_READ, KIND_REA
 
 struct cached {
     bool is_valid;
-    bool is_exact;    /* only a later change can invalidate it */
-    uint32_t value;   /* 0: the key is absent */
+    bool is_exact;  /* only a later change can invalidate it */
+    uint32_t value; /* 0: the key is absent */
+    uint64_t read_us;
     uint64_t applied; /* by its node when the reply left */
     uint64_t
         stale_ms; /* by that node's clock, or its gateway's: since when another value is known; 0: none is */
@@ -74,6 +75,14 @@ static void on_witness_answer(void *owner, uint32_t old_value, const struct answ
     }
 }
 
+/* Then a gateway names all keys, changed or not. The reply may have been on its way. */
+static bool may_be_of_failover(const struct sim_cache *cache, const struct cached *cached)
+{
+    enum { WAY_US_MAX = 1000000 };
+    const struct sim_gateway *gateway = cache->caller.connection->gateway;
+    return gateway != NULL && sim_gateway_unready_us(gateway) + WAY_US_MAX >= cached->read_us;
+}
+
 static void on_invalidation(struct sim_cache *cache, const struct answer *keys)
 {
     const struct sim_knobs *knobs = &cache->caller.sim->knobs;
@@ -86,7 +95,7 @@ static void on_invalidation(struct sim_cache *cache, const struct answer *keys)
         assert(key < KEYS);
         struct cached *cached = &cache->keys[key];
         if (is_final && cached->is_valid && cached->is_exact && cached->value != 0 &&
-            sim_caller_connect(&cache->witness, true)) {
+            !may_be_of_failover(cache, cached) && sim_caller_connect(&cache->witness, true)) {
             sim_caller_send(&cache->witness, cached->value, "GET " KEY, key);
         }
         cache->caller.sim->counts.work[SIM_FEATURE_TRACKING] += cached->is_valid;
@@ -123,6 +132,7 @@ static void on_answer(void *owner, uint32_t request, const struct answer *answer
         drop_all(cache);
     } else if (kind != KIND_WRITE && value != NULL) {
         cache->keys[request % KEYS] = (struct cached){
+            .read_us = cache->caller.sim->now_us,
             .is_valid = true,
             .is_exact = kind == KIND_READ && cache->mode != MODE_BCAST,
             .value = value_of(value->text, value->size),

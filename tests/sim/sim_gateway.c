@@ -323,6 +323,11 @@ uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway)
     return gateway->attached_us;
 }
 
+uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway)
+{
+    return gateway->core->numbers.is_ready ? gateway->core->unready_ms * 1000 : gateway->sim->now_us;
+}
+
 bool sim_gateway_is_quiet(const struct sim_connection *connection)
 {
     const struct sim_gateway *gateway = connection->gateway;

@@ -20,6 +20,8 @@ void sim_gateways_destroy(struct sim *sim);
 
 /* When it came to its last node. */
 uint64_t sim_gateway_attached_us(const struct sim_gateway *gateway);
+/* When it last had no node that could serve. */
+uint64_t sim_gateway_unready_us(const struct sim_gateway *gateway);
 /* The node of its gateway has the state of this connection, and nothing is on its way from there. */
 bool sim_gateway_is_quiet(const struct sim_connection *connection);
 /* The longest time that it bears the silence of its node. */

@@ -34,8 +34,8 @@ struct gateway_options {
     uint32_t nodes_count;
     struct gateway_address nodes[GATEWAY_NODES_MAX];
     uint64_t node_timeout_ms, outage_timeout_ms, memory_bytes_max, clients_max;
-    /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and their connection
-     * is closed after so long. */
+    /* After outage_timeout_ms, commands get errors. Unless this is set: then they wait on, and their
+     * connection is closed after so long. */
     uint64_t close_after_ms;
     bool keeps_subscribers;
 };

@@ -131,6 +131,7 @@ static void end_request(struct gateway_lane *lane)
     retries_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
+    lane->has_blocked = (request->traits & REQUEST_BLOCKS) != 0;
     lane->needs_login &= lane->has_error || (request->traits & REQUEST_CHANGES_STATE) != 0;
     lane_state_follow(lane, bytes, request->traits, lane->has_error);
     lane->has_error = false;

@@ -1,8 +1,8 @@
 /* gateway_caches.c: at a failover, client-side caches are told to forget what they have.
  *
- * The next node tracks nothing yet. An invalidation with a null says "everything", but Lettuce drops only keys
- * that are named. So the gateway remembers the keys that tracking clients have read, and names them first. When
- * they take too much memory, the oldest one is invalidated at once.
+ * The next node tracks nothing yet. An invalidation with a null says "everything", but Lettuce drops only
+ * keys that are named. So the gateway remembers the keys that tracking clients have read, and names them
+ * first. When they take too much memory, the oldest one is invalidated at once.
  */
 #include "allocate.h"
 #include "client_info.h"
@@ -29,8 +29,8 @@ struct cached_key {
     uint8_t name[];
 };
 
-/* Where its invalidations go. NULL: that connection is gone, or not at this gateway. It is mostly opened just before those that use
- * it. */
+/* Where its invalidations go. NULL: that connection is gone, or not at this gateway. It is mostly opened just
+ * before those that use it. */
 static struct gateway_lane *find_listener(struct gateway_lane *tracker)
 {
     const uint64_t serial = tracker->state.redirect_id % GATEWAY_SERIALS;

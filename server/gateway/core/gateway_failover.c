@@ -1,6 +1,8 @@
 /* gateway_failover.c: what becomes of the lanes and their requests when the node is lost. */
 #include "gateway_internal.h"
 
+#include <string.h>
+
 #define REPLY_REFUSED "-ERR the command was refused by a node that has failed since\r\n"
 #define REPLY_ABORTED "-EXECABORT Transaction discarded because of previous errors.\r\n"
 #define REPLY_DROPPED                                                                                        \
@@ -131,8 +133,24 @@ void failover_end(struct gateway *gateway, bool is_known)
     }
 }
 
-/* No library knows the errors of an outage, but all know a closed connection. A write in flight is kept until
- * its outcome is known, for it may be retried. */
+static bool has_write_in_doubt(const struct gateway_lane *lane)
+{
+    return flight_is_on(&lane->flight) && lane->flight.stage == FLIGHT_HAS_LEFT && lane->flight.has_write;
+}
+
+/* A write in flight is kept until its outcome is known: it may be retried, or its job must be put back. */
+static void send_away(struct gateway_lane *lane)
+{
+    if (!has_write_in_doubt(lane) || lane->gateway->life != GATEWAY_RUNS) {
+        lane_drop(lane);
+    } else if (!lane->is_sent_away) {
+        lane->gateway->numbers.dropped_clients_total += !lane->has_left;
+        lane->is_sent_away = true;
+        lane_mark_due(lane);
+    }
+}
+
+/* No library knows the errors of an outage, but all know a closed connection. */
 static void maybe_send_away(struct gateway_lane *lane)
 {
     const struct gateway *gateway = lane->gateway;
@@ -140,16 +158,33 @@ static void maybe_send_away(struct gateway_lane *lane)
     const bool is_late = lane->waiting_since_ms != 0 && (flight_next_traits(flight) & REQUEST_BLOCKS) == 0 &&
                          (gateway->now_ms - lane->waiting_since_ms >= gateway->options.close_after_ms ||
                           gateway->life != GATEWAY_RUNS);
-    const bool is_in_doubt = flight_is_on(flight) && flight->stage == FLIGHT_HAS_LEFT && flight->has_write;
-    if (lane->is_over || !(is_late || lane->has_given_up)) {
-        return;
+    if (!lane->is_over &&
+        (is_late || (lane->has_given_up && (!has_write_in_doubt(lane) || gateway->life != GATEWAY_RUNS)))) {
+        send_away(lane);
     }
-    if (!is_in_doubt || gateway->life != GATEWAY_RUNS) {
-        lane_drop(lane);
-    } else if (is_late && !lane->is_sent_away) {
-        lane->gateway->numbers.dropped_clients_total += !lane->has_left;
-        lane->is_sent_away = true;
-        lane_mark_due(lane);
+}
+
+static bool is_lost_subscriber(const struct gateway_lane *lane)
+{
+    return messages_are_lost(lane) && !flight_is_on(&lane->flight);
+}
+
+/* An application that loses its subscriber takes that for a restart of the server. If its worker's connection
+ * went on, Celery would drop the next job that comes there. So that one closes too. */
+static void drop_subscribers_with_workers(const struct gateway_lane *subscriber)
+{
+    FOR_EACH_LANE (lane, subscriber->gateway) {
+        const bool is_worker = flight_is_on(&lane->flight) ? flight_blocks(&lane->flight) : lane->has_blocked;
+        if (lane->login_hash != subscriber->login_hash ||
+            strcmp(lane->peer.host, subscriber->peer.host) != 0) {
+            continue;
+        }
+        if (is_lost_subscriber(lane)) {
+            lane_drop(lane);
+        } else if (is_worker && !lane->is_over && !lane->has_left &&
+                   lane->gateway->options.close_after_ms != 0) {
+            send_away(lane);
+        }
     }
 }
 
@@ -160,8 +195,8 @@ void failover_time_out(struct gateway *gateway)
         if (lane->has_left && flight->stage != FLIGHT_HAS_LEFT && flight_blocks(flight)) {
             lane_end(lane);
         }
-        if (messages_are_lost(lane) && !flight_is_on(flight)) {
-            lane_drop(lane);
+        if (is_lost_subscriber(lane)) {
+            drop_subscribers_with_workers(lane);
         }
         if (lane->puts_back ||
             gateway->now_ms - lane->waiting_since_ms < gateway->options.outage_timeout_ms) {

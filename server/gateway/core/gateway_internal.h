@@ -71,6 +71,7 @@ struct gateway_lane {
     bool needs_restore;   /* its state is not at the node yet */
     bool has_lost_state;  /* it has changed in a way that the gateway does not know */
     bool hears_of_caches; /* it gets invalidations */
+    bool has_blocked;     /* its last answered request was a blocking one */
 
     struct byte_buffer input;  /* unanswered requests, as they came */
     struct resp_parser parser; /* stands behind the flight */
@@ -260,13 +261,16 @@ static inline bool lane_needs_credit(const struct gateway_lane *lane)
            lane->credit_bytes >= GATEWAY_WINDOW_BYTES / 2;
 }
 
-/* ---- gateway_lane.c ---- */
+/* ---- gateway_lists.c ---- */
 
 void lane_move_to(struct gateway_lane *lane, struct lanes *list);
 /* It is looked at when the turn ends. */
 void lane_mark_due(struct gateway_lane *lane);
 /* Of the list that it is in. */
 void lane_move_to_front(struct gateway_lane *lane);
+
+/* ---- gateway_lane.c ---- */
+
 void lane_leave_line(struct gateway_lane *lane, enum memory_line kind);
 /* If it is the first of a line, the next one may have its turn. */
 void lane_end_turn(struct gateway_lane *lane);

@@ -1,12 +1,12 @@
 /* gateway_retries.c: a library that times out in an outage, and sends its writes again, does not double them.
  *
- * Its connection has closed while they were in flight. The gateway still finds out what has become of them. If
- * they have run, the next requests that are the same, byte for byte, get those replies instead of running. Until
- * the outcome is known, such requests wait.
+ * Its connection has closed while they were in flight. The gateway still finds out what has become of them.
+ * If they have run, the next requests that are the same, byte for byte, get those replies instead of running.
+ * Until the outcome is known, such requests wait.
  *
- * The unit is all from the first write of a flight to its last one: DEL and RPUSH make sense only together. The
- * gateway cannot tell a retry from new requests that look the same. So replies are kept briefly, and not if all
- * the writes can simply run again.
+ * The unit is all from the first write of a flight to its last one: DEL and RPUSH make sense only together.
+ * The gateway cannot tell a retry from new requests that look the same. So replies are kept briefly, and not
+ * if all the writes can simply run again.
  */
 #include "allocate.h"
 #include "command_text.h"

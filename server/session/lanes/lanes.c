@@ -6,9 +6,7 @@
 #include "lane_state.h"
 #include "logged_way.h"
 #include "minimum.h"
-#include "node_lane.h"
 #include "request_sizes.h"
-#include "resuming.h"
 #include "shortcut.h"
 #include "ticket_reports.h"
 
@@ -29,17 +27,11 @@ void lanes_mark_ready(struct node_lane *lane)
     }
 }
 
-void lanes_note_output(const struct gateway_link *link)
-{
-    client_count_output(link->client->replica, link->client);
-    client_mark_ready(link->client->replica, link->client);
-}
-
 static void send_signal(const struct gateway_link *link, enum frame_kind kind, uint16_t lane)
 {
     if (link->client->open && !link->client->closing) {
         frame_write(&link->client->output, kind, lane, NULL, 0);
-        lanes_note_output(link);
+        link_note_output(link);
     }
 }
 
@@ -178,12 +170,6 @@ static void parse(struct node_lane *lane)
         reserve(lane, 0);
     }
     byte_buffer_trim(&lane->input, IDLE_INPUT_BYTES);
-}
-
-void lanes_restart_parser(struct node_lane *lane)
-{
-    resp_parser_deinit(&lane->parser);
-    resp_parser_init(&lane->parser, &REQUEST_LIMITS);
 }
 
 void lanes_parse_held(struct links *links)
@@ -329,12 +315,6 @@ bool lanes_take_frame(struct gateway_link *link, struct frame frame)
 
 /* ---- replies ---- */
 
-bool lanes_is_behind(const struct replica_client *client)
-{
-    return byte_buffer_size(&client->output) > 0 || client_mail_bytes(client) > 0 ||
-           byte_buffer_size(&client->held) > 0 || client->closing || !resuming_is_over(client);
-}
-
 /* Returns how many bytes are left. */
 static size_t send_replies(struct node_lane *lane)
 {
@@ -449,7 +429,7 @@ void lanes_flush(struct gateway_link *link)
         TAILQ_REMOVE(&link->ready, lane, of_ready);
         lane->is_ready = false;
         flush(lane);
-        lanes_note_output(link);
+        link_note_output(link);
     }
 }
 

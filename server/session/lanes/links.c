@@ -156,7 +156,7 @@ static void maybe_send_place(struct gateway_link *link)
     }
     FOR_EACH_CLIENT (client, replica) {
         if (client->lane.link == link->client && client->subscribers->uses_channels &&
-            lanes_is_behind(client)) {
+            lane_is_behind(client)) {
             byte_buffer_append(&behind, &(uint16_t){client->lane.mark.lane}, sizeof(uint16_t));
         }
     }
@@ -185,7 +185,7 @@ static void maybe_send_pong(struct gateway_link *link)
         frame_write(&client->output, FRAME_NODES, 0, byte_buffer_front(&text), byte_buffer_size(&text));
         byte_buffer_deinit(&text);
     }
-    lanes_note_output(link);
+    link_note_output(link);
 }
 
 /* ---- frames ---- */
@@ -268,7 +268,7 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
     gateway_row_write_flights(known, &link->client->output);
     frame_write(&link->client->output, FRAME_ATTACHED, 0, (const uint32_t[]){link->is.id, GATEWAY_LEVEL},
                 2 * sizeof(uint32_t));
-    lanes_note_output(link);
+    link_note_output(link);
     replica_log(replica, REPLICA_LOG_INFO, "gateway-attached", "name=%s address=%s", link->is.name,
                 link->client->info.address);
 }

@@ -4,7 +4,6 @@
 #include "allocate.h"
 #include "batch.h"
 #include "logged_way.h"
-#include "node_lane.h"
 #include "subscribers.h"
 
 #include <stdlib.h>
@@ -52,7 +51,7 @@ static bool read_messages(struct attempt *attempt)
         if (rest.size == 0 || rest.bytes[0] != '*' ||
             resp_parser_feed(&lane->parser, rest.bytes, rest.size, &size) != RESP_PARSER_REQUEST ||
             lane->parser.arguments_count == 0) {
-            lanes_restart_parser(lane);
+            lane_restart_parser(lane);
             return false;
         }
         const struct argument *words = lane->parser.arguments;
@@ -79,7 +78,7 @@ static bool can_take(const struct attempt *attempt, const struct replica_client 
     }
     const struct node_lane *lane = client->lane.own;
     const struct gateway_link *link = lane->link;
-    return !lanes_is_behind(client) && client->long_count == 0 && client->lane.state_end == 0 &&
+    return !lane_is_behind(client) && client->long_count == 0 && client->lane.state_end == 0 &&
            !lane->restores && lane_allowed_bytes(lane) >= size && !link->client->closing &&
            attempt->replica->now_ms >= link->shortcut.rests_until_ms && !link->shortcut.is_late &&
            link->shortcut.sent_bytes + size <= link->shortcut.received_bytes + GATEWAY_MESSAGES_BYTES_MAX &&
@@ -204,7 +203,7 @@ static uint64_t send_frames(struct attempt *attempt)
                         (struct argument){(const uint8_t *)&head, sizeof head},
                         argument_of_buffer(&to->frame));
         byte_buffer_deinit(&to->frame);
-        lanes_note_output(link);
+        link_note_output(link);
         if (link != own) {
             to->received = to->received == to->sent ? serial - 1 : to->received;
             to->sent = attempt->all->serial = serial;

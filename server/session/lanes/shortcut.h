@@ -10,7 +10,7 @@
 #ifndef SHORTCUT_H
 #define SHORTCUT_H
 
-#include "lanes.h"
+#include "node_lane.h"
 
 /* The lane's input is a whole flight with FLIGHT_ONLY_PUBLISHES. True: it waits for receipts, and then comes
  * into the list `held`. False: it can be parsed now. */

@@ -14,7 +14,6 @@
 #include "replica_state.h"
 #include "statistics.h"
 #include "transaction_walk.h"
-#include "writes_in_flight.h"
 
 #include <endian.h>
 #include <stddef.h>
@@ -224,7 +223,7 @@ static void drop_front_slot(struct replica_client *client)
 static void end_slot(struct replica *replica, struct slot *slot)
 {
     if (slot->write_serial != 0) {
-        writes_in_flight_remove(replica, slot);
+        replica->sessions->end_write(replica, slot);
     }
     slot->state = SLOT_DONE;
     drop_encoded(slot);

@@ -70,8 +70,8 @@ struct slot {
     /* In SLOT_READING: */
     bool is_long;        /* long_reads.c has it, perhaps without `encoded` */
     bool is_unconfirmed; /* a script that runs before the leader knows that it still leads */
-    uint64_t
-        read_begun_ms; /* waiting_since_ms at the time when it asked for a read index. Before that: when it got `awaited_serial` */
+    /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited_serial`. */
+    uint64_t read_begun_ms;
     /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
      * never in SLOT_DONE. In SLOT_PROPOSED only scripts, uploads and blocking commands have it. */
     uint8_t *encoded;
@@ -242,6 +242,7 @@ struct sessions {
     bool (*take_request)(struct replica *replica, struct replica_client *client,
                          const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
     bool (*would_begin)(struct replica_client *client, const struct command_call *call);
+    void (*end_write)(struct replica *replica, struct slot *slot);
     void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
     void (*end_with_error)(struct replica *replica, struct replica_client *client, const char *text);
 #define NODE_STATE(name) struct name *name;

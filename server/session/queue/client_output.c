@@ -83,8 +83,8 @@ void replica_client_cut_off(struct replica *replica, struct replica_client *clie
     client_cut_off(replica, client);
 }
 
-/* Replies of others must not have to wait for monitors. Writes begin up to twice pending-bytes, so their replies
- * need room beyond that. */
+/* Replies of others must not have to wait for monitors. Writes begin up to twice pending-bytes, so their
+ * replies need room beyond that. */
 static uint64_t find_limit_together(const struct replica *replica, const struct replica_client *client)
 {
     return client->info.is_monitor ? replica->options.pending_bytes_max / 2

@@ -4,9 +4,9 @@
  * without an answer are chosen when they arrive, in that order. Their answers are written and counted as
  * usual, and thrown away.
  *
- * Redisson ends a transaction with CLIENT REPLY OFF, EXEC and CLIENT REPLY ON. Redis leaves the array of EXEC one
- * short then, and the OK of the last command fills it. Here the array is whole, and that command gets no answer.
- * The bytes are the same, and gateways can count them.
+ * Redisson ends a transaction with CLIENT REPLY OFF, EXEC and CLIENT REPLY ON. Redis leaves the array of EXEC
+ * one short then, and the OK of the last command fills it. Here the array is whole, and that command gets no
+ * answer. The bytes are the same, and gateways can count them.
  */
 #include "silence.h"
 

@@ -14,7 +14,8 @@ struct silence {
     bool skips_next; /* directly after CLIENT REPLY SKIP */
     bool is_queued;  /* CLIENT REPLY OFF is the last command of the open transaction */
     bool
-        has_said_on; /* the reply of that transaction has the OK that Redis sends for the next CLIENT REPLY ON */
+        /* the reply of that transaction has the OK that Redis sends for the next CLIENT REPLY ON */
+        has_said_on;
 };
 
 /* True: the next request of the connection gets no answer. `arguments`: NULL if it is not carried out. */

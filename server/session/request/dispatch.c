@@ -250,7 +250,8 @@ static bool may_travel(const struct request *request)
            client_slot(request->client, request->number)->only_publishes;
 }
 
-/* A replica of Redis Cluster answers SCRIPT and ACL itself, and after READONLY all scripts that do not write. */
+/* A replica of Redis Cluster answers SCRIPT and ACL itself, and after READONLY all scripts that do not
+ * write. */
 static bool script_may_travel(const struct request *request)
 {
     return may_travel(request) || request->client->info.readonly || !names_keys(&request->call);

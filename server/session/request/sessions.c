@@ -23,6 +23,7 @@
 #include "replica_state.h"
 #include "ticket_reports.h"
 #include "uploads.h"
+#include "writes_in_flight.h"
 
 #include <stdlib.h>
 
@@ -45,6 +46,7 @@ void sessions_start(struct replica *replica)
     sessions->end_lane_request = lanes_maybe_send_state;
     sessions->take_request = replica_client_large_request;
     sessions->would_begin = arrival_would_begin;
+    sessions->end_write = writes_in_flight_remove;
     sessions->refuse_request = replica_client_refuse_request;
     sessions->end_with_error = replica_client_protocol_error;
 #define ALLOCATE_STATE(name) sessions->name = allocate_zeroed(1, name##_feature.node_bytes);

@@ -9,8 +9,8 @@
  *   that they get, and several give up after a nil or an error.
  *
  * Clients check the role of what they are told. A role port tells the node's real one, so there each node has
- * one address, as with Redis. Where there is none, the master is a standalone port, which always says `master`,
- * and a replica is a replica port, which always says `slave`. All three kinds serve alike.
+ * one address, as with Redis. Where there is none, the master is a standalone port, which always says
+ * `master`, and a replica is a replica port, which always says `slave`. All three kinds serve alike.
  */
 #include "sentinel.h"
 

@@ -10,7 +10,8 @@
  *
  * At a plain listener only those hear it who subscribed by name. A pattern there is for an application's
  * messages. But Lettuce listens to its Sentinels by PSUBSCRIBE *, and asks again only after an event. So
- * it hears them at a standalone port, which may be its Sentinel. A gateway, a role port or a replica port is not.
+ * it hears them at a standalone port, which may be its Sentinel. A gateway, a role port or a replica port is
+ * not.
  */
 #include "client.h"
 #include "command_text.h"
