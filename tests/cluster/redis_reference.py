@@ -37,6 +37,9 @@ class RedisReference:
         wait_until(answers, 30, "redis-server")
         return self
 
+    def send_signal(self, number):
+        self._process.send_signal(number)
+
     def kill_and_start_again(self):
         self._process.kill()
         self._process.wait()

@@ -26,8 +26,8 @@ def named(connection, name="mymaster"):
 
 
 @contextlib.contextmanager
-def redis_replica(directory, master):
-    with RedisReference(directory) as replica, Connection("127.0.0.1:%d" % replica.port) as connection:
+def redis_replica(directory, master, options=()):
+    with RedisReference(directory, options=options) as replica, Connection("127.0.0.1:%d" % replica.port) as connection:
         assert connection.command("REPLICAOF", "127.0.0.1", master.port) == "OK"
         yield replica
 

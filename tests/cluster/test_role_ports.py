@@ -1,13 +1,14 @@
 """Role ports tell the story of a Redis with two replicas and a Sentinel, before and after each kind of failover."""
 
 import contextlib
+import signal
 
 import pytest
 
 from gateways import Gateway, killed, stopped
 from kvd_cluster import Cluster, free_ports, standalone, wait_until
 from redis_reference import RedisReference
-from resp import Connection
+from resp import Connection, ConnectionLost
 from sentinels import listen_as_sentinels, named, redis_replica, redis_sentinel
 from silent_leader import frozen
 
@@ -69,11 +70,36 @@ def wait_for_story(nodes):
         return wait_until(is_told, 30, "one story")
 
 
-def test_redis_tells_this_story(scratch):
-    with (RedisReference(scratch, options=("--repl-diskless-sync-delay", "0")) as master, redis_replica(scratch, master) as one,
-          redis_replica(scratch, master) as other, redis_sentinel(scratch, master, one, other) as sentinel):
+def switch_of(events):
+    """The old master and the new one."""
+    words = events.read_reply()[2].decode().split()
+    assert words[0] == "mymaster"
+    return ":".join(words[1:3]), ":".join(words[3:])
+
+
+@pytest.mark.parametrize("fault", [None, signal.SIGTERM, signal.SIGKILL, signal.SIGSTOP], ids=["handed_over", "stopped", "killed", "frozen"])
+def test_redis_tells_this_story(scratch, fault):
+    options = ("--repl-diskless-sync-delay", "0")
+    with (RedisReference(scratch, options=options) as master, redis_replica(scratch, master, options) as one,
+          redis_replica(scratch, master, options) as other, redis_sentinel(scratch, master, one, other) as sentinel,
+          Connection(sentinel.address, 60) as events):
         addresses = [master.address, one.address, other.address]
         wait_until(lambda: story(sentinel, addresses) == story_of(master.address, addresses[1:]), 30, "Redis' story")
+        events.command("SUBSCRIBE", "+switch-master")
+        if fault is None:
+            wait_until(lambda: sentinel.command("SENTINEL", "FAILOVER", "mymaster") == "OK", 30, "a replica that can take over")
+        else:
+            master.send_signal(fault)
+            addresses.remove(master.address)
+            assert sentinel.command("SENTINEL", "SET", "mymaster", "quorum", 1, "down-after-milliseconds", 1500) == "OK"
+        old, new = switch_of(events)
+        assert old == master.address
+
+        def is_told():  # a server that changes its role closes its connections
+            with contextlib.suppress(ConnectionLost):
+                return story(sentinel, addresses) == story_of(new, set(addresses) - {new})
+
+        wait_until(is_told, 60, "Redis' story after the failover")
 
 
 @contextlib.contextmanager
@@ -91,8 +117,7 @@ def test_the_story_holds_through_a_failover(cluster, fault):
         events.command("SUBSCRIBE", "+switch-master")
         with fault(old):
             new = wait_for_story(cluster.nodes if fault is handed_over else others)
-            words = events.read_reply()[2].decode().split()
-            assert (words[0], ":".join(words[1:3]), ":".join(words[3:])) == ("mymaster", old.role_address, new.role_address)
+            assert switch_of(events) == (old.role_address, new.role_address)
         assert client.command("SET", "k", "v") == "OK"
     cluster.wait_until_all_follow()
     wait_for_story(cluster.nodes)
