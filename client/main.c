@@ -1,6 +1,7 @@
 /* main.c: kvcli, from its command line to its exit code. */
 #include "access_options.h"
 #include "archive_command.h"
+#include "archive_verify.h"
 #include "byte_buffer.h"
 #include "cluster_client.h"
 #include "command_line.h"
@@ -140,8 +141,9 @@ static int run_own(const struct options *options)
 {
     struct interrupt interrupt;
     interrupt_begin(&interrupt);
-    int exit_code = options->action == OPTIONS_ARCHIVE
-                        ? archive_command_run(options, interrupt.fd)
+    int exit_code = options->action == OPTIONS_ARCHIVE ? archive_command_run(options, interrupt.fd)
+                    : archive_verify_is_meant(options)
+                        ? archive_verify_run(options, interrupt.fd)
                         : own_commands_run(options, interrupt.fd, stdout, stderr);
     interrupt_end(&interrupt);
     return exit_code;

@@ -7,6 +7,7 @@
 # addresses serve as Sentinels, and in the network also node1:26379 and so on; the master's name is mymaster. Sentinel's
 # clients are told the role ports: node1:6382 and so on, or 127.0.0.1:7051, :7052, :7053. A browser on
 # the host sees the cluster at http://127.0.0.1:7021/, :7022 and :7023. The gateway, which hides failovers, is gateway:6379 and 127.0.0.1:7040.
+# The service archive keeps every write for seven days: see docs/archive.md.
 #
 # Nobody needs a password, so the ports are published on 127.0.0.1 only. protected-mode stays off: clients from the host come to a
 # container from the address of its network, and not from 127.0.0.1.
@@ -99,7 +100,18 @@ services:
     healthcheck:
       test: ["CMD-SHELL", "kvcli --timeout 2s -p 6379 ping 2>&1 | grep -q -e PONG -e NOAUTH"]
 
+  archive:
+    <<: *node
+    entrypoint: [kvcli]
+    command: [archive, /var/lib/kvd/archive]
+    environment:
+      KVCLI_CLUSTER: "node1:7000,node2:7000,node3:7000"
+    depends_on: [node1, node2, node3] # so it stops first, and gets the last writes
+    volumes: ["archive:/var/lib/kvd", "/tmp"]
+    healthcheck: {disable: true}
+
 volumes:
+  archive:
   node1:
   node2:
   node3:

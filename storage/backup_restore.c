@@ -145,6 +145,7 @@ static enum storage_status backup_restore_load(struct backup_restoring *restorin
     }
     if (status == STORAGE_OK) {
         backup_summarize(map_loader_get_meta(restoring->loader), summary);
+        summary->has_had_feeds = map_loader_has_row(restoring->loader, MAP_ROW_FEEDS);
     }
     return status;
 }

@@ -59,14 +59,6 @@ static void remove_old_files(const struct archive_backups *backups, const struct
     }
 }
 
-static void follow_files(struct archive_backups *backups, const struct archive_directory *files)
-{
-    if (files->backups_count > 0) {
-        backups->has_one = true;
-        backups->newest = files->backups[files->backups_count - 1].summary;
-    }
-}
-
 /* ---- making -------------------------------------------------------------------------------------- */
 
 static uint64_t wall_clock_ms(void)
@@ -104,6 +96,7 @@ static void begin_backup(struct archive_backups *backups, const struct endpoint 
 {
     backups->begun_ms = wall_clock_ms();
     backups->path = archive_backup_path(backups->options->arguments[0], backups->begun_ms);
+    backups->serves_count = backups->wanted_count;
     backups->order = *backups->options;
     backups->order.arguments[0] = backups->path;
     backups->order.from_given = true;
@@ -125,13 +118,20 @@ static void begin_backup(struct archive_backups *backups, const struct endpoint 
 static int end_backup(struct archive_backups *backups)
 {
     struct archive_directory files;
+    struct backup_summary made;
     struct storage_error error = {{0}};
     (void)pthread_join(backups->thread, NULL);
+    const bool is_made =
+        backups->exit_code == EXIT_CODE_OK && backup_file_peek(backups->path, &made, &error) == STORAGE_OK;
     forget_order(backups);
+    backups->tried_count++;
     if (backups->exit_code == EXIT_CODE_DENIED && !backups->has_one) {
         return EXIT_CODE_DENIED;
     }
-    if (backups->exit_code == EXIT_CODE_OK) {
+    if (is_made) {
+        backups->has_one = true;
+        backups->newest = made;
+        backups->served_count = backups->serves_count;
         backups->made_ms = backups->begun_ms;
         backups->pause_ms = 0;
     } else {
@@ -139,36 +139,57 @@ static int end_backup(struct archive_backups *backups)
     }
     const enum storage_status status =
         archive_directory_list(&files, backups->options->arguments[0], stderr, &error);
-    if (status == STORAGE_OK) {
-        follow_files(backups, &files);
-        remove_old_files(backups, &files);
-    } else {
+    if (status != STORAGE_OK) {
         (void)fprintf(stderr, "kvcli: %s\n", error.text);
+    } else if (files.backups_count > 0 &&
+               archive_backups_know(backups, &files.backups[files.backups_count - 1])) {
+        remove_old_files(backups, &files);
     }
     archive_directory_deinit(&files);
     return status == STORAGE_OK ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR;
 }
 
-bool archive_backups_reach(const struct archive_backups *backups, uint64_t log_first)
+/* A disk that spoils every file must not be filled with backups. */
+void archive_backups_want(struct archive_backups *backups)
 {
-    return backups->has_one && backups->newest.applied_index + 1 >= log_first;
+    if (archive_backups_suffice(backups)) {
+        backups->retry_ms = max_u64(backups->retry_ms, deadline_clock_ms() + backups->wanted_pause_ms);
+        backups->wanted_pause_ms = min_u64(max_u64(2 * backups->wanted_pause_ms, PAUSE_MS_MIN), PAUSE_MS_MAX);
+    }
+    backups->wanted_count++;
+}
+
+void archive_backups_note_sound(struct archive_backups *backups)
+{
+    backups->wanted_pause_ms = 0;
+}
+
+bool archive_backups_suffice(const struct archive_backups *backups)
+{
+    return backups->has_one && backups->served_count == backups->wanted_count;
+}
+
+bool archive_backups_know(const struct archive_backups *backups, const struct archive_backup *backup)
+{
+    return backups->has_one && backup->summary.applied_index == backups->newest.applied_index &&
+           backup->summary.log_time_ms == backups->newest.log_time_ms;
 }
 
 /* A clock that was set back makes one due, too. */
-static bool is_due(const struct archive_backups *backups, uint64_t log_first)
+static bool is_due(const struct archive_backups *backups)
 {
     const uint64_t given_ms = backups->options->archive.backup_every_ms, now_ms = wall_clock_ms();
     return deadline_clock_ms() >= backups->retry_ms &&
-           (!archive_backups_reach(backups, log_first) || now_ms < backups->made_ms ||
+           (!archive_backups_suffice(backups) || now_ms < backups->made_ms ||
             now_ms >= backups->made_ms + (given_ms != 0 ? given_ms : DAY_MS));
 }
 
-int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node, uint64_t log_first)
+int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node)
 {
     if (backups->path != NULL) {
         return atomic_load(&backups->has_ended) ? end_backup(backups) : EXIT_CODE_OK;
     }
-    if (is_due(backups, log_first)) {
+    if (is_due(backups)) {
         begin_backup(backups, node);
     }
     return EXIT_CODE_OK;
@@ -177,10 +198,14 @@ int archive_backups_tick(struct archive_backups *backups, const struct endpoint 
 void archive_backups_init(struct archive_backups *backups, const struct options *options,
                           const struct archive_directory *files, struct progress *progress)
 {
+    memset(backups, 0, sizeof *backups);
     backups->options = options;
     backups->progress = progress;
-    backups->made_ms = files->backups_count == 0 ? 0 : files->backups[files->backups_count - 1].asked_ms;
-    follow_files(backups, files);
+    backups->has_one = files->backups_count > 0;
+    if (backups->has_one) {
+        backups->newest = files->backups[files->backups_count - 1].summary;
+        backups->made_ms = files->backups[files->backups_count - 1].asked_ms;
+    }
 }
 
 void archive_backups_deinit(struct archive_backups *backups)

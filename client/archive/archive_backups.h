@@ -14,12 +14,16 @@ struct archive_backups {
     const struct options *options;
     struct progress *progress;
     bool has_one;
-    struct backup_summary newest;
+    struct backup_summary newest; /* as it was found at the start, or made since */
+    uint64_t tried_count;
+    uint64_t wanted_count, served_count; /* if they differ, `newest` will not do */
+    uint64_t wanted_pause_ms;
     uint64_t made_ms,
         begun_ms; /* of the last one that succeeded, and of the last try; this machine's Unix time */
     uint64_t retry_ms, pause_ms; /* after a failure; monotonic */
     /* The one that is being made. */
     char *path; /* NULL: none is */
+    uint64_t serves_count;
     struct options order;
     pthread_t thread;
     int cancel_fd;
@@ -32,9 +36,14 @@ void archive_backups_init(struct archive_backups *backups, const struct options 
 /* Gives up one that is being made. */
 void archive_backups_deinit(struct archive_backups *backups);
 
-/* The log has no gap from `log_first` on. True: a backup reaches that far, so it can be restored. */
-bool archive_backups_reach(const struct archive_backups *backups, uint64_t log_first);
+/* The files so far may not lead to the cluster's data. A backup that begins after now mends that. */
+void archive_backups_want(struct archive_backups *backups);
+void archive_backups_note_sound(struct archive_backups *backups);
+/* There is one, and no other is wanted. */
+bool archive_backups_suffice(const struct archive_backups *backups);
+/* It is the newest one that this archive has made. */
+bool archive_backups_know(const struct archive_backups *backups, const struct archive_backup *backup);
 /* Notices the end of a backup, and begins one at this node if it is due. Returns an exit code. */
-int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node, uint64_t log_first);
+int archive_backups_tick(struct archive_backups *backups, const struct endpoint *node);
 
 #endif

@@ -2,12 +2,16 @@
  *
  * Entries gather in memory, and become a file after --interval. The files are all the state that there is: a
  * new start goes on after the last one. If no node has the next entry any more, the log goes on from now, and
- * a new backup makes that part restorable.
+ * a new backup makes that part restorable. If the cluster was restored, the files are set aside, and the
+ * archive begins anew.
  */
 #include "archive_command.h"
 
 #include "archive_backups.h"
+#include "archive_check.h"
 #include "archive_find.h"
+#include "archive_history.h"
+#include "deletions.h"
 #include "log_source.h"
 #include "minimum.h"
 #include "storage_error.h"
@@ -18,8 +22,9 @@
 #include <inttypes.h>
 #include <string.h>
 #include <sys/file.h>
+#include <sys/timerfd.h>
 
-enum { INTERVAL_MS = 10000, POLL_MS = 250, RETRY_MS = 250, FILE_BYTES = 64 << 20 };
+enum { INTERVAL_MS = 10000, POLL_MS = 250, RETRY_MS = 250, FILE_BYTES = 64 << 20, STOP_SECONDS = 5 };
 
 struct archive {
     const struct options *options;
@@ -28,11 +33,16 @@ struct archive {
     struct progress progress;
     struct log_source source;
     struct archive_backups backups;
+    struct archive_check check;
+    struct archive_extent extent;
     struct archive_log log; /* what is in no file yet */
-    uint64_t next;          /* the entry to ask for; 0: whichever comes next */
-    uint64_t log_first;     /* from here to `next` there is no gap */
+    uint64_t next;          /* the entry that it needs; 0: whichever comes next */
+    struct archive_history history;
+    struct archive_history again; /* the same entries, as the present connection gives them */
+    uint64_t asked_again;         /* the next one of these; 0: none is missing */
+    uint64_t connections_count;   /* of the source, when the present one began */
     /* Monotonic times. */
-    uint64_t log_begun_ms;
+    uint64_t log_due_ms, written_ms;
     uint64_t caught_up_ms; /* files and memory have all writes until then */
     uint64_t complete_ms;  /* the files alone have */
     struct endpoint node;  /* that is followed; port 0: none */
@@ -72,24 +82,20 @@ static enum storage_status lock_directory(struct archive *archive, struct storag
 static enum storage_status find_end(struct archive *archive, const struct archive_directory *files,
                                     struct storage_error *error)
 {
-    if (archive->backups.has_one) {
-        memcpy(archive->source.cluster_id, archive->backups.newest.head.cluster_id,
-               sizeof archive->source.cluster_id);
-        archive->log_first = archive->next = archive->backups.newest.applied_index + 1;
-    }
+    const struct backup_summary *backup = &archive->backups.newest;
+    memcpy(archive->source.cluster_id, backup->head.cluster_id, sizeof archive->source.cluster_id);
+    archive->source.origin = backup->origin;
+    archive->next = archive->backups.has_one ? backup->applied_index + 1 : 0;
+    archive->history = archive_history_load(files);
+    archive->extent.written_index = files->logs_count == 0 ? 0 : files->logs[files->logs_count - 1].last;
     if (files->logs_count == 0) {
         return STORAGE_OK;
     }
-    const struct archive_log_name *first = &files->logs[files->logs_count - 1];
     struct archive_log log = {0};
-    const enum storage_status status = archive_log_read(&log, first, error);
-    archive->log_first = archive->next = first->last + 1;
+    const enum storage_status status = archive_log_read(&log, &files->logs[files->logs_count - 1], error);
+    archive->next = archive->extent.written_index + 1;
     if (status == STORAGE_OK) {
         memcpy(archive->source.cluster_id, log.cluster_id, sizeof log.cluster_id);
-        while (first > files->logs && first[-1].last + 1 >= first->first) {
-            first--;
-        }
-        archive->log_first = first->first;
     } else if (status == STORAGE_CORRUPT) {
         progress_say(&archive->progress, "warning", "%s", error->text);
     }
@@ -97,20 +103,25 @@ static enum storage_status find_end(struct archive *archive, const struct archiv
     return status == STORAGE_CORRUPT ? STORAGE_OK : status;
 }
 
-static int begin(struct archive *archive)
+static enum storage_status read_directory(struct archive *archive, struct storage_error *error)
 {
-    struct archive_directory files = {0};
-    struct storage_error error = {{0}};
-    enum storage_status status = lock_directory(archive, &error);
-    if (status == STORAGE_OK) {
-        status = archive_directory_list(&files, archive->directory, stderr, &error);
-    }
+    struct archive_directory files;
+    enum storage_status status = archive_directory_list(&files, archive->directory, stderr, error);
     if (status == STORAGE_OK) {
         archive_backups_init(&archive->backups, archive->options, &files, &archive->progress);
-        status = find_end(archive, &files, &error);
+        status = find_end(archive, &files, error);
     }
+    archive_directory_tell_of_earlier(&files, stderr);
     archive_directory_deinit(&files);
-    return status == STORAGE_OK ? EXIT_CODE_OK : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
+    return status;
+}
+
+static int begin(struct archive *archive)
+{
+    struct storage_error error = {{0}};
+    return lock_directory(archive, &error) == STORAGE_OK && read_directory(archive, &error) == STORAGE_OK
+               ? EXIT_CODE_OK
+               : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
 }
 
 /* ---- following ----------------------------------------------------------------------------------- */
@@ -122,9 +133,11 @@ static int write_log(struct archive *archive)
     if (archive->log.first != 0) {
         memcpy(archive->log.cluster_id, archive->source.cluster_id, sizeof archive->log.cluster_id);
         status = archive_log_write(&archive->log, archive->directory, &error);
+        archive->extent.written_index = archive->log.last;
+        archive->written_ms = deadline_clock_ms();
     }
     archive_log_clear(&archive->log);
-    archive->complete_ms = archive->caught_up_ms;
+    archive->complete_ms = status == STORAGE_OK ? archive->caught_up_ms : 0;
     return status == STORAGE_OK ? EXIT_CODE_OK : fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
 }
 
@@ -136,7 +149,7 @@ static uint64_t interval_ms(const struct archive *archive)
 static int maybe_write_log(struct archive *archive)
 {
     const bool is_due = archive->log.first == 0 || archive->log.size >= FILE_BYTES ||
-                        deadline_clock_ms() - archive->log_begun_ms >= interval_ms(archive);
+                        deadline_clock_ms() >= archive->log_due_ms;
     return is_due ? write_log(archive) : EXIT_CODE_OK;
 }
 
@@ -152,7 +165,71 @@ static void show_node(struct archive *archive)
     archive->is_waiting = false;
 }
 
-static int take_part(struct archive *archive, const struct log_part *part)
+/* The cluster has another past than the files. */
+static int begin_anew(struct archive *archive)
+{
+    struct storage_error error = {{0}};
+    const int exit_code = write_log(archive);
+    archive_check_deinit(&archive->check);
+    archive_backups_deinit(&archive->backups);
+    archive->asked_again = archive->caught_up_ms = archive->complete_ms = 0;
+    progress_say(&archive->progress, "restored",
+                 "the cluster was restored or put back: the archive begins anew");
+    if (exit_code == EXIT_CODE_OK &&
+        (archive_directory_set_aside(archive->directory, (uint64_t)time(NULL) * 1000, &error) != STORAGE_OK ||
+         read_directory(archive, &error) != STORAGE_OK)) {
+        return fail(archive, EXIT_CODE_SERVER_ERROR, error.text);
+    }
+    return exit_code;
+}
+
+/* What cannot be compared is in doubt until the next backup. */
+static void note_connection(struct archive *archive)
+{
+    archive->connections_count = archive->source.connections_count;
+    archive->asked_again = archive->history.first;
+    if (archive->next != 0 &&
+        (archive->history.first == 0 || archive->backups.newest.applied_index > archive->history.last)) {
+        archive_backups_want(&archive->backups);
+    }
+}
+
+static int compare_part(struct archive *archive, const struct log_part *part)
+{
+    if (archive->asked_again < part->first_index) {
+        archive->asked_again = archive->history.first = 0;
+        archive_backups_want(&archive->backups);
+        return EXIT_CODE_OK;
+    }
+    for (size_t i = 0; i < part->count && archive->asked_again <= archive->history.last;
+         i++, archive->asked_again++) {
+        const struct archive_entry entry = log_part_entry(part, i);
+        archive_history_add(&archive->again, &entry);
+    }
+    if (archive->asked_again <= archive->history.last) {
+        return EXIT_CODE_OK;
+    }
+    archive->asked_again = 0;
+    return archive->again.first == archive->history.first && archive->again.hash == archive->history.hash
+               ? EXIT_CODE_OK
+               : begin_anew(archive);
+}
+
+/* Somebody may look for a flush at once. */
+static void add_entry(struct archive *archive, const struct archive_entry *entry)
+{
+    if (archive->log.first == 0) {
+        archive->log_due_ms = deadline_clock_ms() + interval_ms(archive);
+    }
+    if (entry->time_ms != 0 &&
+        deletions_find(&(struct deletion_query){.database = -1}, entry->bytes, entry->size).command != NULL) {
+        archive->log_due_ms = min_u64(archive->log_due_ms, archive->written_ms + ARCHIVE_FLUSH_MS);
+    }
+    archive_log_add(&archive->log, entry);
+    archive_history_add(&archive->history, entry);
+}
+
+static int add_part(struct archive *archive, const struct log_part *part)
 {
     int exit_code = EXIT_CODE_OK;
     if (archive->next < part->first_index) {
@@ -163,15 +240,14 @@ static int take_part(struct archive *archive, const struct log_part *part)
                          archive->next, part->applied_index + 1);
         }
         exit_code = write_log(archive);
-        archive->log_first = archive->next = part->applied_index + 1;
+        archive->next = part->applied_index + 1;
+        archive->history = (struct archive_history){0};
+        archive_backups_want(&archive->backups);
     }
     show_node(archive);
-    if (archive->log.first == 0) {
-        archive->log_begun_ms = deadline_clock_ms();
-    }
     for (size_t i = 0; i < part->count && part->from + i == archive->next; i++, archive->next++) {
         const struct archive_entry entry = log_part_entry(part, i);
-        archive_log_add(&archive->log, &entry);
+        add_entry(archive, &entry);
     }
     if (archive->next > part->applied_index) {
         archive->caught_up_ms = part->asked_ms;
@@ -180,36 +256,109 @@ static int take_part(struct archive *archive, const struct log_part *part)
         progress_show(&archive->progress, deadline_clock_ms(), "following",
                       "at entry %" PRIu64 " of %" PRIu64, archive->next - 1, part->applied_index);
     }
-    return exit_code != EXIT_CODE_OK
-               ? exit_code
-               : archive_backups_tick(&archive->backups, &archive->node, archive->log_first);
+    return exit_code;
 }
 
-static int step(struct archive *archive, int cancel_fd)
+/* *has_more: the next part can be asked for at once. */
+static int take_part(struct archive *archive, const struct log_part *part, bool *has_more)
+{
+    const bool was_asked_again = archive->asked_again != 0;
+    memcpy(archive->extent.cluster_id, archive->source.cluster_id, sizeof archive->extent.cluster_id);
+    archive->extent.cluster_index = part->applied_index;
+    if (archive->connections_count != archive->source.connections_count) {
+        note_connection(archive);
+    }
+    *has_more = archive->asked_again != 0 && part->from != archive->asked_again;
+    if (*has_more) {
+        return EXIT_CODE_OK;
+    }
+    const int exit_code = archive->asked_again != 0 ? compare_part(archive, part) : add_part(archive, part);
+    *has_more = (was_asked_again && archive->asked_again == 0) ||
+                (part->count > 0 && archive->next <= part->applied_index);
+    if (was_asked_again) { /* asking again for what has just come would lead to other nodes for ever */
+        archive->source.looks_again = false;
+    }
+    return exit_code;
+}
+
+/* Returns an exit code. While no node serves, that is 0. */
+static int fetch(struct archive *archive, bool *has_more)
 {
     struct log_part part;
-    const bool is_restorable = archive_backups_reach(&archive->backups, archive->log_first);
-    uint64_t pause_ms = RETRY_MS;
+    const bool is_restorable =
+        archive_backups_suffice(&archive->backups) && archive->check.verdict == ARCHIVE_SOUND;
+    *has_more = false;
+    archive->source.known_index =
+        max_u64(archive->next - (archive->next != 0), archive->backups.newest.applied_index);
     int exit_code =
-        log_source_fetch(&archive->source, archive->next, is_restorable ? archive->complete_ms : 0, &part);
+        log_source_fetch(&archive->source, archive->asked_again != 0 ? archive->asked_again : archive->next,
+                         is_restorable ? archive->complete_ms : 0, &part);
     if (exit_code == EXIT_CODE_OK) {
-        exit_code = take_part(archive, &part);
-        pause_ms = part.count > 0 && archive->next <= part.applied_index ? 0 : POLL_MS;
+        exit_code = take_part(archive, &part, has_more);
     } else if (exit_code == EXIT_CODE_NOT_EXECUTED) {
         if (!archive->is_waiting) {
             progress_say(&archive->progress, "waiting", "waiting for a node: %s", archive->source.problem);
         }
         archive->is_waiting = true;
         exit_code = EXIT_CODE_OK;
+    } else if (exit_code == EXIT_CODE_SERVER_ERROR && archive->source.meets_restored) {
+        exit_code = begin_anew(archive);
     } else if (exit_code != EXIT_CODE_INTERRUPTED) {
         (void)fail(archive, exit_code, archive->source.problem);
     }
     answer_deinit(&part.answer);
-    exit_code = exit_code == EXIT_CODE_OK ? maybe_write_log(archive) : exit_code;
-    const struct deadline pause = deadline_in(min_u64(pause_ms, interval_ms(archive)), cancel_fd);
-    return exit_code == EXIT_CODE_OK && deadline_wait(&pause, -1, 0) == DEADLINE_CANCELLED
-               ? EXIT_CODE_INTERRUPTED
-               : exit_code;
+    return exit_code == EXIT_CODE_OK ? maybe_write_log(archive) : exit_code;
+}
+
+static int wait_for(uint64_t ms, int cancel_fd)
+{
+    const struct deadline pause = deadline_in(ms, cancel_fd);
+    return deadline_wait(&pause, -1, 0) == DEADLINE_CANCELLED ? EXIT_CODE_INTERRUPTED : EXIT_CODE_OK;
+}
+
+static int step(struct archive *archive, int cancel_fd)
+{
+    bool has_more;
+    int exit_code = fetch(archive, &has_more);
+    if (exit_code == EXIT_CODE_OK && !archive->is_waiting && archive->asked_again == 0 &&
+        archive->next != 0) {
+        exit_code = archive_backups_tick(&archive->backups, &archive->node);
+        archive_check_tick(&archive->check, &archive->backups, &archive->extent);
+    }
+    const uint64_t pause_ms = has_more ? 0 : archive->is_waiting ? RETRY_MS : POLL_MS;
+    return exit_code == EXIT_CODE_OK ? wait_for(min_u64(pause_ms, interval_ms(archive)), cancel_fd)
+                                     : exit_code;
+}
+
+/* ---- the end ------------------------------------------------------------------------------------- */
+
+/* It fetches what was acknowledged before it was told to stop, and says if that has failed. */
+static int stop(struct archive *archive)
+{
+    const uint64_t stopped_ms = deadline_clock_ms();
+    const int timer = timerfd_create(CLOCK_MONOTONIC, TFD_CLOEXEC);
+    int exit_code =
+        timer >= 0 &&
+                timerfd_settime(timer, 0, &(struct itimerspec){.it_value.tv_sec = STOP_SECONDS}, NULL) == 0
+            ? EXIT_CODE_OK
+            : EXIT_CODE_INTERRUPTED;
+    log_source_hurry(&archive->source, timer);
+    while (exit_code == EXIT_CODE_OK && archive->caught_up_ms < stopped_ms) {
+        exit_code = step(archive, timer);
+    }
+    storage_close_file(timer);
+    if (write_log(archive) != EXIT_CODE_OK) {
+        return EXIT_CODE_SERVER_ERROR;
+    }
+    progress_say(&archive->progress, "stopped", "stopped before entry %" PRIu64, archive->next);
+    if (archive->caught_up_ms < stopped_ms) {
+        return fail(archive, EXIT_CODE_SERVER_ERROR,
+                    "it could not fetch the last writes. They are missing until it runs again");
+    }
+    return archive_backups_suffice(&archive->backups) && archive->check.verdict != ARCHIVE_UNSOUND
+               ? EXIT_CODE_OK
+               : fail(archive, EXIT_CODE_SERVER_ERROR,
+                      "its last writes cannot be restored: it needs a new backup, and has not finished one");
 }
 
 int archive_command_run(const struct options *options, int cancel_fd)
@@ -224,13 +373,15 @@ int archive_command_run(const struct options *options, int cancel_fd)
     while (exit_code == EXIT_CODE_OK) {
         exit_code = step(&archive, cancel_fd);
     }
-    const int written = write_log(&archive);
-    if (exit_code == EXIT_CODE_INTERRUPTED && written == EXIT_CODE_OK) {
-        progress_say(&archive.progress, "stopped", "stopped before entry %" PRIu64, archive.next);
+    if (exit_code == EXIT_CODE_INTERRUPTED) {
+        exit_code = stop(&archive);
+    } else {
+        (void)write_log(&archive);
     }
     archive_log_deinit(&archive.log);
+    archive_check_deinit(&archive.check);
     archive_backups_deinit(&archive.backups);
     log_source_deinit(&archive.source);
     storage_close_file(archive.lock);
-    return exit_code == EXIT_CODE_INTERRUPTED ? written : exit_code;
+    return exit_code;
 }

@@ -6,10 +6,14 @@
 #include "deletions.h"
 #include "json.h"
 #include "progress.h"
+#include "storage_file.h"
 #include "time_text.h"
 
+#include <errno.h>
+#include <fcntl.h>
 #include <inttypes.h>
 #include <string.h>
+#include <sys/file.h>
 
 enum { SHOWN_MAX = 10 };
 
@@ -27,6 +31,7 @@ struct search {
     struct match last_use;   /* the last write that names the key; index 0: none */
     uint64_t from_ms, to_ms; /* what was searched */
     bool is_incomplete;
+    bool is_running; /* the archive */
 };
 
 /* Without a command it is the last write that names the key. */
@@ -119,12 +124,34 @@ static void search_file(struct search *search, const struct archive_directory *f
     }
 }
 
+/* What has happened later is not listed. */
+static void print_reach(const struct search *search)
+{
+    char to[TIME_TEXT_BYTES];
+    FILE *out = search->json ? stderr : stdout;
+    if (search->to_ms != 0) {
+        (void)fprintf(out, "The archive's last write is of %s. ", time_text_seconds(search->to_ms, to));
+    }
+    (void)fputs(search->is_running ? "It runs: if it is behind, later deletions are not listed yet.\n"
+                                   : "No archive runs here, so later deletions are not listed.\n",
+                out);
+}
+
+static bool is_running(const char *directory)
+{
+    const int file = open(directory, O_RDONLY | O_DIRECTORY | O_CLOEXEC);
+    const bool is_locked = file >= 0 && flock(file, LOCK_SH | LOCK_NB) != 0 && errno == EWOULDBLOCK;
+    storage_close_file(file);
+    return is_locked;
+}
+
 static void print_end(const struct search *search, const char *directory)
 {
     char from[TIME_TEXT_BYTES], to[TIME_TEXT_BYTES];
     if (search->shown_count == 0 && search->last_use.index != 0) {
         print_match(search, &search->last_use);
     }
+    print_reach(search);
     if (search->json) {
         return;
     }
@@ -135,7 +162,7 @@ static void print_end(const struct search *search, const char *directory)
             "To restore the moment before an entry: kvd restore %s --before ENTRY --data DIRECTORY\n",
             directory);
     } else if (search->shown_count > 0) {
-        (void)printf("To restore the moment before the latest deletion: kvd restore %s --before %" PRIu64
+        (void)printf("To restore the moment before the first one listed: kvd restore %s --before %" PRIu64
                      " --data DIRECTORY\n",
                      directory, search->newest_index);
     } else if (search->is_incomplete) {
@@ -154,7 +181,12 @@ int archive_find_run(const struct options *options, int cancel_fd)
     const struct argument key = {(const uint8_t *)name, name == NULL ? 0 : strlen(name)};
     struct search search = {
         .query = {options->database_given ? (int)options->database : -1, name == NULL ? NULL : &key},
-        .json = options->output == OUTPUT_JSON};
+        .json = options->output == OUTPUT_JSON,
+        .is_running = is_running(directory)};
+    const struct deadline settled = deadline_in(search.is_running ? ARCHIVE_FLUSH_MS * 3 / 2 : 0, cancel_fd);
+    if (deadline_wait(&settled, -1, 0) == DEADLINE_CANCELLED) {
+        return EXIT_CODE_INTERRUPTED;
+    }
     struct archive_directory files;
     struct storage_error error = {{0}};
     int exit_code = EXIT_CODE_OK;
@@ -182,6 +214,8 @@ int archive_find_run(const struct options *options, int cancel_fd)
     if (exit_code == EXIT_CODE_OK) {
         print_end(&search, directory);
     }
+    (void)fflush(stdout);
+    archive_directory_tell_of_earlier(&files, stderr);
     archive_directory_deinit(&files);
     return exit_code == EXIT_CODE_OK && search.is_incomplete ? EXIT_CODE_SERVER_ERROR : exit_code;
 }

@@ -5,6 +5,9 @@
 
 #include "options.h"
 
+/* A running archive has a flush in a file after this time at the latest, plus that of two polls. */
+enum { ARCHIVE_FLUSH_MS = 1000 };
+
 int archive_find_run(const struct options *options, int cancel_fd); /* the exit code */
 
 #endif

@@ -2,6 +2,7 @@
 #include "log_source.h"
 
 #include "allocate.h"
+#include "archive_state.h"
 #include "cluster_status.h"
 #include "minimum.h"
 #include "request.h"
@@ -145,16 +146,18 @@ static int check_part(struct log_source *source, const struct endpoint *node, st
     if (!read_part(part, cluster_id)) {
         return fail(source, node, EXIT_CODE_SERVER_ERROR, "an answer that makes no sense here");
     }
+    uint64_t origin = 0;
+    const bool has_origin = read_hex(answer_map_find(&part->answer, "origin"), &origin, 1);
     if (source->cluster_id[0] != 0 && memcmp(source->cluster_id, cluster_id, sizeof cluster_id) != 0) {
-        return fail(
-            source, node, EXIT_CODE_SERVER_ERROR,
-            "it belongs to another cluster than this archive. A restored cluster needs a new directory");
+        source->meets_restored |= has_origin && origin == source->origin;
+        return fail(source, node, EXIT_CODE_SERVER_ERROR,
+                    "it belongs to another cluster than this archive, and needs a new directory");
     }
-    if (part->from > part->applied_index + 1) {
-        return fail(
-            source, node, EXIT_CODE_SERVER_ERROR,
-            "it lacks entries that this archive has. A cluster that was rolled back needs a new directory");
+    if (source->known_index > part->applied_index) {
+        source->meets_restored = true;
+        return fail(source, node, EXIT_CODE_SERVER_ERROR, "it lacks entries that this archive has");
     }
+    source->origin = has_origin ? origin : source->origin;
     memcpy(source->cluster_id, cluster_id, sizeof cluster_id);
     if (part->count > 0 || part->from == 0 || part->from > part->applied_index) {
         source->moved_ms = deadline_clock_ms();
@@ -180,8 +183,9 @@ static int fetch_here(struct log_source *source, uint64_t complete_ms, struct lo
     part->asked_ms = source->barrier_ms;
     if (exit_code == EXIT_CODE_OK) {
         (void)snprintf(from, sizeof from, "%" PRIu64, part->from);
-        (void)snprintf(behind, sizeof behind, "%" PRIu64, source->answered_ms - complete_ms);
-        exit_code = ask(source, &node, words, complete_ms == 0 ? 3 : 4, &part->answer);
+        (void)snprintf(behind, sizeof behind, "%" PRIu64,
+                       complete_ms == 0 ? ARCHIVE_CANNOT_BE_RESTORED : source->answered_ms - complete_ms);
+        exit_code = ask(source, &node, words, 4, &part->answer);
         source->answered_ms = deadline_clock_ms();
     }
     return exit_code == EXIT_CODE_OK ? check_part(source, &node, part) : exit_code;
@@ -198,6 +202,7 @@ static int fetch_at(struct log_source *source, const struct endpoint *node, uint
     answer_deinit(&denial);
     source->moved_ms = deadline_clock_ms();
     source->barrier_ms = 0;
+    source->connections_count++;
     return result == NODE_CONNECTION_OK ? fetch_here(source, complete_ms, part)
                                         : fail_connection(source, node, result);
 }
@@ -275,9 +280,16 @@ static bool shows_change(const struct log_part *part)
     return false;
 }
 
+void log_source_hurry(struct log_source *source, int cancel_fd)
+{
+    source->cancel_fd = cancel_fd;
+    source->barrier_ms = 0;
+}
+
 int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete_ms, struct log_part *part)
 {
     *part = (struct log_part){.from = from};
+    source->meets_restored = false;
     const bool stays = source->connection.fd >= 0 && !source->looks_again;
     int exit_code = stays ? fetch_here(source, complete_ms, part) : EXIT_CODE_NOT_EXECUTED;
     if (exit_code != EXIT_CODE_INTERRUPTED && (exit_code != EXIT_CODE_OK || !has_them(part))) {

@@ -13,6 +13,10 @@ struct log_source {
     const struct options *options;
     int cancel_fd;
     uint64_t cluster_id[2]; /* nodes of other clusters are refused; 0: the first answer sets it */
+    uint64_t origin;        /* see backup_origin_of(); 0: not known */
+    uint64_t known_index;   /* so are nodes that lack this entry */
+    bool meets_restored;    /* the last fetch has failed at a node that was restored or put back */
+    uint64_t connections_count;
     struct endpoint_list nodes;
     struct node_connection connection; /* its peer has given the last part */
     uint64_t barrier_ms;               /* when the last DBSIZE was sent to it; see fetch_here() */
@@ -38,9 +42,11 @@ void log_source_init(struct log_source *source, const struct options *options, i
 void log_source_deinit(struct log_source *source);
 
 /* Entries from `from` on; none with 0. If part->first_index is higher, no node that answers has them any
- * more. `complete_ms` (monotonic): the archive has all writes until then; 0: it cannot be restored yet.
+ * more. `complete_ms` (monotonic): the archive has all writes until then; 0: it cannot be restored.
  * Returns an exit code. EXIT_CODE_NOT_EXECUTED: no node serves now. `problem` explains each failure. */
 int log_source_fetch(struct log_source *source, uint64_t from, uint64_t complete_ms, struct log_part *part);
+/* For the last fetches: the next one has all that is acknowledged now, and ends with this descriptor. */
+void log_source_hurry(struct log_source *source, int cancel_fd);
 /* It borrows the part's bytes. */
 struct archive_entry log_part_entry(const struct log_part *part, size_t i);
 

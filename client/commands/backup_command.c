@@ -206,17 +206,20 @@ static uint64_t announced_number(const struct answer *lines, const char *key)
     return at == NULL ? 0 : strtoull(at + strlen(key), NULL, 10);
 }
 
-/* Sends RAFT BACKUP; what comes back says what follows. */
+/* Sends RAFT BACKUP; what comes back says what follows. A node of 0.4.0 takes no version. */
 static int backup_begin(struct backup_run *run)
 {
-    static const char *const words[] = {"RAFT", "BACKUP"};
+    char version[12];
+    const char *const words[] = {"RAFT", "BACKUP", version};
+    (void)snprintf(version, sizeof version, "%d", BACKUP_VERSION_KNOWN);
     struct deadline deadline = deadline_in(BACKUP_BEGIN_MS_MAX, run->cancel_fd);
     struct answer answer = {0};
     progress_show(&run->progress, deadline_clock_ms(), "waiting",
                   "waiting for %s to write down what it has in memory", run->node_name);
-    enum node_connection_result result = backup_send(run, words, 2, &deadline);
-    if (result == NODE_CONNECTION_OK) {
-        result = node_connection_receive(&run->connection, &answer, &deadline);
+    enum node_connection_result result = request_ask(&run->connection, words, 3, &answer, &deadline);
+    if (result == NODE_CONNECTION_OK && server_error_begins(&answer, "ERR wrong number of arguments")) {
+        answer_deinit(&answer);
+        result = request_ask(&run->connection, words, 2, &answer, &deadline);
     }
     if (result != NODE_CONNECTION_OK) {
         return backup_fail_connection(run, result, EXIT_CODE_SERVER_ERROR);

@@ -365,7 +365,9 @@ static void node_judge(struct cluster_status_node *node, const struct cluster_st
     if (!node->reachable) {
         node_set_state(node, true, node->answered ? "gives no status: %s" : "unreachable: %s", node->error);
     } else if (!nodes_same_cluster(node, authority)) {
-        node_set_state(node, true, "belongs to another cluster");
+        node_set_state(node, true,
+                       strcmp(node->status.role, "forming") == 0 ? "is no member"
+                                                                 : "belongs to another cluster");
         node->damaged = node->low_on_space = node->differs = node->is_forgetful = false;
         return;
     } else if (leads && !node->is_leader) {
@@ -466,6 +468,8 @@ static void status_fill_view(const struct cluster_status *status, const struct c
     view->import_state = (enum import_state)authority->status.import_state;
     view->leader_id = leader != NULL ? leader->id : 0;
     view->write_obstacles = authority->status.write_obstacles;
+    view->archive = authority->status.archive;
+    view->wall_clock_ms = authority->status.wall_clock_ms;
     for (size_t i = 0; i < status->count && view->members_count < NODE_VIEW_MEMBERS_MAX; i++) {
         const struct cluster_status_node *node = &status->nodes[i];
         if (node->id != 0 && (!node->reachable || nodes_same_cluster(node, authority))) {

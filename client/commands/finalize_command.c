@@ -18,6 +18,7 @@ struct finalize_run {
     struct cluster_client client;
     struct node_status status;
     struct byte_buffer message;
+    bool has_risen;
 };
 
 /* Returns an exit code; if that is not 0, the message says why. The caller deinits the result. */
@@ -126,6 +127,7 @@ static int finalize(struct finalize_run *run)
         }
         return EXIT_CODE_SERVER_ERROR;
     }
+    run->has_risen = true;
     text_append_format(&run->message, "the cluster version is %" PRIu64 " now; it was %" PRIu64,
                        run->status.rules_version, before);
     return EXIT_CODE_OK;
@@ -154,6 +156,12 @@ int finalize_command_run(const struct options *options, int cancel_fd, FILE *out
         progress_end(&progress);
     } else {
         (void)fprintf(errors, "kvcli: finalize: %s\n", text_c_string(&run->message));
+    }
+    if (run->has_risen) {
+        (void)fputs(
+            "Upgrade kvcli on every machine that makes backups. kvcli backup, archive and verify of an "
+            "earlier release fail as soon as the data uses a new feature.\n",
+            errors);
     }
     cluster_client_deinit(&run->client);
     byte_buffer_deinit(&run->message);

@@ -5,6 +5,7 @@
 #ifndef NODE_STATUS_H
 #define NODE_STATUS_H
 
+#include "archive_state.h"
 #include "endpoint.h"
 
 #include <stdbool.h>
@@ -56,6 +57,8 @@ struct node_status {
     char compaction_error[NODE_STATUS_TEXT_BYTES_MAX];
     uint64_t rules_version;
     uint64_t import_state, write_obstacles;
+    struct archive_state archive;
+    uint64_t wall_clock_ms; /* told only with an archive */
     uint64_t membership_index;
     char membership[NODE_STATUS_WORD_BYTES_MAX]; /* "stable", "changing", "joint" */
     char cluster_id[NODE_STATUS_WORD_BYTES_MAX];

@@ -83,6 +83,30 @@ static void advise_about_connections(const struct adviser *adviser)
     }
 }
 
+/* After a restore, the other nodes would wait for ever with their old settings. A node that joins names no
+ * member but itself. */
+static void advise_to_join(const struct adviser *adviser)
+{
+    const struct cluster_status *status = adviser->status;
+    const struct cluster_status_node *leader = status->leader;
+    const struct node_status_member *own =
+        leader == NULL ? NULL : node_status_find_member(&leader->status, leader->id);
+    char names[LINE_BYTES_MAX / 2] = "", bus[ENDPOINT_TEXT_BYTES_MAX];
+    for (size_t i = 0; own != NULL && i < status->count; i++) {
+        const struct cluster_status_node *node = &status->nodes[i];
+        if (node->reachable && strcmp(node->status.role, "forming") == 0 && node->status.members_count > 1 &&
+            node_status_find_member(&leader->status, node->id) == NULL) {
+            add_node(node, names, sizeof names);
+        }
+    }
+    if (names[0] != '\0') {
+        advise(adviser,
+               "node %" PRIu64
+               " has a cluster already. Start node%s %s with the setting join %s, in place of cluster.",
+               leader->id, strchr(names, ',') != NULL ? "s" : "", names, endpoint_format(&own->bus, bus));
+    }
+}
+
 /* Checkpoints keep old pages beside new ones, so a file of up to three times its data would grow again. So
  * would the room that is reserved behind its pages. */
 static void advise_about_files(const struct adviser *adviser)
@@ -109,6 +133,7 @@ void status_advice_each(const struct cluster_status *status, void (*take)(void *
 {
     const struct adviser adviser = {.status = status, .take = take, .context = context};
     advise_about_problems(&adviser);
+    advise_to_join(&adviser);
     advise_about_connections(&adviser);
     advise_about_files(&adviser);
 }

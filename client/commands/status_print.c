@@ -222,6 +222,19 @@ static void table_append_gateways(struct table *table, const struct node_status 
     byte_buffer_deinit(&line);
 }
 
+static void table_append_archive(struct table *table, const struct node_status *leader)
+{
+    char behind[CELL_BYTES_MAX];
+    struct byte_buffer line = {0};
+    cell_set_uptime(behind, archive_age_ms(leader->archive.complete_ms, leader->wall_clock_ms));
+    text_append_format(&line, "archive: %s", archive_state_name(leader->archive, leader->wall_clock_ms));
+    if (leader->archive.complete_ms != 0) {
+        text_append_format(&line, ", %s behind", behind);
+    }
+    table_append_advice(table, text_c_string(&line));
+    byte_buffer_deinit(&line);
+}
+
 static void table_append_preferred(struct table *table, const struct cluster_status *status)
 {
     const struct node_status *leader = &status->leader->status;
@@ -294,6 +307,9 @@ void status_print_table(struct byte_buffer *text, const struct cluster_status *s
     if (status->leader != NULL && status->leader->status.gateways_count > 0) {
         table_append_gateways(&table, &status->leader->status);
     }
+    if (status->leader != NULL && status->leader->status.archive.heard_ms != 0) {
+        table_append_archive(&table, &status->leader->status);
+    }
     if (status->leader != NULL && status->leader->status.preferred_id != 0) {
         table_append_preferred(&table, status);
     }
@@ -357,6 +373,19 @@ static void json_add_gateways(cJSON *root, const struct cluster_status_node *lea
     json_add(root, "gateways", gateways);
 }
 
+static cJSON *json_archive(const struct cluster_status_node *leader)
+{
+    if (leader == NULL || leader->status.archive.heard_ms == 0) {
+        return cJSON_CreateNull();
+    }
+    const struct node_status *status = &leader->status;
+    cJSON *archive = cJSON_CreateObject();
+    json_add_word(archive, "state", archive_state_name(status->archive, status->wall_clock_ms), true);
+    json_add_number(archive, "behind_ms", archive_age_ms(status->archive.complete_ms, status->wall_clock_ms),
+                    status->archive.complete_ms != 0);
+    return archive;
+}
+
 void status_print_json(struct byte_buffer *text, const struct cluster_status *status)
 {
     const struct cluster_status_node *leader = status->leader;
@@ -385,6 +414,7 @@ void status_print_json(struct byte_buffer *text, const struct cluster_status *st
     }
     json_add(root, "nodes", nodes);
     json_add_gateways(root, leader);
+    json_add(root, "archive", json_archive(leader));
     char *line = json_take_line(root);
     text_append(text, line);
     text_append(text, "\n");

@@ -11,7 +11,8 @@ enum { TIME_TEXT_BYTES = 40 };
 const char *time_text_seconds(uint64_t ms, char text[TIME_TEXT_BYTES]);
 const char *time_text_milliseconds(uint64_t ms, char text[TIME_TEXT_BYTES]);
 
-/* Takes these, and "2026-12-28 18:42 +01:00" and its like. A time without a zone is local time. */
+/* Takes these, "2026-12-28 18:42 +01:00" and its like, Unix time, and what `date` prints in English. A time
+ * without a zone is local time. */
 bool time_text_read(const char *text, uint64_t *ms) __attribute__((warn_unused_result));
 
 #endif

@@ -258,6 +258,20 @@ static void write_gateways(struct json_text *json, const struct node_view *view)
     json_text_close(json, ']');
 }
 
+static void write_archive(struct json_text *json, const struct node_view *view)
+{
+    const struct archive_state archive = view->archive;
+    if (!archive_is_known(archive, view->wall_clock_ms)) {
+        json_text_add_known(json, "archive", false, 0);
+        return;
+    }
+    json_text_open(json, "archive", '{');
+    json_text_add_text(json, "state", archive_state_name(archive, view->wall_clock_ms));
+    json_text_add_known(json, "behind_ms", archive.complete_ms != 0,
+                        archive_age_ms(archive.complete_ms, view->wall_clock_ms));
+    json_text_close(json, '}');
+}
+
 void status_json_write(struct byte_buffer *text, const struct node_view *view,
                        const struct judgement *judgement)
 {
@@ -280,6 +294,7 @@ void status_json_write(struct byte_buffer *text, const struct node_view *view,
     write_nodes(&json, view);
     write_queues(&json, view);
     write_gateways(&json, view);
+    write_archive(&json, view);
     write_history(&json, view);
     write_story(&json, view->story);
     json_text_close(&json, '}');

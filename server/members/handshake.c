@@ -16,6 +16,7 @@
 
 #include "formation.h"
 #include "join.h"
+#include "judgement.h"
 #include "membership.h"
 #include "peers.h"
 #include "promises.h"
@@ -162,8 +163,8 @@ static bool check_stranger(const struct replica *replica, const struct bus_hello
         return refuse_removed(replica, hello, refused);
     }
     return bus_message_refuse(refused, BUS_REFUSAL_NOT_A_MEMBER,
-                              "node %" PRIu64 " is not among the members of cluster %016" PRIx64 " (yet)",
-                              hello->from, replica->identity.cluster_id[0]);
+                              "node %" PRIu64 " " JUDGEMENT_NO_MEMBER " %016" PRIx64 " (yet)", hello->from,
+                              replica->identity.cluster_id[0]);
 }
 
 /* True: we are connected to this member, and another process with the same disk greeted us there. */

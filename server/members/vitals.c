@@ -3,7 +3,8 @@
  * At the end of each second, each member tells all others. Members with a bus version before 8 get nothing,
  * and say nothing. All this is for people, except for request-memory and what priorities.c adds.
  *
- * All remember when the last backup of any of them was begun. So a node that was restarted hears of it again.
+ * All remember when the last backup of any of them was begun, and what an archive has said last. So a node
+ * that was restarted hears of these again.
  *
  * The seconds of two members do not begin at the same time. Each message is counted for the second of ours in
  * which more than half of its own lies; the next one for the next, even if it comes a little early or late.
@@ -36,6 +37,8 @@ static void fill_state(const struct replica *replica, struct bus_vitals *own)
     own->http = replica->options.http;
     own->wall_clock_ms = replica->wall_clock_ms;
     own->last_backup_ms = replica->statistics->last_backup_ms;
+    own->archive_heard_ms = replica->statistics->archive.heard_ms;
+    own->archive_complete_ms = replica->statistics->archive.complete_ms;
     own->disk_free_bytes = space.disk_free_bytes;
     own->is_damaged = replica->is_damaged;
     if (replica->map != NULL) {
@@ -178,6 +181,17 @@ static void show(const struct bus_vitals *vitals, struct node_view_vitals *shown
     (void)snprintf(shown->warnings, sizeof shown->warnings, "%s", vitals->warnings);
 }
 
+/* The later word counts, unless a wrong clock has put it in the future. */
+static void hear_of_archive(struct replica *replica, const struct bus_vitals *vitals)
+{
+    struct archive_state *archive = &replica->statistics->archive;
+    const uint64_t latest_ms = replica->wall_clock_ms + HISTORY_SECOND_MS;
+    if (vitals->archive_heard_ms != 0 && vitals->archive_heard_ms <= latest_ms &&
+        (vitals->archive_heard_ms > archive->heard_ms || archive->heard_ms > latest_ms)) {
+        *archive = (struct archive_state){vitals->archive_heard_ms, vitals->archive_complete_ms};
+    }
+}
+
 void vitals_on_message(struct replica *replica, uint64_t node_id, const struct bus_vitals *vitals)
 {
     struct peer *peer = peers_find(replica, node_id);
@@ -192,6 +206,7 @@ void vitals_on_message(struct replica *replica, uint64_t node_id, const struct b
     if (vitals->last_backup_ms > *last_backup_ms && vitals->last_backup_ms <= replica->wall_clock_ms) {
         *last_backup_ms = vitals->last_backup_ms; /* a wrong clock may say that it was in the future */
     }
+    hear_of_archive(replica, vitals);
     const uint64_t commit = raft_get_commit(replica->raft);
     show(vitals, &peer->vitals.said);
     peer->vitals.said.lag_entries = commit > vitals->applied_index ? commit - vitals->applied_index : 0;

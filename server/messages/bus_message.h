@@ -257,6 +257,7 @@ struct bus_vitals {
         uint64_t bytes;    /* above which it refuses writes; 0: no limit */
         uint64_t settings; /* how often shared settings had changed, plus 1; 0: it does not say */
     } maxmemory;
+    uint64_t archive_heard_ms, archive_complete_ms; /* see archive_state.h */
 };
 
 /* Tells one state of the users from any other: server/entries/users_mark.h. 0, 0: nobody has changed them. */

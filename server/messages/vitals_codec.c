@@ -5,7 +5,8 @@
  *   | u8 damaged (0, 1) | answers to reads | answers to writes
  *   | u8 warnings bytes | warnings
  *   | u32 priority | u8 voters in touch | u64 fit | u64 chosen term
- *   | u64 request-memory | u64 maxmemory | u64 changes of shared settings | what later versions add
+ *   | u64 request-memory | u64 maxmemory | u64 changes of shared settings
+ *   | u64 when an archive was heard | u64 until when it is complete | what later versions add
  *
  * Answers are: u64 a second | u8 classes | { u8 class | u32 count }*, by class, without those that are 0.
  *
@@ -66,6 +67,8 @@ void vitals_codec_encode(struct byte_buffer *out, const struct bus_vitals *vital
         put_number(out, vitals->request_bytes_max, 8);
         put_number(out, vitals->maxmemory.bytes, 8);
         put_number(out, vitals->maxmemory.settings, 8);
+        put_number(out, vitals->archive_heard_ms, 8);
+        put_number(out, vitals->archive_complete_ms, 8);
     }
 }
 
@@ -120,6 +123,8 @@ bool vitals_codec_decode(struct cursor *cursor, struct bus_vitals *vitals)
         vitals->request_bytes_max = take_number(cursor, 8);
         vitals->maxmemory.bytes = take_number(cursor, 8);
         vitals->maxmemory.settings = take_number(cursor, 8);
+        vitals->archive_heard_ms = take_number(cursor, 8);
+        vitals->archive_complete_ms = take_number(cursor, 8);
     }
     cursor->left = 0; /* words of a later version */
     return !cursor->failed;

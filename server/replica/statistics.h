@@ -18,7 +18,7 @@ struct statistics {
         snapshots_installed_total, snapshots_sent_total, snapshots_failed_total;
     uint64_t backups_total, backups_failed_total;
     uint64_t last_backup_ms; /* Unix time at which any member's last whole backup was begun; 0: not known */
-    uint64_t archived_ms; /* Unix time up to which an archive that asks this node has all writes; 0: none */
+    struct archive_state archive;
     uint64_t memory_peak_bytes;  /* the most that was shown */
     uint64_t memory_released_ms; /* by MEMORY PURGE */
     /* Without those that only the runtime knows. */

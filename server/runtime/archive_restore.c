@@ -4,6 +4,7 @@
  */
 #include "archive_restore.h"
 
+#include "archive_clock.h"
 #include "log_replay.h"
 #include "minimum.h"
 #include "process_memory.h"
@@ -19,10 +20,19 @@ enum { PROGRESS_LINE_SECONDS = 5 };
 
 /* ---- the plan ------------------------------------------------------------------------------------ */
 
-/* Since when the cluster has been as the backup shows it. A cluster without a write has no time yet. */
-static uint64_t moment_of(const struct backup_summary *backup)
+/* The nodes' clock may have been behind. So a backup that the archive has asked for too late is taken only if
+ * the log does not lead there. */
+static uint32_t prefer_earlier(const struct archive_restore *restore, uint32_t at)
 {
-    return backup->log_time_ms != 0 ? backup->log_time_ms : backup->head.created_ms;
+    const struct archive_backup *backups = restore->files.backups;
+    uint32_t begin, end;
+    while (at > 0 && backups[at].asked_ms > restore->until_ms &&
+           backup_moment_ms(&backups[at - 1].summary) <= restore->until_ms &&
+           archive_directory_follow(&restore->files, backups[at - 1].summary.applied_index, &begin, &end) >=
+               backups[at].summary.applied_index) {
+        at--;
+    }
+    return at;
 }
 
 static enum storage_status choose_backup(struct archive_restore *restore, struct storage_error *error)
@@ -37,15 +47,16 @@ static enum storage_status choose_backup(struct archive_restore *restore, struct
     }
     for (uint32_t i = files->backups_count; i-- > 0;) {
         const struct backup_summary *summary = &files->backups[i].summary;
-        if (summary->applied_index < restore->before_index && moment_of(summary) <= restore->until_ms) {
-            restore->backup = &files->backups[i];
+        if (summary->applied_index < restore->before_index &&
+            backup_moment_ms(summary) <= restore->until_ms) {
+            restore->backup = &files->backups[prefer_earlier(restore, i)];
             return STORAGE_OK;
         }
     }
     return storage_fail(error, STORAGE_INCOMPATIBLE,
                         "the archive begins later: its oldest backup is of entry %" PRIu64 ", at %s",
                         files->backups[0].summary.applied_index,
-                        time_text_milliseconds(moment_of(&files->backups[0].summary), when));
+                        time_text_milliseconds(backup_moment_ms(&files->backups[0].summary), when));
 }
 
 /* The time of the last write in the log files from `begin` to before `end`. UINT64_MAX: a file cannot be
@@ -64,7 +75,7 @@ static uint64_t find_last_time(const struct archive_restore *restore, uint32_t b
         }
         archive_log_deinit(&log);
     }
-    return max_u64(time_ms, moment_of(&restore->backup->summary));
+    return max_u64(time_ms, backup_moment_ms(&restore->backup->summary));
 }
 
 /* The first entry after `last` at which the archive goes on; 0: it ends there. */
@@ -111,8 +122,15 @@ static enum storage_status check_reach(const struct archive_restore *restore, st
 enum storage_status archive_restore_plan(struct archive_restore *restore, struct storage_error *error)
 {
     enum storage_status status = archive_directory_list(&restore->files, restore->directory, stderr, error);
+    archive_directory_tell_of_earlier(&restore->files, stderr);
+    if (status == STORAGE_OK) {
+        status = archive_directory_check_cluster(&restore->files, error);
+    }
     if (status == STORAGE_OK) {
         status = choose_backup(restore, error);
+    }
+    if (status == STORAGE_OK && restore->until_ms != UINT64_MAX) {
+        status = archive_clock_check(&restore->files, restore->backup, restore->until_ms, error);
     }
     return status == STORAGE_OK ? check_reach(restore, error) : status;
 }
@@ -173,11 +191,8 @@ static enum storage_status apply_file(struct replay_run *run, const struct archi
 {
     struct archive_log log = {0};
     struct storage_error inner = {{0}};
-    enum storage_status status = archive_log_read(&log, name, &inner);
-    if (status == STORAGE_OK &&
-        memcmp(log.cluster_id, run->restore->backup->summary.head.cluster_id, sizeof log.cluster_id) != 0) {
-        status = storage_fail(&inner, STORAGE_CORRUPT, "%s is of another cluster", name->path);
-    }
+    enum storage_status status =
+        archive_log_read_of(&log, name, run->restore->backup->summary.head.cluster_id, &inner);
     if (status != STORAGE_OK) {
         (void)storage_fail(error, status, "%s. --before %" PRIu64 " restores all up to there", inner.text,
                            run->next);
@@ -231,7 +246,7 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
     struct replay_run run = {.restore = restore, .next = summary->applied_index + 1, .shown = time(NULL)};
     struct map *map = NULL;
     restore->has_begun = true;
-    restore->time_ms = moment_of(summary);
+    restore->time_ms = backup_moment_ms(summary);
     enum storage_status status = map_open(&options, &map, error);
     if (status == STORAGE_OK) {
         status = log_replay_create(map, &run.replay, error);
@@ -243,6 +258,7 @@ enum storage_status archive_restore_go_on(void *context, const char *map_directo
         backup_summarize(map_get_meta(map), summary);
         summary->key_count = map_all_keys(map);
         summary->digest = map_digest(map);
+        summary->has_had_feeds = map_get_row(map, MAP_ROW_FEEDS).size > 0;
     }
     log_replay_destroy(run.replay);
     return status;

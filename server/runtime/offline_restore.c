@@ -106,6 +106,10 @@ static void say_restored(const char *source, const struct archive_restore *archi
                  "\n",
                  summary->key_count, summary->digest, identity->node_id, identity->cluster_id[0],
                  identity->cluster_id[1]);
+    if (summary->has_had_feeds) {
+        (void)puts(
+            "feeds     their consumer groups cannot tell that later changes are taken back: start them over");
+    }
 }
 
 /* `archive->backup` is NULL if the source is a backup itself. */
@@ -201,7 +205,10 @@ static bool take_moment(int *arguments_count, char **arguments, struct archive_r
     if (until != NULL && before != NULL) {
         problem = "--until and --before each name the moment: use one of them";
     } else if (until != NULL && !time_text_read(until, &archive->until_ms)) {
-        problem = "--until needs a time such as 2026-12-28T17:42:38Z or '2026-12-28 18:42 +01:00'";
+        problem = "--until needs a time such as 2026-12-28T17:42:38Z or '2026-12-28 18:42 +01:00', Unix "
+                  "seconds, or the "
+                  "output of date. Give an offset for another zone than this machine's, and for the hour "
+                  "that summer time repeats";
     } else if (before != NULL &&
                (!number_parse_int64((const uint8_t *)before, strlen(before), &index) || index < 1)) {
         problem = "--before needs the number of an entry, as kvcli archive --find shows it";

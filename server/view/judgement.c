@@ -152,7 +152,12 @@ static void judge_presence(struct judgement *judgement, const struct node_view *
     if (votes_reaches(member) || (view->formed && is_kind(member, "none"))) {
         return;
     }
-    if (!view->formed) {
+    if (!view->formed && strstr(reason, JUDGEMENT_NO_MEMBER) != NULL) {
+        advise(complain(judgement, true, "join-needed", id,
+                        "Node %" PRIu64 " runs, and has a cluster without this node.", id),
+               "Start this node with the setting join %s:%u, in place of cluster.", member->bus_host,
+               member->bus_port);
+    } else if (!view->formed) {
         advise(complain(judgement, false, "node-awaited", id, "Node %" PRIu64 " is not there yet%s%s.", id,
                         colon, reason),
                "Start node %" PRIu64 ". All members have to be there once.", id);
@@ -276,6 +281,30 @@ static void judge_writes(struct judgement *judgement, const struct node_view *vi
     }
 }
 
+/* It may have been stopped for good, so it changes nothing of the state. */
+static void judge_archive(struct judgement *judgement, const struct node_view *view)
+{
+    const struct archive_state archive = view->archive;
+    const uint64_t now_ms = view->wall_clock_ms;
+    struct judgement_problem *problem = NULL;
+    if (!archive_is_known(archive, now_ms)) {
+        return;
+    }
+    if (archive_has_stopped(archive, now_ms)) {
+        problem = complain(judgement, false, "archive-stopped", 0,
+                           "The archive has stopped: new writes cannot be restored.");
+    } else if (archive.complete_ms == 0) {
+        problem = complain(judgement, false, "archive-incomplete", 0,
+                           "The archive cannot be restored now. It may be making a backup.");
+    } else if (archive_age_ms(archive.complete_ms, now_ms) >= ARCHIVE_BEHIND_MS) {
+        problem =
+            complain(judgement, false, "archive-behind", 0, "The archive is more than five minutes behind.");
+    }
+    if (problem != NULL) {
+        advise(problem, "Look at the output of kvcli archive, and at its disk.");
+    }
+}
+
 static bool has_name(const char *names, const char *name)
 {
     const size_t size = strlen(name);
@@ -317,6 +346,12 @@ static void judge_settings(struct judgement *judgement, const struct node_view *
 
 /* ---- the whole ----------------------------------------------------------------------------------- */
 
+/* Then it is the first problem. */
+static bool needs_to_join(const struct judgement *judgement)
+{
+    return judgement->problems_count > 0 && strcmp(judgement->problems[0].code, "join-needed") == 0;
+}
+
 static void summarize(struct judgement *judgement, const struct node_view *view)
 {
     uint32_t members = 0, reached = 0;
@@ -328,7 +363,7 @@ static void summarize(struct judgement *judgement, const struct node_view *view)
     char *to = judgement->summary;
     const size_t room = sizeof judgement->summary;
     const struct judgement_problem *worst = &judgement->problems[0];
-    if (judgement->state == JUDGEMENT_FORMING && members > 1) {
+    if (judgement->state == JUDGEMENT_FORMING && members > 1 && !needs_to_join(judgement)) {
         (void)snprintf(to, room, "The cluster is being formed: %" PRIu32 " of %" PRIu32 " nodes are there.",
                        reached, members);
     } else if (judgement->state == JUDGEMENT_FORMING) {
@@ -366,6 +401,7 @@ void judgement_make(struct judgement *judgement, const struct node_view *view)
                                                             : JUDGEMENT_WARNING;
     judgement->advice = judgement->problems_count == 0 ? "" : judgement->problems[0].advice;
     summarize(judgement, view);
+    judge_archive(judgement, view);
     judge_settings(judgement, view);
     if ((view->write_obstacles & WRITES_PAUSED) != 0) { /* somebody wants that, so it is no trouble */
         (void)complain(judgement, false, "paused", 0,

@@ -18,6 +18,9 @@ enum {
     JUDGEMENT_CLOCK_SKEW_MS_MAX = 1000,
 };
 
+/* With these words a member refuses a node that it does not know. */
+#define JUDGEMENT_NO_MEMBER "is not among the members of cluster"
+
 enum judgement_state {
     JUDGEMENT_OK,       /* settings may be warned of */
     JUDGEMENT_WARNING,  /* all clients are served, but somebody has to do something */

@@ -3,6 +3,7 @@
 #ifndef NODE_VIEW_H
 #define NODE_VIEW_H
 
+#include "archive_state.h"
 #include "client_info.h"
 #include "import_state.h"
 #include "resp_parser.h"
@@ -306,7 +307,7 @@ struct node_view {
     bool checkpoint_lacks_space; /* the last one did not fit on the disk */
     uint64_t backups_total, backups_failed_total;
     uint64_t last_backup_ms; /* Unix time at which any member's last whole backup was begun; 0: not known */
-    uint64_t archived_ms; /* Unix time up to which an archive that asks this node has all writes; 0: none */
+    struct archive_state archive;
 
     uint64_t membership_index; /* of the entry that set the members; 0: those that formed the cluster */
     const char

@@ -14,6 +14,7 @@
 
 #define LOG_NAMES     "log-+([0-9])-+([0-9]).kvdlog"
 #define BACKUP_NAMES  "backup-+([0-9])T+([0-9])Z.kvd"
+#define EARLIER_NAMES "until-+([0-9])T+([0-9])Z"
 #define TIME_IN_NAMES "%Y%m%dT%H%M%SZ"
 
 struct listing {
@@ -26,14 +27,19 @@ char *archive_log_path(const char *directory, uint64_t first, uint64_t last)
     return allocate_format("%s/log-%012" PRIu64 "-%012" PRIu64 ".kvdlog", directory, first, last);
 }
 
-char *archive_backup_path(const char *directory, uint64_t time_ms)
+static char *path_with_time(const char *directory, const char *before, uint64_t time_ms, const char *after)
 {
     const time_t seconds = (time_t)(time_ms / 1000);
     struct tm parts = {0};
     char when[32] = "";
     (void)gmtime_r(&seconds, &parts);
     (void)strftime(when, sizeof when, TIME_IN_NAMES, &parts);
-    return allocate_format("%s/backup-%s.kvd", directory, when);
+    return allocate_format("%s/%s%s%s", directory, before, when, after);
+}
+
+char *archive_backup_path(const char *directory, uint64_t time_ms)
+{
+    return path_with_time(directory, "backup-", time_ms, ".kvd");
 }
 
 static bool is_named(const char *name, const char *pattern)
@@ -79,11 +85,19 @@ static enum storage_status add_file(void *context, const char *path, const char 
                                     struct storage_error *error)
 {
     const struct listing *listing = context;
-    (void)error;
+    struct archive_directory *archive = listing->archive;
     if (is_named(name, LOG_NAMES)) {
-        add_log(listing->archive, path, name);
+        add_log(archive, path, name);
     } else if (is_named(name, BACKUP_NAMES)) {
         add_backup(listing, path, name);
+    } else if (is_named(name, EARLIER_NAMES) &&
+               (archive->earlier == NULL || strcmp(path, archive->earlier) > 0)) {
+        free(archive->earlier);
+        archive->earlier = allocate_format("%s", path);
+    } else if (is_named(name, EARLIER_NAMES ".part")) {
+        return storage_fail(error, STORAGE_CORRUPT,
+                            "files were being moved to %s. Start kvcli archive again, or move them back",
+                            path);
     }
     return STORAGE_OK;
 }
@@ -129,6 +143,7 @@ void archive_directory_deinit(struct archive_directory *archive)
     for (uint32_t i = 0; i < archive->backups_count; i++) {
         free(archive->backups[i].path);
     }
+    free(archive->earlier);
     free(archive->logs);
     free(archive->backups);
     *archive = (struct archive_directory){0};
@@ -149,10 +164,99 @@ uint64_t archive_directory_follow(const struct archive_directory *archive, uint6
     return index;
 }
 
-static enum storage_status remove_unfinished(void *context, const char *path, const char *name,
-                                             struct storage_error *error)
+const struct archive_backup *archive_directory_find_stranger(const struct archive_directory *archive,
+                                                             const uint64_t cluster_id[2])
 {
-    (void)context;
+    for (uint32_t i = 0; i < archive->backups_count; i++) {
+        const struct backup_head *head = &archive->backups[i].summary.head;
+        if (memcmp(head->cluster_id, cluster_id, sizeof head->cluster_id) != 0) {
+            return &archive->backups[i];
+        }
+    }
+    return NULL;
+}
+
+enum storage_status archive_directory_check_cluster(const struct archive_directory *archive,
+                                                    struct storage_error *error)
+{
+    const struct archive_backup *other =
+        archive->backups_count == 0
+            ? NULL
+            : archive_directory_find_stranger(archive, archive->backups[0].summary.head.cluster_id);
+    return other == NULL
+               ? STORAGE_OK
+               : storage_fail(error, STORAGE_CORRUPT, "%s and %s are of different clusters: move one away",
+                              archive->backups[0].path, other->path);
+}
+
+void archive_directory_tell_of_earlier(const struct archive_directory *archive, FILE *to)
+{
+    if (archive->earlier != NULL) {
+        (void)fprintf(to,
+                      "note: the cluster was restored or put back. What came before is in the archive %s\n",
+                      archive->earlier);
+    }
+}
+
+/* ---- changing it --------------------------------------------------------------------------------- */
+
+static enum storage_status move_file(void *context, const char *path, const char *name,
+                                     struct storage_error *error)
+{
+    if (!is_named(name, LOG_NAMES) && !is_named(name, BACKUP_NAMES)) {
+        return STORAGE_OK;
+    }
+    char *target = allocate_format("%s/%s", (const char *)context, name);
+    const enum storage_status status =
+        rename(path, target) == 0 ? STORAGE_OK : storage_fail_errno(error, path, "move the file");
+    free(target);
+    return status;
+}
+
+/* The directory `unfinished` loses its ".part" when all files are in it. */
+static enum storage_status finish_move(const char *path, const char *unfinished, struct storage_error *error)
+{
+    char *from = allocate_format("%s", unfinished);
+    char *to = allocate_format("%.*s", (int)(strlen(unfinished) - strlen(".part")), unfinished);
+    enum storage_status status = storage_visit_directory(path, move_file, from, error);
+    if (status == STORAGE_OK) {
+        status = storage_sync_directory(from, error);
+    }
+    if (status == STORAGE_OK) {
+        status = storage_sync_directory(path, error);
+    }
+    if (status == STORAGE_OK) {
+        status = rename(from, to) == 0 ? storage_sync_directory(path, error)
+                                       : storage_fail_errno(error, from, "rename the directory");
+    }
+    free(from);
+    free(to);
+    return status;
+}
+
+enum storage_status archive_directory_set_aside(const char *path, uint64_t time_ms,
+                                                struct storage_error *error)
+{
+    for (bool is_taken = true; is_taken; time_ms += is_taken ? 1000 : 0) {
+        char *name = path_with_time(path, "until-", time_ms, "");
+        is_taken = access(name, F_OK) == 0;
+        free(name);
+    }
+    char *unfinished = path_with_time(path, "until-", time_ms, ".part");
+    enum storage_status status = storage_create_directory(unfinished, error);
+    if (status == STORAGE_OK) {
+        status = finish_move(path, unfinished, error);
+    }
+    free(unfinished);
+    return status;
+}
+
+static enum storage_status clean_file(void *context, const char *path, const char *name,
+                                      struct storage_error *error)
+{
+    if (is_named(name, EARLIER_NAMES ".part")) {
+        return finish_move(context, path, error);
+    }
     const bool is_unfinished = is_named(name, LOG_NAMES ".part") || is_named(name, BACKUP_NAMES ".part");
     return !is_unfinished || unlink(path) == 0 ? STORAGE_OK
                                                : storage_fail_errno(error, path, "remove the file");
@@ -160,5 +264,8 @@ static enum storage_status remove_unfinished(void *context, const char *path, co
 
 enum storage_status archive_directory_clean(const char *path, struct storage_error *error)
 {
-    return storage_visit_directory(path, remove_unfinished, NULL, error);
+    char *directory = allocate_format("%s", path);
+    const enum storage_status status = storage_visit_directory(path, clean_file, directory, error);
+    free(directory);
+    return status;
 }

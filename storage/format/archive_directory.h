@@ -2,6 +2,7 @@
  *
  *   backup-20261228T174238Z.kvd              a backup (backup_form.h), named by when it was asked for
  *   log-000000000101-000000000250.kvdlog     the entries from 101 to 250 (archive_log.h)
+ *   until-20261228T180000Z/                  the archive of the cluster before it was restored
  *
  * A file has ".part" behind its name until it is durable, and never changes afterwards. There is no index:
  * the names, and the heads of the backups, say all. Other files in the directory are left alone.
@@ -30,6 +31,7 @@ struct archive_directory {
     uint32_t logs_count, logs_capacity;
     struct archive_backup *backups; /* by their position, then by their time */
     uint32_t backups_count, backups_capacity;
+    char *earlier;                /* the latest of the "until" directories; NULL: there is none */
     enum storage_status left_out; /* why a backup is not among them; STORAGE_OK: all are */
 };
 
@@ -43,7 +45,19 @@ void archive_directory_deinit(struct archive_directory *archive);
 uint64_t archive_directory_follow(const struct archive_directory *archive, uint64_t index, uint32_t *begin,
                                   uint32_t *end);
 
-/* Removes the files that a killed writer has left unfinished. */
+/* A backup of another cluster than this one. NULL: there is none. */
+const struct archive_backup *archive_directory_find_stranger(const struct archive_directory *archive,
+                                                             const uint64_t cluster_id[2]);
+/* STORAGE_CORRUPT: its backups are of several clusters. */
+enum storage_status archive_directory_check_cluster(const struct archive_directory *archive,
+                                                    struct storage_error *error) STORAGE_MUST_CHECK;
+/* A line for people, if there is an "until" directory. */
+void archive_directory_tell_of_earlier(const struct archive_directory *archive, FILE *to);
+
+/* Moves all backups and log files into a new "until" directory. */
+enum storage_status archive_directory_set_aside(const char *path, uint64_t time_ms,
+                                                struct storage_error *error) STORAGE_MUST_CHECK;
+/* After a writer was killed: removes its unfinished files, and finishes a move. */
 enum storage_status archive_directory_clean(const char *path, struct storage_error *error) STORAGE_MUST_CHECK;
 
 /* The caller frees these. */

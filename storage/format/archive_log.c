@@ -178,3 +178,12 @@ enum storage_status archive_log_read(struct archive_log *log, const struct archi
     rewind_entries(log);
     return STORAGE_OK;
 }
+
+enum storage_status archive_log_read_of(struct archive_log *log, const struct archive_log_name *name,
+                                        const uint64_t cluster_id[2], struct storage_error *error)
+{
+    const enum storage_status status = archive_log_read(log, name, error);
+    return status == STORAGE_OK && memcmp(log->cluster_id, cluster_id, sizeof log->cluster_id) != 0
+               ? storage_fail(error, STORAGE_CORRUPT, "%s is of another cluster", name->path)
+               : status;
+}

@@ -44,6 +44,10 @@ enum storage_status archive_log_write(struct archive_log *log, const char *direc
  * STORAGE_FAILED. Each error names the file. */
 enum storage_status archive_log_read(struct archive_log *log, const struct archive_log_name *name,
                                      struct storage_error *error) STORAGE_MUST_CHECK;
+/* The same. It must be of this cluster. */
+enum storage_status archive_log_read_of(struct archive_log *log, const struct archive_log_name *name,
+                                        const uint64_t cluster_id[2],
+                                        struct storage_error *error) STORAGE_MUST_CHECK;
 /* False: all were read. */
 bool archive_log_next(struct archive_log *log, struct archive_entry *entry);
 

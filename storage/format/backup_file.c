@@ -7,6 +7,7 @@
 #include "minimum.h"
 #include "storage_error.h"
 #include "storage_file.h"
+#include "storage_hash.h"
 
 #include <assert.h>
 #include <errno.h>
@@ -169,6 +170,11 @@ static enum storage_status backup_verify_chunk(void *context, const uint8_t *chu
     return map_stream_add(context, chunk, size, error);
 }
 
+uint64_t backup_origin_of(const struct map_meta *meta)
+{
+    return storage_hash_chain(meta->hash_seed, "origin", strlen("origin"));
+}
+
 void backup_summarize(const struct map_meta *meta, struct backup_summary *summary)
 {
     summary->applied_index = meta->applied_index;
@@ -176,6 +182,8 @@ void backup_summarize(const struct map_meta *meta, struct backup_summary *summar
     summary->log_time_ms = meta->log_time_ms + (uint64_t)meta->clock_offset_ms; /* for people: Unix time */
     summary->key_count = meta->key_count;
     summary->digest = meta->digest;
+    summary->origin = backup_origin_of(meta);
+    summary->has_had_feeds = false;
 }
 
 enum storage_status backup_file_verify(const char *path, backup_progress *progress, void *progress_context,

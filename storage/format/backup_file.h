@@ -46,7 +46,17 @@ struct backup_summary {
     uint64_t log_time_ms;
     uint64_t key_count;
     uint64_t digest;
+    uint64_t origin;
+    bool has_had_feeds; /* only a restore finds that out */
 };
+/* Since when the cluster has been as the backup shows it. A cluster without a write has no time yet. */
+static inline uint64_t backup_moment_ms(const struct backup_summary *backup)
+{
+    return backup->log_time_ms != 0 ? backup->log_time_ms : backup->head.created_ms;
+}
+
+/* The same for a cluster and all that were restored from it, and for no other. */
+uint64_t backup_origin_of(const struct map_meta *meta);
 /* Fills all but the head. */
 void backup_summarize(const struct map_meta *meta, struct backup_summary *summary);
 

@@ -43,13 +43,36 @@ void backup_encode_trailer(uint8_t bytes[BACKUP_TRAILER_BYTES], const uint8_t he
     storage_record_seal(bytes, BACKUP_END_NAME, BACKUP_FORM, TRAILER_BODY_BYTES);
 }
 
+/* What people give by mistake. */
+static const char *advise_about(const uint8_t bytes[BACKUP_HEAD_BYTES])
+{
+    static const char *const KNOWN[][2] = {
+        {"\x1f\x8b", "it is compressed. Pipe it through gzip -dc, and give - as the file"},
+        {"\x28\xb5\x2f\xfd", "it is compressed. Pipe it through zstd -dc, and give - as the file"},
+        {"\xfd\x37zXZ", "it is compressed. Pipe it through xz -dc, and give - as the file"},
+        {"BZh", "it is compressed. Pipe it through bzip2 -dc, and give - as the file"},
+        {"\x04\x22\x4d\x18", "it is compressed. Pipe it through lz4 -dc, and give - as the file"},
+        {"PK\x03\x04", "it is a ZIP file. Unpack it first"},
+        {"age-encryption", "it is encrypted. Pipe it through age -d, and give - as the file"},
+        {"-----BEGIN ", "it is encrypted. Decrypt it into a pipe, and give - as the file"},
+        {"kvdlogs\n", "it is a log file of an archive. Give the archive's directory"},
+        {"REDIS", "it is an RDB file of Redis, which kvcli import reads"},
+    };
+    for (size_t i = 0; i < sizeof KNOWN / sizeof *KNOWN; i++) {
+        if (memcmp(bytes, KNOWN[i][0], strlen(KNOWN[i][0])) == 0) {
+            return KNOWN[i][1];
+        }
+    }
+    return "not a backup of kvd";
+}
+
 enum storage_status backup_decode_head(const uint8_t bytes[BACKUP_HEAD_BYTES], const char *path,
                                        struct backup_head *head, struct storage_error *error)
 {
     const uint8_t *body = NULL;
     size_t body_size = 0;
     if (memcmp(bytes, BACKUP_MAGIC, MAGIC_BYTES) != 0) {
-        return storage_fail(error, STORAGE_INCOMPATIBLE, "%s: not a backup of kvd", path);
+        return storage_fail(error, STORAGE_INCOMPATIBLE, "%s: %s", path, advise_about(bytes));
     }
     enum storage_status status =
         storage_record_open(bytes + MAGIC_BYTES, BACKUP_HEAD_BYTES - MAGIC_BYTES, path, BACKUP_HEAD_NAME,

@@ -30,7 +30,11 @@ struct backup_end {
     uint64_t checksum; /* of the last chunk */
 };
 
-enum { BACKUP_HEAD_BYTES = 56, BACKUP_TRAILER_BYTES = 40 };
+enum {
+    BACKUP_HEAD_BYTES = 56,
+    BACKUP_TRAILER_BYTES = 40,
+    BACKUP_VERSION_KNOWN = 10, /* the latest cluster version that has added something to a backup */
+};
 
 void backup_encode_head(uint8_t bytes[BACKUP_HEAD_BYTES], const struct backup_head *head);
 void backup_encode_trailer(uint8_t bytes[BACKUP_TRAILER_BYTES], const uint8_t head[BACKUP_HEAD_BYTES],

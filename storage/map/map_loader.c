@@ -183,6 +183,13 @@ enum storage_status map_loader_add(struct map_loader *loader, const uint8_t *chu
     return map_stream_add(loader->stream, chunk, size, error);
 }
 
+bool map_loader_has_row(const struct map_loader *loader, enum map_row_kind kind)
+{
+    size_t size = 0;
+    (void)map_stream_get_row(loader->stream, kind, &size);
+    return size > 0;
+}
+
 const struct map_meta *map_loader_get_meta(const struct map_loader *loader)
 {
     return map_stream_get_meta(loader->stream);

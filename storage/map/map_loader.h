@@ -46,6 +46,7 @@ enum storage_status map_loader_add(struct map_loader *loader, const uint8_t *chu
 /* What the map will have: valid from the first chunk on, NULL before. The caller may refuse it: one that is
  * older than what it has, or whose rules it does not know. */
 const struct map_meta *map_loader_get_meta(const struct map_loader *loader);
+bool map_loader_has_row(const struct map_loader *loader, enum map_row_kind kind);
 /* Keys so far. */
 uint64_t map_loader_keys_count(const struct map_loader *loader);
 /* The last chunk has come: now it is to be finished. */

@@ -118,7 +118,11 @@ def test_an_outage_behind_a_gateway_fails_no_job(name, scratch):
             run.finish()
             run.work_until(time.monotonic() + 2)
         print("\n%s through %d outages, %d retries taken over: %s" % (name, len(outages_s), gateway.metric("taken_over_total"), run))
-        assert (run.lost(), run.twice(), run.ends()) == (set(), set(), 0)
+        assert (run.lost(), run.ends()) == (set(), 0)
+        # In a long outage, Celery returns the jobs that it could not acknowledge, and BullMQ's locks expire. So they do with Redis.
+        assert len(run.twice()) <= library.at_once * sum(seconds > 10 for seconds in outages_s)
+        with gateway.connect() as client:
+            assert client.command("EXISTS", "retry", "dead", *client.command("KEYS", "bull:*:failed"), *client.command("KEYS", "rq:failed:*")) == 0
         assert gateway.metric("unknown_total") == gateway.metric("refused_total") == 0
 
 

@@ -5,9 +5,12 @@ import json
 import os
 import random
 import re
+import shutil
 import signal
+import subprocess
 import threading
 
+from http_port import ask
 from kvcli import OK, Started, kvcli
 from kvd_cluster import run_kvd, wait_until
 from workload import FollowingClient, Workload
@@ -65,6 +68,49 @@ def position(result):
 def state(node):
     status = node.status()
     return status["applied_index"], status["digest"]
+
+
+def archived_until(node):
+    return float(re.search(r"^kvd_archive_timestamp_seconds (.*)$", ask(node, "/metrics").text, re.MULTILINE)[1])
+
+
+def write(cluster, *command):
+    """The state after it."""
+    leader = cluster.wait_for_leader()
+    leader.command(*command)
+    return state(leader)
+
+
+def while_stopped(cluster, change):
+    """Calls change(node) for each node."""
+    for node in cluster.nodes:
+        node.terminate()
+        node.wait_exit()
+    results = [change(node) for node in cluster.nodes]
+    cluster.restart_all()
+    cluster.wait_for_leader()
+    return results
+
+
+def copy_data(source, target):
+    shutil.rmtree(target, ignore_errors=True)
+    os.makedirs(os.path.dirname(target), exist_ok=True)
+    subprocess.run(["cp", "-a", "--sparse=always", source, target], check=True)
+
+
+def take_snapshot(cluster, directory):
+    while_stopped(cluster, lambda node: copy_data(node.directory, directory / str(node.id)))
+
+
+def put_back(cluster, directory):
+    while_stopped(cluster, lambda node: copy_data(directory / str(node.id), node.directory))
+
+
+def restore_in_place(cluster, source):
+    """Of a cluster of one node. Returns what the restore has said."""
+    [result] = while_stopped(cluster, lambda node: shutil.rmtree(node.directory) or restore(source, node.directory))
+    assert result.returncode == 0, result
+    return result
 
 
 SCRIPT = "redis.call('HINCRBY', KEYS[1], 'runs', 1) redis.call('SPOP', KEYS[2]) return redis.call('XADD', KEYS[3], '*', 'f', ARGV[1])"

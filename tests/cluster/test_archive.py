@@ -10,26 +10,15 @@ from datetime import datetime, timedelta, timezone
 import pytest
 
 import earlier
-from archives import Archive, MixedLoad, files, find, position, restore, span, state
+from archives import Archive, MixedLoad, archived_until, files, find, position, restore, span, state, write
 from gateways import Gateway
 from growing import Growing
-from http_port import ask, open_http_ports
+from http_port import open_http_ports
 from kvcli import DENIED, OK, SERVER_ERROR, USAGE, kvcli
 from kvd_cluster import EXIT_CORRUPT, EXIT_START, EXIT_USAGE, STEADY, Cluster, kvd_binary, resident_bytes, runs_under_sanitizer, wait_until
 from test_expiry import Clock
 from test_snapshot import SHORT_LOG, fill
 from test_upgrade import pretender, restart_with
-
-
-def archived_until(node):
-    return float(re.search(r"^kvd_archive_timestamp_seconds (.*)$", ask(node, "/metrics").text, re.MULTILINE)[1])
-
-
-def write(cluster, *command):
-    """The state after it."""
-    leader = cluster.wait_for_leader()
-    leader.command(*command)
-    return state(leader)
 
 
 @pytest.mark.tls
@@ -63,7 +52,6 @@ def test_a_flushall_is_undone_after_three_failovers(tmp_path):
                 archive.wait_for_entry(state(leader)[0])
                 archive.stop()
         old_id = leader.status()["cluster_id"]
-    assert len(files(directory, "backup")) == 1
     found, = find(directory)
     assert found["command"] == "FLUSHALL" and found["entry"] > states[-1][0]
     for index, digest in states:
@@ -80,8 +68,10 @@ def test_a_flushall_is_undone_after_three_failovers(tmp_path):
         restored.wait_for_voters(1, 2)
         assert node.command("INCR", "counter") == int(counter) + 1
         restored.wait_until_equal()
-        refused = kvcli([node], "archive", directory)
-        assert refused.returncode == SERVER_ERROR and "another cluster" in refused.stderr
+        with Archive([node], directory) as archive:
+            archive.wait_for(lambda: "archive: running" in kvcli([node], "status").stdout, "the archive of the restored cluster")
+            archive.stop()
+        assert position(restore(directory, tmp_path / "anew")) == state(node)
 
 
 @pytest.fixture(scope="module")

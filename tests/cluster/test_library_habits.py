@@ -75,6 +75,7 @@ def test_a_read_does_not_pass_a_write_that_came_before(connect, write):
         stale = 0
         for number in range(30):
             assert reader.command("SET", "price", "old") == "OK"
+            assert writer.command("PING") == "PONG"  # else the reader may still be first among the sockets that are ready
             writer.send_raw(b"".join(encode_command(*(number if word is None else word for word in request)) for request in write))
             time.sleep(0.0001)
             stale += reader.command("GET", "price") == b"old"

@@ -1,4 +1,5 @@
 """The page with real nodes: the leader, which served it, is killed, and the page goes on and tells the story."""
+import os
 import re
 import threading
 import time
@@ -6,6 +7,7 @@ from collections.abc import Iterator
 from typing import Any
 
 import pytest
+from archives import Archive
 from browser import Browser
 from gateways import Gateway
 from http_port import ask, login, open_http_ports
@@ -120,6 +122,12 @@ def test_who_has_logged_in_once_stays_when_the_node_dies(browser: Browser) -> No
         wait_until(lambda: browser.text("h1") == "All 3 nodes are well.", 30, "the state")
         leader.kill9()
         wait_until(lambda: f"took over from node {leader.id}" in browser.text("#story"), 30, "the story")
+
+
+def test_it_shows_the_archive(browser: Browser) -> None:
+    with Cluster(size=1, configure=open_http_ports) as cluster, Archive(cluster.nodes, os.path.join(cluster.directory, "archive")):
+        browser.get(f"http://127.0.0.1:{cluster.nodes[0].http_port}/")
+        wait_until(lambda: "s behind" in browser.text("#archive"), 20, "the archive")
 
 
 def test_it_shows_the_gateways(browser: Browser) -> None:

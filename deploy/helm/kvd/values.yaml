@@ -76,7 +76,7 @@ archive:
   keep: 7d
   backupEvery: 1d
   interval: 10s
-  directory: archive # on its volume. A restored cluster needs a new one
+  directory: archive # on its volume. Another cluster needs a new one
   user: default # needs +raft|status +raft|log +raft|backup +dbsize
   secret: "" # with that user's `password`. Empty: the secret above
   storage:

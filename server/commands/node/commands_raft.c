@@ -55,6 +55,7 @@
  *   problem_<id>       why this node could not connect to that member the last time; only while it is not
  *                      connected
  *   write_obstacles    if any, a sum: 1 above maxmemory, 2 there is no room, 4 CLIENT PAUSE; not in INFO
+ *   wall_clock_ms, archive_heard_ms, archive_complete_ms   if an archive is known; not in INFO
  *   setting_<name>     each one that can be set for all nodes; not in INFO
  *
  * One member line for each member, the leader (or the last known one) first, then by id. progress, match,
@@ -66,6 +67,7 @@
  * sorts its indexes and writes. bus_tls and bus_secret say how the connections with it are protected; empty:
  * there is none. INFO's section Raft has the same lines, with "raft_" before each key.
  */
+#include "backup_form.h"
 #include "command_text.h"
 #include "metrics.h"
 #include "minimum.h"
@@ -313,6 +315,15 @@ static void write_settings(struct byte_buffer *text, const struct node_view_sett
     }
 }
 
+static void write_archive(const struct status_writer *writer, const struct node_view *node)
+{
+    if (archive_is_known(node->archive, node->wall_clock_ms)) {
+        write_number(writer, "wall_clock_ms", node->wall_clock_ms);
+        write_number(writer, "archive_heard_ms", node->archive.heard_ms);
+        write_number(writer, "archive_complete_ms", node->archive.complete_ms);
+    }
+}
+
 static void raft_status(struct command_context *context)
 {
     struct byte_buffer text = {0};
@@ -320,6 +331,7 @@ static void raft_status(struct command_context *context)
     if (context->local.node->write_obstacles != 0) {
         command_text_append(&text, "write_obstacles:%u\n", (unsigned)context->local.node->write_obstacles);
     }
+    write_archive(&(struct status_writer){&text, "", "\n"}, context->local.node);
     write_settings(&text, &context->local.node->settings);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
@@ -407,11 +419,36 @@ static void raft_transfer(struct command_context *context)
     }
 }
 
-/* RAFT BACKUP. What follows is on the connection instead of a reply, and the connection is for nothing else
- * any more (docs/internals/design.md, "Backups"). */
+static bool take_count(const struct argument *word, int64_t *number)
+{
+    return number_parse_int64(word->bytes, word->size, number) && *number >= 0;
+}
+
+/* The cluster version that has brought its latest row; 0: an earlier one than 10. */
+static int64_t version_of_data(const struct map *map)
+{
+    _Static_assert(MAP_ROWS_COUNT == MAP_ROW_SHARED + 1, "a new row has a later version");
+    return map_get_row(map, MAP_ROW_SKIPS).size > 0 || map_get_row(map, MAP_ROW_SHARED).size > 0
+               ? BACKUP_VERSION_KNOWN
+               : 0;
+}
+
+/* RAFT BACKUP [version]. What follows is on the connection instead of a reply, and the connection is for
+ * nothing else any more (docs/internals/design.md, "Backups"). kvcli checks every byte. So it says up to
+ * which cluster version it knows the data. Those that say nothing know 9 at most. */
 static void raft_backup(struct command_context *context)
 {
-    context->local.wants_backup = true;
+    int64_t version = 0;
+    if (context->arguments_count > 3 ||
+        (context->arguments_count == 3 && !take_count(&context->arguments[2], &version))) {
+        reply_error(context->reply, "ERR syntax error");
+    } else if (context->map != NULL && version < version_of_data(context->map)) {
+        reply_error(context->reply,
+                    "ERR this kvcli is too old for the cluster's data, and can make no more backups: "
+                    "install kvcli " KVD_VERSION " or later on this machine");
+    } else {
+        context->local.wants_backup = true;
+    }
 }
 
 /* RAFT COMPACT [CANCEL]: see server/disk/compaction.c. */
@@ -428,11 +465,6 @@ static void raft_compact(struct command_context *context)
     } else {
         reply_simple(context->reply, "OK");
     }
-}
-
-static bool take_count(const struct argument *word, int64_t *number)
-{
-    return number_parse_int64(word->bytes, word->size, number) && *number >= 0;
 }
 
 /* RAFT LOG index [behind-ms]: see server/session/request/log_export.c. */
@@ -457,8 +489,8 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
      NULL},
     {"address", 4, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_address,
      "Changes where the bus of a member is reached.", "id host:port", NULL},
-    {"backup", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_backup,
-     "Streams a backup of this node's data: for kvcli backup.", "", NULL},
+    {"backup", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_backup,
+     "Streams a backup of this node's data: for kvcli backup.", "[version]", NULL},
     {"compact", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_compact,
      "Begins to shrink this node's data file: for kvcli compact.", "[CANCEL]", NULL},
     {"help", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},

@@ -22,6 +22,17 @@ static bool is_sent_whole(const struct command_context *context, const struct st
 
 /* ---- where it reads: all keys are checked before anything changes ---- */
 
+/* A restore has taken back the entry that the reader saw last. The lowest and the highest sequence number
+ * name a time. */
+static bool was_taken_back(struct open_stream *open, struct stream_id id)
+{
+    struct stream *stream = &open->it;
+    return stream->head.is_feed && stream_work_is_whole(open->context) && id.sequence != 0 &&
+           id.sequence != UINT64_MAX && !stream_id_is(id, stream->head.last_id) &&
+           !stream_id_is(id, stream->head.trimmed_id) &&
+           !stream_find_entry(stream, id, &(struct stream_entry){0});
+}
+
 static bool find_position(struct open_stream *open, const struct argument *word, struct stream_id *id)
 {
     struct stream *stream = &open->it;
@@ -37,7 +48,7 @@ static bool find_position(struct open_stream *open, const struct argument *word,
         open->context->refusal = ERROR_STREAM_ID;
     } else if (stream->head.is_feed && stream_id_is(*id, STREAM_ID_MIN)) {
         *id = stream->head.trimmed_id; /* if it waits, it hears of what is trimmed meanwhile */
-    } else if (stream_has_gap_behind(stream, *id)) {
+    } else if (stream_has_gap_behind(stream, *id) || was_taken_back(open, *id)) {
         open->context->refusal = ERROR_TRIMMED;
     }
     return open->context->refusal == NULL;

@@ -134,6 +134,7 @@ function showStatus(status) {
     setText(byId("membership"), tellMembership(status.membership));
     cards.show(status);
     showGateways(status);
+    showArchive(status);
     showQueues(status);
     story.show(status);
     charts.show(status);

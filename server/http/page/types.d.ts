@@ -82,6 +82,7 @@ interface Status {
     queues?: Queue[];
     gateways_count?: number;
     gateways?: { name: string; node: number }[];
+    archive?: { state: string; behind_ms: number | null } | null;
     history?: LoadHistory;
     story?: Happening[];
     outages?: Outage[]; /* memory.js adds them */

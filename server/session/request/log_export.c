@@ -1,20 +1,23 @@
 /* log_export.c: RAFT LOG index [behind-ms]. Any node answers it from its own log, with a map:
  *
  *   cluster_id      32 hex digits
+ *   origin          16 hex digits, which a restore and force-new-cluster keep
  *   first_index     the oldest entry that this node's log still has
  *   applied_index   its last applied entry, which is committed
  *   digest          of its data at that entry, 16 hex digits
  *   entries         from `index` on, each [term, type, Unix time in ms or 0, bytes]. They may end early
  *
  * `behind-ms` is how far the archive's files were behind when it got the previous answer on this connection.
- * So a request that is delayed cannot make the archive look newer than it is.
+ * So a request that is delayed cannot make the archive look newer than it is. The highest number says that it
+ * cannot be restored.
  *
- * A node remembers nothing about an archive but the time for its metric, and keeps no entries for it. So one
- * that stops or falls behind never fills a disk.
+ * A node remembers nothing about an archive but that, and keeps no entries for it. So one that stops or falls
+ * behind never fills a disk.
  */
 #include "log_export.h"
 
 #include "allocate.h"
+#include "backup_file.h"
 #include "entry_codec.h"
 #include "long_reads.h"
 #include "minimum.h"
@@ -122,10 +125,13 @@ static void write_reply(const struct replica *replica, const struct log_export_r
         bytes += ENTRY_HEAD_BYTES + raft_entry_bytes(&read->job->entries[i]);
     }
     (void)byte_buffer_reserve(reply->out, bytes); /* growing would copy it several times */
-    reply_map(reply, 5);
+    reply_map(reply, 6);
     reply_bulk_text(reply, "cluster_id");
     (void)snprintf(text, sizeof text, "%016" PRIx64 "%016" PRIx64, replica->identity.cluster_id[0],
                    replica->identity.cluster_id[1]);
+    reply_bulk_text(reply, text);
+    reply_bulk_text(reply, "origin");
+    (void)snprintf(text, sizeof text, "%016" PRIx64, backup_origin_of(map_get_meta(replica->map)));
     reply_bulk_text(reply, text);
     reply_bulk_text(reply, "first_index");
     reply_integer(reply, (int64_t)raft_first_index(replica->raft));
@@ -153,8 +159,11 @@ void log_export_answer(struct replica_client *client, uint64_t number, int64_t b
     const struct log_export_read *read = client->log_export->read;
     struct byte_buffer bytes = {0};
     struct reply reply = {&bytes, client->info.protocol};
-    if (behind_ms >= 0 && (uint64_t)behind_ms < client->log_export->answered_ms) {
-        replica->statistics->archived_ms = client->log_export->answered_ms - (uint64_t)behind_ms;
+    if (behind_ms == ARCHIVE_CANNOT_BE_RESTORED) {
+        replica->statistics->archive = (struct archive_state){replica->wall_clock_ms, 0};
+    } else if (behind_ms >= 0 && (uint64_t)behind_ms < client->log_export->answered_ms) {
+        replica->statistics->archive = (struct archive_state){
+            replica->wall_clock_ms, client->log_export->answered_ms - (uint64_t)behind_ms};
     }
     client->log_export->answered_ms = replica->wall_clock_ms;
     if (read->job != NULL && read->job->status != STORAGE_OK) { /* the scrub will report the damage */

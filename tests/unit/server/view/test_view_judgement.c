@@ -407,6 +407,32 @@ static void who_has_caught_up(void **state)
     free(view);
 }
 
+static void an_archive_in_trouble_is_named_and_the_nodes_are_well(void **state)
+{
+    static const uint64_t NOW_MS = 1800000000000;
+    static const struct {
+        uint64_t silent_ms, behind_ms;
+        const char *code;
+    } CASES[] = {{0, 10000, NULL},
+                 {0, ARCHIVE_BEHIND_MS, "archive-behind"},
+                 {0, 1800000000000, "archive-incomplete"},
+                 {ARCHIVE_SILENT_MS, ARCHIVE_SILENT_MS, "archive-stopped"},
+                 {ARCHIVE_FORGOTTEN_MS, ARCHIVE_FORGOTTEN_MS, NULL}};
+    (void)state;
+    for (size_t i = 0; i < sizeof CASES / sizeof *CASES; i++) {
+        struct node_view *view = make_view(3);
+        view->wall_clock_ms = NOW_MS;
+        view->archive = (struct archive_state){NOW_MS - CASES[i].silent_ms, NOW_MS - CASES[i].behind_ms};
+        struct judgement *judgement = judge(view);
+        expect(judgement, JUDGEMENT_OK, "All 3 nodes are well.", 1);
+        assert_int_equal(judgement->problems_count, CASES[i].code != NULL);
+        if (CASES[i].code != NULL) {
+            assert_string_equal(judgement->problems[0].code, CASES[i].code);
+        }
+        free(judgement);
+    }
+}
+
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -428,6 +454,7 @@ int main(void)
         cmocka_unit_test(a_full_disk_is_an_alarm_when_its_node_leads),
         cmocka_unit_test(more_problems_than_there_is_room_for),
         cmocka_unit_test(a_cluster_that_is_being_formed),
+        cmocka_unit_test(an_archive_in_trouble_is_named_and_the_nodes_are_well),
         cmocka_unit_test(who_can_serve),
         cmocka_unit_test(who_has_caught_up),
     };

@@ -1,0 +1,12 @@
+/* archive_verify.h: `kvcli verify DIRECTORY`: reads all files of an archive, and says which moments it
+ * has. */
+#ifndef ARCHIVE_VERIFY_H
+#define ARCHIVE_VERIFY_H
+
+#include "options.h"
+
+/* The command is verify, and names a directory. */
+bool archive_verify_is_meant(const struct options *options);
+int archive_verify_run(const struct options *options, int cancel_fd); /* the exit code */
+
+#endif
