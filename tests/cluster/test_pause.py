@@ -153,6 +153,19 @@ def test_no_write_of_any_node_follows_the_reply(addresses, address):
             assert operator.command("CLIENT", "UNPAUSE") == "OK"
 
 
+@pytest.mark.parametrize("requests", [[("EVAL", "return redis.call('INCR', 'n')", 0)], [("READONLY",), ("MULTI",), ("EVAL", "return 1", 1, "n"), ("EXEC",)]],
+                         ids=["without-keys", "readonly"])
+def test_a_script_at_a_followers_cluster_port_waits_too(requests):
+    with Cluster(3, STEADY, plain=True) as cluster, Connection("127.0.0.1:%d" % cluster.wait_for_leader().plain_port) as operator:
+        assert operator.command("CLIENT", "PAUSE", LONG_MS, "WRITE") == "OK"
+        cluster.wait_until_equal()
+        with cluster.followers()[0].connect() as client:
+            client.pipeline(requests[:-1])
+            client.send(*requests[-1])
+            assert not has_reply(client, 0.2) and operator.command("CLIENT", "UNPAUSE") == "OK"
+            assert client.read_reply() in (1, [1])
+
+
 def test_a_pause_at_a_follower_removes_no_keys(addresses):
     with Connection(addresses["follower"]) as client:
         before = info(client, "expired_keys")

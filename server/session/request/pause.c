@@ -99,9 +99,10 @@ bool pause_holds(struct replica *replica, struct replica_client *client, const s
     const bool is_on =
         (replica->shutting_down ? pause_is_for_cluster(replica) : replica->batches->is_paused) &&
         is_meant(client);
-    /* A follower sends clients that know the cluster to the leader. */
-    const bool runs_here =
-        client->info.is_plain || replica_leads(replica) || (call->command->flags & COMMAND_PUBLISHES) != 0;
+    /* A follower redirects the writes of clients that know the cluster, but may take scripts and messages. */
+    const bool runs_here = client->info.is_plain || replica_leads(replica) ||
+                           (call->command->flags & (COMMAND_PUBLISHES | COMMAND_RUNS_SCRIPT)) != 0 ||
+                           transaction_is(call->command);
     const bool holds = is_on && (holds_all(pause, client, call) || (runs_here && may_write(replica, call)));
     if (client->has_hung_up && !client->lane.may_return_job && (holds || client->is_paused)) {
         client_cut_off(replica, client);
