@@ -255,12 +255,39 @@ bool links_take_frames(struct gateway_link *link, const struct argument *argumen
 
 /* ---- the turn ---- */
 
+static void maybe_ask_for_key(struct replica *replica, struct gateway_link *link,
+                              const struct known_gateway *known)
+{
+    uint8_t key[sizeof known->key];
+    if (!known->has_key && !link->asks_for_key &&
+        rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_GATEWAY_KEYS) {
+        link->asks_for_key = true;
+        replica->io.fill_random(replica->io.context, key, sizeof key);
+        link->errands_end = change_table(link, GATEWAY_GETS_KEY, (struct argument){key, sizeof key});
+    }
+}
+
+static void follow_key(struct replica *replica, struct gateway_link *link)
+{
+    const struct known_gateway *known = gateway_table_find(replica->gateways, link->is.id);
+    maybe_ask_for_key(replica, link, known);
+    if (known->has_key) {
+        link->has_key = true;
+        lanes_mark_all_ready(link);
+    }
+}
+
+/* It waits for its key, so that its first logins already get their tokens. */
 static void finish_attaching(struct replica *replica, struct gateway_link *link)
 {
     const struct known_gateway *known = gateway_table_find_secret(replica->gateways, &link->is);
     if (known == NULL || known->is.generation != link->is.generation ||
         known->is.process_id != replica->process_id) {
         client_cut_off(replica, link->client);
+        return;
+    }
+    maybe_ask_for_key(replica, link, known);
+    if (errands_done_count(replica) < link->errands_end) {
         return;
     }
     assert(link->is.id == 0 && known->is.id != 0);
@@ -271,20 +298,6 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
     link_note_output(link);
     replica_log(replica, REPLICA_LOG_INFO, "gateway-attached", "name=%s address=%s", link->is.name,
                 link->client->info.address);
-}
-
-static void follow_key(struct replica *replica, struct gateway_link *link)
-{
-    const struct known_gateway *known = gateway_table_find(replica->gateways, link->is.id);
-    uint8_t key[sizeof known->key];
-    if (known->has_key) {
-        link->has_key = true;
-        lanes_mark_all_ready(link);
-    } else if (!link->asks_for_key && rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_GATEWAY_KEYS) {
-        link->asks_for_key = true;
-        replica->io.fill_random(replica->io.context, key, sizeof key);
-        (void)change_table(link, GATEWAY_GETS_KEY, (struct argument){key, sizeof key});
-    }
 }
 
 static bool has_to_go(const struct replica *replica, const struct gateway_link *link)
