@@ -97,7 +97,7 @@ def test_workers_are_closed_with_the_subscriber_of_their_application(cluster):
     node = cluster.wait_for_leader()
     assert node.command("ACL", "SETUSER", "shop", "on", ">secret", "~*", "+@all") == "OK" and node.command("FLUSHALL") == "OK"
     with lossy_gateway(cluster, node, outage_timeout=None) as (gateway, proxy), contextlib.ExitStack() as stack:
-        subscriber, served, idle, writer, stranger = (stack.enter_context(gateway.connect()) for _ in range(5))
+        subscriber, served, idle, writer, stranger, mover = (stack.enter_context(gateway.connect()) for _ in range(6))
         assert subscriber.command("SUBSCRIBE", "news")[2] == 1 and stranger.command("AUTH", "shop", "secret") == "OK"
         assert idle.command("BRPOP", "jobs", 0.01) is None and writer.pipeline([("BRPOP", "jobs", 0.01), ("PING",)]) == [None, "PONG"]
         node.command("RPUSH", "jobs", "first")
@@ -108,12 +108,14 @@ def test_workers_are_closed_with_the_subscriber_of_their_application(cluster):
             proxy.cut()
             writer.send("RPUSH", "other", "second")
             stranger.send("BRPOP", "other", 0)
-            wait_until(lambda: gateway.metric("clients") == 2, 30, "the end of three connections")
+            mover.send("BLMOVE", "source", "target", "LEFT", "LEFT", 0)
+            wait_until(lambda: gateway.metric("clients") == 3, 30, "the end of three connections")
             for closed in subscriber, served, idle:
                 with pytest.raises(ConnectionLost):
                     closed.read_reply()
         assert [writer.read_reply(), stranger.read_reply()] == [1, [b"other", b"second"]]
         assert writer.command("BRPOP", "jobs", 10) == [b"jobs", b"first"]
+        assert writer.command("RPUSH", "source", "third") == 1 and mover.read_reply() == b"third"
 
 
 def test_counters_of_redis_py_are_exact():

@@ -59,9 +59,8 @@ static bool maybe_put_back(struct gateway_lane *lane, struct argument request)
     struct byte_buffer reply = lane->replies, pushes = {0};
     struct blocking_pop pop;
     reply.end = reply.start + lane->whole_bytes;
-    if ((call.command->flags & COMMAND_BLOCKS) == 0 || call.command->group == GROUP_STREAM ||
-        blocking_pop_read(&pop, call.command, call.arguments, call.count) != NULL ||
-        pop.destination != NULL || put_back_by_commands(0, &pop, &reply, add_push, &pushes) == 0) {
+    if (blocking_pop_read(&pop, call.command, call.arguments, call.count) != NULL ||
+        put_back_by_commands(0, &pop, &reply, add_push, &pushes) == 0) {
         return false;
     }
     drop_whole(lane);
@@ -131,11 +130,11 @@ static void end_request(struct gateway_lane *lane)
     retries_note_reply(lane);
     lane->gateway->numbers.requests_total++;
     lane->mode = request->mode;
-    lane->has_blocked = (request->traits & REQUEST_BLOCKS) != 0;
+    lane->is_worker = (request->traits & REQUEST_TAKES_JOB) != 0;
     lane->needs_login &= lane->has_error || (request->traits & REQUEST_CHANGES_STATE) != 0;
     lane_state_follow(lane, bytes, request->traits, lane->has_error);
     lane->has_error = false;
-    if (lane->has_left && (request->traits & REQUEST_BLOCKS) != 0 && maybe_put_back(lane, bytes)) {
+    if (lane->has_left && lane->is_worker && maybe_put_back(lane, bytes)) {
         return;
     }
     (lane->puts_back ? drop_whole : pass_whole)(lane);

@@ -174,7 +174,10 @@ static bool is_lost_subscriber(const struct gateway_lane *lane)
 static void drop_subscribers_with_workers(const struct gateway_lane *subscriber)
 {
     FOR_EACH_LANE (lane, subscriber->gateway) {
-        const bool is_worker = flight_is_on(&lane->flight) ? flight_blocks(&lane->flight) : lane->has_blocked;
+        const bool is_worker =
+            flight_is_on(&lane->flight)
+                ? flight_blocks(&lane->flight) && (flight_next_traits(&lane->flight) & REQUEST_TAKES_JOB) != 0
+                : lane->is_worker;
         if (lane->login_hash != subscriber->login_hash ||
             strcmp(lane->peer.host, subscriber->peer.host) != 0) {
             continue;

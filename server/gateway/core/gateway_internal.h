@@ -71,7 +71,7 @@ struct gateway_lane {
     bool needs_restore;   /* its state is not at the node yet */
     bool has_lost_state;  /* it has changed in a way that the gateway does not know */
     bool hears_of_caches; /* it gets invalidations */
-    bool has_blocked;     /* its last answered request was a blocking one */
+    bool is_worker;       /* its last answered request had REQUEST_TAKES_JOB */
 
     struct byte_buffer input;  /* unanswered requests, as they came */
     struct resp_parser parser; /* stands behind the flight */

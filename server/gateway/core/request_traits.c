@@ -1,6 +1,7 @@
 /* request_traits.c: see request_traits.h. */
 #include "request_traits.h"
 
+#include "blocking_pop.h"
 #include "command_text.h"
 #include "commands_databases.h"
 #include "key_rows.h"
@@ -23,6 +24,14 @@ static bool blocks(struct command_call call)
     return call.command != NULL && command_arity_fits(call.command->arity, call.count) &&
            (pop_ticket_may_wait(&call) || call.command->opcode == OPCODE_wait ||
             call.command->opcode == OPCODE_waitaof);
+}
+
+static bool takes_job(const struct command_call *call)
+{
+    struct blocking_pop pop;
+    return (call->command->flags & COMMAND_BLOCKS) != 0 && call->command->group != GROUP_STREAM &&
+           blocking_pop_read(&pop, call->command, call->arguments, call->count) == NULL &&
+           pop.destination == NULL;
 }
 
 static bool is_client(const struct command_call *call, const char *subcommand)
@@ -78,7 +87,9 @@ static unsigned traits_alone(const struct command_call *call)
     if (!command_arity_fits(command->arity, call->count)) {
         return 0;
     }
-    const unsigned waits = blocks(*call) ? REQUEST_BLOCKS : 0;
+    const unsigned waits = !blocks(*call)    ? 0
+                           : takes_job(call) ? REQUEST_BLOCKS | REQUEST_TAKES_JOB
+                                             : REQUEST_BLOCKS;
     if (command_is_local(command, call->arguments, call->count) &&
         is_not_repeated(call)) { /* CONFIG SET and ACL may write */
         return REQUEST_IS_NOT_REPEATED | REQUEST_WRITES | REQUEST_CHANGES_STATE;
@@ -121,8 +132,9 @@ static unsigned traits_inside(struct request_mode *mode, const struct command_ca
     if (is_valid && (opcode == OPCODE_multi || opcode == OPCODE_watch)) {
         return REQUEST_PREPARES | REQUEST_IS_QUEUED | REQUEST_IS_IGNORED;
     }
-    mode->of_exec |= (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)REQUEST_BLOCKS
-                                                            : own & REQUEST_CHANGES_STATE);
+    mode->of_exec |=
+        (uint16_t)((own & REQUEST_WRITES) != 0 ? own & ~(unsigned)(REQUEST_BLOCKS | REQUEST_TAKES_JOB)
+                                               : own & REQUEST_CHANGES_STATE);
     mode->of_exec |= request_needs_its_node(call) ? REQUEST_HAS_LOCALS : 0;
     return REQUEST_PREPARES | REQUEST_IS_QUEUED;
 }

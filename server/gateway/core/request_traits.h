@@ -17,6 +17,7 @@ enum request_trait {
     REQUEST_IS_IGNORED = 1 << 9,      /* its error does not abort the transaction */
     REQUEST_PUBLISHES = 1 << 10,      /* so it has to go through the log, though it changes no data */
     REQUEST_HAS_LOCALS = 1 << 11,     /* an EXEC with a command of which request_needs_its_node() is true */
+    REQUEST_TAKES_JOB = 1 << 12,      /* it blocks, and what it pops can be pushed back */
 };
 
 /* What earlier requests mean for the next one. */
