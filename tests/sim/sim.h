@@ -119,6 +119,7 @@ struct sim {
     struct sim_kept *kept;
 
     bool clients_may_begin; /* new commands */
+    bool clients_are_patient;
     bool faults_may_begin;
     uint32_t unlucky_leaders; /* sim_faults.c */
     uint64_t large_values;    /* that are still to be written */

@@ -392,7 +392,8 @@ static void send_pipeline(struct sim_client *client)
     sim_connection_send(connection, byte_buffer_front(&out), byte_buffer_size(&out));
     byte_buffer_deinit(&out);
     if (!waits) {
-        sim_after(sim, client->patience_us, on_time_out, client, client->pipeline_number);
+        sim_after(sim, sim->clients_are_patient ? (uint64_t)LAST_PATIENCE_MS * 1000 : client->patience_us,
+                  on_time_out, client, client->pipeline_number);
     }
     if (client->polls) {
         step_in(client, sim_around(sim, sim->knobs.election_timeout_ms * 1000 / POLLS_PER_ELECTION_TIMEOUT));

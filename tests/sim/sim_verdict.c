@@ -384,6 +384,16 @@ static void settle_queues(struct sim *sim)
     sim_queues_end(sim);
 }
 
+/* Clients that give up early and ask again may bring more writes than a slow cluster can ever take. */
+static void calm_clients_unless(struct sim *sim, bool (*is_true)(struct sim *sim))
+{
+    const uint64_t end_us = sim->now_us + patience_us(sim) / 10;
+    while (!is_true(sim) && sim->now_us < end_us) {
+        sim_run_until(sim, sim->now_us + STEP_US);
+    }
+    sim->clients_are_patient = !is_true(sim);
+}
+
 /* Each of them may keep those behind it from writing. If clients had to rest, these have ended. */
 static void finish_own_checks(struct sim *sim)
 {
@@ -395,6 +405,7 @@ static void finish_own_checks(struct sim *sim)
     sim_eviction_finish(sim);
     wait_until(sim, sim_eviction_is_done, "a cache does not come within maxmemory");
     sim_applications_finish(sim);
+    calm_clients_unless(sim, sim_applications_are_done);
     wait_until(sim, sim_applications_are_done,
                "behind a gateway, a job is lost or a request is not answered");
     sim_large_finish(sim);
