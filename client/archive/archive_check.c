@@ -140,6 +140,7 @@ static void judge(struct archive_check *check, struct archive_backups *backups,
             progress_say(backups->progress, "sound", "the archive can be restored again");
         }
         check->verdict = ARCHIVE_SOUND;
+        check->sound_ms = check->begun_ms;
         check->read_since = check->begun - 1;
         archive_backups_note_sound(backups);
         return;

@@ -21,6 +21,7 @@ struct archive_check {
     enum { ARCHIVE_UNCHECKED, ARCHIVE_SOUND, ARCHIVE_UNSOUND } verdict;
     struct storage_error problem; /* if it is unsound */
     uint64_t due_ms, all_due_ms;  /* monotonic */
+    uint64_t sound_ms;            /* when the last check began that found nothing */
     time_t read_since;            /* files that have changed since then are read */
 
     /* The check that runs. */

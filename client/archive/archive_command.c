@@ -25,6 +25,7 @@
 #include <sys/timerfd.h>
 
 enum { INTERVAL_MS = 10000, POLL_MS = 250, RETRY_MS = 250, FILE_BYTES = 64 << 20, STOP_SECONDS = 5 };
+enum { EARLIER_ENTRIES = 16 }; /* with which a log begins, so that there is something to compare */
 
 struct archive {
     const struct options *options;
@@ -37,6 +38,8 @@ struct archive {
     struct archive_extent extent;
     struct archive_log log; /* what is in no file yet */
     uint64_t next;          /* the entry that it needs; 0: whichever comes next */
+    bool is_in_doubt;       /* the cluster's log may not go on from the files */
+    struct entry_times times;
     struct archive_history history;
     struct archive_history again; /* the same entries, as the present connection gives them */
     uint64_t asked_again;         /* the next one of these; 0: none is missing */
@@ -86,7 +89,8 @@ static enum storage_status find_end(struct archive *archive, const struct archiv
     memcpy(archive->source.cluster_id, backup->head.cluster_id, sizeof archive->source.cluster_id);
     archive->source.origin = backup->origin;
     archive->next = archive->backups.has_one ? backup->applied_index + 1 : 0;
-    archive->history = archive_history_load(files);
+    archive->times = (struct entry_times){0};
+    archive->history = archive_history_load(files, &archive->times);
     archive->extent.written_index = files->logs_count == 0 ? 0 : files->logs[files->logs_count - 1].last;
     if (files->logs_count == 0) {
         return STORAGE_OK;
@@ -107,6 +111,9 @@ static enum storage_status read_directory(struct archive *archive, struct storag
 {
     struct archive_directory files;
     enum storage_status status = archive_directory_list(&files, archive->directory, stderr, error);
+    if (status == STORAGE_OK) {
+        status = archive_directory_check_cluster(&files, error);
+    }
     if (status == STORAGE_OK) {
         archive_backups_init(&archive->backups, archive->options, &files, &archive->progress);
         status = find_end(archive, &files, error);
@@ -146,10 +153,13 @@ static uint64_t interval_ms(const struct archive *archive)
     return archive->options->interval_given ? archive->options->interval_ms : INTERVAL_MS;
 }
 
+/* The files should reach the newest backup: else a new start cannot compare them with the cluster's log. */
 static int maybe_write_log(struct archive *archive)
 {
-    const bool is_due = archive->log.first == 0 || archive->log.size >= FILE_BYTES ||
-                        deadline_clock_ms() >= archive->log_due_ms;
+    const uint64_t backup_index = archive->backups.newest.applied_index;
+    const bool is_due = archive->log.first == 0 ||
+                        (archive->log.first <= backup_index && archive->log.last >= backup_index) ||
+                        archive->log.size >= FILE_BYTES || deadline_clock_ms() >= archive->log_due_ms;
     return is_due ? write_log(archive) : EXIT_CODE_OK;
 }
 
@@ -172,6 +182,7 @@ static int begin_anew(struct archive *archive)
     const int exit_code = write_log(archive);
     archive_check_deinit(&archive->check);
     archive_backups_deinit(&archive->backups);
+    archive->is_in_doubt = false;
     archive->asked_again = archive->caught_up_ms = archive->complete_ms = 0;
     progress_say(&archive->progress, "restored",
                  "the cluster was restored or put back: the archive begins anew");
@@ -183,22 +194,22 @@ static int begin_anew(struct archive *archive)
     return exit_code;
 }
 
-/* What cannot be compared is in doubt until the next backup. */
-static void note_connection(struct archive *archive)
+/* After a gap there is nothing to compare. */
+static void note_connection(struct archive *archive, const struct log_part *part)
 {
     archive->connections_count = archive->source.connections_count;
-    archive->asked_again = archive->history.first;
-    if (archive->next != 0 &&
-        (archive->history.first == 0 || archive->backups.newest.applied_index > archive->history.last)) {
-        archive_backups_want(&archive->backups);
-    }
+    archive->asked_again =
+        archive->is_in_doubt || archive->next < part->first_index ? 0 : archive->history.first;
+    archive->is_in_doubt |=
+        archive->next != 0 &&
+        (archive->history.first == 0 || archive->backups.newest.applied_index > archive->history.last);
 }
 
 static int compare_part(struct archive *archive, const struct log_part *part)
 {
     if (archive->asked_again < part->first_index) {
-        archive->asked_again = archive->history.first = 0;
-        archive_backups_want(&archive->backups);
+        archive->asked_again = 0;
+        archive->is_in_doubt = true;
         return EXIT_CODE_OK;
     }
     for (size_t i = 0; i < part->count && archive->asked_again <= archive->history.last;
@@ -216,8 +227,10 @@ static int compare_part(struct archive *archive, const struct log_part *part)
 }
 
 /* Somebody may look for a flush at once. */
-static void add_entry(struct archive *archive, const struct archive_entry *entry)
+static void add_entry(struct archive *archive, struct archive_entry *entry)
 {
+    entry->time_ms = entry_times_find(&archive->times, entry);
+    entry_times_note(&archive->times, entry);
     if (archive->log.first == 0) {
         archive->log_due_ms = deadline_clock_ms() + interval_ms(archive);
     }
@@ -229,24 +242,38 @@ static void add_entry(struct archive *archive, const struct archive_entry *entry
     archive_history_add(&archive->history, entry);
 }
 
+/* After a gap, or in doubt. It leaves out at least one entry if there is any, so that no restore joins the
+ * two parts. */
+static int begin_log(struct archive *archive, const struct log_part *part)
+{
+    const uint64_t known = archive->source.known_index, applied = part->applied_index;
+    const uint64_t lowest = archive->next == 0 ? 1 : min_u64(known + 2, applied + 1);
+    const uint64_t first =
+        max_u64(max_u64(lowest, part->first_index), applied - min_u64(applied, EARLIER_ENTRIES));
+    const bool is_there = archive->next >= part->first_index;
+    if (archive->next != 0 && first > archive->next) {
+        progress_say(&archive->progress, "gap",
+                     "%s entry %" PRIu64 " %s: the log goes on from entry %" PRIu64
+                     ", and no moment between them can be restored",
+                     is_there ? "it cannot tell whether" : "no node has", archive->next,
+                     is_there ? "follows its files" : "any more", first);
+    }
+    const int exit_code = write_log(archive);
+    archive->next = first;
+    archive->is_in_doubt = false;
+    archive->history = (struct archive_history){0};
+    archive->times = (struct entry_times){0};
+    archive_backups_want(&archive->backups);
+    return exit_code;
+}
+
 static int add_part(struct archive *archive, const struct log_part *part)
 {
-    int exit_code = EXIT_CODE_OK;
-    if (archive->next < part->first_index) {
-        if (archive->next != 0) {
-            progress_say(&archive->progress, "gap",
-                         "no node has entry %" PRIu64 " any more: the log goes on from entry %" PRIu64
-                         ", and no moment between them can be restored",
-                         archive->next, part->applied_index + 1);
-        }
-        exit_code = write_log(archive);
-        archive->next = part->applied_index + 1;
-        archive->history = (struct archive_history){0};
-        archive_backups_want(&archive->backups);
-    }
+    const int exit_code =
+        archive->next < part->first_index || archive->is_in_doubt ? begin_log(archive, part) : EXIT_CODE_OK;
     show_node(archive);
     for (size_t i = 0; i < part->count && part->from + i == archive->next; i++, archive->next++) {
-        const struct archive_entry entry = log_part_entry(part, i);
+        struct archive_entry entry = log_part_entry(part, i);
         add_entry(archive, &entry);
     }
     if (archive->next > part->applied_index) {
@@ -259,6 +286,11 @@ static int add_part(struct archive *archive, const struct log_part *part)
     return exit_code;
 }
 
+static uint64_t asked_next(const struct archive *archive)
+{
+    return archive->asked_again != 0 ? archive->asked_again : archive->next;
+}
+
 /* *has_more: the next part can be asked for at once. */
 static int take_part(struct archive *archive, const struct log_part *part, bool *has_more)
 {
@@ -266,15 +298,16 @@ static int take_part(struct archive *archive, const struct log_part *part, bool 
     memcpy(archive->extent.cluster_id, archive->source.cluster_id, sizeof archive->extent.cluster_id);
     archive->extent.cluster_index = part->applied_index;
     if (archive->connections_count != archive->source.connections_count) {
-        note_connection(archive);
+        note_connection(archive, part);
     }
     *has_more = archive->asked_again != 0 && part->from != archive->asked_again;
     if (*has_more) {
         return EXIT_CODE_OK;
     }
     const int exit_code = archive->asked_again != 0 ? compare_part(archive, part) : add_part(archive, part);
-    *has_more = (was_asked_again && archive->asked_again == 0) ||
-                (part->count > 0 && archive->next <= part->applied_index);
+    *has_more =
+        (was_asked_again && archive->asked_again == 0) ||
+        ((part->count > 0 || part->from != asked_next(archive)) && archive->next <= part->applied_index);
     if (was_asked_again) { /* asking again for what has just come would lead to other nodes for ever */
         archive->source.looks_again = false;
     }
@@ -290,9 +323,8 @@ static int fetch(struct archive *archive, bool *has_more)
     *has_more = false;
     archive->source.known_index =
         max_u64(archive->next - (archive->next != 0), archive->backups.newest.applied_index);
-    int exit_code =
-        log_source_fetch(&archive->source, archive->asked_again != 0 ? archive->asked_again : archive->next,
-                         is_restorable ? archive->complete_ms : 0, &part);
+    int exit_code = log_source_fetch(&archive->source, asked_next(archive),
+                                     is_restorable ? archive->complete_ms : 0, &part);
     if (exit_code == EXIT_CODE_OK) {
         exit_code = take_part(archive, &part, has_more);
     } else if (exit_code == EXIT_CODE_NOT_EXECUTED) {
@@ -332,7 +364,7 @@ static int step(struct archive *archive, int cancel_fd)
 
 /* ---- the end ------------------------------------------------------------------------------------- */
 
-/* It fetches what was acknowledged before it was told to stop, and says if that has failed. */
+/* It fetches what was acknowledged before it was told to stop, and checks its files once more. */
 static int stop(struct archive *archive)
 {
     const uint64_t stopped_ms = deadline_clock_ms();
@@ -343,7 +375,9 @@ static int stop(struct archive *archive)
             ? EXIT_CODE_OK
             : EXIT_CODE_INTERRUPTED;
     log_source_hurry(&archive->source, timer);
-    while (exit_code == EXIT_CODE_OK && archive->caught_up_ms < stopped_ms) {
+    while (exit_code == EXIT_CODE_OK &&
+           (archive->caught_up_ms < stopped_ms || archive->check.sound_ms < stopped_ms)) {
+        archive->check.due_ms = 0;
         exit_code = step(archive, timer);
     }
     storage_close_file(timer);

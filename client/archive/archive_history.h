@@ -7,18 +7,18 @@
 #ifndef ARCHIVE_HISTORY_H
 #define ARCHIVE_HISTORY_H
 
-#include "archive_log.h"
+#include "entry_times.h"
 
 /* {0}: nothing is known. */
 struct archive_history {
-    uint64_t first; /* the last entry with commands; 0: there is none */
+    uint64_t first; /* the last entry with commands, or the first of all; 0: it has neither */
     uint64_t last;
     uint64_t hash; /* of the entries from `first` to `last` */
 };
 
 /* Entries come in order. After a gap, it begins anew. */
 void archive_history_add(struct archive_history *history, const struct archive_entry *entry);
-/* Of the last log files. It stays empty if one of them cannot be read. */
-struct archive_history archive_history_load(const struct archive_directory *files);
+/* Of the last log files, which `times` follows too. It stays empty if one of them cannot be read. */
+struct archive_history archive_history_load(const struct archive_directory *files, struct entry_times *times);
 
 #endif

@@ -102,13 +102,13 @@ static int verify_files(struct verifying *run, const char *directory, int cancel
             verify_log(run, &files->logs[run->read_count - files->backups_count]);
         }
     }
-    run->last_ms = newest->applied_index >= run->last_index ? backup_moment_ms(newest) : run->last_ms;
+    reach(run, newest->applied_index + 1, newest->applied_index, backup_moment_ms(newest));
     progress_say(&run->progress, run->problems_count == 0 ? "sound" : "unsound",
                  "the archive %s is %s: backups %u, log files %u, from entry %" PRIu64
                  " (%s) to entry %" PRIu64 " (%s)",
                  directory, run->problems_count == 0 ? "sound" : "not whole", files->backups_count,
                  files->logs_count, oldest->applied_index, time_text_seconds(backup_moment_ms(oldest), from),
-                 max_u64(run->last_index, newest->applied_index),
+                 run->last_index,
                  time_text_seconds(run->last_ms != 0 ? run->last_ms : backup_moment_ms(newest), to));
     return run->problems_count == 0 ? EXIT_CODE_OK : EXIT_CODE_SERVER_ERROR;
 }

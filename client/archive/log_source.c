@@ -245,7 +245,7 @@ static bool has_them(const struct log_part *part)
     return part->from == 0 || part->from >= part->first_index;
 }
 
-/* A refusal counts only if no node may serve later. */
+/* A refusal counts only if no node may serve later, or if it comes from a restored node. */
 static int fetch_anywhere(struct log_source *source, uint64_t complete_ms, struct log_part *part)
 {
     const struct endpoint failed =
@@ -264,9 +264,10 @@ static int fetch_anywhere(struct log_source *source, uint64_t complete_ms, struc
         lacking = lacking == NULL && exit_code == EXIT_CODE_OK ? &list.items[i] : lacking;
         may_pass = may_pass || exit_code == EXIT_CODE_NOT_EXECUTED;
     }
-    return lacking != NULL ? fetch_at(source, lacking, complete_ms, part)
-           : may_pass      ? EXIT_CODE_NOT_EXECUTED
-                           : exit_code;
+    return lacking != NULL          ? fetch_at(source, lacking, complete_ms, part)
+           : source->meets_restored ? EXIT_CODE_SERVER_ERROR
+           : may_pass               ? EXIT_CODE_NOT_EXECUTED
+                                    : exit_code;
 }
 
 /* An entry without commands shows a new leader or other members. */

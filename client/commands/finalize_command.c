@@ -18,7 +18,7 @@ struct finalize_run {
     struct cluster_client client;
     struct node_status status;
     struct byte_buffer message;
-    bool has_risen;
+    FILE *errors;
 };
 
 /* Returns an exit code; if that is not 0, the message says why. The caller deinits the result. */
@@ -112,10 +112,17 @@ static int finalize(struct finalize_run *run)
     if (find_obstacle(run, wanted)) {
         return EXIT_CODE_SERVER_ERROR;
     }
+    (void)fputs("Upgrade kvcli on every machine that makes backups. kvcli backup, archive and verify of an "
+                "earlier release fail as soon as the data uses a new feature.\n",
+                run->errors);
     exit_code = send_command(run, "SWAPDB 0 0");
-    if (exit_code != EXIT_CODE_OK) {
+    /* With a feed it gets an error, and has raised the version all the same. */
+    if (exit_code != EXIT_CODE_OK &&
+        (exit_code != EXIT_CODE_SERVER_ERROR || read_status(run) != EXIT_CODE_OK ||
+         run->status.rules_version < wanted)) {
         return exit_code;
     }
+    byte_buffer_consume(&run->message, byte_buffer_size(&run->message));
     if (read_status(run) != EXIT_CODE_OK) {
         text_append(&run->message, ". The version may have risen: run finalize again");
         return EXIT_CODE_UNKNOWN;
@@ -127,7 +134,6 @@ static int finalize(struct finalize_run *run)
         }
         return EXIT_CODE_SERVER_ERROR;
     }
-    run->has_risen = true;
     text_append_format(&run->message, "the cluster version is %" PRIu64 " now; it was %" PRIu64,
                        run->status.rules_version, before);
     return EXIT_CODE_OK;
@@ -147,6 +153,7 @@ int finalize_command_run(const struct options *options, int cancel_fd, FILE *out
     const struct cluster_client_options client_options = {
         .timeout_ms = options->timeout_ms, .protocol = 2, .cancel_fd = cancel_fd, .access = options->access};
     struct finalize_run *run = allocate_zeroed(1, sizeof *run);
+    run->errors = errors;
     cluster_client_init(&run->client, &options->nodes, &client_options);
     const int exit_code = finalize(run);
     if (exit_code == EXIT_CODE_OK || options->output == OUTPUT_JSON) {
@@ -156,12 +163,6 @@ int finalize_command_run(const struct options *options, int cancel_fd, FILE *out
         progress_end(&progress);
     } else {
         (void)fprintf(errors, "kvcli: finalize: %s\n", text_c_string(&run->message));
-    }
-    if (run->has_risen) {
-        (void)fputs(
-            "Upgrade kvcli on every machine that makes backups. kvcli backup, archive and verify of an "
-            "earlier release fail as soon as the data uses a new feature.\n",
-            errors);
     }
     cluster_client_deinit(&run->client);
     byte_buffer_deinit(&run->message);

@@ -107,7 +107,7 @@ groups:
           description: Look at the job that runs kvcli backup.
 
       - alert: KvdArchiveBehind
-        # The metric is 0 when the archive cannot be restored, or all nodes were restarted. Prometheus remembers it for a day.
+        # Only the node that the archive asks has the metric, and forgets it at a restart. Prometheus remembers it for a day.
         expr: time() - (max by (job) (max_over_time(kvd_archive_timestamp_seconds[24h])) > 0) > 300
         labels: {severity: warning}
         annotations:

@@ -181,11 +181,11 @@ static void show(const struct bus_vitals *vitals, struct node_view_vitals *shown
     (void)snprintf(shown->warnings, sizeof shown->warnings, "%s", vitals->warnings);
 }
 
-/* The later word counts, unless a wrong clock has put it in the future. */
+/* The later word counts, unless a wrong clock has put it far in the future. */
 static void hear_of_archive(struct replica *replica, const struct bus_vitals *vitals)
 {
     struct archive_state *archive = &replica->statistics->archive;
-    const uint64_t latest_ms = replica->wall_clock_ms + HISTORY_SECOND_MS;
+    const uint64_t latest_ms = replica->wall_clock_ms + ARCHIVE_BEHIND_MS;
     if (vitals->archive_heard_ms != 0 && vitals->archive_heard_ms <= latest_ms &&
         (vitals->archive_heard_ms > archive->heard_ms || archive->heard_ms > latest_ms)) {
         *archive = (struct archive_state){vitals->archive_heard_ms, vitals->archive_complete_ms};

@@ -18,9 +18,10 @@ struct statistics {
         snapshots_installed_total, snapshots_sent_total, snapshots_failed_total;
     uint64_t backups_total, backups_failed_total;
     uint64_t last_backup_ms; /* Unix time at which any member's last whole backup was begun; 0: not known */
-    struct archive_state archive;
-    uint64_t memory_peak_bytes;  /* the most that was shown */
-    uint64_t memory_released_ms; /* by MEMORY PURGE */
+    struct archive_state archive; /* as any member has heard last */
+    uint64_t archived_ms;         /* see node_view.h */
+    uint64_t memory_peak_bytes;   /* the most that was shown */
+    uint64_t memory_released_ms;  /* by MEMORY PURGE */
     /* Without those that only the runtime knows. */
     struct node_view_counts counts;
     struct node_view_counts counts_before; /* all of them, at the last CONFIG RESETSTAT */

@@ -107,8 +107,7 @@ static void say_restored(const char *source, const struct archive_restore *archi
                  summary->key_count, summary->digest, identity->node_id, identity->cluster_id[0],
                  identity->cluster_id[1]);
     if (summary->has_had_feeds) {
-        (void)puts(
-            "feeds     their consumer groups cannot tell that later changes are taken back: start them over");
+        (void)puts("feeds     later changes are taken back, and not every reader can tell: start them over");
     }
 }
 

@@ -7,6 +7,7 @@
 
 enum {
     ARCHIVE_SILENT_MS = 30000, /* it asks four times a second */
+    ARCHIVE_LOST_MS = 1000,    /* for the metric of one that was complete, and cannot be restored now */
     ARCHIVE_BEHIND_MS = 300000,
     ARCHIVE_FORGOTTEN_MS = 7 * 86400000,
 };

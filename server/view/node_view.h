@@ -308,6 +308,8 @@ struct node_view {
     uint64_t backups_total, backups_failed_total;
     uint64_t last_backup_ms; /* Unix time at which any member's last whole backup was begun; 0: not known */
     struct archive_state archive;
+    /* Unix time up to which an archive that asks this node has all writes; 0: none; ARCHIVE_LOST_MS */
+    uint64_t archived_ms;
 
     uint64_t membership_index; /* of the entry that set the members; 0: those that formed the cluster */
     const char

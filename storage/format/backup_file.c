@@ -182,6 +182,7 @@ void backup_summarize(const struct map_meta *meta, struct backup_summary *summar
     summary->log_time_ms = meta->log_time_ms + (uint64_t)meta->clock_offset_ms; /* for people: Unix time */
     summary->key_count = meta->key_count;
     summary->digest = meta->digest;
+    summary->clock_offset_ms = meta->clock_offset_ms;
     summary->origin = backup_origin_of(meta);
     summary->has_had_feeds = false;
 }

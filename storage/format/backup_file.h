@@ -47,6 +47,7 @@ struct backup_summary {
     uint64_t key_count;
     uint64_t digest;
     uint64_t origin;
+    int64_t clock_offset_ms;
     bool has_had_feeds; /* only a restore finds that out */
 };
 /* Since when the cluster has been as the backup shows it. A cluster without a write has no time yet. */

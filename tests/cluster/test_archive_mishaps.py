@@ -58,6 +58,21 @@ def test_nodes_that_are_put_back_begin_another_history(cluster, tmp_path, writes
     assert position(restore(before, tmp_path / "old")) == lost
 
 
+def test_a_backup_without_a_log_is_not_joined_with_another_history(cluster, tmp_path):
+    directory = tmp_path / "archive"
+    take_snapshot(cluster, tmp_path / "snapshot")
+    with Archive(cluster.nodes, directory) as archive:
+        write(cluster, "RPUSH", "list", "old")
+        archive.wait_for(lambda: archived_until(cluster.nodes[0]) > 1, "the metric")
+    for path in files(directory, "log"):
+        os.remove(path)
+    put_back(cluster, tmp_path / "snapshot")
+    states = [write(cluster, "RPUSH", "list", "new") for _ in range(8)]
+    with Archive(cluster.nodes, directory) as archive:
+        wait_until_claimed(archive, cluster)
+    assert restore(directory, tmp_path / "data", "--before", states[4][0]).returncode == EXIT_CORRUPT
+
+
 def test_a_move_that_was_cut_short_is_named_and_finished(cluster, tmp_path):
     directory = tmp_path / "archive"
     with Archive(cluster.nodes, directory) as archive:
@@ -90,7 +105,7 @@ def test_a_file_of_another_cluster_is_named_and_the_nodes_say_so(cluster, tmp_pa
         assert re.search(r"^archive: running, \ds behind$", kvcli(cluster.nodes, "status").stdout, re.MULTILINE)
         write(other, "SET", "k", 1)
         assert kvcli(other.nodes, "backup", stranger).returncode == OK
-        archive.wait_for(lambda: archived_until(cluster.nodes[0]) == 0 and "Move it away" in archive.text(), "the metric")
+        archive.wait_for(lambda: archived_until(cluster.nodes[0]) == 1 and "Move it away" in archive.text(), "the metric")
         status = json.loads(kvcli(cluster.nodes, "--json", "status").stdout)
         assert status["archive"] == json.loads(ask(cluster.nodes[0], "/status.json").text)["archive"] == {"state": "incomplete", "behind_ms": None}
         assert status["health"] == "healthy" and "cannot be restored" in str(status["advice"])
@@ -99,9 +114,14 @@ def test_a_file_of_another_cluster_is_named_and_the_nodes_say_so(cluster, tmp_pa
         wait_until_claimed(archive, cluster)
 
 
-def test_all_nodes_know_of_the_archive(tmp_path):
+def test_all_nodes_know_of_the_archive_and_a_failover_needs_no_backup(tmp_path):
     with Cluster(3, STEADY, configure=open_http_ports) as cluster, Archive(cluster.nodes, tmp_path) as archive:
-        archive.wait_for(lambda: all(archived_until(node) > 0 for node in cluster.nodes), "the metrics")
+        archive.wait_for(lambda: all(node.status().get("archive_complete_ms") for node in cluster.nodes), "all nodes")
+        for _ in range(2):  # on a cluster without writes
+            assert kvcli(cluster.nodes, "transfer", cluster.followers()[0].id).returncode == OK
+            archive.wait_for_entry(cluster.wait_for_leader().status()["last_index"])
+        archive.stop()
+    assert len(files(tmp_path, "backup")) == 1
 
 
 def test_sigterm_takes_the_last_writes_or_says_that_it_could_not(cluster, tmp_path):
@@ -111,6 +131,11 @@ def test_sigterm_takes_the_last_writes_or_says_that_it_could_not(cluster, tmp_pa
         last = write(cluster, "SET", "k", "last")
         archive.stop()
     assert position(restore(directory, tmp_path / "data")) == last
+    with Archive(cluster.nodes, directory) as archive:
+        wait_until_claimed(archive, cluster)
+        os.remove(*files(directory, "backup"))
+        archive.stop()
+    assert position(restore(directory, tmp_path / "mended"))
     with Archive(cluster.nodes, directory) as archive:
         wait_until_claimed(archive, cluster)
         cluster.nodes[0].kill9()
@@ -145,6 +170,25 @@ def test_until_does_not_guess_where_a_clock_has_jumped(tmp_path, jump):
     assert [position(restore(directory, tmp_path / index, "--before", index))[1] for index in (without, taken)] == [states[0][1], states[1][1]]
 
 
+@pytest.mark.skipif(runs_under_sanitizer(), reason="libfaketime and sanitizers both want to be loaded first")
+def test_writes_keep_their_times_if_the_clock_is_set_before_they_are_archived(tmp_path):
+    directory, clock = tmp_path / "archive", Clock(0)
+    with Cluster(1, configure=clock.configure) as cluster:
+        with Archive(cluster.nodes, directory) as archive:
+            archive.wait_for_backups()
+            archive.wait_for_entry(write(cluster, "INCR", "n")[0])
+        wanted = write(cluster, "INCR", "n")
+        time.sleep(0.2)
+        moment = time.time()
+        time.sleep(0.2)
+        write(cluster, "FLUSHALL")
+        clock.set(30)
+        wait_until(lambda: "clock-set" in cluster.nodes[0].last_log(), 10, "the node to follow its clock")
+        with Archive(cluster.nodes, directory) as archive:
+            archive.wait_for_entry(write(cluster, "INCR", "n")[0])
+    assert position(restore(directory, tmp_path / "data", "--until", "%.3f" % moment)) == wanted
+
+
 def test_verify_reads_an_archive_and_knows_packed_backups(cluster, tmp_path):
     directory = tmp_path / "archive"
     with Archive(cluster.nodes, directory) as archive:
@@ -157,6 +201,10 @@ def test_verify_reads_an_archive_and_knows_packed_backups(cluster, tmp_path):
     unsound = kvcli(cluster.nodes, "verify", directory)
     assert unsound.returncode == SERVER_ERROR and damaged in unsound.stdout and "from %d to %d are missing" % span(gone) in unsound.stdout
     assert kvcli(cluster.nodes, "verify", tmp_path).returncode == SERVER_ERROR
+    for path in files(directory, "log"):
+        os.remove(path)
+    assert kvcli(cluster.nodes, "backup", directory / "backup-20400101T000000Z.kvd").returncode == OK
+    assert "to %d are missing" % last[0] in kvcli(cluster.nodes, "verify", directory).stdout
     with open(files(directory, "backup")[0], "rb") as backup:
         (tmp_path / "night.gz").write_bytes(gzip.compress(backup.read()))
     for said in kvcli(cluster.nodes, "verify", tmp_path / "night.gz"), restore(tmp_path / "night.gz", tmp_path / "data"):
@@ -180,11 +228,14 @@ def test_a_reader_of_a_feed_hears_that_a_restore_took_its_position_back(cluster,
 
 
 def test_nodes_that_wait_for_a_restored_one_are_told_to_join(cluster, tmp_path):
-    assert write(cluster, "SET", "k", 1) and kvcli(cluster.nodes, "backup", tmp_path / "night.kvd").returncode == OK
+    with Archive(cluster.nodes, tmp_path) as archive:
+        wait_until_claimed(archive, cluster)
     with Growing(3, 3) as new:
         open_http_ports(new)
-        position(restore(tmp_path / "night.kvd", new.node(1).directory))
+        position(restore(tmp_path, new.node(1).directory))
         new.start()
+        with Archive(new.nodes, tmp_path) as archive:
+            archive.wait_for(lambda: "begins anew" in archive.text(), "the archive to follow")
         advice = "with the setting join %s:%d" % (new.node(1).bus_host, new.node(1).bus_port)
         wait_until(lambda: "Start nodes 2, 3 " + advice in kvcli(new.nodes, "status").stdout, 20, "kvcli's advice")
         wait_until(lambda: advice in json.loads(ask(new.node(2), "/status.json").text)["advice"], 20, "the node's advice")

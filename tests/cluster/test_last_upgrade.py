@@ -163,6 +163,7 @@ def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upg
                 assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 1
                 assert rules(cluster) == [RULES_BEFORE] * 3
             finalize_with_a_member_down(cluster)
+            assert cluster.leader().command("FEED", "CREATE", "changes", "PREFIX", "nothing:") == "OK"
             finalized = kvcli(cluster.nodes, "finalize")
             assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, RULES_BEFORE) and "kvcli backup" in finalized.stderr
             wait_for_rules(cluster, RULES_AFTER)

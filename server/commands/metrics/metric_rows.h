@@ -200,9 +200,9 @@ METRIC_ROW(BACKUPS_FAILED, COUNTER, PLAIN, node->backups_failed_total, "backups_
            "Backups that broke off")
 METRIC_ROW(LAST_BACKUP, GAUGE, MILLISECONDS, node->last_backup_ms, "last_backup_timestamp_seconds",
            "When any member's last whole backup was begun, as Unix time; 0 if nobody knows of one")
-METRIC_ROW(ARCHIVED, GAUGE, MILLISECONDS, node->archive.complete_ms, "archive_timestamp_seconds",
-           "Unix time up to which kvcli archive has all writes; 0 if there is no archive, or if it cannot be "
-           "restored")
+METRIC_ROW(ARCHIVED, GAUGE, MILLISECONDS, node->archived_ms, "archive_timestamp_seconds",
+           "Unix time up to which kvcli archive has all writes, as it last told this node; 0 if it never "
+           "did, and 1 if it has lost them")
 
 /* ---- the process ---- */
 METRIC_ROW(MEMORY, GAUGE, PLAIN, node->memory_resident_bytes, "memory_resident_bytes",

@@ -153,18 +153,26 @@ static void write_reply(const struct replica *replica, const struct log_export_r
     }
 }
 
+static void note_archive(const struct replica_client *client, int64_t behind_ms)
+{
+    struct statistics *statistics = client->replica->statistics;
+    const uint64_t answered_ms = client->log_export->answered_ms, now_ms = client->replica->wall_clock_ms;
+    if (behind_ms == ARCHIVE_CANNOT_BE_RESTORED) {
+        statistics->archived_ms = min_u64(statistics->archived_ms, ARCHIVE_LOST_MS);
+        statistics->archive = (struct archive_state){now_ms, 0};
+    } else if (behind_ms >= 0 && (uint64_t)behind_ms < answered_ms) {
+        statistics->archived_ms = answered_ms - (uint64_t)behind_ms;
+        statistics->archive = (struct archive_state){now_ms, statistics->archived_ms};
+    }
+}
+
 void log_export_answer(struct replica_client *client, uint64_t number, int64_t behind_ms)
 {
     struct replica *replica = client->replica;
     const struct log_export_read *read = client->log_export->read;
     struct byte_buffer bytes = {0};
     struct reply reply = {&bytes, client->info.protocol};
-    if (behind_ms == ARCHIVE_CANNOT_BE_RESTORED) {
-        replica->statistics->archive = (struct archive_state){replica->wall_clock_ms, 0};
-    } else if (behind_ms >= 0 && (uint64_t)behind_ms < client->log_export->answered_ms) {
-        replica->statistics->archive = (struct archive_state){
-            replica->wall_clock_ms, client->log_export->answered_ms - (uint64_t)behind_ms};
-    }
+    note_archive(client, behind_ms);
     client->log_export->answered_ms = replica->wall_clock_ms;
     if (read->job != NULL && read->job->status != STORAGE_OK) { /* the scrub will report the damage */
         reply_error(&reply, "ERR this node cannot read its log: ask another one");

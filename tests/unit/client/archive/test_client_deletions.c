@@ -2,6 +2,7 @@
 #include "command.h"
 #include "deletions.h"
 #include "entry_codec.h"
+#include "entry_times.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -27,6 +28,7 @@ static void test_the_opcodes_are_those_of_the_server(void **state)
                              opcode == DELETIONS_OPCODE_POP);
     }
     assert_int_equal(DELETIONS_OPCODE_SCRIPT, COMMAND_OPCODE_EFFECTS);
+    assert_int_equal(ENTRY_TIMES_OPCODE_CLOCK, COMMAND_OPCODE_CLOCK);
 }
 
 static void test_only_a_whole_command_matches(void **state)
