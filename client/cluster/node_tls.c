@@ -23,6 +23,7 @@ struct node_tls_context {
     BIO_METHOD *socket;
     char *server_name;                     /* NULL: the host's */
     bool has_certificate, has_authorities; /* that were given */
+    bool is_for_redis;
 };
 
 struct node_tls {
@@ -146,6 +147,7 @@ struct node_tls_context *node_tls_context_create(const struct node_tls_settings 
         return NULL;
     }
     context->has_certificate = settings->certificate_file != NULL;
+    context->is_for_redis = settings->is_for_redis;
     context->has_authorities = settings->ca_file != NULL || settings->ca_directory != NULL;
     if (settings->server_name != NULL) {
         context->server_name = allocate_copy(settings->server_name, strlen(settings->server_name));
@@ -227,11 +229,13 @@ static enum node_tls_result tls_distrust(struct node_tls *tls)
     long why = SSL_get_verify_result(tls->openssl);
     if (why == X509_V_ERR_HOSTNAME_MISMATCH || why == X509_V_ERR_IP_ADDRESS_MISMATCH) {
         return tls_fail(tls, NODE_TLS_DENIED,
-                        "its certificate is not for %.80s (--sni names what it is for, if that is right)",
-                        tls->name);
+                        "its certificate is not for %.80s (--%ssni names what it is for, if that is right)",
+                        tls->name, tls->context->is_for_redis ? "redis-" : "");
     }
     return tls_fail(tls, NODE_TLS_DENIED, "%s%s", tls_problem_of_certificate(why),
-                    tls->context->has_authorities ? "" : " (--cacert names whom to trust)");
+                    tls->context->has_authorities ? ""
+                    : tls->context->is_for_redis  ? " (--redis-cacert names whom to trust)"
+                                                  : " (--cacert names whom to trust)");
 }
 
 static enum node_tls_result tls_take_alert(struct node_tls *tls, int alert)

@@ -21,6 +21,7 @@ struct node_tls_settings {
     const char *key_password;                /* NULL: it needs none */
     const char *server_name; /* whose certificate each node must have, instead of its host's */
     bool trusts_everybody;
+    bool is_for_redis; /* advice names --redis-sni instead of --sni, and so on */
 };
 
 struct node_tls_context;

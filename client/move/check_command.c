@@ -1,14 +1,18 @@
 /* check_command.c: kvcli import --check. It changes nothing, neither in Redis nor in kvd. */
 #include "allocate.h"
+#include "change_listener.h"
 #include "cluster_status.h"
 #include "file_passes.h"
 #include "key_reader.h"
+#include "keyspace.h"
 #include "minimum.h"
 #include "move_tasks.h"
 #include "redis_settings.h"
 #include "redis_shards.h"
 #include "redis_users.h"
+#include "replica_link.h"
 #include "scratch_file.h"
+#include "script_fence.h"
 
 #include <stdlib.h>
 #include <sys/statvfs.h>
@@ -123,12 +127,57 @@ static int64_t ahead_ms(const struct answer *time)
                      move_wall_clock_ms());
 }
 
+static void check_kind(struct check *check, const struct answer *info)
+{
+    struct findings *findings = &check->findings;
+    const char *name = check->source.name;
+    if (info_is_of_replica(info)) {
+        findings_add(
+            findings, DIFFERS, "a source that is a replica",
+            "An import can follow it, but not with --by-scan. The switch needs the URL of its primary.", "%s",
+            name);
+    }
+    if (info_version(info) == 0 || info_after(info, "evicted_keys:")[0] == '\0') {
+        findings_add(findings, NOT_CHECKED, "the version or evictions, which INFO leaves out",
+                     "Ask the service.", "%s", name);
+    } else if (script_fence_is_needed(info)) {
+        findings_add(
+            findings, DIFFERS, "scripts, which ignore min-replicas-to-write before Redis 6.2.7",
+            "The switch takes EVAL and EVALSHA from all users there. Without ACL it needs --writers-stopped.",
+            "%s", name);
+    }
+    if (info_version(info) != 0 && info_version(info) < REDIS_VERSION(7, 0, 0)) {
+        findings_add(findings, DIFFERS, "expiries, which a server before Redis 7.0 sends as durations",
+                     "A key lives longer by what the import was behind when it was written. kvcli diff names "
+                     "such keys.",
+                     "%s", name);
+    }
+}
+
+/* It comes last, because the connection is a listener afterwards. */
+static void check_following(struct check *check, const struct redis *redis)
+{
+    if (!replica_link_is_refused(&check->source, &redis->access)) {
+        return;
+    }
+    struct change_listener listener = {.wire = check->source};
+    change_listener_begin(&listener);
+    check->source = listener.wire;
+    if (change_listener_hears_all(&listener)) {
+        findings_add(&check->findings, DIFFERS, "a source that refuses PSYNC",
+                     "Import with --by-scan, or --psync-as NAME.", "%s", check->source.name);
+    } else {
+        findings_add(&check->findings, WILL_FAIL, "a source that refuses PSYNC, and may not tell of changes",
+                     change_listener_advice(&listener), "%s", check->source.name);
+    }
+}
+
 static void check_state(struct check *check, const struct shard *shard)
 {
     struct findings *findings = &check->findings;
     const char *name = check->source.name;
     const struct answer *info = ask(check, "INFO", "default");
-    check->keys_count += info_keys_count(info);
+    check_kind(check, info);
     check->uptime_seconds = info_number(info, "uptime_in_seconds:");
     if (info_number(info, "evicted_keys:") > 0 &&
         info_after(info, "maxmemory_policy:noeviction")[0] == '\0') {
@@ -167,7 +216,11 @@ static void check_keys(struct check *check, uint64_t time_ms)
 {
     check->reader = (struct key_reader){.wire = &check->source, .sink = findings_sink(&check->findings)};
     check->scan_until_ms = deadline_clock_ms() + time_ms;
-    if (!answer_failed(ask(check, "SCAN", "0")) && !key_reader_scan(&check->source, on_keys, check)) {
+    if (answer_failed(ask(check, "SCAN", "0"))) {
+        return;
+    }
+    check->keys_count += info_keys_count(keyspace_ask(&check->source));
+    if (!key_reader_scan(&check->source, on_keys, check)) {
         wire_require(&check->source);
         findings_add(&check->findings, NOT_CHECKED, "the remaining keys",
                      "Allow more time with --timeout, or check an RDB file.", "%lu of %lu were read",
@@ -188,6 +241,7 @@ static void check_server(struct check *check, struct move *move)
         check_setup(check);
         check_keys(check,
                    (move->options->timeout_given ? move->options->timeout_ms : SCAN_MS) / redis.shards_count);
+        check_following(check, &redis);
         wire_deinit(&check->source);
     }
     const double share = (double)check->keys_count / (double)max_u64(check->scanned_count, 1);
@@ -246,6 +300,7 @@ void check_source(struct move *move, struct wire *kvd)
     } else if (move->argument != NULL) {
         input_files_open(&files, move);
         has_size = !file_passes_check(&files, &check.findings);
+        input_files_require_latest(&files, move);
     }
     if (has_size) {
         check_room(&check, move);

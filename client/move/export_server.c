@@ -1,5 +1,6 @@
 /* export_server.c: kvcli export URL. It makes sure that the target can take a copy, and runs the copier. */
 #include "copier.h"
+#include "keyspace.h"
 #include "move_tasks.h"
 
 static void check_kvd(struct move *move, struct wire *kvd)
@@ -18,14 +19,19 @@ static void check_target(struct move *move, const struct redis *redis)
 {
     struct wire target;
     shard_connect(&redis->shards[0], &target);
+    const uint64_t keys_count = info_keys_count(keyspace_ask(&target));
     const struct answer *info = wire_demand(&target, "INFO");
     const char *problem = NULL;
     wire_require(&target);
+    if (info_after(info, "maxmemory_policy:")[0] == '\0') {
+        move_say(move, "warning", "%s does not tell whether it evicts keys. It needs noeviction.",
+                 target.name);
+    }
     if (redis->is_cluster || info_number(info, "redis_version:") < 7) {
         problem = "is a Redis Cluster, or older than Redis 7.0. Export to a file.";
-    } else if (info_after(info, "role:master")[0] == '\0') {
+    } else if (info_is_of_replica(info)) {
         problem = "is a replica. Export to its primary.";
-    } else if (info_keys_count(info) > 0 && !move_has(move, OPTION_REPLACE)) {
+    } else if (keys_count > 0 && !move_has(move, OPTION_REPLACE)) {
         problem = "is not empty. --replace overwrites or deletes all its keys.";
     } else if (info_number(info, "maxmemory:") > 0 &&
                info_after(info, "maxmemory_policy:noeviction")[0] == '\0' && !move_has(move, OPTION_ANYWAY)) {

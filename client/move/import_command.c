@@ -4,6 +4,7 @@
 #include "file_passes.h"
 #include "follower.h"
 #include "key_removal.h"
+#include "keyspace.h"
 #include "move_tasks.h"
 #include "scratch_file.h"
 #include "storage_hash.h"
@@ -11,12 +12,21 @@
 #include <stdlib.h>
 #include <unistd.h>
 
+struct source {
+    uint64_t identity;
+    bool follows;
+    /* Of a single server, or NULL. Its primary or its replica may continue an import. */
+    const struct shard *shard;
+    const struct answer *info;
+};
+
 /* With the first patterns of --skip. */
 static void write_plan(const struct move *move, uint64_t identity, size_t skips_count,
                        char plan[POSITION_TEXT_BYTES])
 {
     const char *const *skips = move->options->move.skips;
-    uint64_t hash = 0;
+    const uint64_t databases[] = {move->database, move->database_in_kvd};
+    uint64_t hash = move->has_one_database ? storage_hash_chain(0, databases, sizeof databases) : 0;
     for (size_t i = 0; i < skips_count; i++) {
         hash += storage_hash_chain(0, skips[i], strlen(skips[i]));
     }
@@ -24,17 +34,22 @@ static void write_plan(const struct move *move, uint64_t identity, size_t skips_
 }
 
 /* Patterns may be added. One that is left out would bring half of a key. */
-static void continue_plan(struct move *move, struct wire *kvd, uint64_t identity, const char *plan)
+static void continue_plan(struct move *move, struct wire *kvd, const struct source *source, const char *plan)
 {
     const char *found = positions_get(&kvd->answer, "plan");
+    const bool has_moved =
+        source->shard != NULL && positions_share_history(&kvd->answer, source->shard->name, source->info);
+    const uint64_t identity = has_moved ? strtoull(found, NULL, 10) : source->identity;
     char earlier[POSITION_TEXT_BYTES] = "";
     for (size_t count = 0; count <= move->options->move.skips_count && strcmp(earlier, found) != 0; count++) {
         write_plan(move, identity, count, earlier);
     }
     if (strcmp(earlier, found) != 0) {
-        MOVE_FAIL(move, "another import is open. Continue it with the same source, --replace and --skip (new "
-                        "patterns come last), "
-                        "or end it with kvcli import --abort.");
+        MOVE_FAIL(
+            move,
+            "another import is open. Continue it with the same source, --database, --replace and --skip (new "
+            "patterns come last), "
+            "or end it with kvcli import --abort.");
     }
     move_say(move, "continuing", "Continuing the open import.");
     if (strcmp(earlier, plan) != 0) {
@@ -51,28 +66,54 @@ static uint64_t count_keys(struct wire *kvd)
 {
     do {
         (void)wire_ask_kvd(kvd, "DBSIZE");
-    } while (answer_failed(wire_demand(kvd, "INFO keyspace")));
+    } while (answer_failed(keyspace_ask(kvd)));
     return info_keys_count(&kvd->answer);
 }
 
-static void begin(struct move *move, struct wire *kvd, uint64_t identity, bool follows,
+/* An import that follows closes all of kvd. */
+static void spare_other_databases(struct move *move, struct wire *kvd)
+{
+    if (move->has_one_database && !move_has(move, OPTION_ANYWAY) &&
+        info_keys_count(wire_ask_kvd(kvd, "INFO keyspace")) > 0) {
+        MOVE_FAIL(move,
+                  "kvd has keys in other databases. Until this import ends, those take no writes either, "
+                  "and nothing expires. To accept that, add --anyway. An RDB file is imported without it.");
+    }
+}
+
+/* For the switch. */
+static void note_database(struct move *move, struct wire *kvd)
+{
+    char note[POSITION_TEXT_BYTES];
+    if (move->has_one_database) {
+        (void)snprintf(note, sizeof note, "%lu %lu", move->database, move->database_in_kvd);
+        (void)positions_set(kvd, "database", NULL, note);
+    }
+}
+
+static void begin(struct move *move, struct wire *kvd, const struct source *source,
                   char plan[POSITION_TEXT_BYTES])
 {
+    const bool follows = source->follows;
     const struct answer *status = positions_ask(kvd);
     const bool needs_empty = !move_has(move, OPTION_REPLACE), is_open = !positions_state_is(status, "closed");
     move->waits_for_kvd = true;
-    write_plan(move, identity, move->options->move.skips_count, plan);
+    write_plan(move, source->identity, move->options->move.skips_count, plan);
     if (is_open && positions_get(status, "plan")[0] != '\0') {
-        continue_plan(move, kvd, identity, plan);
+        continue_plan(move, kvd, source, plan);
         return;
     }
     if (is_open && positions_get(status, "switch")[0] != '\0') {
         MOVE_FAIL(move, "a switch back is unfinished, or has closed kvd. kvcli import --abort ends it.");
     }
     if (needs_empty && count_keys(kvd) > 0) {
-        MOVE_FAIL(move, "kvd is not empty. %s",
-                  follows ? "If its keys may go, run FLUSHALL there first."
-                          : "With --replace, the keys of the file overwrite those of the same name.");
+        MOVE_FAIL(move, "%s is not empty. %s", move->has_one_database ? "that database of kvd" : "kvd",
+                  follows && move->has_one_database ? "If its keys may go, run FLUSHDB there first."
+                  : follows                         ? "If its keys may go, run FLUSHALL there first."
+                            : "With --replace, the keys of the file overwrite those of the same name.");
+    }
+    if (follows) {
+        spare_other_databases(move, kvd);
     }
     positions_begin(kvd, follows);
     if (follows && count_keys(kvd) > 0) {
@@ -94,6 +135,7 @@ void import_from_file(struct move *move, struct wire *kvd)
     wire_reach_kvd(kvd);
     input_files_open(&files, move);
     const bool has_commands = file_passes_check(&files, &findings);
+    input_files_require_latest(&files, move);
     if (findings_print(&findings) > 0 && (has_commands || !move_has(move, OPTION_SKIP_UNFIT))) {
         MOVE_FAIL(move, "some keys do not fit, so nothing was imported. Leave them out with %s.",
                   has_commands ? "--skip PATTERN" : "--skip-unfit");
@@ -104,7 +146,7 @@ void import_from_file(struct move *move, struct wire *kvd)
     for (uint32_t i = 0; i < files.count; i++) {
         identity = storage_hash_chain(identity, files.items[i].bytes.bytes, files.items[i].bytes.size);
     }
-    begin(move, kvd, identity, has_commands, plan);
+    begin(move, kvd, &(struct source){.identity = identity, .follows = has_commands}, plan);
     steps_init(&steps, move, "file");
     file_passes_import(&files, has_commands, &steps);
     const uint64_t errors_count = positions_tell_errors(move, positions_ask(kvd));
@@ -114,7 +156,29 @@ void import_from_file(struct move *move, struct wire *kvd)
     if (errors_count > 0) {
         MOVE_FAIL(move, "the import has ended, but %lu writes failed, so their keys are wrong", errors_count);
     }
-    move_end(move, EXIT_CODE_OK, "Imported %s. kvd has %lu keys.", move->argument, count_keys(kvd));
+    move_end(move, EXIT_CODE_OK, "Imported %s. kvd has %lu keys%s.", move->argument, count_keys(kvd),
+             move->has_one_database ? " in that database" : "");
+}
+
+/* What cannot work fails before kvd is closed. INFO is the wire's last reply afterwards. */
+static void try_source(const struct shard *shard, struct wire *primary, bool scans)
+{
+    struct move *move = primary->move;
+    shard_require_steady(shard, primary);
+    if (scans) {
+        struct change_listener listener = {0};
+        shard_connect(shard, &listener.wire);
+        change_listener_begin(&listener);
+        copier_require_changes(&listener);
+        wire_deinit(&listener.wire);
+    } else if (replica_link_is_refused(primary, &shard->redis->access)) {
+        MOVE_FAIL(move, "%s refuses PSYNC. Use --by-scan, or --psync-as NAME.", primary->name);
+    }
+    if (info_is_of_replica(wire_ask(primary, "INFO"))) {
+        move_say(move, "warning", "%s is a replica. %s", primary->name,
+                 scans ? "A copy by --by-scan cannot be switched: for that, import from its primary."
+                       : "The switch will need the URL of its primary.");
+    }
 }
 
 void import_from_server(struct move *move, struct wire *kvd)
@@ -128,14 +192,19 @@ void import_from_server(struct move *move, struct wire *kvd)
     struct wire *primaries = allocate_zeroed(redis.shards_count, sizeof *primaries);
     for (uint32_t i = 0; i < redis.shards_count; i++) {
         shard_connect(&redis.shards[i], &primaries[i]);
-        shard_require_steady(&redis.shards[i], &primaries[i]);
+        try_source(&redis.shards[i], &primaries[i], scans);
     }
     if (!scans) {
         close(scratch_file_open(move)); /* a wrong --spool fails before kvd is closed */
     }
-    begin(move, kvd, redis.identity, true, plan);
+    begin(
+        move, kvd,
+        &(struct source){redis.identity, true, redis.is_cluster ? NULL : redis.shards, &primaries[0].answer},
+        plan);
+    note_database(move, kvd);
     for (uint32_t i = 0; i < redis.shards_count; i++) {
         jobs[i].shard = &redis.shards[i];
+        jobs[i].version = info_version(&primaries[i].answer);
         jobs[i].scans = scans;
         replica_link_init(&jobs[i].link, &redis.shards[i]);
         (void)move_start_thread(move, scans ? copier_run : follower_run, &jobs[i]);

@@ -14,5 +14,6 @@ _Noreturn void export_to_server(struct move *move, struct wire *kvd);
 _Noreturn void diff_keys(struct move *move, struct wire *kvd);
 _Noreturn void switch_to_kvd(struct move *move, struct wire *kvd);
 _Noreturn void switch_back(struct move *move, struct wire *kvd);
+_Noreturn void pull_keys(struct move *move, struct wire *kvd);
 
 #endif

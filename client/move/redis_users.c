@@ -4,23 +4,16 @@
 #include "move_tasks.h"
 #include "redis_shards.h"
 
-static struct argument next_word(const char **line)
-{
-    const char *begin = *line + strspn(*line, " ");
-    *line = begin + strcspn(begin, " ");
-    return (struct argument){(const uint8_t *)begin, (size_t)(*line - begin)};
-}
-
 static struct argument name_in(const char **line)
 {
-    (void)next_word(line);
-    return next_word(line);
+    (void)word_next(line);
+    return word_next(line);
 }
 
 static void add_request(struct wire *kvd, struct argument name, const char *rules)
 {
     words_format(&kvd->words, "ACL SETUSER %p reset", &name);
-    for (struct argument rule; (rule = next_word(&rules)).size > 0;) {
+    for (struct argument rule; (rule = word_next(&rules)).size > 0;) {
         words_add(&kvd->words, rule);
     }
 }
@@ -50,7 +43,8 @@ void redis_users_check(struct findings *findings, struct wire *kvd, const char *
 }
 
 /* It never opens kvd to everybody, and never changes the user that kvcli is logged in as. */
-static bool copy_user(struct wire *kvd, struct argument name, const char *rules, bool is_default)
+static bool copy_user(struct wire *kvd, struct argument name, const char *rules, bool is_default,
+                      bool has_all_channels)
 {
     const char *own = kvd->move->options->access->user;
     if (is_default ? strstr(rules, " on ") != NULL && strstr(rules, " nopass") != NULL
@@ -62,6 +56,9 @@ static bool copy_user(struct wire *kvd, struct argument name, const char *rules,
         return true;
     }
     add_request(kvd, name, rules);
+    if (has_all_channels) {
+        words_format(&kvd->words, "allchannels");
+    }
     const bool has_failed = answer_failed(wire_ask_kvd_words(kvd));
     move_say(kvd->move, has_failed ? "error" : "user", "%s: %s", QUOTED(name),
              has_failed   ? kvd->answer.text
@@ -77,6 +74,9 @@ void import_users(struct move *move, struct wire *kvd)
     bool are_all_copied = true;
     redis_find(&redis, move);
     shard_connect(&redis.shards[0], &source);
+    const uint64_t version = info_version(wire_ask(&source, "INFO server"));
+    const bool has_all_channels =
+        version != 0 && version < REDIS_VERSION(6, 2, 0); /* it has no rules for them */
     const struct answer *lines = wire_demand(&source, "ACL LIST");
     wire_require(&source);
     for (int round = 0; round < 2 && are_all_copied; round++) { /* `default` comes last */
@@ -84,7 +84,7 @@ void import_users(struct move *move, struct wire *kvd)
             const char *rules = answer_text(&lines->elements[i]);
             const struct argument name = name_in(&rules);
             if ((argument_compare(name, argument_of_text("default")) == 0) == (round == 1)) {
-                are_all_copied &= copy_user(kvd, name, rules, round == 1);
+                are_all_copied &= copy_user(kvd, name, rules, round == 1, has_all_channels);
             }
         }
     }

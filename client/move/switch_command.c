@@ -6,8 +6,10 @@
 #include "allocate.h"
 #include "fence.h"
 #include "interrupt.h"
+#include "keyspace.h"
 #include "move_tasks.h"
 #include "positions.h"
+#include "write_watch.h"
 
 #include <spawn.h>
 #include <stdlib.h>
@@ -25,6 +27,7 @@ struct attempt {
     char position[POSITION_TEXT_BYTES];
     struct answer notes; /* IMPORT STATUS, once the settings are noted */
     bool may_have_ended;
+    bool is_shared; /* Redis has keys in databases that are not imported */
 };
 
 static const struct answer *read_status(struct attempt *attempt)
@@ -155,27 +158,53 @@ static void undo_switch(void *context)
     move_say(attempt->move, "undone", "Nothing was switched. Redis is as it was.");
 }
 
-static uint64_t count_writes(struct attempt *attempt)
-{
-    uint64_t count = 0;
-    for (uint32_t i = 0; i < attempt->redis.shards_count; i++) {
-        count += info_number(wire_demand(&attempt->fence.servers[i], "INFO persistence"),
-                             "rdb_changes_since_last_save:");
-        wire_require(&attempt->fence.servers[i]);
-    }
-    return count;
-}
-
 static void catch_up_without_fence(struct attempt *attempt)
 {
-    const uint64_t before = count_writes(attempt);
+    const uint32_t count = attempt->redis.shards_count;
+    struct write_watch *watches = allocate_zeroed(count, sizeof *watches);
+    for (uint32_t i = 0; i < count; i++) {
+        write_watch_begin(&watches[i], &attempt->redis, &attempt->fence.servers[i]);
+    }
     move_say(attempt->move, "warning",
              "Redis is not closed: what it takes after the switch is lost. Waiting for 5 s without a write.");
     pause_for(attempt, QUIET_MS);
     catch_up(attempt, SWITCH_FENCED);
-    if (count_writes(attempt) != before) {
-        MOVE_FAIL(attempt->move, "someone still writes to Redis, or it has just saved");
+    for (uint32_t i = 0; i < count; i++) {
+        write_watch_end(&watches[i], attempt->is_shared);
     }
+    free(watches);
+}
+
+/* `imported`: the position of `database`. */
+static void look_for_other_databases(struct attempt *attempt, const char *imported)
+{
+    struct move *move = attempt->move;
+    move->has_one_database = false;
+    for (uint32_t i = 0; i < attempt->redis.shards_count && imported[0] != '\0'; i++) {
+        const struct answer *keyspace = keyspace_ask(&attempt->fence.servers[i]);
+        FOR_EACH_DATABASE (database, keyspace) {
+            attempt->is_shared |= database.number != strtoull(imported, NULL, 10);
+        }
+    }
+    if (attempt->is_shared && !move_has(move, OPTION_WRITERS_STOPPED) && !move_has(move, OPTION_ANYWAY)) {
+        MOVE_FAIL(move,
+                  "Redis has keys in databases that were not imported, and the switch would close them too. "
+                  "To leave Redis open, use --writers-stopped. To close it, add --anyway.");
+    }
+}
+
+/* The import may follow a replica of this server, or its former primary. */
+static bool is_followed(const struct attempt *attempt, const struct answer *status)
+{
+    const struct redis *redis = &attempt->redis;
+    bool is = strtoull(positions_get(status, "plan"), NULL, 10) == redis->identity;
+    if (!is && !redis->is_cluster) {
+        struct wire primary;
+        shard_connect(redis->shards, &primary);
+        is = positions_share_history(status, redis->shards->name, wire_ask(&primary, "INFO replication"));
+        wire_deinit(&primary);
+    }
+    return is;
 }
 
 static void hand_over(struct attempt *attempt, bool was_interrupted)
@@ -193,7 +222,7 @@ static void hand_over(struct attempt *attempt, bool was_interrupted)
         fence_prepare(&attempt->fence, attempt->kvd);
         (void)positions_ask(attempt->kvd);
         attempt->notes = wire_keep(attempt->kvd);
-        fence_close(&attempt->fence);
+        fence_close(&attempt->fence, &attempt->notes);
         move_say(move, "fenced", "Redis is closed for writes.");
         catch_up(attempt, SWITCH_FENCED);
         fence_require_closed(&attempt->fence);
@@ -219,8 +248,7 @@ void switch_to_kvd(struct move *move, struct wire *kvd)
         open_redis(&attempt, is_open);
         move_end(move, EXIT_CODE_OK, "Redis has the settings that it had before this import.");
     }
-    if (strtoull(positions_get(status, "plan"), NULL, 10) != attempt.redis.identity ||
-        (!is_open && !is_fenced)) {
+    if ((!is_open && !is_fenced) || !is_followed(&attempt, status)) {
         MOVE_FAIL(move, "kvd does not follow this server. Start kvcli import, and use the same URL here.");
     }
     if (positions_switch_is(status, SWITCH_UNDOING)) {
@@ -229,13 +257,16 @@ void switch_to_kvd(struct move *move, struct wire *kvd)
     fence_init(&attempt.fence, &attempt.redis);
     interrupt_begin(&attempt.interrupt);
     if (is_open) {
+        look_for_other_databases(&attempt, positions_get(status, "database"));
         hand_over(&attempt, is_fenced || positions_switch_is(status, SWITCH_FENCING));
     } else if (!move_has(move, OPTION_WRITERS_STOPPED)) {
         fence_require_closed(&attempt.fence);
     }
     move_say(move, "opened", "kvd takes writes.");
     const bool has_worked = run_then(&attempt);
-    fence_dismiss_clients(&attempt.fence);
+    if (!attempt.is_shared || !move_has(move, OPTION_WRITERS_STOPPED)) {
+        fence_dismiss_clients(&attempt.fence);
+    }
     if (!has_worked) {
         MOVE_FAIL(move,
                   "the switch is done, but the command of --then has failed. Point the clients at kvd.");

@@ -10,21 +10,22 @@ enum {
     SWITCHES = MOVE_SWITCH | MOVE_SWITCH_BACK,
     WITH_SERVER =
         MOVE_IMPORT_SERVER | MOVE_IMPORT_USERS | MOVE_CHECK | MOVE_EXPORT_SERVER | MOVE_DIFF | MOVE_SWITCH,
+    WITH_DATABASE = IMPORTS | MOVE_CHECK | MOVE_DIFF | MOVE_SWITCH | MOVE_PULL,
 };
 
 static const unsigned TASKS_OF[OPTION_MOVE_END] = {
     [OPTION_CHECK] = MOVE_CHECK,
     [OPTION_CONFIG] = MOVE_CHECK,
-    [OPTION_REPLACE] = MOVE_IMPORT_FILE | EXPORTS,
+    [OPTION_REPLACE] = MOVE_IMPORT_FILE | EXPORTS | MOVE_PULL,
     [OPTION_SALVAGE] = MOVE_IMPORT_FILE,
-    [OPTION_SKIP] = IMPORTS | EXPORTS | MOVE_CHECK | MOVE_DIFF,
+    [OPTION_SKIP] = IMPORTS | EXPORTS | MOVE_CHECK | MOVE_DIFF | MOVE_PULL,
     [OPTION_SKIP_UNFIT] = IMPORTS,
     [OPTION_BY_SCAN] = MOVE_IMPORT_SERVER,
-    [OPTION_PSYNC_AS] = MOVE_IMPORT_SERVER,
+    [OPTION_PSYNC_AS] = MOVE_IMPORT_SERVER | MOVE_CHECK,
     [OPTION_SPOOL] = IMPORTS | MOVE_CHECK | MOVE_EXPORT_FILE | MOVE_DIFF,
     [OPTION_USERS] = MOVE_IMPORT_USERS,
     [OPTION_ABORT] = MOVE_IMPORT_ABORT | MOVE_SWITCH,
-    [OPTION_ANYWAY] = MOVE_IMPORT_SERVER | MOVE_IMPORT_ABORT | MOVE_EXPORT_SERVER | SWITCHES,
+    [OPTION_ANYWAY] = IMPORTS | MOVE_CHECK | MOVE_IMPORT_ABORT | MOVE_EXPORT_SERVER | SWITCHES,
     [OPTION_THEN] = SWITCHES,
     [OPTION_BACK] = MOVE_SWITCH_BACK,
     [OPTION_WRITERS_STOPPED] = MOVE_SWITCH,
@@ -32,10 +33,15 @@ static const unsigned TASKS_OF[OPTION_MOVE_END] = {
     [OPTION_BACKUP] = MOVE_EXPORT_FILE,
     [OPTION_SLACK] = MOVE_DIFF,
     [OPTION_SENTINEL] = WITH_SERVER,
-    [OPTION_REDIS_PASSWORD_FILE] = WITH_SERVER,
-    [OPTION_REDIS_CA_FILE] = WITH_SERVER,
-    [OPTION_REDIS_CERTIFICATE] = WITH_SERVER,
-    [OPTION_REDIS_KEY] = WITH_SERVER,
+    [OPTION_REDIS_PASSWORD_FILE] = WITH_SERVER | MOVE_PULL,
+    [OPTION_REDIS_CA_FILE] = WITH_SERVER | MOVE_PULL,
+    [OPTION_REDIS_CERTIFICATE] = WITH_SERVER | MOVE_PULL,
+    [OPTION_REDIS_KEY] = WITH_SERVER | MOVE_PULL,
+    [OPTION_REDIS_SERVER_NAME] = WITH_SERVER | MOVE_PULL,
+    [OPTION_SENTINEL_USER] = WITH_SERVER,
+    [OPTION_SENTINEL_PASSWORD_FILE] = WITH_SERVER,
+    [OPTION_DATABASE] = WITH_DATABASE,
+    [OPTION_INTO] = WITH_DATABASE,
 };
 
 bool move_options_take(struct move_options *options, int code, const char *value)
@@ -69,6 +75,7 @@ enum move_task move_options_task(const struct move_options *options, const char 
         return has(options, OPTION_BACK) ? MOVE_SWITCH_BACK : MOVE_SWITCH;
     }
     return strcmp(word, "diff") == 0       ? MOVE_DIFF
+           : strcmp(word, "pull") == 0     ? MOVE_PULL
            : has(options, OPTION_CHECK)    ? MOVE_CHECK
            : has(options, OPTION_ABORT)    ? MOVE_IMPORT_ABORT
            : has(options, OPTION_USERS)    ? MOVE_IMPORT_USERS
@@ -88,7 +95,12 @@ bool move_options_check(const struct move_options *options, const char *word, co
             return false;
         }
     }
-    if (task == MOVE_SWITCH_BACK || task == MOVE_IMPORT_ABORT) {
+    if (has(options, OPTION_INTO) && !has(options, OPTION_DATABASE)) {
+        problem = "takes --into only with --database";
+    } else if (!has(options, OPTION_SENTINEL) &&
+               (has(options, OPTION_SENTINEL_USER) || has(options, OPTION_SENTINEL_PASSWORD_FILE))) {
+        problem = "takes a login for Sentinels only with --sentinel";
+    } else if (task == MOVE_SWITCH_BACK || task == MOVE_IMPORT_ABORT) {
         problem = argument != NULL ? "takes no file or server with this option" : NULL;
     } else if (task == MOVE_SWITCH || task == MOVE_IMPORT_USERS) {
         problem = move_options_is_url(argument) ? NULL : "needs a server: redis://HOST:PORT";

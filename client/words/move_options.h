@@ -1,4 +1,4 @@
-/* move_options.h: the options of import, export, diff and switch. Pure. */
+/* move_options.h: the options of import, export, diff, switch and pull. Pure. */
 #ifndef MOVE_OPTIONS_H
 #define MOVE_OPTIONS_H
 
@@ -27,6 +27,7 @@ enum move_task {
     MOVE_DIFF = 1 << 7,
     MOVE_SWITCH = 1 << 8,
     MOVE_SWITCH_BACK = 1 << 9,
+    MOVE_PULL = 1 << 10,
 };
 
 static inline const char *move_options_get(const struct move_options *options, enum option_code code)

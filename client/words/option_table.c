@@ -54,7 +54,8 @@ const struct option_row OPTION_ROWS[] = {
     {OPTION_SCAN, "scan", NULL, "print all keys"},
     {OPTION_BIG_KEYS, "bigkeys", NULL, "print the keys of each type that have the most elements"},
     {OPTION_MEMORY_KEYS, "memkeys", NULL, "print the keys of each type that have the most bytes"},
-    {OPTION_PATTERN, "pattern", "PATTERN", "--scan, --bigkeys, --memkeys: only keys that match, as 'user:*'"},
+    {OPTION_PATTERN, "pattern", "PATTERN",
+     "--scan, --bigkeys, --memkeys, pull: only keys that match, as 'user:*'"},
     {OPTION_COUNT, "count", "NUMBER",
      "--scan, --bigkeys, --memkeys: how many keys one step looks at, default 1000"},
     {OPTION_HELP, "help", NULL, "print this text"},
@@ -67,10 +68,11 @@ const struct option_row OPTION_ROWS[] = {
     {OPTION_CHECK, "check", NULL, "import: report what will not fit, and change nothing"},
     {OPTION_CONFIG, "config", "FILE", "import --check: check this redis.conf too"},
     {OPTION_REPLACE, "replace", NULL,
-     "import of an RDB file: overwrite keys that exist; export: overwrite the file, or all data of the "
+     "import of an RDB file, pull: overwrite keys that exist; export: overwrite the file, or all data of the "
      "server"},
     {OPTION_SALVAGE, "salvage", NULL, "import of a file: take what comes before the damage"},
-    {OPTION_SKIP, "skip", "PATTERN", "import, export, diff: leave out the keys that match; may be repeated"},
+    {OPTION_SKIP, "skip", "PATTERN",
+     "import, export, diff, pull: leave out the keys that match; may be repeated"},
     {OPTION_SKIP_UNFIT, "skip-unfit", NULL,
      "import: leave out libraries that kvd refuses; with an RDB file or --by-scan, such keys too"},
     {OPTION_BY_SCAN, "by-scan", NULL, "import of a server: copy with SCAN instead of PSYNC"},
@@ -93,6 +95,13 @@ const struct option_row OPTION_ROWS[] = {
     {OPTION_REDIS_CA_FILE, "redis-cacert", "FILE", "a rediss:// URL: trust the authorities in this file"},
     {OPTION_REDIS_CERTIFICATE, "redis-cert", "FILE", "a rediss:// URL: the certificate to show"},
     {OPTION_REDIS_KEY, "redis-key", "FILE", "a rediss:// URL: the key of that certificate"},
+    {OPTION_REDIS_SERVER_NAME, "redis-sni", "NAME",
+     "a rediss:// URL: the name in the server's certificate, if it is not its host"},
+    {OPTION_SENTINEL_USER, "sentinel-user", "NAME", "--sentinel: log in to the Sentinels as this user"},
+    {OPTION_SENTINEL_PASSWORD_FILE, "sentinel-passfile", "FILE",
+     "--sentinel: the Sentinels' own password is in this file"},
+    {OPTION_DATABASE, "database", "NUMBER", "import, diff, pull: only this database of the source"},
+    {OPTION_INTO, "into", "NUMBER", "--database: its number in kvd; default: the same"},
 };
 const size_t OPTION_ROWS_COUNT = sizeof OPTION_ROWS / sizeof OPTION_ROWS[0];
 _Static_assert(sizeof OPTION_ROWS / sizeof OPTION_ROWS[0] <= OPTIONS_COUNT_MAX,

@@ -44,7 +44,7 @@ enum option_code {
     OPTION_KEEP = OPTION_ARCHIVE_FIRST,
     OPTION_BACKUP_EVERY,
     OPTION_FIND,
-    /* These come only after import, export, diff or switch. Their rows are the last ones. */
+    /* These come only after import, export, diff, switch or pull. Their rows are the last ones. */
     OPTION_MOVE_FIRST,
     OPTION_CHECK = OPTION_MOVE_FIRST,
     OPTION_CONFIG,
@@ -69,6 +69,11 @@ enum option_code {
     OPTION_REDIS_CA_FILE,
     OPTION_REDIS_CERTIFICATE,
     OPTION_REDIS_KEY,
+    OPTION_REDIS_SERVER_NAME,
+    OPTION_SENTINEL_USER,
+    OPTION_SENTINEL_PASSWORD_FILE,
+    OPTION_DATABASE,
+    OPTION_INTO,
     OPTION_MOVE_END,
 };
 

@@ -32,6 +32,7 @@ void options_append_help(struct byte_buffer *text)
                 "       kvcli [options] follow KEY [ID]\n"
                 "       kvcli [options] import | export | diff FILE-OR-URL [options]\n"
                 "       kvcli [options] switch URL | --back [--then COMMAND]\n"
+                "       kvcli [options] pull HOST:PORT [--pattern 'user:*'] [--replace]\n"
                 "       kvcli [options] --pipe < COMMANDS\n"
                 "       kvcli [options] --scan | --bigkeys | --memkeys [--pattern 'user:*'] [--count N]\n"
                 "       kvcli [options] help [command]\n"
@@ -62,6 +63,7 @@ void options_append_help(struct byte_buffer *text)
                       "  KVCLI_AUTH      the password, unless an option gives one; not sent to sockets (-s)\n"
                       "  KVCLI_CACERT    the file of authorities to trust, as for --tls --cacert\n"
                       "  KVCLI_REDIS_AUTH  the password of the server that a redis:// URL names\n"
+                      "  KVCLI_SENTINEL_AUTH  the password of its Sentinels, if they have their own\n"
                       "  NO_COLOR        no colours\n");
 }
 
@@ -449,7 +451,8 @@ static bool options_parse_word(struct options *options, const struct own_word *w
         return false;
     }
     if ((archives || options->action == OPTIONS_MOVE) && options->database != 0) {
-        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n", word->name);
+        snprintf(error, error_bytes, "%s works on all databases, so it takes no -n%s", word->name,
+                 archives ? "" : ". import, diff and pull take --database");
         return false;
     }
     return options->action != OPTIONS_MOVE ||
@@ -487,6 +490,7 @@ static const char *options_scanning_option(const struct options *options)
 static bool options_check_place(const struct options *options, char *error, size_t error_bytes)
 {
     const bool scans = options_scanning_option(options) != NULL;
+    const bool pulls = options->word != NULL && strcmp(options->word, "pull") == 0;
     const struct {
         bool given;
         enum options_action action;
@@ -497,8 +501,8 @@ static bool options_check_place(const struct options *options, char *error, size
          "--from is for 'kvcli backup' and archive"},
         {options->stale, OPTIONS_BACKUP, "--stale is for 'kvcli backup'"},
         {options->no_wait, OPTIONS_CHANGE, "--no-wait is for changes of the members, as 'kvcli add'"},
-        {options->pattern != NULL && !scans, OPTIONS_SCAN,
-         "--pattern is for 'kvcli --scan', --bigkeys and --memkeys"},
+        {options->pattern != NULL && !scans && !pulls, OPTIONS_SCAN,
+         "--pattern is for 'kvcli --scan', --bigkeys and --memkeys, and for pull"},
         {options->scan_count != NULL && !scans, OPTIONS_SCAN,
          "--count is for 'kvcli --scan', --bigkeys and --memkeys"},
     };

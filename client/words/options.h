@@ -33,7 +33,7 @@ enum options_action {
     OPTIONS_VERIFY,
     OPTIONS_FOLLOW,
     OPTIONS_ARCHIVE,
-    OPTIONS_MOVE,        /* import, export, diff, switch */
+    OPTIONS_MOVE,        /* import, export, diff, switch, pull */
     OPTIONS_PIPE,        /* commands from standard input, without waiting for each reply */
     OPTIONS_SCAN,        /* all keys */
     OPTIONS_BIG_KEYS,    /* the largest keys, by their lengths */
@@ -90,7 +90,7 @@ struct options {
     } archive;
     bool from_given; /* backup: from this node */
     struct endpoint from;
-    const char *pattern;    /* scan; NULL: all keys */
+    const char *pattern;    /* scan, pull; NULL: all keys */
     const char *scan_count; /* how many keys one step looks at */
     bool stale;             /* backup: also without a leader */
     bool no_wait;           /* changes: end when it is begun */

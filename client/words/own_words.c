@@ -23,6 +23,7 @@ const struct own_word OWN_WORDS[] = {
     {"help", "[command]", "this list, or one command", OWN_WORD_HELP, 0, 2},
     {"import", "file | url", "copies the data of Redis, and follows its writes", OWN_WORD_MOVE, 0, 1},
     {"promote", "id", "makes a learner a voter, when it has caught up", OWN_WORD_CHANGE, 1, 1},
+    {"pull", "host:port", "copies keys from another cluster, such as a restored one", OWN_WORD_MOVE, 1, 1},
     {"quit", "", "ends, as do exit and Ctrl-D", OWN_WORD_PROMPT, 0, 0},
     {"remove", "id", "removes a member", OWN_WORD_CHANGE, 1, 1},
     {"replace", "old-id new-id host:port", "puts a new node in the place of a member, in one step",

@@ -440,6 +440,11 @@ static inline bool command_may_be_large(const struct map *map)
     return map_get_meta(map)->rules_version >= COMMAND_RULES_VERSION_OF_LARGE_THINGS;
 }
 
+static inline bool command_knows_newer_forms(const struct map *map)
+{
+    return map_get_meta(map)->rules_version >= COMMAND_RULES_VERSION_OF_NEWER_SERVERS;
+}
+
 static inline bool command_has_keys(const struct command *command)
 {
     return command->key_use != 0;

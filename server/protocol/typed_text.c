@@ -246,3 +246,9 @@ const char *typed_text_doubt(const char *value)
     }
     return NULL;
 }
+
+bool typed_text_has_short_unit(const char *size)
+{
+    const char *unit = size + strspn(size, "0123456789");
+    return unit > size && strlen(unit) == 1 && strchr("kmgKMG", unit[0]) != NULL;
+}

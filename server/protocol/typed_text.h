@@ -31,4 +31,7 @@ bool typed_text_has_placeholder(const char *value);
  * */
 const char *typed_text_doubt(const char *value);
 
+/* It is a size such as 1g, which Redis counts in thousands. */
+bool typed_text_has_short_unit(const char *size);
+
 #endif

@@ -66,7 +66,9 @@ static bool read_aux(struct rdb_file *file)
 {
     const bool is_script = argument_compare(read_text(file), argument_of_text("lua")) == 0;
     const bool is_database = argument_compare(file->text, argument_of_text("repl-stream-db")) == 0;
+    const bool tells_base = argument_compare(file->text, argument_of_text("aof-base")) == 0;
     const struct argument value = read_text(file);
+    file->is_base |= tells_base && argument_compare(value, argument_of_text("1")) == 0;
     if (is_database) {
         (void)number_parse_uint64(value.bytes, value.size, &file->stream_database);
     }

@@ -32,6 +32,7 @@ struct rdb_file {
     struct storage_reader reader;
     unsigned version;
     bool is_of_valkey;
+    bool is_base; /* of an append-only directory, as far as it has been read */
     uint64_t database;
     uint64_t stream_database; /* that is selected when a primary's commands begin */
     struct argument text;     /* valid until the next record */

@@ -1,13 +1,18 @@
 /* rdb_string.c: see rdb_string.h. */
 #include "rdb_string.h"
+#include "allocate.h"
+#include "minimum.h"
 #include "pace.h"
 
 #include <pthread.h>
 #include <stdio.h>
+#include <stdlib.h>
 
 enum {
     SLICES = 8,
-    LZF_GROWTH_MAX = 88, /* three bytes stand for 264 at most */
+    LZF_RUN_MAX = 264,
+    LZF_GROWTH_MAX = LZF_RUN_MAX / 3, /* a copy takes three bytes */
+    LZF_BACK_MAX = 8192,
 };
 
 /* ---- the checksum ---- */
@@ -126,42 +131,61 @@ static enum rdb_string_result read_number(struct storage_reader *reader, size_t 
 }
 
 /* LZF: runs of bytes, and copies of what was there before: "how long" and "how far back". */
-static bool decompress(const struct pace *pace, const uint8_t *bytes, size_t bytes_count, uint8_t *to,
-                       size_t size)
+struct inflation {
+    struct argument rest; /* that is still compressed */
+    uint8_t *to;
+    size_t at, size; /* of `to` */
+};
+
+/* Until it has come to `until` or a little further, or nothing is left. False: it is malformed. */
+static bool inflate(struct inflation *it, size_t until)
 {
-    size_t from = 0, at = 0, noted = 0;
-    while (from < bytes_count) {
-        if (at - noted > PACE_SLICE) {
-            noted = at;
-            if (!pace_note(pace, PACE_SLICE)) {
-                return false;
-            }
-        }
-        const uint8_t control = bytes[from++];
+    const uint8_t *from = it->rest.bytes, *const end = from + it->rest.size;
+    uint8_t *const to = it->to;
+    size_t at = it->at;
+    while (from < end && at < until) {
+        const uint8_t control = *from++;
         size_t run = control + 1u;
         if (control < 32) {
-            if (run > bytes_count - from || run > size - at) {
+            if (run > (size_t)(end - from) || run > it->size - at) {
                 return false;
             }
-            memcpy(to + at, bytes + from, run);
+            memcpy(to + at, from, run);
             from += run;
             at += run;
             continue;
         }
         const bool is_long = control >> 5 == 7;
-        if (bytes_count - from < (is_long ? 2 : 1)) {
+        if (end - from < (is_long ? 2 : 1)) {
             return false;
         }
-        run = (control >> 5) + 2u + (is_long ? bytes[from++] : 0u);
-        const size_t back = ((control & 0x1fu) << 8 | bytes[from++]) + 1u;
-        if (back > at || run > size - at) {
+        run = (control >> 5) + 2u + (is_long ? *from++ : 0u);
+        const size_t back = ((control & 0x1fu) << 8 | *from++) + 1u;
+        if (back > at || run > it->size - at) {
             return false;
         }
         for (; run > 0; run--, at++) { /* it may copy what it has just written */
             to[at] = to[at - back];
         }
     }
-    return at == size;
+    it->rest = (struct argument){from, (size_t)(end - from)};
+    it->at = at;
+    return true;
+}
+
+static bool decompress(const struct pace *pace, const uint8_t *bytes, size_t bytes_count, uint8_t *to,
+                       size_t size)
+{
+    struct inflation it = {.rest = {bytes, bytes_count}, .to = to, .size = size};
+    while (inflate(&it, it.at + PACE_SLICE + 1)) {
+        if (it.rest.size == 0) {
+            return it.at == size;
+        }
+        if (!pace_note(pace, PACE_SLICE)) {
+            break;
+        }
+    }
+    return false;
 }
 
 static enum rdb_string_result read_compressed(struct storage_reader *reader, size_t bytes_max,
@@ -221,6 +245,51 @@ bool rdb_string_view(struct storage_reader *reader, struct byte_buffer *room, st
     const bool is_well = rdb_string_read(reader, SIZE_MAX, room) == RDB_STRING_OK;
     *value = byte_buffer_size(room) > 0 ? (struct argument){byte_buffer_front(room), byte_buffer_size(room)}
                                         : argument_of_text("");
+    return is_well;
+}
+
+static bool inflate_slices(struct argument compressed, uint64_t length, rdb_slice_visit *visit, void *context)
+{
+    const size_t room = LZF_BACK_MAX + RDB_STRING_SLICE_BYTES + LZF_RUN_MAX;
+    struct inflation it = {.rest = compressed, .to = allocate(room), .size = room};
+    bool is_well = true;
+    for (uint64_t offset = 0; is_well && offset < length; offset += RDB_STRING_SLICE_BYTES) {
+        const size_t begin = offset == 0 ? 0 : LZF_BACK_MAX,
+                     size = min_u64(length - offset, RDB_STRING_SLICE_BYTES), end = begin + size;
+        const bool is_last = offset + size == length;
+        is_well = inflate(&it, end) && (is_last ? it.at == end && it.rest.size == 0 : it.at >= end);
+        if (is_well) {
+            visit(context, (struct argument){it.to + begin, size}, offset, length);
+        }
+        if (is_well && !is_last) {
+            it.at -= end - LZF_BACK_MAX;
+            memmove(it.to, it.to + end - LZF_BACK_MAX, it.at);
+        }
+    }
+    free(it.to);
+    return is_well;
+}
+
+bool rdb_string_read_slices(struct storage_reader *reader, rdb_slice_visit *visit, void *context)
+{
+    struct storage_reader ahead = *reader;
+    struct byte_buffer room = {0};
+    struct argument value;
+    uint64_t compressed, length;
+    if (read_length(&ahead, &length) == FORM_COMPRESSED && rdb_length_read(&ahead, &compressed) &&
+        rdb_length_read(&ahead, &length) && length > RDB_STRING_SLICE_BYTES) {
+        const uint8_t *bytes = storage_read_bytes(&ahead, compressed);
+        *reader = ahead;
+        return bytes != NULL && inflate_slices((struct argument){bytes, compressed}, length, visit, context);
+    }
+    const bool is_well = rdb_string_view(reader, &room, &value);
+    for (size_t offset = 0; is_well && (offset == 0 || offset < value.size);
+         offset += RDB_STRING_SLICE_BYTES) {
+        visit(context,
+              (struct argument){value.bytes + offset, min_u64(value.size - offset, RDB_STRING_SLICE_BYTES)},
+              offset, value.size);
+    }
+    byte_buffer_deinit(&room);
     return is_well;
 }
 

@@ -24,6 +24,11 @@ enum rdb_string_result rdb_string_read(struct storage_reader *reader, size_t byt
 /* The same without a limit. A plain string is not copied; another one replaces what is in `room`. False: it
  * is malformed, and *value is empty. */
 bool rdb_string_view(struct storage_reader *reader, struct byte_buffer *room, struct argument *value);
+/* In slices, so that a compressed one needs little memory. All but the last are full, and an empty string has
+ * one. False: it is malformed, which may show after some slices. */
+enum { RDB_STRING_SLICE_BYTES = 8 << 20 };
+typedef void rdb_slice_visit(void *context, struct argument slice, uint64_t offset, uint64_t string_bytes);
+bool rdb_string_read_slices(struct storage_reader *reader, rdb_slice_visit *visit, void *context);
 /* How long the string that comes next says it is; 0: unknown. */
 uint64_t rdb_string_bytes(struct storage_reader reader);
 void rdb_string_write(struct byte_buffer *to, const uint8_t *bytes, size_t size);

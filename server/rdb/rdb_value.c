@@ -32,16 +32,11 @@ static bool on_stream_part(void *visitor, enum rdb_stream_part part, struct rdb_
     return true;
 }
 
-static bool read_string(struct storage_reader *reader, const struct visitor *visitor)
+static void on_slice(void *visitor, struct argument slice, uint64_t offset, uint64_t string_bytes)
 {
-    struct byte_buffer room = {0};
-    struct rdb_element element = {.type = MAP_VALUE_STRING};
-    const bool is_well = rdb_string_view(reader, &room, &element.item.a);
-    if (is_well) {
-        tell(visitor, &element);
-    }
-    byte_buffer_deinit(&room);
-    return is_well;
+    tell(visitor,
+         &(struct rdb_element){
+             .type = MAP_VALUE_STRING, .item.a = slice, .offset = offset, .string_bytes = string_bytes});
 }
 
 /* The module's number, and then values that each have their kind before them. */
@@ -57,7 +52,7 @@ static bool skip_module(struct storage_reader *reader)
         if (kind == FLOAT || kind == DOUBLE) {
             is_well = storage_read_bytes(reader, kind == FLOAT ? sizeof(float) : sizeof(double)) != NULL;
         } else {
-            is_well = kind == STRING ? read_string(reader, &(struct visitor){0})
+            is_well = kind == STRING ? rdb_string_read_slices(reader, on_slice, &(struct visitor){0})
                                      : kind <= UNSIGNED && rdb_length_read(reader, &number);
         }
     }
@@ -81,7 +76,7 @@ enum rdb_value_result rdb_value_read(struct storage_reader *reader, unsigned for
     struct visitor visitor = {visit, context};
     struct rdb_stream_reading stream = {.limits = &NO_LIMITS, .visit = on_stream_part, .context = &visitor};
     if (form == FORM_OF_STRING) {
-        return read_string(reader, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
+        return rdb_string_read_slices(reader, on_slice, &visitor) ? RDB_VALUE_OK : RDB_VALUE_MALFORMED;
     }
     if (form == RDB_FORM_OF_MODULE) {
         return skip_module(reader) ? RDB_VALUE_OF_MODULE : RDB_VALUE_MALFORMED;

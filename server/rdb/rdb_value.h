@@ -9,8 +9,9 @@
 /* All of it is borrowed for the call. */
 struct rdb_element {
     enum map_value_type type;
-    struct item item;   /* a string is item.a */
-    uint64_t moment_ms; /* when a hash's field expires; 0: never */
+    struct item item;
+    uint64_t offset, string_bytes; /* a string comes in slices (rdb_string.h), each as item.a */
+    uint64_t moment_ms;            /* when a hash's field expires; 0: never */
     enum rdb_stream_part part;
     const struct rdb_stream_parts *stream;
 };

@@ -108,6 +108,9 @@ static void apply_value(struct source *source, const struct setting *setting, co
     free(source->config->origins[place]);
     source->config->origins[place] = config_copy_text(origin);
     source->config->is_from_file[place] = source->is_file;
+    if (strcmp(setting->name, "maxmemory") == 0) { /* the only size that Redis has too */
+        source->config->has_short_unit = source->is_file && typed_text_has_short_unit(value);
+    }
     if (strlen(value) >= CONFIG_TEXT_BYTES_MAX) {
         config_error_add(source->errors, "%s: the value of %s is too long.", origin, setting->name);
     } else if (is_second && setting->type == SETTING_LIST && typed_text_doubt(value) == NULL) {

@@ -106,6 +106,7 @@ struct config {
 
     /* What follows from them. */
     bool password_is_odd; /* of requirepass: see config_password_is_odd() */
+    bool has_short_unit;  /* maxmemory, in the file: 1g is less in Redis */
     char *config_file;    /* "" */
     char *passed_over;    /* names of Redis that have no meaning here, with commas between them */
     /* By their place in the table: where settings were set ("kvd.conf:7", "flag --id"); NULL: by nobody. */

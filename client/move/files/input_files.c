@@ -10,6 +10,7 @@
 #include <dirent.h>
 #include <errno.h>
 #include <fcntl.h>
+#include <glob.h>
 #include <libgen.h>
 #include <stdlib.h>
 #include <sys/stat.h>
@@ -131,6 +132,7 @@ static void add_listed(struct input_files *files, struct move *move, const char 
 
 static void add_manifest(struct input_files *files, struct move *move, const char *path)
 {
+    files->has_manifest = true;
     add_listed(files, move, path, "b");
     add_listed(files, move, path, "i");
     if (files->count == 0) {
@@ -170,8 +172,45 @@ void input_files_open(struct input_files *files, struct move *move)
         MOVE_FAIL(move, "%s has only the latest writes. Name its directory.", path);
     } else {
         add_file(files, move, path);
+        files->items[0].is_base = ends_with(path, ".base.rdb") || ends_with(path, ".base.aof");
         if (files->items[0].bytes.size == 0) {
             MOVE_FAIL(move, "%s is empty", path);
         }
     }
+}
+
+/* A server that has both loads the append-only files. */
+static void warn_of_newer_files(struct move *move)
+{
+    char *copy = allocate_format("%s", move->argument);
+    char *pattern = allocate_format("%s/{appendonly.aof,appendonlydir/*.incr.aof}", dirname(copy));
+    struct stat ours, theirs;
+    glob_t found;
+    if (stat(move->argument, &ours) == 0 && glob(pattern, GLOB_BRACE, NULL, &found) == 0) {
+        for (size_t i = 0; i < found.gl_pathc; i++) {
+            if (stat(found.gl_pathv[i], &theirs) == 0 && theirs.st_mtime > ours.st_mtime) {
+                move_say(move, "warning", "%s is newer than %s, so it may have later writes.",
+                         found.gl_pathv[i], move->argument);
+            }
+        }
+        globfree(&found);
+    }
+    free(pattern);
+    free(copy);
+}
+
+void input_files_require_latest(const struct input_files *files, struct move *move)
+{
+    const struct input_file *file = &files->items[0];
+    const bool is_joined = input_file_is_rdb(file) && file->commands_end > file->keys_end + 1;
+    if (files->has_manifest || is_joined) {
+        return;
+    }
+    if (file->is_base && !move_has(move, OPTION_ANYWAY)) {
+        MOVE_FAIL(move,
+                  "%s is only the base of an append-only directory, and lacks the later writes. Name the "
+                  "directory. If the rest is lost, add --anyway.",
+                  file->name);
+    }
+    warn_of_newer_files(move);
 }

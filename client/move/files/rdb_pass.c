@@ -49,7 +49,8 @@ static bool read_key(struct walk *walk, bool is_begun)
                                   .expiry_ms = file->expiry_ms,
                                   .is_foreign = file->form == RDB_FORM_OF_MODULE};
     const bool has_expired = key.expiry_ms != 0 && key.expiry_ms <= walk->now_ms && !is_begun;
-    if (has_expired || move_skips(walk->pass->move, key.name)) {
+    if (has_expired || move_skips(walk->pass->move, key.name) ||
+        !move_takes_database(walk->pass->move, key.database)) {
         return rdb_value_read(&file->reader, file->form, NULL, NULL) != RDB_VALUE_MALFORMED;
     }
     walk->sink->begin(walk->sink->context, &key);
@@ -132,6 +133,7 @@ bool rdb_pass_check(struct rdb_pass *pass, struct findings *findings)
     if (is_well) {
         pass->file->keys_end = walk.file.reader.offset;
         pass->stream_database = walk.file.stream_database;
+        pass->file->is_base |= walk.file.is_base;
     } else {
         describe_damage(&walk, record);
     }

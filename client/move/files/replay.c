@@ -170,16 +170,18 @@ static void add_in_pieces(const struct replay *replay, const struct write *write
     }
 }
 
-/* A primary turns `~` into `=`, and keeps LIMIT. Only its replicas take that. */
+/* A primary turns `~` into `=`, and keeps LIMIT. Only its replicas take that. An XADD that still has `*`
+ * has added nothing: its token was known. */
 static void add_without_limit(const struct replay *replay, const struct write *write)
 {
     uint32_t at = 2;
-    bool is_exact = true;
+    bool is_exact = true, has_token = false;
     add_words(replay, write, 0, at);
     while (is(write, at, "nomkstream keepref delref acked maxlen minid limit idmp idmpauto")) {
         const uint32_t count = is(write, at, "maxlen minid") ? 2u + is(write, at + 1, "= ~")
                                : is(write, at, "idmp")       ? 3
                                                              : 1u + is(write, at, "limit idmpauto");
+        has_token |= is(write, at, "idmp idmpauto");
         is_exact &= !is(write, at + 1, "~");
         if (!is_exact || !is(write, at, "limit")) {
             add_words(replay, write, at, at + count);
@@ -187,6 +189,9 @@ static void add_without_limit(const struct replay *replay, const struct write *w
         at += count;
     }
     add_words(replay, write, at, write->count);
+    if (has_token && is(write, at, "*")) {
+        words_finish(&replay->steps->words, NULL);
+    }
 }
 
 static void restore(struct replay *replay, const struct write *write)
@@ -223,9 +228,12 @@ static void run_code_command(const struct replay *replay, const struct write *wr
                  "Skipped a library of a release candidate of Redis 7.0, as Redis does.");
         return;
     }
+    if (replay->kvd.move->has_one_database && is(write, 1, "flush")) {
+        return; /* other databases may use them */
+    }
     if (loads) {
         words_format(words, "FUNCTION LOAD REPLACE %p", last);
-    } else if (restores && !is(write, 3, "flush")) {
+    } else if (restores && (!is(write, 3, "flush") || replay->kvd.move->has_one_database)) {
         words_format(words, "FUNCTION RESTORE %p REPLACE", &write->words[2]);
     } else {
         add_words(replay, write, 0, write->count);
@@ -242,7 +250,7 @@ static void add_long_string(struct replay *replay, const struct write *write)
     if (fits(replay, &head) && replay->steps != NULL) {
         add_words(replay, &head, 0, head.count);
         steps_add_words(replay->steps, replay->database);
-        key_pieces_append_rest(replay->steps, replay->database, words[1], write->words[2]);
+        key_pieces_append(replay->steps, replay->database, words[1], write->words[2], words[2].size);
     }
     free(words);
 }
@@ -266,9 +274,60 @@ static void pass_on(struct replay *replay, struct write *write)
         } else {
             add_words(replay, write, 0, write->count);
         }
+        if (replay->claims_deleted && replay->steps->keeps_references && is(write, 0, "xclaim")) {
+            words_format(&replay->steps->words, "JUSTID KEEPREF");
+        }
         if (replay->steps->words.count > 0) {
             steps_add_words(replay->steps, replay->database);
         }
+    }
+}
+
+/* ---- with --database ---- */
+
+/* The database that a key goes to. */
+static uint64_t destination_of(const struct replay *replay, const struct write *write)
+{
+    uint64_t database = is(write, 0, "move") ? number_at(write, 2) : replay->database;
+    for (uint32_t at = 3; is(write, 0, "copy") && at < write->count; at++) {
+        database = is(write, at, "db") ? number_at(write, at + 1) : database;
+    }
+    return database;
+}
+
+static void pass_on_in_one_database(struct replay *replay, struct write *write)
+{
+    const uint64_t ours = replay->kvd.move->database;
+    const bool is_from_ours = replay->database == ours, is_to_ours = destination_of(replay, write) == ours;
+    const bool swaps = is(write, 0, "swapdb");
+    const struct argument *words = write->words;
+    if (swaps && (number_at(write, 1) == ours) != (number_at(write, 2) == ours)) {
+        (void)refuse(replay, argument_of_text("*"), "changes its database by SWAPDB");
+    } else if (is(write, 0, "eval evalsha")) {
+        (void)refuse(replay, argument_of_text("*"), "is written by a script, which may select any database");
+    } else if (is_to_ours && !is_from_ours) {
+        const struct argument key = words[is(write, 0, "copy") ? 2 : 1];
+        if (!move_skips(replay->kvd.move, key)) {
+            (void)refuse(replay, key, "goes from there to the database that is imported");
+        }
+    } else if (is_from_ours && !is_to_ours && is(write, 0, "move")) {
+        pass_on(replay, &(struct write){.words = (struct argument[]){argument_of_text("UNLINK"), words[1]},
+                                        .count = 2});
+    } else if (is_to_ours && is(write, 0, "copy") && write->count > 2) { /* it has succeeded */
+        const struct argument plain[] = {words[0], words[1], words[2], argument_of_text("REPLACE")};
+        pass_on(replay, &(struct write){.words = plain, .count = 4});
+    } else if (is_to_ours && !swaps) {
+        pass_on(replay, write);
+    }
+}
+
+/* ---- any command ---- */
+
+static void flush(struct replay *replay, uint64_t database)
+{
+    if (replay->steps != NULL &&
+        (database == ALL_DATABASES || move_takes_database(replay->kvd.move, database))) {
+        key_removal_of_shard(replay->steps, replay->shard, database);
     }
 }
 
@@ -289,10 +348,12 @@ void replay_command(struct replay *replay, const struct argument *words, uint32_
         if (replay->steps != NULL) {
             run_code_command(replay, &write);
         }
-    } else if (is_shard && is(&write, 0, "flushall flushdb")) {
-        key_removal_of_shard(replay->steps, replay->shard);
-    } else if (is_shard && is(&write, 0, "restore-asking")) {
+    } else if (is(&write, 0, "flushall flushdb")) {
+        flush(replay, is(&write, 0, "flushall") ? ALL_DATABASES : replay->database);
+    } else if (is_shard && is(&write, 0, "restore-asking trimslots")) {
         MOVE_FAIL(replay->kvd.move, SHARD_MOVING_SLOTS);
+    } else if (replay->kvd.move->has_one_database) {
+        pass_on_in_one_database(replay, &write);
     } else {
         pass_on(replay, &write);
     }

@@ -12,6 +12,7 @@ struct replay {
     const struct shard *shard; /* NULL: it is a file */
     uint64_t database;
     bool is_in_transaction;
+    bool claims_deleted; /* before Redis 7.0, XCLAIM also moves a pending entry whose entry is deleted */
     /* private */
     struct wire kvd;
     struct command_list commands;

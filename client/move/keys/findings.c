@@ -84,7 +84,7 @@ static void on_end(void *context)
 
 struct key_sink findings_sink(struct findings *findings)
 {
-    return (struct key_sink){on_begin, on_element, on_end, findings};
+    return (struct key_sink){on_begin, on_element, on_end, findings, NULL};
 }
 
 uint64_t findings_print(struct findings *findings)

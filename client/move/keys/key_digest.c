@@ -4,8 +4,6 @@
 #include "minimum.h"
 #include "storage_hash.h"
 
-#include <stdlib.h>
-
 static uint64_t hash_of(uint64_t before, struct argument bytes)
 {
     const uint64_t head[] = {before, bytes.size};
@@ -17,27 +15,17 @@ static uint64_t hash_of_id(uint64_t before, struct stream_id id)
     return hash_of(before, (struct argument){(const uint8_t *)&id, sizeof id});
 }
 
-static int compare_ids(const void *left, const void *right)
-{
-    const struct stream_id *one = left, *other = right;
-    return stream_id_is_below(*other, *one) - stream_id_is_below(*one, *other);
-}
-
 static void add_stream_part(struct key_digests *digests, enum rdb_stream_part part,
                             const struct rdb_stream_parts *parts)
 {
     struct key_digest *digest = digests->digest;
-    const size_t count = byte_buffer_size(&digests->ids) / sizeof(struct stream_id);
     if (part == RDB_STREAM_ENTRY) {
-        byte_buffer_append(&digests->ids, &parts->entry.id, sizeof parts->entry.id);
         digest->content += hash_of(hash_of_id(0, parts->entry.id), parts->entry.fields);
     } else if (part == RDB_STREAM_END) {
         digest->content += hash_of_id(0, parts->head.last_id);
     } else if (part == RDB_STREAM_GROUP) {
         digest->groups += hash_of_id(hash_of(0, parts->group.name), parts->group.last_id);
-    } else if ((part == RDB_STREAM_PENDING || part == RDB_STREAM_OWNERLESS) && count > 0 &&
-               bsearch(&parts->pending.id, digests->ids.bytes, count, sizeof(struct stream_id),
-                       compare_ids) != NULL) {
+    } else if (part == RDB_STREAM_PENDING || part == RDB_STREAM_OWNERLESS) {
         const struct argument owner = part == RDB_STREAM_PENDING
                                           ? parts->consumer.name
                                           : argument_of_text(RDB_STREAM_PLACEHOLDERS[STREAM_RELEASED]);
@@ -59,12 +47,12 @@ static void on_element(void *context, const struct rdb_element *element)
         add_stream_part(digests, element->part, element->stream);
         return;
     }
-    if (element->type == MAP_VALUE_STRING && item.a.size >= CACHE_END &&
+    if (element->type == MAP_VALUE_STRING && element->offset == 0 && item.a.size >= CACHE_END &&
         memcmp(item.a.bytes, "HYLL", 4) == 0) {
         item = (struct item){{item.a.bytes, CACHE_AT}, {item.a.bytes + CACHE_END, item.a.size - CACHE_END}};
     }
-    digest->content += hash_of(
-        hash_of(element->type == MAP_VALUE_LIST ? digest->count : element->moment_ms != 0, item.a), item.b);
+    const bool is_ordered = element->type == MAP_VALUE_LIST || element->type == MAP_VALUE_STRING;
+    digest->content += hash_of(hash_of(is_ordered ? digest->count : element->moment_ms != 0, item.a), item.b);
     digest->moments_sum += element->moment_ms;
     digest->count++;
 }
@@ -84,12 +72,11 @@ static void on_end(void *context)
     if (digest->type == 0 || (digest->expiry_ms != 0 && digest->expiry_ms <= digests->now_ms)) {
         *digest = (struct key_digest){0};
     }
-    byte_buffer_deinit(&digests->ids);
 }
 
 struct key_sink key_digests_sink(struct key_digests *digests)
 {
-    return (struct key_sink){on_begin, on_element, on_end, digests};
+    return (struct key_sink){on_begin, on_element, on_end, digests, NULL};
 }
 
 static uint64_t distance(uint64_t one, uint64_t other)

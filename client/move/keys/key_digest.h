@@ -1,7 +1,7 @@
 /* key_digest.h: a key as a few numbers that do not depend on its encoding.
  *
  * It leaves out what may rightly differ: expired keys and fields, the cached count of a HyperLogLog, times
- * and counts of deliveries, consumers without pending entries, and pending entries whose entry is deleted.
+ * and counts of deliveries, and consumers without pending entries.
  */
 #ifndef KEY_DIGEST_H
 #define KEY_DIGEST_H
@@ -19,7 +19,6 @@ struct key_digests {
     uint64_t now_ms;
     /* private */
     struct key_digest *digest;
-    struct byte_buffer ids; /* of a stream's entries */
 };
 
 struct key_sink key_digests_sink(struct key_digests *digests);

@@ -3,6 +3,7 @@
 
 #include "double_text.h"
 #include "minimum.h"
+#include "rdb_string.h"
 #include "server_error.h"
 
 enum { PAGE_ELEMENTS_MAX = 2048, PAGE_BYTES = 1 << 20 };
@@ -44,6 +45,26 @@ static bool needs_retry(struct pages *pages, const struct answer *page)
         (void)checked(pages, page);
     }
     return retries;
+}
+
+/* A string that shrinks just ends. */
+static void read_string(struct pages *pages)
+{
+    const uint64_t size = answer_number(checked(pages, wire_ask(pages->wire, "STRLEN %p", &pages->name)));
+    const bool is_long = size > RDB_STRING_SLICE_BYTES;
+    for (uint64_t at = 0; at == 0 || at < size; at += RDB_STRING_SLICE_BYTES) {
+        const struct answer *slice =
+            checked(pages, is_long ? wire_ask(pages->wire, "GETRANGE %p %lu %lu", &pages->name, at,
+                                              at + RDB_STRING_SLICE_BYTES - 1)
+                                   : wire_ask(pages->wire, "GET %p", &pages->name));
+        if (slice->type != ANSWER_STRING || (is_long && slice->size == 0)) {
+            return;
+        }
+        tell(pages, &(struct rdb_element){.type = MAP_VALUE_STRING,
+                                          .item.a = answer_bytes(slice),
+                                          .offset = at,
+                                          .string_bytes = is_long ? size : slice->size});
+    }
 }
 
 static void read_list(struct pages *pages)
@@ -228,10 +249,7 @@ void key_pages_read(struct wire *wire, struct argument name, enum map_value_type
 {
     struct pages pages = {.wire = wire, .name = name, .sink = sink, .count = 16};
     if (type == MAP_VALUE_STRING) {
-        const struct answer *value = checked(&pages, wire_ask(wire, "GET %p", &name));
-        if (value->type == ANSWER_STRING) {
-            tell(&pages, &(struct rdb_element){.type = type, .item.a = answer_bytes(value)});
-        }
+        read_string(&pages);
     } else if (type == MAP_VALUE_LIST) {
         read_list(&pages);
     } else if (type == MAP_VALUE_STREAM) {

@@ -43,6 +43,9 @@ static void add_pending(const struct key_pieces *pieces, const struct rdb_stream
     add_id(words, parts->pending.id);
     words_format(words, "TIME %lu RETRYCOUNT %lu FORCE JUSTID", parts->pending.delivered_ms,
                  parts->pending.deliveries_count);
+    if (pieces->steps->keeps_references) {
+        words_format(words, "KEEPREF");
+    }
 }
 
 static void add_stream_part(struct key_pieces *pieces, enum rdb_stream_part part,
@@ -94,19 +97,33 @@ struct argument key_pieces_head(struct argument value)
     return (struct argument){value.bytes, min_u64(value.size, MAP_VALUE_BYTES_MAX)};
 }
 
-void key_pieces_append_rest(struct steps *steps, uint64_t database, struct argument key,
-                            struct argument value)
+void key_pieces_append(struct steps *steps, uint64_t database, struct argument key, struct argument value,
+                       size_t at)
 {
-    for (size_t at = key_pieces_head(value).size; at < value.size; at += PIECE_BYTES) {
+    for (; at < value.size; at += PIECE_BYTES) {
         steps_add(steps, database, "APPEND %p %p", &key,
                   &(struct argument){value.bytes + at, min_u64(value.size - at, PIECE_BYTES)});
     }
 }
 
+static void add_slice(const struct key_pieces *pieces, const struct rdb_element *element)
+{
+    const struct moved_key *key = pieces->key;
+    const struct argument head =
+        element->offset == 0 ? key_pieces_head(element->item.a) : (struct argument){0};
+    if (element->offset == 0) {
+        words_format(&pieces->steps->words, "SET %p %p", &key->name, &head);
+    }
+    if (pieces->is_short_string && key->expiry_ms != 0) {
+        words_format(&pieces->steps->words, "PXAT %lu", key->expiry_ms);
+    }
+    end_piece(pieces);
+    key_pieces_append(pieces->steps, key->database, key->name, element->item.a, head.size);
+}
+
 static void add_item(const struct key_pieces *pieces, const struct rdb_element *element)
 {
-    static const char *const COMMANDS[MAP_VALUE_TYPES_END] = {[MAP_VALUE_STRING] = "SET",
-                                                              [MAP_VALUE_HASH] = "HSET",
+    static const char *const COMMANDS[MAP_VALUE_TYPES_END] = {[MAP_VALUE_HASH] = "HSET",
                                                               [MAP_VALUE_LIST] = "RPUSH",
                                                               [MAP_VALUE_SET] = "SADD",
                                                               [MAP_VALUE_SORTED_SET] = "ZADD"};
@@ -124,14 +141,9 @@ static void add_item(const struct key_pieces *pieces, const struct rdb_element *
         words_add(words,
                   (struct argument){(uint8_t *)score, double_text_write(score, score_read(item->b.bytes))});
     }
-    words_add(words, element->type == MAP_VALUE_STRING ? key_pieces_head(item->a) : item->a);
+    words_add(words, item->a);
     if (element->type == MAP_VALUE_HASH) {
         words_add(words, item->b);
-    } else if (pieces->is_short_string && key->expiry_ms != 0) {
-        words_format(words, "PXAT %lu", key->expiry_ms);
-    } else if (element->type == MAP_VALUE_STRING) {
-        end_piece(pieces);
-        key_pieces_append_rest(pieces->steps, key->database, key->name, item->a);
     }
     if (element->moment_ms != 0) {
         end_piece(pieces);
@@ -155,12 +167,14 @@ static void on_element(void *context, const struct rdb_element *element)
         pieces->misfit = element_misfit(element);
     }
     pieces->is_short_string =
-        element->type == MAP_VALUE_STRING && element->item.a.size <= MAP_VALUE_BYTES_MAX;
+        element->type == MAP_VALUE_STRING && element->string_bytes <= MAP_VALUE_BYTES_MAX;
     if (pieces->misfit == NULL && !pieces->exists && pieces->replaces && !pieces->is_short_string) {
         steps_add(pieces->steps, pieces->key->database, "UNLINK %p", &pieces->key->name);
     }
     if (pieces->misfit == NULL && element->type == MAP_VALUE_STREAM) {
         add_stream_part(pieces, element->part, element->stream);
+    } else if (pieces->misfit == NULL && element->type == MAP_VALUE_STRING) {
+        add_slice(pieces, element);
     } else if (pieces->misfit == NULL) {
         add_item(pieces, element);
     }
@@ -190,7 +204,19 @@ static void on_end(void *context)
     }
 }
 
+/* Only RESTORE can give Redis a pending entry whose entry is deleted. */
+static bool on_payload(void *context, const struct moved_key *key, struct argument payload)
+{
+    const struct key_pieces *pieces = context;
+    const bool restores = !pieces->steps->wire.is_kvd && payload.bytes[0] == RDB_STREAM_WITH_COUNTS;
+    if (restores) {
+        steps_add(pieces->steps, key->database, "RESTORE %p %lu %p ABSTTL REPLACE", &key->name,
+                  key->expiry_ms, &payload);
+    }
+    return restores;
+}
+
 struct key_sink key_pieces_sink(struct key_pieces *pieces)
 {
-    return (struct key_sink){on_begin, on_element, on_end, pieces};
+    return (struct key_sink){on_begin, on_element, on_end, pieces, on_payload};
 }

@@ -18,9 +18,9 @@ struct key_pieces {
 
 struct key_sink key_pieces_sink(struct key_pieces *pieces);
 
-/* A long string is written as its head, and then APPENDs for the rest. */
+/* A long string is written as its head, and then APPENDs for the rest, from `at` on. */
 struct argument key_pieces_head(struct argument value);
-void key_pieces_append_rest(struct steps *steps, uint64_t database, struct argument key,
-                            struct argument value);
+void key_pieces_append(struct steps *steps, uint64_t database, struct argument key, struct argument value,
+                       size_t at);
 
 #endif

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "key_pages.h"
+#include "keyspace.h"
 #include "minimum.h"
 
 #include <stdlib.h>
@@ -12,7 +13,8 @@ enum { ELEMENT_BYTES = 64, LARGE_BYTES = 2 << 20, ROUND_BYTES = 8 << 20 };
 bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struct key_batch *batch),
                      void *context)
 {
-    (void)wire_demand(wire, "INFO keyspace");
+    const char *pattern = wire->move->options->pattern;
+    (void)keyspace_ask(wire);
     struct answer info = wire_keep(wire);
     bool goes_on = !wire->is_broken;
     for (struct info_database database = {0}; goes_on && info_next_database(&info, &database);) {
@@ -20,7 +22,9 @@ bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struc
         do {
             struct item_list names = {0};
             wire_select(wire, database.number);
-            const struct answer *page = wire_demand(wire, "SCAN %lu COUNT 1000", cursor),
+            const struct answer *page = pattern == NULL ? wire_demand(wire, "SCAN %lu COUNT 1000", cursor)
+                                                        : wire_demand(wire, "SCAN %lu COUNT 1000 MATCH %s",
+                                                                      cursor, pattern),
                                 *keys = answer_at(page, 1);
             cursor = answer_number(answer_at(page, 0));
             for (size_t i = 0; i < keys->count; i++) {
@@ -122,7 +126,7 @@ static void take_dump(struct key_reader *reader, struct wanted_key *one, uint64_
         tell_empty(reader, one);
     } else if (rdb_value_read_payload(answer_bytes(payload), NULL, NULL) != RDB_VALUE_OK) {
         one->state = NEEDS_PAGES;
-    } else {
+    } else if (sink->payload == NULL || !sink->payload(sink->context, &one->key, answer_bytes(payload))) {
         sink->begin(sink->context, &one->key);
         (void)rdb_value_read_payload(answer_bytes(payload), sink->element, sink->context);
         sink->end(sink->context);

@@ -24,7 +24,7 @@ static bool fits(struct item item)
 const char *element_misfit(const struct rdb_element *element)
 {
     if (element->type == MAP_VALUE_STRING) {
-        return element->item.a.size > PIECES_BYTES_MAX ? "has a value of over 512 MiB" : NULL;
+        return element->string_bytes > PIECES_BYTES_MAX ? "has a value of over 512 MiB" : NULL;
     }
     const bool is_entry = element->type == MAP_VALUE_STREAM && element->part == RDB_STREAM_ENTRY;
     struct argument fields = is_entry ? element->stream->entry.fields : (struct argument){0};

@@ -1,10 +1,10 @@
 /* copier.c: see copier.h. */
 #include "copier.h"
 
-#include "change_listener.h"
 #include "key_pages.h"
 #include "key_pieces.h"
 #include "key_reader.h"
+#include "keyspace.h"
 #include "rdb_pass.h"
 #include "server_error.h"
 
@@ -28,6 +28,7 @@ struct copier {
     struct name_set large, streams;
     bool takes_large;
     uint64_t silent_changes;
+    bool lacks_counts;            /* Redis has no INFO commandstats */
     struct answer write_commands; /* of Redis, if that is the target */
     int64_t foreign_writes;
     bool owns_functions;              /* it may delete the target's libraries */
@@ -79,7 +80,7 @@ static void copy_changed(struct copier *copier)
     if (changed->first == NULL) {
         return;
     }
-    const struct answer *info = wire_demand(&copier->source, "INFO keyspace");
+    const struct answer *info = keyspace_ask(&copier->source);
     FOR_EACH_DATABASE (database, info) {
         (void)name_set_add(&copier->databases, database.number, argument_of_text(""));
     }
@@ -154,7 +155,7 @@ static void copy_functions(struct copier *copier)
         return;
     }
     if (!answer_failed(dump)) {
-        const bool adds = !copier->owns_functions || copier->job->shard->redis->is_cluster;
+        const bool adds = !copier->owns_functions || shard_shares_kvd(copier->job->shard);
         words_format(&copier->steps.words, "FUNCTION RESTORE %p %s", &payload, adds ? "REPLACE" : "FLUSH");
         rdb_pass_load_code(&copier->steps);
         copier->owns_functions = true;
@@ -196,6 +197,13 @@ static void look_for_silent_changes(struct copier *copier)
     uint64_t count = info_number(info, "cmdstat_swapdb:calls=") +
                      info_number(info, "cmdstat_flushall:calls=") +
                      info_number(info, "cmdstat_flushdb:calls=");
+    if (info_after(info, "cmdstat_")[0] == '\0' && !redis->is_broken && !copier->lacks_counts) {
+        copier->lacks_counts = true;
+        move_say(copier->move, "warning",
+                 "%s does not count its commands, so kvcli cannot notice %s there. Compare with kvcli diff "
+                 "before a switch.",
+                 redis->name, copier->job->exports ? "other writers" : "a SWAPDB");
+    }
     if (copier->job->exports && !answer_failed(info)) {
         refuse_foreign_writes(copier, info);
         count += info_number(wire_ask(redis, "INFO stats"), "evicted_keys:");
@@ -219,8 +227,8 @@ static bool lacks_keys(const struct answer *info, const struct answer *other)
 
 static bool have_other_sizes(struct copier *copier)
 {
-    const struct answer *source = wire_ask(&copier->source, "INFO keyspace");
-    const struct answer *target = wire_ask(target_of(copier), "INFO keyspace");
+    const struct answer *source = keyspace_ask(&copier->source);
+    const struct answer *target = keyspace_ask(target_of(copier));
     return !copier->job->shard->redis->is_cluster && !move_has(copier->move, OPTION_SKIP) &&
            !copier->pieces.drops_misfits && (lacks_keys(source, target) || lacks_keys(target, source));
 }
@@ -273,7 +281,7 @@ static void make_pass(struct copier *copier)
     name_set_clear(&copier->large);
     name_set_clear(&copier->streams);
     copier->job->done = 0;
-    copier->job->total = info_keys_count(wire_demand(&copier->source, "INFO keyspace"));
+    copier->job->total = info_keys_count(keyspace_ask(&copier->source));
     copier->job->phase = JOB_COPIES;
     copy_functions(copier);
     if (!key_reader_scan(target_of(copier), remove_extra_keys, copier) ||
@@ -297,7 +305,7 @@ static void copy_the_rest(struct copier *copier)
     copy_changed(copier);
     copy_large(copier, true);
     copy_functions(copier);
-    if (is_well(copier) && have_other_sizes(copier)) {
+    if (is_well(copier) && (!change_listener_hears_all(&copier->listener) || have_other_sizes(copier))) {
         make_pass(copier);
         copy_large(copier, true);
     }
@@ -335,7 +343,15 @@ static void run_round(struct copier *copier)
     const bool is_asked = read_request(copier, request);
     const bool is_last = is_asked && position_begins_with(request, SWITCH_FENCED);
     if (copier->listener.has_gap) {
+        const uint64_t pass_began_ms = deadline_clock_ms();
         make_pass(copier);
+        copier->job->is_deaf = copier->listener.way > LISTENS_IN_DOUBT;
+        if (is_well(copier) && !change_listener_hears_all(&copier->listener)) {
+            move_say(copier->move, "warning",
+                     "%she switch copies all keys again. That has taken %.1f s: allow it with --timeout.",
+                     copier->job->is_deaf ? "T" : "Unless a notification comes, t",
+                     (double)(deadline_clock_ms() - pass_began_ms) / 1000);
+        }
     } else if (copier->job->exports) {
         look_for_silent_changes(copier); /* it may have waited long for kvd */
     }
@@ -368,7 +384,7 @@ static void begin_export(struct copier *copier)
     (void)wire_ask_kvd(source, "CLIENT SETNAME " COPIER_EXPORT_NAME);
     (void)wire_ask_kvd(source, "DBSIZE");
     const uint64_t ours = info_keys_count(wire_ask_kvd(source, "INFO keyspace"));
-    const uint64_t theirs = info_keys_count(wire_demand(target, "INFO keyspace"));
+    const uint64_t theirs = info_keys_count(keyspace_ask(target));
     if (2 * ours < theirs && !move_has(copier->move, OPTION_ANYWAY)) {
         MOVE_FAIL(copier->move,
                   "kvd has only %lu keys, and %s has %lu. To delete the rest there, use --replace --anyway.",
@@ -376,8 +392,20 @@ static void begin_export(struct copier *copier)
     }
     answer_deinit(&copier->functions);
     answer_deinit(&copier->write_commands);
-    (void)wire_ask(target, "ACL CAT write");
-    copier->write_commands = wire_keep(target);
+    const bool tells = wire_ask(target, "ACL CAT write")->count > 0;
+    if (!tells && wire_ask_kvd(source, "ACL CAT write")->count == 0) {
+        MOVE_FAIL(copier->move, "kvcli needs ACL CAT to notice other writers, and kvd refuses it: %s",
+                  answer_text(&source->answer));
+    }
+    copier->write_commands = wire_keep(tells ? target : source);
+}
+
+void copier_require_changes(const struct change_listener *listener)
+{
+    struct move *move = listener->wire.move;
+    if (!change_listener_hears_all(listener) && !listener->wire.is_broken && !move_has(move, OPTION_ANYWAY)) {
+        MOVE_FAIL(move, "kvcli cannot follow %s. %s", listener->wire.name, change_listener_advice(listener));
+    }
 }
 
 /* Returns one that is broken, or NULL. */
@@ -394,13 +422,14 @@ static struct wire *open_wires(struct copier *copier)
         wire_reach_kvd(listener);
         begin_export(copier);
     } else if (shard_open(job->shard, source) && !answer_failed(wire_demand(source, "DBSIZE")) &&
-               !answer_failed(wire_demand(source, "INFO keyspace"))) {
+               !answer_failed(keyspace_ask(source))) {
         shard_job_guard_keys(job, info_keys_count(&source->answer));
         (void)wire_open(listener, &job->shard->redis->access, &source->connection.peer);
     } else {
         return source;
     }
     change_listener_begin(&copier->listener);
+    copier_require_changes(&copier->listener);
     return listener->is_broken ? listener : NULL;
 }
 

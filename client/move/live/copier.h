@@ -6,10 +6,13 @@
 #ifndef COPIER_H
 #define COPIER_H
 
+#include "change_listener.h"
 #include "shard_job.h"
 
 #define COPIER_EXPORT_NAME "kvcli-export" /* of its connection to kvd */
 
+/* Ends kvcli if changes would go unheard. With --anyway, the switch makes another pass instead. */
+void copier_require_changes(const struct change_listener *listener);
 /* A thread for a struct shard_job. It ends with kvcli. */
 void *copier_run(void *context);
 

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "positions.h"
+#include "script_fence.h"
 
 #include <stdlib.h>
 
@@ -20,8 +21,10 @@ static void require_primary(struct wire *server)
 {
     const struct answer *info = wire_demand(server, "INFO replication");
     wire_require(server);
-    if (info_after(info, "role:master")[0] == '\0') {
-        MOVE_FAIL(server->move, "%s is a replica. Import from its primary, and switch that.", server->name);
+    if (info_is_of_replica(info)) {
+        const char *host = info_after(info, "master_host:");
+        MOVE_FAIL(server->move, "%s is a replica. Switch its primary, which it reaches at %.*s port %lu.",
+                  server->name, (int)strcspn(host, "\r\n"), host, info_number(info, "master_port:"));
     }
 }
 
@@ -46,16 +49,12 @@ static bool has_server(const struct fence *fence, const struct endpoint *address
     return false;
 }
 
-/* slave0:ip=HOST,port=PORT,... kvcli itself has port 0. */
 static void add_replicas(struct fence *fence, const struct answer *info)
 {
     struct move *move = fence->redis->move;
-    for (const char *host = answer_text(info), *port;
-         (host = strstr(host, ":ip=")) != NULL && (port = strstr(host, ",port=")) != NULL;) {
-        struct endpoint address = {.port = (uint16_t)strtoul(port + strlen(",port="), NULL, 10)};
-        host += strlen(":ip=");
-        (void)snprintf(address.host, sizeof address.host, "%.*s", (int)(port - host), host);
-        if (address.port == 0 || has_server(fence, &address)) {
+    struct endpoint address;
+    for (size_t at = 0; info_next_replica(info, &at, &address);) {
+        if (has_server(fence, &address)) {
             continue;
         }
         struct wire *replica = add_server(fence);
@@ -103,8 +102,12 @@ void fence_prepare(struct fence *fence, struct wire *kvd)
         (void)positions_set(kvd, source, "", settings); /* the note of an interrupted switch stays */
         free(source);
         free(settings);
-        (void)wire_demand(server, "INFO replication");
-        wire_require(server);
+        script_fence_prepare(server, kvd);
+        if (info_after(wire_demand(server, "INFO replication"), "connected_slaves:")[0] == '\0') {
+            wire_require(server);
+            move_say(server->move, "warning", "%s does not name its replicas, so they stay open.",
+                     server->name);
+        }
         struct answer info = wire_keep(server);
         add_replicas(fence, &info);
         answer_deinit(&info);
@@ -117,13 +120,14 @@ static bool configure(struct wire *server, uint64_t count, uint64_t lag)
            !answer_failed(wire_ask(server, "CONFIG SET min-slaves-to-write %lu", count));
 }
 
-void fence_close(struct fence *fence)
+void fence_close(struct fence *fence, const struct answer *notes)
 {
     for (uint32_t i = 0; i < fence->redis->shards_count; i++) {
         (void)wire_ask(&fence->servers[i], "CLIENT PAUSE 10000 WRITE");
     }
     for (struct wire *server = fence->servers; server < fence->servers + fence->count; server++) {
-        if (!configure(server, REPLICAS_NEEDED, 10)) { /* a lag of 0 would turn it off */
+        /* A lag of 0 would turn it off. */
+        if (!configure(server, REPLICAS_NEEDED, 10) || !script_fence_close(server, notes)) {
             MOVE_FAIL(server->move, "cannot close %s: %s", server->name, server->answer.text);
         }
         if (answer_failed(wire_ask(server, "CONFIG REWRITE"))) {
@@ -160,7 +164,8 @@ static bool is_note(const struct answer *source)
     return strncmp(answer_text(source), NOTE, strlen(NOTE)) == 0;
 }
 
-static bool open_server(const struct redis *redis, const char *name, const char *settings)
+static bool open_server(const struct redis *redis, const struct answer *status, const char *name,
+                        const char *settings)
 {
     char *rest;
     const uint64_t count = strtoull(settings, &rest, 10), lag = strtoull(rest, NULL, 10);
@@ -172,9 +177,11 @@ static bool open_server(const struct redis *redis, const char *name, const char 
                                   : endpoint_parse(name, strlen(name), 0, &address)) {
         (void)wire_open(&server, &redis->access, &address);
     }
-    const bool is_open = configure(&server, count, lag);
+    const bool is_open = configure(&server, count, lag) && script_fence_open(&server, status);
     if (!is_open) {
-        move_say(redis->move, "warning", "%s may still be closed. It needs min-replicas-to-write %lu. %s",
+        move_say(redis->move, "warning",
+                 "%s may still be closed. It needs min-replicas-to-write %lu, and before Redis 6.2.7 its "
+                 "users' EVAL and EVALSHA. %s",
                  name, count, server.answer.text);
     }
     (void)wire_ask(&server, "CLIENT UNPAUSE");
@@ -189,7 +196,7 @@ bool fence_open(const struct redis *redis, const struct answer *status)
     bool are_all_open = true;
     for (size_t i = 0; i < positions->count; i += 2) {
         if (is_note(&positions->elements[i])) {
-            are_all_open &= open_server(redis, positions->elements[i].text + strlen(NOTE),
+            are_all_open &= open_server(redis, status, positions->elements[i].text + strlen(NOTE),
                                         answer_text(answer_at(positions, i + 1)));
         }
     }
@@ -200,7 +207,8 @@ void fence_forget(struct wire *kvd, const struct answer *status)
 {
     const struct answer *positions = answer_field(status, "positions");
     for (size_t i = 0; i < positions->count; i += 2) {
-        if (is_note(&positions->elements[i])) {
+        if (is_note(&positions->elements[i]) ||
+            position_begins_with(positions->elements[i].text, SCRIPT_FENCE_NOTE)) {
             (void)positions_set(kvd, positions->elements[i].text, NULL, "");
         }
     }

@@ -18,7 +18,8 @@ struct fence {
 void fence_init(struct fence *fence, const struct redis *redis);
 /* Adds their replicas, and notes all settings. */
 void fence_prepare(struct fence *fence, struct wire *kvd);
-void fence_close(struct fence *fence);
+/* `notes`: IMPORT STATUS after that. */
+void fence_close(struct fence *fence, const struct answer *notes);
 /* Ends kvcli if a primary has restarted, was opened, or is no primary any more. */
 void fence_require_closed(struct fence *fence);
 /* Disconnects the clients, and ends the pause. */

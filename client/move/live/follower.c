@@ -40,8 +40,8 @@ static void import_copy(struct shard_job *job, struct steps *steps)
     if (steps->position.place.phase != PHASE_NONE) {
         move_say(pass.move, "copying", "The source cannot continue where kvd is, so the copy starts again.");
         steps_mark(steps, PHASE_KEYS, 0, 0);
-        key_removal_of_shard(steps, job->shard);
-        if (!job->shard->redis->is_cluster) {
+        key_removal_of_shard(steps, job->shard, ALL_DATABASES);
+        if (!shard_shares_kvd(job->shard)) {
             words_format(&steps->words, "FUNCTION FLUSH");
             rdb_pass_load_code(steps);
         }
@@ -82,6 +82,7 @@ static void follow(struct shard_job *job, struct steps *steps)
     replay_init(&replay, steps->wire.move);
     replay.steps = steps;
     replay.shard = job->shard;
+    replay.claims_deleted = job->version != 0 && job->version < REDIS_VERSION(7, 0, 0);
     replay.database = place->database;
     for (size_t left = 0; replica_link_read(&job->link, &input, steps->position.id);
          left = byte_buffer_size(&input)) {

@@ -2,6 +2,7 @@
 #include "replica_link.h"
 
 #include "minimum.h"
+#include "primary_watch.h"
 #include "scratch_file.h"
 
 #include <errno.h>
@@ -14,16 +15,35 @@ enum {
     ID_SIZE = POSITION_ID_BYTES - 1, /* also of the mark that ends a diskless copy */
     ACK_MS = 100,
     RETRY_MS = 500,
+    WATCH_MS = 300,
     PING_MS_MAX = 12000, /* a primary sends one every 10 s, by default */
     SILENCE_MS_MAX = 60000,
     READ_BYTES = 1 << 20,
     FREED_BYTES = 8 << 20,
 };
 
+static const char *name_of_psync(const struct move *move)
+{
+    return move_has(move, OPTION_PSYNC_AS) ? move_option(move, OPTION_PSYNC_AS) : "PSYNC";
+}
+
+/* A server that has PSYNC misses its arguments, before it looks at permissions. So ACL DRYRUN tells those. */
+bool replica_link_is_refused(struct wire *primary, const struct node_access *access)
+{
+    const char *name = name_of_psync(primary->move), *said = answer_text(wire_ask(primary, "%s", name));
+    if (strcasestr(said, "unknown") != NULL || strcasestr(said, "support") != NULL ||
+        strstr(said, "NOPERM") != NULL) {
+        return !primary->is_broken;
+    }
+    const char *user = access->user != NULL ? access->user : "default";
+    return wire_ask(primary, "ACL DRYRUN %s %s ? -1", user, name)->type == ANSWER_STRING;
+}
+
 void replica_link_init(struct replica_link *link, const struct shard *shard)
 {
     *link = (struct replica_link){.shard = shard, .lock = PTHREAD_MUTEX_INITIALIZER};
     wire_init(&link->wire, shard->redis->move);
+    wire_init(&link->watch, shard->redis->move);
 }
 
 static void await_bytes(struct wire *wire)
@@ -60,8 +80,7 @@ static void read_line(struct wire *wire, char line[LINE_BYTES])
 static void ask_to_sync(struct replica_link *link, bool continues, char line[LINE_BYTES])
 {
     struct wire *wire = &link->wire;
-    const char *name =
-        move_has(wire->move, OPTION_PSYNC_AS) ? move_option(wire->move, OPTION_PSYNC_AS) : "PSYNC";
+    const char *name = name_of_psync(wire->move);
     (void)shard_open(link->shard, wire);
     (void)wire_ask(wire, "REPLCONF capa eof capa psync2");
     (void)wire_ask(wire, "REPLCONF version 9.0.0");
@@ -96,7 +115,9 @@ static bool connect_as_replica(struct replica_link *link, bool continues)
             return false;
         }
         if (!wire->is_broken && !word_is_among(word, "-NOMASTERLINK -LOADING -MASTERDOWN -BUSY")) {
-            MOVE_FAIL(wire->move, "%s refuses PSYNC. Use --by-scan, or --psync-as NAME. It said: %s %s",
+            MOVE_FAIL(wire->move,
+                      "%s refuses PSYNC. Continue with --by-scan or --psync-as NAME, or open kvd again with "
+                      "--abort. It said: %s %s",
                       wire->name, line, rest != NULL ? rest : "");
         }
         wire_break(wire, line);
@@ -161,12 +182,13 @@ struct argument replica_link_copy(struct replica_link *link, struct position *fr
 
 /* ---- the commands ---- */
 
-/* After a diskless copy, no command comes before an ACK. */
+/* After a diskless copy, no command comes before an ACK. primary_watch.h says why that is a byte short. */
 static void receive_commands(struct replica_link *link)
 {
     struct wire *wire = &link->wire;
     struct byte_buffer *input = &wire->connection.reader.input;
-    for (uint64_t heard_ms = deadline_clock_ms(), acked_ms = 0; !wire->is_broken;
+    bool is_stopping = false;
+    for (uint64_t heard_ms = deadline_clock_ms(), acked_ms = 0, watched_ms = 0; !wire->is_broken;
          (void)wire_read(wire, ACK_MS)) {
         const struct argument bytes = bytes_of(input);
         const uint64_t now_ms = deadline_clock_ms();
@@ -176,10 +198,15 @@ static void receive_commands(struct replica_link *link)
         heard_ms = bytes.size > 0 ? now_ms : heard_ms;
         bytes_clear(input);
         link->is_connected = now_ms - heard_ms < PING_MS_MAX;
+        if (now_ms - max_u64(heard_ms, watched_ms) >= WATCH_MS) {
+            is_stopping = primary_watch_look(&link->watch, link->shard->redis, &wire->connection.peer);
+            watched_ms = deadline_clock_ms();
+        }
+        is_stopping &= bytes.size == 0;
         if (now_ms - heard_ms > SILENCE_MS_MAX) {
             wire_break(wire, "it has sent nothing for a minute");
         } else if (is_asked || now_ms - acked_ms >= ACK_MS) {
-            wire_add(wire, "REPLCONF ACK %lu", (uint64_t)link->offset);
+            wire_add(wire, "REPLCONF ACK %lu", link->offset - (link->offset > 0 && !is_stopping));
             wire_send(wire);
             acked_ms = now_ms;
         }

@@ -15,7 +15,7 @@ struct replica_link {
     _Atomic uint64_t copy_bytes; /* that have arrived */
     _Atomic bool is_connected, has_ended;
     /* private */
-    struct wire wire;
+    struct wire wire, watch;
     pthread_mutex_t lock; /* of `id` */
     char id[POSITION_ID_BYTES];
     struct position offer; /* of a copy that is about to arrive */
@@ -23,6 +23,9 @@ struct replica_link {
     int spool;
     uint64_t spool_read;
 };
+
+/* It asks without beginning a copy. */
+bool replica_link_is_refused(struct wire *primary, const struct node_access *access);
 
 void replica_link_init(struct replica_link *link, const struct shard *shard);
 /* Receives an RDB file, and maps it. *from becomes the position at which it was made. */

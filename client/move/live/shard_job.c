@@ -24,6 +24,8 @@ void shard_jobs_show(const struct shard_job *jobs, size_t count)
         move_show(move, "receiving", "Receiving a copy: %s", SIZE_TEXT(received));
     } else if (phase == JOB_COPIES) {
         move_show(move, "copying", "Copying: %u%% of %lu %s", progress_percent(done, total), total, unit);
+    } else if (jobs->is_deaf) {
+        move_show(move, "copied", "Copied. Later changes wait for the switch");
     } else {
         move_show(move, "following", "Following: %.1f s and %lu %s behind",
                   (double)(now_ms - current_ms) / 1000, behind, unit);

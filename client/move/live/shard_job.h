@@ -8,7 +8,9 @@ enum job_phase { JOB_WAITS, JOB_RECEIVES, JOB_COPIES, JOB_FOLLOWS };
 
 struct shard_job {
     const struct shard *shard;
+    uint64_t version; /* of its primary, when the import began */
     bool exports, scans;
+    _Atomic bool is_deaf;     /* the source tells of no changes */
     struct replica_link link; /* unless it scans */
     _Atomic enum job_phase phase;
     _Atomic uint64_t done, total; /* while it copies: bytes, or keys if it scans */

@@ -3,6 +3,7 @@
 
 #include "number_parse.h"
 
+#include <stdio.h>
 #include <stdlib.h>
 
 static const struct answer MISSING = {.type = ANSWER_NIL};
@@ -43,6 +44,37 @@ const char *info_after(const struct answer *info, const char *beginning)
 uint64_t info_number(const struct answer *info, const char *beginning)
 {
     return strtoull(info_after(info, beginning), NULL, 10);
+}
+
+uint64_t info_version(const struct answer *info)
+{
+    char *rest;
+    uint64_t version = strtoull(info_after(info, "redis_version:"), &rest, 10);
+    for (int part = 0; part < 2; part++) {
+        version = version * 1000 + (*rest == '.' ? strtoull(rest + 1, &rest, 10) : 0);
+    }
+    return version;
+}
+
+bool info_is_of_replica(const struct answer *info)
+{
+    return info_after(info, "role:slave")[0] != '\0';
+}
+
+/* slave0:ip=HOST,port=PORT,... */
+bool info_next_replica(const struct answer *info, size_t *at, struct endpoint *address)
+{
+    for (const char *host = answer_text(info) + *at, *port;
+         (host = strstr(host, ":ip=")) != NULL && (port = strstr(host, ",port=")) != NULL;) {
+        *address = (struct endpoint){.port = (uint16_t)strtoul(port + strlen(",port="), NULL, 10)};
+        host += strlen(":ip=");
+        (void)snprintf(address->host, sizeof address->host, "%.*s", (int)(port - host), host);
+        if (address->port != 0) {
+            *at = (size_t)(port - info->text);
+            return true;
+        }
+    }
+    return false;
 }
 
 bool info_next_database(const struct answer *info, struct info_database *database)

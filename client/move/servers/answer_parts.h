@@ -3,6 +3,7 @@
 #define ANSWER_PARTS_H
 
 #include "answer.h"
+#include "endpoint.h"
 #include "resp_parser.h"
 
 static inline bool answer_failed(const struct answer *answer)
@@ -26,6 +27,13 @@ uint64_t answer_number(const struct answer *answer);
 /* In a reply to INFO: what follows a line's `beginning`, up to the end of the reply. */
 const char *info_after(const struct answer *info, const char *beginning);
 uint64_t info_number(const struct answer *info, const char *beginning);
+
+/* Of Redis, or the one that Valkey says it is like. 0: it is not told. */
+#define REDIS_VERSION(major, minor, patch) (((major)*1000 + (minor)) * UINT64_C(1000) + (patch))
+uint64_t info_version(const struct answer *info);
+bool info_is_of_replica(const struct answer *info);
+/* By INFO replication. *at is 0 at first. kvcli itself names no port, and is left out. */
+bool info_next_replica(const struct answer *info, size_t *at, struct endpoint *address);
 
 /* The databases that have keys, by INFO keyspace. */
 struct info_database {

@@ -138,3 +138,10 @@ bool word_is_among(struct argument word, const char *words)
     }
     return false;
 }
+
+struct argument word_next(const char **line)
+{
+    const char *begin = *line + strspn(*line, " ");
+    *line = begin + strcspn(begin, " ");
+    return (struct argument){(const uint8_t *)begin, (size_t)(*line - begin)};
+}

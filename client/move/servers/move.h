@@ -1,4 +1,4 @@
-/* move.h: what all parts of import, export, diff and switch share: options, output and failure.
+/* move.h: what all parts of import, export, diff, switch and pull share: options, output and failure.
  *
  * kvcli may be killed at any moment of a migration, so nothing depends on a clean end. A failure therefore
  * ends the process where it is found. All functions are thread-safe.
@@ -15,7 +15,10 @@
 
 struct move {
     const struct options *options;
-    const char *argument;        /* a file or URL; may be NULL */
+    const char *argument; /* a file or URL; may be NULL */
+    /* --database and --into. All code goes by the source's number, and kvd's wires translate it. */
+    bool has_one_database;
+    uint64_t database, database_in_kvd;
     bool waits_for_kvd;          /* without a timeout */
     void (*undo)(void *context); /* runs once after a failure; may be NULL */
     void *undo_context;
@@ -31,6 +34,10 @@ static inline const char *move_option(const struct move *move, enum option_code 
 static inline bool move_has(const struct move *move, enum option_code code)
 {
     return move_option(move, code) != NULL;
+}
+static inline bool move_takes_database(const struct move *move, uint64_t database)
+{
+    return !move->has_one_database || database == move->database;
 }
 /* It matches a pattern of --skip. */
 bool move_skips(const struct move *move, struct argument key);
@@ -63,5 +70,7 @@ static inline void bytes_clear(struct byte_buffer *buffer)
 }
 /* It is one of the words, which blanks separate. Case does not matter. */
 bool word_is_among(struct argument word, const char *words);
+/* Leaves *line behind it. It is empty at the end. */
+struct argument word_next(const char **line);
 
 #endif

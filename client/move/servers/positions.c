@@ -104,3 +104,11 @@ bool positions_have_reached(const struct answer *status, const char *source, con
            position.place.offset >= info_number(info, "master_repl_offset:") &&
            strncmp(position.id, info_after(info, "master_replid:"), POSITION_ID_BYTES - 1) == 0;
 }
+
+bool positions_share_history(const struct answer *status, const char *source, const struct answer *info)
+{
+    const struct position position = position_read(positions_get(status, source));
+    return position.place.phase == PHASE_COMMANDS &&
+           (strncmp(position.id, info_after(info, "master_replid:"), POSITION_ID_BYTES - 1) == 0 ||
+            strncmp(position.id, info_after(info, "master_replid2:"), POSITION_ID_BYTES - 1) == 0);
+}

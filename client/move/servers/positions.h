@@ -5,6 +5,8 @@
  * | file, shard | struct position                                                     |
  * | switch      | a word of SWITCH_, and a random number for each attempt             |
  * | fence ADDR  | the two settings that a server had before the switch                |
+ * | scripts ... | what a user of an old server could run before the switch            |
+ * | database    | --database and --into, if they were given                           |
  * | export      | the last position of `switch` that kvcli export has caught up with  |
  */
 #ifndef POSITIONS_H
@@ -53,5 +55,7 @@ uint64_t positions_tell_errors(struct move *move, const struct answer *status);
 void positions_end_if_closed(struct move *move, const struct answer *status);
 /* By a shard's INFO replication: kvd has all that it had then. */
 bool positions_have_reached(const struct answer *status, const char *source, const struct answer *info);
+/* The same: it has the history that kvd follows. It may be that server's primary, or its replica. */
+bool positions_share_history(const struct answer *status, const char *source, const struct answer *info);
 
 #endif

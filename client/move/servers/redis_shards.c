@@ -95,9 +95,10 @@ static void check_kind(struct move *move, struct wire *wire)
 {
     const bool is_sentinel = strstr(answer_text(&wire->answer), "_mode:sentinel") != NULL;
     if (wire->is_denied) {
-        move_end(move, EXIT_CODE_DENIED,
-                 "%s (for Redis, use KVCLI_REDIS_AUTH, --redis-passfile, rediss:// and --redis-cacert)",
-                 wire->error);
+        move_end(move, EXIT_CODE_DENIED, "%s (%s, rediss:// and --redis-cacert)", wire->error,
+                 move_has(move, OPTION_SENTINEL)
+                     ? "for Sentinels, use KVCLI_SENTINEL_AUTH, --sentinel-passfile, --sentinel-user"
+                     : "for Redis, use KVCLI_REDIS_AUTH, --redis-passfile");
     }
     wire_require(wire);
     if (info_after(&wire->answer, "kvd_version:")[0] != '\0') {
@@ -116,9 +117,10 @@ void redis_find(struct redis *redis, struct move *move)
     struct wire wire;
     *redis = (struct redis){.move = move};
     redis_url_read(move, &redis->addresses, &redis->access);
+    redis->asking_access = redis_url_sentinel_access(move, &redis->access);
     wire_init(&wire, move);
     for (size_t i = 0; i < redis->addresses.count && wire.is_broken; i++) {
-        (void)wire_open(&wire, &redis->access, &redis->addresses.items[i]);
+        (void)wire_open(&wire, &redis->asking_access, &redis->addresses.items[i]);
         (void)wire_demand(&wire, "INFO");
     }
     check_kind(move, &wire);
@@ -165,7 +167,7 @@ bool shard_open(const struct shard *shard, struct wire *wire)
         return wire_open(wire, &redis->access, &shard->address);
     }
     for (size_t i = 0; i < redis->addresses.count; i++) {
-        if (wire_open(wire, &redis->access, &redis->addresses.items[i]) &&
+        if (wire_open(wire, &redis->asking_access, &redis->addresses.items[i]) &&
             ask_for_primary(shard, wire, &address)) {
             return wire_open(wire, &redis->access, &address);
         }
@@ -179,6 +181,11 @@ void shard_connect(const struct shard *shard, struct wire *wire)
     wire_init(wire, shard->redis->move);
     (void)shard_open(shard, wire);
     wire_require(wire);
+}
+
+bool shard_shares_kvd(const struct shard *shard)
+{
+    return shard->redis->is_cluster || shard->redis->move->has_one_database;
 }
 
 bool shard_has_key(const struct shard *shard, struct argument key)

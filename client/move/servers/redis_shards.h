@@ -19,7 +19,8 @@ struct shard {
 struct redis {
     struct move *move;
     struct node_access access;
-    struct endpoint_list addresses; /* whom to ask */
+    struct endpoint_list addresses;   /* whom to ask */
+    struct node_access asking_access; /* for those: Sentinels may have their own */
     bool is_cluster;
     struct shard *shards;
     uint32_t shards_count;
@@ -31,6 +32,8 @@ void redis_find(struct redis *redis, struct move *move);
 bool shard_open(const struct shard *shard, struct wire *wire);
 /* Initializes the wire too. A failure ends kvcli. */
 void shard_connect(const struct shard *shard, struct wire *wire);
+/* kvd has keys and libraries from elsewhere too. */
+bool shard_shares_kvd(const struct shard *shard);
 bool shard_has_key(const struct shard *shard, struct argument key);
 /* By its primary: a slot is moving, or has moved. */
 bool shard_is_changing(const struct shard *shard, struct wire *wire);

@@ -20,11 +20,22 @@ struct step_command {
     struct place before;
 };
 
+void steps_reach_kvd(struct steps *steps)
+{
+    enum { VERSION_OF_KEEPREF = 10 };
+    (void)wire_ask_kvd(&steps->wire, "DBSIZE");
+    steps->keeps_references =
+        info_number(wire_ask_kvd(&steps->wire, "RAFT STATUS"), "rules_version:") >= VERSION_OF_KEEPREF;
+}
+
 void steps_init(struct steps *steps, struct move *move, const char *source)
 {
     char found[POSITION_TEXT_BYTES];
     *steps = (struct steps){.source = source};
     wire_init(&steps->wire, move);
+    if (source != NULL) {
+        steps_reach_kvd(steps);
+    }
     for (bool is_ours = source == NULL; !is_ours;) {
         const struct answer *status = positions_ask(&steps->wire);
         positions_end_if_closed(move, status);
@@ -92,6 +103,19 @@ static void send_part(struct steps *steps, uint32_t first, uint32_t end)
     wire_send(wire);
 }
 
+/* Of the commands that copy a key, only XCLAIM answers with a list. */
+static void tell_of_failed_claim(struct steps *steps, const struct answer *reply)
+{
+    if (reply->type == ANSWER_ARRAY && reply->count == 0 && steps->source == NULL &&
+        !steps->has_told_of_claims) {
+        steps->has_told_of_claims = true;
+        move_say(
+            steps->wire.move, "warning",
+            "%s drops pending entries of a large stream whose entry is deleted. kvcli diff names the stream.",
+            steps->wire.name);
+    }
+}
+
 /* `refusal` gets the first error, or nothing. */
 static void take_replies(struct steps *steps, char refusal[REFUSAL_BYTES])
 {
@@ -100,6 +124,7 @@ static void take_replies(struct steps *steps, char refusal[REFUSAL_BYTES])
         const struct answer *reply = wire_take(&steps->wire), *error = reply;
         for (size_t i = 0; i < reply->count && !answer_failed(error); i++) {
             error = &reply->elements[i];
+            tell_of_failed_claim(steps, error);
         }
         if (answer_failed(error) && refusal[0] == '\0') {
             (void)snprintf(refusal, REFUSAL_BYTES, "%s", error->text);
@@ -223,8 +248,8 @@ static void append(struct steps *steps, uint64_t database)
     }
     step->commands =
         allocate_reserve(step->commands, &step->capacity, step->count + 1, sizeof *step->commands);
-    step->commands[step->count++] =
-        (struct step_command){byte_buffer_size(&step->requests), database, place_now(steps)};
+    step->commands[step->count++] = (struct step_command){
+        byte_buffer_size(&step->requests), wire_database_for(&steps->wire, database), place_now(steps)};
     words_finish(&steps->words, &step->requests);
 }
 

@@ -4,7 +4,7 @@
  * from which it can repeat its commands. After a restart it begins at `position.place`, and the commands that
  * are done already are dropped here.
  *
- * In Redis (`source` NULL) there are no positions. After a break, the caller copies everything again.
+ * In Redis, and for a pull, `source` is NULL: there are no positions. After a break, the caller copies everything again.
  */
 #ifndef STEPS_H
 #define STEPS_H
@@ -25,7 +25,9 @@ struct steps {
     struct words words;       /* the command that is being built */
     bool is_in_transaction;   /* of the source: a step ends here only if it has to */
     uint64_t sent_count;      /* of commands to Redis */
+    bool keeps_references;    /* the target knows XCLAIM ... KEEPREF */
     /* private */
+    bool has_told_of_claims;
     uint64_t dropped_until;
     uint64_t database_max; /* that Redis is known to have */
     char stored[POSITION_TEXT_BYTES], sent[POSITION_TEXT_BYTES];
@@ -35,6 +37,8 @@ struct steps {
 
 /* Takes the source over: another kvcli that writes to it will stop. */
 void steps_init(struct steps *steps, struct move *move, const char *source);
+/* Opens the wire to kvd. With a source, steps_init() does it. */
+void steps_reach_kvd(struct steps *steps);
 void steps_mark(struct steps *steps, enum position_phase phase, uint64_t offset, uint64_t database);
 /* Some commands after this mark were done by an earlier kvcli. */
 static inline bool steps_are_resuming(const struct steps *steps)

@@ -153,6 +153,7 @@ struct answer wire_keep(struct wire *wire)
 
 void wire_select(struct wire *wire, uint64_t database)
 {
+    database = wire_database_for(wire, database);
     if (wire->database != database) {
         (void)wire_demand(wire, "SELECT %lu", database);
         wire->database = database;
@@ -168,6 +169,7 @@ bool wire_try_kvd(struct wire *wire)
     }
     struct cluster_client client;
     struct cluster_result result;
+    wire->is_kvd = true;
     runner_init_client(&client, wire->move->options, -1);
     pthread_mutex_lock(&wire->move->lock);
     for (size_t i = 0; i < wire->move->nodes.count; i++) {

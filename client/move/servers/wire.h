@@ -15,8 +15,8 @@ struct wire {
     struct move *move;
     struct node_connection connection;
     uint64_t timeout_ms; /* for each reply */
-    uint64_t database;
-    bool is_broken, is_denied;
+    uint64_t database;   /* that is selected */
+    bool is_broken, is_denied, is_kvd;
     char name[ENDPOINT_TEXT_BYTES_MAX];
     char error[1024];
     struct words words;
@@ -42,7 +42,12 @@ const struct answer *wire_ask(struct wire *wire, const char *format, ...) MOVE_F
 const struct answer *wire_demand(struct wire *wire, const char *format, ...) MOVE_FORMAT(2);
 /* The last reply, which the caller owns from here on. */
 struct answer wire_keep(struct wire *wire);
-/* Only while no reply is outstanding. */
+/* The number that a database of the source has at this server. */
+static inline uint64_t wire_database_for(const struct wire *wire, uint64_t database)
+{
+    return wire->is_kvd && wire->move->has_one_database ? wire->move->database_in_kvd : database;
+}
+/* By the source's number. Only while no reply is outstanding. */
 void wire_select(struct wire *wire, uint64_t database);
 /* Waits so long for more bytes in connection.reader.input. False: none came. */
 bool wire_read(struct wire *wire, uint64_t wait_ms);

@@ -12,7 +12,8 @@ struct claim {
     uint64_t idle_ms_min, delivered_ms;
     int64_t deliveries_count; /* negative: they are counted */
     bool is_forced, wants_only_ids;
-    uint64_t count; /* of those that it has got */
+    bool keeps_references; /* to entries that are deleted: an import brings such */
+    uint64_t count;        /* of those that it has got */
     bool has_changed;
 };
 
@@ -93,6 +94,9 @@ static bool take_claim_options(struct command_context *context, uint32_t at, str
             claim->is_forced = true;
         } else if (stream_option_is(context, at, "justid", 0)) {
             claim->wants_only_ids = true;
+        } else if (stream_option_is(context, at, "keepref", 0) && claim->wants_only_ids &&
+                   command_knows_newer_forms(context->map)) {
+            claim->keeps_references = true;
         } else {
             reply_error_format(context->reply, "ERR Unrecognized XCLAIM option '%.*s'",
                                SHOWN(context->arguments[at]));
@@ -119,9 +123,11 @@ static void claim_named(struct open_stream *open, struct claim *claim, struct st
     struct stream_pending pending;
     struct stream_entry entry;
     const bool is_pending = stream_find_pending(&open->it, &claim->group, id, &pending);
-    if (!stream_find_entry(&open->it, id, &entry)) {
+    const bool is_kept = claim->keeps_references && !stream_id_is_below(open->it.head.last_id, id);
+    if (!stream_find_entry(&open->it, id, &entry) && !is_kept) {
         claim->has_changed |= stream_remove_pending(&open->it, &claim->group, id);
     } else if (is_pending ? is_idle(open, claim, &pending) : claim->is_forced) {
+        entry.id = id;
         pending.deliveries_count += !is_pending;
         take_over(open, claim, pending, &entry);
     }

@@ -1,5 +1,6 @@
 /* stream_add.c: XADD, and the commands that decide what it adds next: XSETID, XCFGSET and XIDMPRECORD. */
 #include "cluster_settings.h"
+#include "import_row.h"
 #include "item_limits.h"
 #include "storage_hash.h"
 #include "stream_replies.h"
@@ -52,6 +53,7 @@ static bool take_option(struct command_context *context, uint32_t *at, struct ad
     return stream_trim_take_option(context, at, &addition->trim);
 }
 
+/* Redis sends its replicas a token with the ID that it chose, so an import may have both. */
 static void take_id(struct command_context *context, struct argument word, struct addition *addition)
 {
     const bool lacks_sequence = word.size > 2 && word.bytes[word.size - 1] == '*' &&
@@ -60,7 +62,8 @@ static void take_id(struct command_context *context, struct argument word, struc
     addition->id_kind = lacks_sequence ? ID_WITHOUT_SEQUENCE : ID_GIVEN;
     if (!stream_id_read(word, 0, &addition->id)) {
         context->refusal = ERROR_STREAM_ID;
-    } else if (addition->token.producer.size > 0) {
+    } else if (addition->token.producer.size > 0 &&
+               !(import_row_follows(context->map) && command_knows_newer_forms(context->map))) {
         context->refusal = "ERR syntax error, IDMP/IDMPAUTO can be used only with auto-generated IDs";
     }
 }
@@ -143,7 +146,7 @@ static void add(struct open_stream *open, const struct addition *addition, struc
     if (token.producer.size > 0) {
         token.name = token.name.size > 0 ? token.name : token_of_content(fields, room);
         begin_tokens(open);
-        if (stream_find_token(&open->it, &token, context->log_time_ms)) {
+        if (addition->id_kind == ID_BY_CLOCK && stream_find_token(&open->it, &token, context->log_time_ms)) {
             open->it.head.duplicates_count++;
             open_stream_save(open, STREAM_TOUCHED, NULL);
             stream_reply_id(context->reply, token.id);

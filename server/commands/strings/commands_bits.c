@@ -240,34 +240,54 @@ void command_bitpos(struct command_context *context)
 
 /* ---- BITOP ---- */
 
-static const char *parse_bitop(const struct argument *arguments, uint32_t count,
-                               enum bits_operation *operation, bool *inverts)
+enum bitop {
+    BITOP_AND,
+    BITOP_OR,
+    BITOP_XOR,
+    BITOP_NOT,
+    BITOP_ONE,
+    BITOP_DIFF,
+    BITOP_DIFF1,
+    BITOP_ANDOR,
+    BITOP_NONE
+};
+
+static enum bitop find_bitop(const struct argument *word)
 {
-    const struct argument *word = &arguments[1];
-    *inverts = command_word_is(word, "not");
-    if (*inverts) {
-        *operation = BITS_OR; /* of one value: that value */
-        return count == 4 ? NULL : "ERR BITOP NOT must be called with a single source key.";
+    static const char *const NAMES[] = {"and", "or", "xor", "not", "one", "diff", "diff1", "andor"};
+    enum bitop bitop = BITOP_AND;
+    while (bitop < BITOP_NONE && !command_word_is(word, NAMES[bitop])) {
+        bitop++;
     }
-    if (command_word_is(word, "and")) {
-        *operation = BITS_AND;
-    } else if (command_word_is(word, "or")) {
-        *operation = BITS_OR;
-    } else if (command_word_is(word, "xor")) {
-        *operation = BITS_XOR;
-    } else {
+    return bitop;
+}
+
+static const char *bitop_error(enum bitop bitop, uint32_t count)
+{
+    static const char *const NEEDS_TWO[BITOP_NONE] = {
+        [BITOP_DIFF] = "ERR BITOP DIFF must be called with at least two source keys.",
+        [BITOP_DIFF1] = "ERR BITOP DIFF1 must be called with at least two source keys.",
+        [BITOP_ANDOR] = "ERR BITOP ANDOR must be called with at least two source keys."};
+    if (bitop == BITOP_NONE) {
         return ERROR_SYNTAX;
     }
-    return NULL;
+    if (count == 4) {
+        return NEEDS_TWO[bitop];
+    }
+    return bitop == BITOP_NOT ? "ERR BITOP NOT must be called with a single source key." : NULL;
 }
 
 const char *command_check_bitop(const struct command *command, const struct argument *arguments,
                                 uint32_t count, char *buffer, size_t buffer_bytes)
 {
     (void)command, (void)buffer, (void)buffer_bytes;
-    enum bits_operation operation;
-    bool inverts;
-    return parse_bitop(arguments, count, &operation, &inverts);
+    return bitop_error(find_bitop(&arguments[1]), count);
+}
+
+uint32_t command_bitop_rules(const struct argument *arguments, uint32_t count)
+{
+    const enum bitop bitop = count > 1 ? find_bitop(&arguments[1]) : BITOP_NONE;
+    return bitop > BITOP_NOT && bitop != BITOP_NONE ? COMMAND_RULES_VERSION_OF_NEWER_SERVERS : 0;
 }
 
 /* Of the longest source. Older rules limit all of them together. */
@@ -287,26 +307,65 @@ static const char *measure_sources(struct command_context *context, struct map_v
     return error;
 }
 
-/* A slice at a time. A shorter source has zeros behind its end. */
-static void combine(struct open_string *result, const struct map_value *sources,
-                    enum bits_operation operation, bool inverts)
+enum { SLICE_BYTES = 8 * MAP_NODE_PIECE_BYTES };
+
+/* The same bytes of all sources. */
+struct slices {
+    size_t size;
+    uint8_t result[SLICE_BYTES]; /* at first, of the first source */
+    uint8_t next[SLICE_BYTES];
+    uint8_t others[SLICE_BYTES]; /* the bits that any later source has; for ONE, that any source has */
+};
+
+static void add_next(struct slices *slices, enum bitop bitop)
 {
-    enum { SLICE_BYTES = 8 * MAP_NODE_PIECE_BYTES };
+    if (bitop == BITOP_ONE) {
+        for (size_t i = 0; i < slices->size; i++) {
+            const uint8_t next = slices->next[i];
+            slices->result[i] = (uint8_t)((slices->result[i] & ~next) | (next & ~slices->others[i]));
+        }
+    }
+    if (bitop >= BITOP_ONE) {
+        bits_combine(BITS_OR, slices->others, slices->next, slices->size);
+    } else {
+        bits_combine(bitop == BITOP_AND  ? BITS_AND
+                     : bitop == BITOP_OR ? BITS_OR
+                                         : BITS_XOR,
+                     slices->result, slices->next, slices->size);
+    }
+}
+
+static void finish_slice(struct slices *slices, enum bitop bitop)
+{
+    bits_invert(slices->result, bitop == BITOP_NOT || bitop == BITOP_DIFF1 ? slices->size : 0);
+    bits_invert(slices->others, bitop == BITOP_DIFF ? slices->size : 0);
+    bits_combine(BITS_AND, slices->result, slices->others, bitop >= BITOP_DIFF ? slices->size : 0);
+}
+
+/* A slice at a time. A shorter source has zeros behind its end. */
+static void combine(struct open_string *result, const struct map_value *sources, enum bitop bitop)
+{
     struct command_context *context = result->context;
-    uint8_t slice[SLICE_BYTES], other[SLICE_BYTES];
+    struct slices slices;
     struct open_string source;
     for (uint64_t at = 0; at < result->text.size; at += SLICE_BYTES) {
-        const size_t size = min_u64(SLICE_BYTES, result->text.size - at);
+        slices.size = min_u64(SLICE_BYTES, result->text.size - at);
         for (uint32_t i = 0; i < context->arguments_count - 3; i++) {
             open_string_begin_found(&source, context, NULL, &sources[i]);
-            pieces_read(&source.text, at, i == 0 ? slice : other, size);
-            bits_combine(operation, slice, other, i == 0 ? 0 : size);
-            if (!items_may_work(context, size)) {
+            pieces_read(&source.text, at, i == 0 ? slices.result : slices.next, slices.size);
+            if (i > 0) {
+                add_next(&slices, bitop);
+            } else if (bitop == BITOP_ONE) {
+                memcpy(slices.others, slices.result, slices.size);
+            } else if (bitop >= BITOP_DIFF) {
+                memset(slices.others, 0, slices.size);
+            }
+            if (!items_may_work(context, slices.size)) {
                 return;
             }
         }
-        bits_invert(slice, inverts ? size : 0);
-        open_string_write(result, at, (struct argument){slice, size});
+        finish_slice(&slices, bitop);
+        open_string_write(result, at, (struct argument){slices.result, slices.size});
     }
 }
 
@@ -314,10 +373,11 @@ void command_bitop(struct command_context *context)
 {
     struct map_value *sources = allocate_zeroed(context->arguments_count - 3, sizeof *sources);
     struct open_string result;
-    enum bits_operation operation = BITS_OR;
+    const enum bitop bitop = find_bitop(&context->arguments[1]);
     uint64_t size = 0;
-    bool inverts;
-    const char *error = parse_bitop(context->arguments, context->arguments_count, &operation, &inverts);
+    const char *error = bitop > BITOP_NOT && !command_knows_newer_forms(context->map)
+                            ? ERROR_SYNTAX
+                            : bitop_error(bitop, context->arguments_count);
     error = error != NULL ? error : measure_sources(context, sources, &size);
     open_string_begin_found(&result, context, &context->arguments[2], NULL);
     if (error != NULL) {
@@ -326,7 +386,7 @@ void command_bitop(struct command_context *context)
         key_delete(context, result.key);
         reply_integer(context->reply, 0);
     } else if (request_memory_has(context, size) && open_string_prepare(&result, size)) {
-        combine(&result, sources, operation, inverts);
+        combine(&result, sources, bitop);
         (void)open_string_save(&result, "set");
         reply_integer(context->reply, (int64_t)size);
     }

@@ -19,6 +19,7 @@ COMMAND_CHECK(command_check_decrby);
 COMMAND_CHECK(command_check_setbit);
 uint64_t command_setbit_bytes(const struct argument *arguments, uint32_t count);
 COMMAND_CHECK(command_check_bitop);
+uint32_t command_bitop_rules(const struct argument *arguments, uint32_t count);
 COMMAND_CHECK(command_check_bitfield);
 uint64_t command_bitfield_bytes(const struct argument *arguments, uint32_t count);
 COMMAND_KEY_USE(command_set_key_use);
@@ -47,9 +48,9 @@ COMMAND_ROW(bitfield_ro, 136, command_bitfield, COMMAND_READ | COMMAND_FAST, .ar
             .syntax = "key [GET encoding offset ...]")
 COMMAND_ROW(bitop, 134, command_bitop, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES, .arity = -4,
             KEYS(2, -1, 1, KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS,
-            .check = command_check_bitop, .rules = 5, .group = GROUP_BITMAP, .since = "2.6.0",
-            .complexity = "O(N) where N is the size of all values",
-            .summary = "Stores what AND, OR, XOR or NOT makes of values.",
+            .check = command_check_bitop, .rules = 5, .rules_of = command_bitop_rules, .group = GROUP_BITMAP,
+            .since = "2.6.0", .complexity = "O(N) where N is the size of all values",
+            .summary = "Stores what AND, OR, XOR, NOT, DIFF, DIFF1, ANDOR or ONE makes of values.",
             .syntax = "operation destkey key [key ...]")
 COMMAND_ROW(bitpos, 133, command_bitpos, COMMAND_READ, .arity = -3, ONE_KEY(KEY_RO | KEY_ACCESS),
             .group = GROUP_BITMAP, .since = "2.8.7", .complexity = "O(N) where N is the size of the value",

@@ -29,6 +29,8 @@ struct request {
     uint64_t due_ms;  /* log time; 0: never */
     bool sets_time;   /* otherwise fields keep theirs */
     uint32_t first;   /* position of the first field */
+    uint32_t end;     /* of the fields. Options may follow */
+    bool has_time;    /* among its options */
     bool has_changed; /* the hash has to be saved */
 };
 
@@ -70,8 +72,40 @@ static bool refuse_count(const struct request *request)
     return false;
 }
 
-/* FIELDS, their number, and `step` arguments for each, up to the end. */
-static bool read_fields(struct request *request, uint32_t at, uint32_t step, const char *bad_number)
+static const struct time_form *find_time_form(const struct argument *word)
+{
+    for (size_t i = 0; i < TIME_FORMS_COUNT; i++) {
+        if (command_word_is(word, TIME_FORMS[i].word)) {
+            return &TIME_FORMS[i];
+        }
+    }
+    return NULL;
+}
+
+static enum condition find_condition(const struct argument *word)
+{
+    static const char *const NAMES[] = {[NX] = "nx", [XX] = "xx", [GT] = "gt", [LT] = "lt"};
+    enum condition condition = NX;
+    while (condition < ALWAYS && !command_word_is(word, NAMES[condition])) {
+        condition++;
+    }
+    return condition;
+}
+
+static bool is_option(const struct argument *word)
+{
+    return find_time_form(word) != NULL || find_condition(word) != ALWAYS ||
+           command_word_is(word, "persist") || command_word_is(word, "keepttl") ||
+           command_word_is(word, "fnx") || command_word_is(word, "fxx");
+}
+
+/* Reads the option at *at, and leaves *at at its last word. */
+typedef bool option_reader(struct request *request, uint32_t *at);
+
+/* FIELDS, their number, and `step` arguments for each. As in Redis 8.4, options may follow if there is a
+ * reader for them. */
+static bool read_fields(struct request *request, uint32_t at, uint32_t step, const char *bad_number,
+                        option_reader *read_option)
 {
     const struct argument *arguments = request->open.context->arguments;
     const uint32_t count = request->open.context->arguments_count;
@@ -87,26 +121,50 @@ static bool read_fields(struct request *request, uint32_t at, uint32_t step, con
         return refuse(request, bad_number);
     }
     request->first = at + 2;
+    request->end = count;
     if (number * step == count - request->first) {
         return true;
+    }
+    if (read_option != NULL && command_knows_newer_forms(request->open.context->map) &&
+        number * step < count - request->first && is_option(&arguments[request->first + number * step])) {
+        bool is_well = true;
+        request->end = request->first + (uint32_t)number * step;
+        for (at = request->end; is_well && at < count; at++) {
+            is_well = read_option(request, &at);
+        }
+        return is_well;
     }
     return step == 1 ? refuse(request, "ERR The `numfields` parameter must match the number of arguments")
                      : refuse_count(request);
 }
 
-static bool read_only_fields(struct request *request, uint32_t at)
+static bool read_only_fields(struct request *request, uint32_t at, option_reader *read_option)
 {
-    return read_fields(request, at, 1, "ERR Number of fields must be a positive integer");
+    return read_fields(request, at, 1, "ERR Number of fields must be a positive integer", read_option);
 }
 
-static const struct time_form *find_time_form(const struct argument *word)
+static bool refuse_word(const struct request *request, const struct argument *word)
 {
-    for (size_t i = 0; i < TIME_FORMS_COUNT; i++) {
-        if (command_word_is(word, TIME_FORMS[i].word)) {
-            return &TIME_FORMS[i];
-        }
+    reply_error_format(request->open.context->reply, "ERR unknown argument: %.*s",
+                       word->size < 128 ? (int)word->size : 128, (const char *)word->bytes);
+    return false;
+}
+
+/* EX and its like with their number, or else the word `other`. */
+static bool read_time_option(struct request *request, uint32_t *at, const char *other, const char *twice)
+{
+    const struct command_context *context = request->open.context;
+    request->form = find_time_form(&context->arguments[*at]);
+    if (request->form == NULL && !command_word_is(&context->arguments[*at], other)) {
+        return refuse_word(request, &context->arguments[*at]);
     }
-    return NULL;
+    if (request->has_time) {
+        return refuse(request, twice);
+    }
+    request->has_time = true;
+    return request->form == NULL ||
+           (++*at < context->arguments_count ? read_time(request, &context->arguments[*at])
+                                             : refuse(request, "ERR missing expire time"));
 }
 
 /* ---- what all share ---- */
@@ -116,7 +174,7 @@ static bool begin(struct request *request, struct command_context *context, cons
     request->form = form;
     request->condition = ALWAYS;
     request->due_ms = 0;
-    request->sets_time = request->has_changed = false;
+    request->sets_time = request->has_time = request->has_changed = false;
     return open_key_begin(&request->open, context, &context->arguments[1], COLLECTION_HASH);
 }
 
@@ -162,8 +220,8 @@ static void answer_each(struct request *request,
     const struct command_context *context = request->open.context;
     const bool writes = (context->command->flags & COMMAND_WRITE) != 0;
     struct item item;
-    reply_array(context->reply, context->arguments_count - request->first);
-    for (uint32_t i = request->first; i < context->arguments_count; i++) {
+    reply_array(context->reply, request->end - request->first);
+    for (uint32_t i = request->first; i < request->end; i++) {
         const struct argument field = context->arguments[i];
         const bool is_there = writes ? collection_find(&request->open.it, field, &item)
                                      : open_key_look_up(&request->open, field, &item);
@@ -190,20 +248,26 @@ static int64_t expire_field(struct request *request, struct argument field, uint
     return !applies[request->condition] ? 0 : set_time(request, field) ? 2 : 1;
 }
 
+static bool read_condition(struct request *request, uint32_t *at)
+{
+    const struct argument *word = &request->open.context->arguments[*at];
+    const enum condition before = request->condition;
+    request->condition = find_condition(word);
+    return request->condition == ALWAYS ? refuse_word(request, word)
+                                        : before == ALWAYS || before == request->condition ||
+                                              refuse(request, "ERR Multiple condition flags specified");
+}
+
 static void expire(struct command_context *context, const struct time_form *form)
 {
-    static const char *const CONDITIONS[] = {[NX] = "nx", [XX] = "xx", [GT] = "gt", [LT] = "lt"};
     struct request request;
     if (!begin(&request, context, form)) {
         return;
     }
-    for (int i = NX; i < ALWAYS; i++) {
-        request.condition =
-            command_word_is(&context->arguments[3], CONDITIONS[i]) ? (enum condition)i : request.condition;
-    }
+    request.condition = find_condition(&context->arguments[3]);
     if (read_time(&request, &context->arguments[2]) &&
         read_fields(&request, request.condition == ALWAYS ? 3 : 4, 1,
-                    "ERR Parameter `numFields` should be greater than 0")) {
+                    "ERR Parameter `numFields` should be greater than 0", read_condition)) {
         answer_each(&request, expire_field);
     }
     end(&request);
@@ -241,7 +305,7 @@ static void run_for_each(struct command_context *context, const struct time_form
 {
     struct request request;
     if (begin(&request, context, form)) {
-        if (read_only_fields(&request, 2)) {
+        if (read_only_fields(&request, 2, NULL)) {
             answer_each(&request, tell);
         }
         end(&request);
@@ -293,15 +357,15 @@ static void get_fields(struct request *request)
 {
     struct command_context *context = request->open.context;
     struct item item;
-    for (uint32_t i = request->first; i < context->arguments_count; i++) {
+    for (uint32_t i = request->first; i < request->end; i++) {
         if (collection_find(&request->open.it, context->arguments[i], &item) &&
             !items_may_read(context, open_key_bytes(&request->open, item.b).size)) {
             return;
         }
         open_key_maybe_pause(&request->open);
     }
-    reply_array(context->reply, context->arguments_count - request->first);
-    for (uint32_t i = request->first; i < context->arguments_count; i++) {
+    reply_array(context->reply, request->end - request->first);
+    for (uint32_t i = request->first; i < request->end; i++) {
         open_key_maybe_pause(&request->open);
         if (!collection_find(&request->open.it, context->arguments[i], &item)) {
             reply_null(context->reply);
@@ -323,10 +387,17 @@ void command_hgetdel(struct command_context *context)
     }
     request.sets_time = true;
     request.due_ms = 1; /* long ago */
-    if (read_only_fields(&request, 2)) {
+    if (read_only_fields(&request, 2, NULL)) {
         get_fields(&request);
     }
     end(&request);
+}
+
+static bool read_getex_option(struct request *request, uint32_t *at)
+{
+    request->sets_time = true;
+    return read_time_option(request, at, "persist",
+                            "ERR Only one of EX, PX, EXAT, PXAT or PERSIST arguments can be specified");
 }
 
 void command_hgetex(struct command_context *context)
@@ -337,8 +408,9 @@ void command_hgetex(struct command_context *context)
     }
     request.sets_time = command_word_is(&context->arguments[2], "persist");
     const uint32_t at = request.form != NULL ? 4 : request.sets_time ? 3 : 2;
+    request.has_time = at > 2;
     if ((request.form == NULL || read_time(&request, &context->arguments[3])) &&
-        read_only_fields(&request, at)) {
+        read_only_fields(&request, at, read_getex_option)) {
         get_fields(&request);
     }
     end(&request);
@@ -346,37 +418,35 @@ void command_hgetex(struct command_context *context)
 
 /* ---- HSETEX ---- */
 
+static bool read_setex_option(struct request *request, uint32_t *at)
+{
+    const struct argument *word = &request->open.context->arguments[*at];
+    if (!command_word_is(word, "fnx") && !command_word_is(word, "fxx")) {
+        request->sets_time = false;
+        return read_time_option(request, at, "keepttl",
+                                "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
+    }
+    if (request->condition != ALWAYS) {
+        return refuse(request, "ERR Only one of FXX or FNX arguments can be specified");
+    }
+    request->condition = command_word_is(word, "fnx") ? NX : XX;
+    return true;
+}
+
 static bool read_setex(struct request *request)
 {
     const struct command_context *context = request->open.context;
-    const struct argument *arguments = context->arguments;
-    bool has_time = false;
     uint32_t at = 2;
     request->sets_time = true;
-    for (; at + 1 < context->arguments_count && !command_word_is(&arguments[at], "fields"); at++) {
-        const struct argument *word = &arguments[at];
-        request->form = find_time_form(word);
-        if (command_word_is(word, "fnx") || command_word_is(word, "fxx")) {
-            if (request->condition != ALWAYS) {
-                return refuse(request, "ERR Only one of FXX or FNX arguments can be specified");
-            }
-            request->condition = command_word_is(word, "fnx") ? NX : XX;
-        } else if (request->form == NULL && !command_word_is(word, "keepttl")) {
-            reply_error_format(context->reply, "ERR unknown argument: %.*s",
-                               word->size < 128 ? (int)word->size : 128, (const char *)word->bytes);
+    for (; at + 1 < context->arguments_count && !command_word_is(&context->arguments[at], "fields"); at++) {
+        if (!read_setex_option(request, &at)) {
             return false;
-        } else if (has_time) {
-            return refuse(request,
-                          "ERR Only one of EX, PX, EXAT, PXAT or KEEPTTL arguments can be specified");
-        } else {
-            has_time = true;
-            request->sets_time = false;
-            if (request->form != NULL && !read_time(request, &arguments[++at])) {
-                return false;
-            }
         }
     }
-    return read_fields(request, at, 2, "ERR invalid number of fields");
+    /* An upload finds the values by counting from the end. */
+    return read_fields(request, at, 2, "ERR invalid number of fields", read_setex_option) &&
+           (context->write.upload == NULL || (context->arguments_count - request->end) % 2 == 0 ||
+            refuse(request, "ERR in a request of this size, the options must come before FIELDS"));
 }
 
 /* False: the condition does not hold for all fields. */
@@ -384,13 +454,13 @@ static bool set_fields(struct request *request)
 {
     const struct command_context *context = request->open.context;
     struct item item;
-    for (uint32_t i = request->first; i < context->arguments_count && request->condition != ALWAYS; i += 2) {
+    for (uint32_t i = request->first; i < request->end && request->condition != ALWAYS; i += 2) {
         if (collection_find(&request->open.it, context->arguments[i], &item) != (request->condition == XX)) {
             return false;
         }
         open_key_maybe_pause(&request->open);
     }
-    for (uint32_t i = request->first; i < context->arguments_count; i += 2) {
+    for (uint32_t i = request->first; i < request->end; i += 2) {
         (void)collection_put(&request->open.it,
                              &(struct item){context->arguments[i], context->arguments[i + 1]});
         open_key_maybe_pause(&request->open);

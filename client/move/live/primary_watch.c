@@ -1,0 +1,20 @@
+/* primary_watch.c: see primary_watch.h. */
+#include "primary_watch.h"
+
+enum { REPLY_MS_MAX = 1000 };
+
+bool primary_watch_look(struct wire *watch, const struct redis *redis, const struct endpoint *primary)
+{
+    watch->timeout_ms = REPLY_MS_MAX;
+    if (watch->is_broken || !endpoint_equal(&watch->connection.peer, primary)) {
+        (void)wire_open(watch, &redis->access, primary);
+    }
+    const struct answer *info = wire_ask(watch, "INFO replication");
+    if (info_after(info, "master_failover_state:waiting-for-sync")[0] != '\0' &&
+        !info_next_replica(info, &(size_t){0}, &(struct endpoint){0})) {
+        const bool has_failed = answer_failed(wire_ask(watch, "FAILOVER ABORT"));
+        move_say(redis->move, "warning", "%s has no replica for its FAILOVER: kvcli is none. %s", watch->name,
+                 has_failed ? "It takes no writes until you send FAILOVER ABORT." : "It was aborted.");
+    }
+    return info_after(wire_ask(watch, "INFO server"), "shutdown_in_milliseconds:")[0] != '\0';
+}

@@ -1,0 +1,176 @@
+/* pull_command.c: kvcli pull. It copies keys from another cluster, such as a restored one, while this one
+ * serves. Each key appears whole, in one command: a small one by RESTORE, and a large one by a rename. */
+#include "key_pieces.h"
+#include "key_reader.h"
+#include "move_tasks.h"
+#include "redis_url.h"
+#include "server_error.h"
+
+struct pull {
+    struct move *move;
+    struct wire *kvd;
+    struct key_reader reader;
+    bool replaces;
+    struct item_list restored; /* names whose RESTORE awaits its reply */
+    uint64_t copied_count, kept_count;
+    /* Of a large key: */
+    struct steps steps;
+    struct key_pieces pieces;
+    const struct moved_key *key;
+    struct moved_key draft;
+    char draft_name[48];
+};
+
+static void count(struct pull *pull, struct wire *wire, struct argument name)
+{
+    const struct answer *reply = wire_take(wire);
+    const bool is_kept =
+        server_error_begins(reply, "BUSYKEY") || (reply->type == ANSWER_INTEGER && reply->integer == 0);
+    wire_require(wire);
+    if (answer_failed(reply) && !is_kept &&
+        !server_error_begins(reply, "ERR no such key")) { /* it has expired */
+        MOVE_FAIL(pull->move, "kvd refuses %s: %s", QUOTED(name), reply->text);
+    }
+    pull->kept_count += is_kept;
+    pull->copied_count += !is_kept && !answer_failed(reply);
+}
+
+/* ---- small keys ---- */
+
+static void await_restores(struct pull *pull)
+{
+    const struct item *names = item_list_finish(&pull->restored);
+    for (size_t i = 0; i < pull->restored.count; i++) {
+        count(pull, pull->kvd, names[i].a);
+    }
+    item_list_deinit(&pull->restored);
+}
+
+static bool on_payload(void *context, const struct moved_key *key, struct argument payload)
+{
+    enum { WAITING_BYTES_MAX = 4 << 20 };
+    struct pull *pull = context;
+    wire_add(pull->kvd, pull->replaces ? "RESTORE %p %lu %p ABSTTL REPLACE" : "RESTORE %p %lu %p ABSTTL",
+             &key->name, key->expiry_ms, &payload);
+    item_list_add(&pull->restored, &(struct item){.a = key->name});
+    if (byte_buffer_size(&pull->kvd->out) > WAITING_BYTES_MAX) {
+        await_restores(pull);
+    }
+    return true;
+}
+
+/* ---- large keys ---- */
+
+static void on_begin(void *context, const struct moved_key *key)
+{
+    struct pull *pull = context;
+    pull->key = key;
+    pull->draft = *key;
+    pull->draft.name = argument_of_text(pull->draft_name);
+    key_pieces_sink(&pull->pieces).begin(&pull->pieces, &pull->draft);
+}
+
+static void on_element(void *context, const struct rdb_element *element)
+{
+    struct pull *pull = context;
+    key_pieces_sink(&pull->pieces).element(&pull->pieces, element);
+    move_show(pull->move, "copying", "Copying %s", QUOTED(pull->key->name));
+}
+
+/* A source that breaks cuts the key short. */
+static void on_end(void *context)
+{
+    struct pull *pull = context;
+    struct wire *wire = &pull->steps.wire;
+    if (!pull->pieces.exists) {
+        return;
+    }
+    key_pieces_sink(&pull->pieces).end(&pull->pieces);
+    steps_finish(&pull->steps);
+    wire_require(pull->reader.wire);
+    wire_add(wire, "%s %s %p", pull->replaces ? "RENAME" : "RENAMENX", pull->draft_name, &pull->key->name);
+    count(pull, wire, pull->key->name);
+    (void)wire_ask(wire, "UNLINK %s", pull->draft_name);
+}
+
+static void give_up(void *context)
+{
+    struct pull *pull = context;
+    wire_break(pull->kvd, "it gives up");
+    if (pull->key != NULL && wire_try_kvd(pull->kvd)) {
+        wire_select(pull->kvd, pull->draft.database);
+        (void)wire_ask(pull->kvd, "UNLINK %s", pull->draft_name);
+    }
+    move_say(pull->move, "unfinished", "Only %lu keys were copied. Run the same command again for the rest.",
+             pull->copied_count);
+}
+
+/* ---- all keys ---- */
+
+static bool on_keys(void *context, const struct key_batch *batch)
+{
+    struct pull *pull = context;
+    struct item_list wanted = {0};
+    wire_select(pull->kvd, batch->database);
+    for (size_t i = 0; i < batch->count && !pull->replaces; i++) {
+        wire_add(pull->kvd, "EXISTS %p", &batch->names[i].a);
+    }
+    for (size_t i = 0; i < batch->count; i++) {
+        if (pull->replaces || answer_number(wire_take(pull->kvd)) == 0) {
+            item_list_add(&wanted, &batch->names[i]);
+        } else {
+            pull->kept_count += !move_skips(pull->move, batch->names[i].a);
+        }
+    }
+    wire_require(pull->kvd);
+    key_reader_read(&pull->reader,
+                    &(struct key_batch){batch->database, item_list_finish(&wanted), wanted.count});
+    await_restores(pull);
+    item_list_deinit(&wanted);
+    move_show(pull->move, "copying", "Copying: %lu keys", pull->copied_count);
+    return true;
+}
+
+/* The other cluster has the same login, unless a URL names it. */
+static void read_source(struct move *move, struct options *options, struct node_access *access)
+{
+    options->nodes = (struct endpoint_list){0};
+    if (move_options_is_url(move->argument)) {
+        redis_url_read(move, &options->nodes, access);
+        options->access = access;
+    } else if (!endpoint_list_parse(&options->nodes, move->argument, &(const char *){NULL}, &(size_t){0})) {
+        move_end(move, EXIT_CODE_USAGE, "pull needs a node of the other cluster: HOST:PORT");
+    }
+}
+
+void pull_keys(struct move *move, struct wire *kvd)
+{
+    struct options options = *move->options;
+    struct node_access access;
+    struct move there = *move;
+    struct wire source;
+    struct pull pull = {.move = move, .kvd = kvd, .replaces = move_has(move, OPTION_REPLACE)};
+    read_source(move, &options, &access);
+    there.options = &options;
+    there.database_in_kvd = move->database;
+    wire_init(&source, &there);
+    wire_reach_kvd(&source);
+    wire_reach_kvd(kvd);
+    if (endpoint_equal(&source.connection.peer, &kvd->connection.peer)) {
+        move_end(move, EXIT_CODE_USAGE, "%s belongs to the cluster that is to get the keys, which -c names",
+                 source.name);
+    }
+    steps_init(&pull.steps, move, NULL);
+    steps_reach_kvd(&pull.steps);
+    (void)snprintf(pull.draft_name, sizeof pull.draft_name, "kvcli-pull:%lx", move_random());
+    pull.pieces = (struct key_pieces){.steps = &pull.steps};
+    pull.reader =
+        (struct key_reader){.wire = &source, .sink = {on_begin, on_element, on_end, &pull, on_payload}};
+    move->undo = there.undo = give_up;
+    move->undo_context = there.undo_context = &pull;
+    (void)wire_ask_kvd(&source, "DBSIZE");
+    (void)key_reader_scan(&source, on_keys, &pull);
+    wire_require(&source);
+    move_end(move, EXIT_CODE_OK, "Copied %lu keys. %lu exist already, and were left as they are%s",
+             pull.copied_count, pull.kept_count, pull.kept_count > 0 ? ": --replace overwrites them." : ".");
+}
