@@ -28,6 +28,8 @@
 #   make proofs     long proofs: failovers, little memory, cold data; about an hour, as root; PYTEST="-k memory"
 #   make large      large values, reads and results on nodes of 2 GiB, beside Redis; 40 minutes
 #   make migration  imports at full size, and Sidekiq there and back; 15 minutes, 50 GB. SAMPLES=DIRECTORY adds RDB files
+#   make move-versions
+#                   migrations from six versions of Redis and Valkey, also with random commands; VERSIONS=valkey-9.1
 #   make monitoring a Prometheus watches real clusters: does each alert fire?
 #   make redis-suite REDIS_TREE=...
 #                   Redis' own tests, in a checkout of Redis 7.0.15, against tests/redis-suite/results.md; UNITS="expire keyspace"
@@ -193,7 +195,7 @@ SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
 
 .DEFAULT_GOAL := all
-.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs large migration monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
+.PHONY: all documents install deb run test test-all packages-for-tests pictures test-package test-kubernetes check applications queues stream-suites proofs large migration move-versions monitoring redis-suite newer-redis unit arm64 coverage fuzz sim soak soak-redis mutants bench bench-programs clean programs unit-objects unit-warnings unit-programs fuzz-programs
 
 all: programs documents
 programs: $(B)/kvd $(B)/kvcli
@@ -453,10 +455,20 @@ large: programs
 	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -q -s --tb=short $(LARGE) $(PYTEST)
 
 MIGRATION := tests/proofs/test_migration.py
+RANDOM_MOVES := tests/proofs/test_random_moves.py
 migration: programs $(NEWER_REDIS)
 	@tests/install-packages queues
 	@$(if $(SAMPLES),KVD_TEST_SAMPLES=$(SAMPLES)) KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) \
 		/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(MIGRATION) $(PYTEST)
+
+# All tests of a migration with each of these as the source, and then random commands and failures.
+VERSIONS ?= redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1
+move-versions: programs
+	@tests/install-packages
+	@for version in $(VERSIONS); do server=$(abspath $(B))/$$version/$${version%-*}-server; \
+		[ -x $$server ] || tests/get-server $$version $(B) || exit 1; echo $$version; \
+		KVD_TEST_NEWER_REDIS=$$server KVD_TEST_SOURCE=$$server /usr/bin/python3 -B -m pytest -p no:cacheprovider -q -rs --tb=short tests/cluster/test_move_*.py $(PYTEST) && \
+		KVD_TEST_SOURCE=$$server /usr/bin/python3 -B -m pytest -p no:cacheprovider -q -s --tb=short $(RANDOM_MOVES) || exit 1; done
 
 # Prometheus and the alerts and the dashboard of deploy/prometheus (tests/monitoring).
 monitoring: programs

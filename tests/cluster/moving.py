@@ -1,9 +1,11 @@
 """moving.py: Redis servers, data and loads for the tests of import, export, diff and switch."""
 
 import contextlib
+import functools
 import os
 import re
 import shlex
+import socket
 import struct
 import subprocess
 import tempfile
@@ -17,20 +19,44 @@ from kvd_cluster import REPOSITORY, Cluster, free_ports, spawn, wait_until
 from resp import WITHOUT_TLS, Connection, ConnectionLost, ErrorReply, ReplyTimeout
 
 NEWER_REDIS = os.environ.get("KVD_TEST_NEWER_REDIS")
+SOURCE = os.environ.get("KVD_TEST_SOURCE") or NEWER_REDIS or "redis-server"  # `make move-versions` names each in turn
 LIBRARY = "#!lua name=shop\nredis.register_function('seven', function() return 7 end)"
 FUTURE_MS = 4102444800000
+
+
+@functools.cache
+def version_of(program):
+    """Valkey's own numbers go on from those of Redis."""
+    return tuple(map(int, re.search(r"v=(\d+)\.(\d+)", subprocess.check_output([program, "--version"], text=True)).groups()))
+
+
+def source_is_old():
+    return version_of(SOURCE) < (7, 0)
+
+
+def is_free(port):
+    with contextlib.suppress(OSError, OverflowError), socket.create_server(("127.0.0.1", port)):
+        return True
+    return False
+
+
+def needs_redis_7(what):
+    return pytest.mark.skipif("KVD_TEST_SOURCE" in os.environ and source_is_old(), reason="Redis 6.0 has no " + what)
 
 
 class Redis:
     def __init__(self, directory, lines, program):
         self.directory, self.program = directory, program
         self.port, bus_port = free_ports(2)
+        self.is_old = version_of(program[0]) < (7, 0)
+        while self.is_old and "cluster-enabled yes" in lines and not is_free(bus_port := self.port + 10000):
+            self.port, = free_ports(1)
         self.bus_port, self.address = bus_port, "127.0.0.1:%d" % self.port
         self.url, self.config = "redis://" + self.address, os.path.join(directory, "redis.conf")
         WITHOUT_TLS.add(self.address)
         with open(self.config, "w") as file:
-            file.write("\n".join(["port %d" % self.port, "cluster-port %d" % bus_port, "bind 127.0.0.1", "dir " + directory, 'save ""',
-                                  "repl-diskless-sync-delay 0", "enable-debug-command yes", *lines, ""]))
+            file.write("\n".join(["port %d" % self.port, "bind 127.0.0.1", "dir " + directory, 'save ""', "repl-diskless-sync yes",
+                                  "repl-diskless-sync-delay 0", *["cluster-port %d" % bus_port, "enable-debug-command yes"] * (not self.is_old), *lines, ""]))
 
     def start(self):
         self.process = spawn([*self.program[:1], self.config, *self.program[1:]], os.path.join(self.directory, "log"))
@@ -68,7 +94,7 @@ class Move(contextlib.ExitStack):
     def kvd(self):
         return self.cluster.wait_for_leader()
 
-    def redis(self, *lines, files=None, program=(NEWER_REDIS or "redis-server",)):
+    def redis(self, *lines, files=None, program=(SOURCE,)):
         server = Redis(tempfile.mkdtemp(dir=self.directory), lines, program)
         for name, content in (files or {}).items():
             self.file(content, os.path.join(server.directory, name))
@@ -76,18 +102,18 @@ class Move(contextlib.ExitStack):
         self.callback(server.kill)
         return server
 
-    def replica(self, primary):
-        server = self.redis("replicaof 127.0.0.1 %d" % primary.port)
+    def replica(self, primary, *lines):
+        server = self.redis("replicaof 127.0.0.1 %d" % primary.port, *lines, program=primary.program)
         wait_until(lambda: server.info("master_link_status") == "up", 30, "the replica")
         return server
 
-    def shards(self, count):
+    def shards(self, count, *lines, program=(SOURCE,)):
         """The first three have slots."""
-        servers = [self.redis("cluster-enabled yes") for _ in range(count)]
+        servers = [self.redis("cluster-enabled yes", *lines, program=program) for _ in range(count)]
         for i, server in enumerate(servers):
             server.command("CLUSTER", "SET-CONFIG-EPOCH", i + 1)
             if i < 3:
-                server.command("CLUSTER", "ADDSLOTSRANGE", i * 16384 // 3, (i + 1) * 16384 // 3 - 1)
+                server.command("CLUSTER", "ADDSLOTS", *range(i * 16384 // 3, (i + 1) * 16384 // 3))
             for other in servers[:i]:
                 server.command("CLUSTER", "MEET", "127.0.0.1", other.port, other.bus_port)
         wait_until(lambda: all(b"state:ok" in server.command("CLUSTER", "INFO") for server in servers), 30, "the shards")
@@ -177,8 +203,9 @@ def string(value):
 
 
 def fill(server, sizes=(3, 700)):
-    commands = [["SET", b"\0\r\n\xff", b""], ["SET", "", "a" * 100], ["SET", "k" * 600, -5, "PXAT", FUTURE_MS], "PFADD hll a b",
-                ["FUNCTION", "LOAD", LIBRARY], "XGROUP CREATE empty g $ MKSTREAM", "ZADD ends inf a -inf b 1e-300 c", "SADD numbers 1 70000"]
+    commands = [["SET", b"\0\r\n\xff", b""], ["SET", "", "a" * 100], ["SET", "k" * 600, -5], ["PEXPIREAT", "k" * 600, FUTURE_MS], "PFADD hll a b",
+                "XGROUP CREATE empty g $ MKSTREAM", "ZADD ends inf a -inf b 1e-300 c", "SADD numbers 1 70000"]
+    commands += [["FUNCTION", "LOAD", LIBRARY]] * (not getattr(server, "is_old", False))
     for database, size in enumerate(sizes):
         members = ["m%d" % i for i in range(size)]
         scored = [word for i, member in enumerate(members) for word in (str(i / 7), member)]
@@ -192,16 +219,32 @@ def fill(server, sizes=(3, 700)):
 
 def stream_of(client, key):
     entries, groups = client.command("XRANGE", key, "-", "+"), map(pairs, client.command("XINFO", "GROUPS", key))
-    ids = {entry[0] for entry in entries}
     return (entries, pairs(client.command("XINFO", "STREAM", key))[b"last-generated-id"],
             [(group[b"name"], group[b"last-delivered-id"],
-              [row[:2] for row in client.command("XPENDING", key, group[b"name"], "-", "+", 10 ** 6) if row[0] in ids]) for group in groups])
+              [row[:2] for row in client.command("XPENDING", key, group[b"name"], "-", "+", 10 ** 6)]) for group in groups])
 
 
 def hash_of(client, key):
     fields = pairs(client.command("HGETALL", key))
     moments = client.command("HPEXPIRETIME", key, "FIELDS", len(fields), *fields)
     return fields, {field: ms for field, ms in zip(fields, moments) if isinstance(ms, int) and ms > 0}
+
+
+class Moment(int):
+    """Of a server without PEXPIRETIME. Its replicas get durations, so they are late by their lag."""
+
+    __hash__ = None
+
+    def __eq__(self, other):
+        return abs(self - other) < 20000
+
+
+def expiry_of(client, key):
+    moment = client.command("PEXPIRETIME", key)
+    if isinstance(moment, int):
+        return moment
+    left = client.command("PTTL", key)
+    return left if left < 0 else Moment(time.time() * 1000 + left)
 
 
 def contents(server):
@@ -215,7 +258,7 @@ def contents(server):
         for database in re.findall(rb"db(\d+):", client.command("INFO", "keyspace")):
             client.command("SELECT", database)
             for key in client.command("KEYS", "*"):
-                found[database, key] = readers[client.command("TYPE", key)](client, key), client.command("PEXPIRETIME", key)
+                found[database, key] = readers[client.command("TYPE", key)](client, key), expiry_of(client, key)
     return found
 
 
@@ -242,8 +285,9 @@ class Load(threading.Thread):
     def write(self, client):
         if client.command("INCR", self.counter) == self.count + 1:
             self.count += 1
+        limit = "" if getattr(self.server, "is_old", False) else "LIMIT 500"
         lines = ["RPUSH @queue #", "LTRIM @queue -200 -1", "MULTI", "HINCRBY @sums a 1", "SADD @pool # x#", "EXEC",
-                 "EVAL redis.call('spop',KEYS[1])redis.call('incrbyfloat',KEYS[2],0.5) 2 @pool @half", "XADD @jobs MAXLEN ~ 100 LIMIT 500 * n #",
+                 "EVAL redis.call('spop',KEYS[1])redis.call('incrbyfloat',KEYS[2],0.5) 2 @pool @half", "XADD @jobs MAXLEN ~ 100 %s * n #" % limit,
                  "XREADGROUP GROUP g w STREAMS @jobs >", "PUBLISH news #"]
         jobs = client.pipeline([line.replace("@", self.tag).replace("#", str(self.count)).split() for line in lines])[-2]
         if isinstance(jobs, list) and self.count % 5:

@@ -9,7 +9,7 @@ import time
 import pytest
 
 from kvd_cluster import wait_until
-from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, contents, fill, rdb, read, run_all, string
+from moving import FIXTURES, FUTURE_MS, NEWER_REDIS, SOURCE, contents, fill, needs_redis_7, rdb, read, run_all, string
 from resp import encode_command
 
 globals().update(FIXTURES)
@@ -32,13 +32,15 @@ def test_an_rdb_file_goes_in_and_out(move):
     old.command("SET", "", "a" * 100)
     path, backup = os.path.join(move.directory, "out.rdb"), os.path.join(move.directory, "backup")
     move.run("backup", backup)
-    for options in [["--for", "redis-7.4"]] if "redis-server" in (NEWER_REDIS or "") else [["--for", "redis-6"], ["--backup", backup], []]:
+    has_times = NEWER_REDIS and old.command("HTTL", "no", "FIELDS", 1, "f") == [-2]
+    for options in ([["--for", "valkey-9" if "valkey" in SOURCE else "redis-7.4"]] if has_times else
+                    [["--for", "redis-6"]] + [["--backup", backup], []] * (not old.is_old)):
         move.run("export", path, "--replace", *options)
         assert NEWER_REDIS or subprocess.run(["redis-check-rdb", path], capture_output=True).returncode == 0
         new = move.redis(files={"dump.rdb": read(path)})
         assert contents(new) == contents(old)
         move.run("diff", path)
-    assert new.command("FCALL", "seven", 0) == 7
+    assert new.is_old or new.command("FCALL", "seven", 0) == 7
     assert "exists" in move.run("export", path, code=1)
 
 
@@ -86,6 +88,7 @@ def test_replace_keeps_other_keys(move):
 
 
 @pytest.mark.parametrize("preamble", ["yes", "no"])
+@needs_redis_7("append-only directory")
 def test_an_append_only_directory(move, preamble):
     old = move.redis("appendonly yes", "appendfsync always", "aof-timestamp-enabled yes", "aof-use-rdb-preamble " + preamble)
     fill(old)

@@ -6,11 +6,12 @@ import signal
 import pytest
 
 from kvd_cluster import wait_until
-from moving import FIXTURES, LIBRARY, run_all
+from moving import FIXTURES, LIBRARY, needs_redis_7, run_all
 
 globals().update(FIXTURES)
 
 
+@needs_redis_7("commands for an export")
 def test_an_export_keeps_what_redis_took_while_kvd_was_down(own):
     new = own.redis()
     own.kvd.command("SET", "a", 1)
@@ -22,12 +23,14 @@ def test_an_export_keeps_what_redis_took_while_kvd_was_down(own):
     assert "someone else writes" in started.end(20)[2] and new.command("MGET", "a", "b") == [b"2", b"3"]
 
 
+@needs_redis_7("commands for an export")
 def test_an_empty_kvd_does_not_empty_redis(move):
     new = move.redis()
     new.command("SET", "a", 1)
     assert "only 0 keys" in move.start("export", new.url, "--replace").end(10)[2] and new.command("DBSIZE") == 1
 
 
+@needs_redis_7("commands for an export")
 def test_an_import_ends_a_forgotten_export(move):
     old = move.redis()
     started = move.follow("export", old.url)
@@ -55,6 +58,7 @@ def test_all_replicas_are_closed_and_a_repeated_switch_looks_again(move):
     assert "takes writes again" in move.run("switch", old.url, code=1)
 
 
+@needs_redis_7("functions")
 def test_libraries_are_compared_and_renewed(move):
     old = move.redis()
     old.command("FUNCTION", "LOAD", LIBRARY)
@@ -66,7 +70,7 @@ def test_libraries_are_compared_and_renewed(move):
 
 
 def test_the_rules_of_a_default_user_without_a_password_are_reported(move):
-    old = move.redis("user default on nopass ~* &* +@all -keys")
+    old = move.redis("user default on nopass ~* +@all -keys")
     assert "-keys" in move.run("import", "--check", old.url) and "-keys" in move.run("import", "--users", old.url)
 
 

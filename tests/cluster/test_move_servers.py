@@ -8,7 +8,7 @@ import pytest
 
 from certificates import Authority
 from kvd_cluster import free_ports, wait_until
-from moving import FIXTURES, NEWER_REDIS, Load, contents, fill, follow_the_manual, run_all
+from moving import FIXTURES, NEWER_REDIS, Load, contents, fill, follow_the_manual, run_all, source_is_old
 
 globals().update(FIXTURES)
 both_ways = pytest.mark.parametrize("way", [[], ["--by-scan"]], ids=["psync", "scan"])
@@ -71,7 +71,7 @@ def test_a_move_behind_sentinel_survives_each_failure(own, way):
         own.switch(*source)
     own.expect_equal(replica)
     assert own.kvd.command("MGET", load.counter, last.counter) == [b"%d" % load.count, b"%d" % last.count]
-    assert started.end()[0] == 0 and own.kvd.command("FCALL", "seven", 0) == 7
+    assert started.end()[0] == 0 and (old.is_old or own.kvd.command("FCALL", "seven", 0) == 7)
 
 
 @both_ways
@@ -196,9 +196,10 @@ def test_large_values_move_in_and_out(move):
 
 
 def test_a_managed_service(move):
-    old = move.redis("notify-keyspace-events EA", *('rename-command %s ""' % name for name in "psync config client dump memory pexpiretime".split()))
+    lacking = "psync config client dump memory".split() + ["pexpiretime"] * (not source_is_old())
+    old = move.redis("notify-keyspace-events EA", *('rename-command %s ""' % name for name in lacking))
     fill(old)
-    assert "--by-scan" in move.run("import", old.url, code=1)
+    assert "--by-scan" in move.run("import", old.url, code=1) and move.status()[b"state"] == b"closed"
     assert "notify-keyspace-events" in move.run("import", old.url, "--by-scan", code=1)
     move.follow("import", old.url, "--by-scan", "--anyway")
     run_all(old, ["SWAPDB 0 7", "SET new 1"])
@@ -221,10 +222,10 @@ def test_tls_a_password_and_users(own):
     authority, (port,) = Authority(own.directory), free_ports(1)
     certificate, key = authority.issue("redis")
     old = own.redis("tls-port %d" % port, "tls-cert-file " + certificate, "tls-key-file " + key, "tls-ca-cert-file " + authority.file,
-                    "user mover on >secret ~* &* +@all", "user shop on >pw ~a +get (~b +set)")
+                    "user mover on >secret ~* +@all", "user shop on >pw ~a +get " + ("~b +set" if source_is_old() else "(~b +set)"))
     fill(old)
     source = ["rediss://mover@127.0.0.1:%d" % port, "--redis-cacert", authority.file, "--redis-cert", certificate, "--redis-key", key, "--redis-passfile"]
-    assert "secret" not in own.run("import", "redis://mover:secret@" + old.address, code=2)
+    assert "secret" not in own.run("import", "--check", "redis://mover:secret@" + old.address)
     own.run("import", *source, own.file(b"wrong"), code=5)
     source.append(own.file(b"\xef\xbb\xbfsecret\r\n"))
     own.follow("import", *source)

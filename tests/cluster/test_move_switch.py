@@ -8,7 +8,7 @@ import socket
 import pytest
 
 from kvd_cluster import wait_until
-from moving import FIXTURES, LIBRARY, Load, run_all
+from moving import FIXTURES, LIBRARY, Load, needs_redis_7, run_all, source_is_old
 
 globals().update(FIXTURES)
 
@@ -62,14 +62,15 @@ def test_a_switch_is_killed_at_each_step(move, fate):
             client.send_raw(held)
             client.read_reply()
 
-    for count in range(1, 6):
+    last = 5 + source_is_old()  # its user is noted too
+    for count in range(1, last + 1):
         move.empty()
         old = move.redis()
         importer = move.follow("import", old.url)
         with Load(old) as load:
             with switch_until(move, old, count) as (started, held):
                 started.process.kill()
-            assert (b"END" in held) == (count == 5)
+            assert (b"END" in held) == (count == last)
             if "--abort" in fate:
                 move.run("switch", old.url, "--abort")
                 load.go_on()
@@ -85,7 +86,7 @@ def test_a_switch_is_killed_at_each_step(move, fate):
 def test_redis_is_opened_again_if_kvd_dies(own):
     old = own.redis()
     own.follow("import", old.url)
-    with switch_until(own, old, 4) as (started, _):
+    with switch_until(own, old, 4 + old.is_old) as (started, _):
         assert not is_open(old) and "unfinished" in own.run("import", "--abort", code=1)
         for node in own.cluster.nodes:
             node.kill9()
@@ -110,6 +111,7 @@ def test_a_switch_is_refused(move):
     assert started.end()[0] == 1
 
 
+@needs_redis_7("functions")
 def test_the_check_finds_each_kind_and_changes_nothing(move):
     old = move.redis("maxmemory-policy allkeys-lru", "notify-keyspace-events Ex", "user shop on >hush +get", "user odd on +select|0")
     run_all(old, ["SET a 1", "CONFIG SET maxmemory 1", "CONFIG SET maxmemory 0", ["HSET", "wide", "f", bytes(65 << 20)], ["FUNCTION", "LOAD", LIBRARY]])

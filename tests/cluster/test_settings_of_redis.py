@@ -80,3 +80,11 @@ def test_a_node_names_what_it_passes_over(scratch):
         node = cluster.nodes[0]
         assert node.command("CONFIG", "GET", "timeout") == [b"timeout", b"300"]
         assert re.search(r'event=settings-of-redis .*: save, hz, notify-keyspace-events"', node.log_text())
+
+
+@pytest.mark.parametrize("lines, is_warned", [("hz 10\nmaxmemory 1g", True), ("hz 10\nmaxmemory 1gb", False), ("maxmemory 1g", False)])
+def test_a_unit_that_differs_is_warned_of_in_a_file_of_redis(scratch, lines, is_warned):
+    file = Path(scratch) / "node.conf"
+    file.write_text(lines)
+    result = run_kvd("--config", file, "--check-config")
+    assert result.returncode == 0 and ("unit-differs" in result.stderr) == is_warned

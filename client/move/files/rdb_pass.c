@@ -49,7 +49,9 @@ static bool read_key(struct walk *walk, bool is_begun)
                                   .expiry_ms = file->expiry_ms,
                                   .is_foreign = file->form == RDB_FORM_OF_MODULE};
     const bool has_expired = key.expiry_ms != 0 && key.expiry_ms <= walk->now_ms && !is_begun;
-    if (has_expired || move_skips(walk->pass->move, key.name) ||
+    const bool is_stray = !shard_has_key(walk->pass->shard, key.name);
+    walk->pass->strays_count += is_stray;
+    if (has_expired || is_stray || move_skips(walk->pass->move, key.name) ||
         !move_takes_database(walk->pass->move, key.database)) {
         return rdb_value_read(&file->reader, file->form, NULL, NULL) != RDB_VALUE_MALFORMED;
     }

@@ -4,6 +4,7 @@
 
 #include "findings.h"
 #include "input_files.h"
+#include "redis_shards.h"
 #include "steps.h"
 
 enum { DAMAGE_TEXT_BYTES = 1400 };
@@ -11,11 +12,12 @@ enum { DAMAGE_TEXT_BYTES = 1400 };
 struct rdb_pass {
     struct move *move;
     struct input_file *file;
+    const struct shard *shard; /* that has sent it; may be NULL */
     bool keeps_expired;
     const char *phase;               /* for progress; NULL: none is shown */
     _Atomic uint64_t *shared_offset; /* for progress too; may be NULL */
     /* Results: */
-    uint64_t keys_count, stream_database;
+    uint64_t keys_count, strays_count, stream_database;
     char damage[DAMAGE_TEXT_BYTES];
 };
 

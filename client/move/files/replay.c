@@ -156,7 +156,8 @@ static void add_in_pieces(const struct replay *replay, const struct write *write
 {
     struct words *words = &replay->steps->words;
     for (uint32_t at = write->list_at; at < write->count; at += write->step) {
-        if (write->list_at == 1 && move_skips(replay->kvd.move, write->words[at])) {
+        if (write->list_at == 1 && (move_skips(replay->kvd.move, write->words[at]) ||
+                                    !shard_has_key(replay->shard, write->words[at]))) {
             continue;
         }
         if (words->count >= PIECE_WORDS || byte_buffer_size(&words->bytes) >= PIECE_BYTES) {
@@ -258,6 +259,12 @@ static void add_long_string(struct replay *replay, const struct write *write)
 static void pass_on(struct replay *replay, struct write *write)
 {
     find_list(write);
+    for (uint64_t at = 2; is(write, 0, "msetex") && at < min_u64(write->count, 2 + 2 * number_at(write, 1));
+         at += 2) {
+        if (!shard_has_key(replay->shard, write->words[at])) { /* Valkey 9.1 lets that happen */
+            (void)refuse(replay, write->words[at], "is written by MSETEX at a shard that lacks its slot");
+        }
+    }
     if (is_skipped(replay, write)) {
         return;
     }
@@ -335,7 +342,8 @@ void replay_command(struct replay *replay, const struct argument *words, uint32_
 {
     struct write write = {.words = words, .count = count};
     const bool is_shard = replay->shard != NULL && replay->shard->redis->is_cluster;
-    if (count == 0 || is(&write, 0, "ping replconf publish spublish pfcount")) {
+    if (count == 0 || is(&write, 0, "ping replconf publish spublish pfcount") ||
+        (is(&write, 0, "cluster") && is(&write, 1, "failover"))) {
         return;
     }
     if (is(&write, 0, "select")) {
@@ -350,7 +358,7 @@ void replay_command(struct replay *replay, const struct argument *words, uint32_
         }
     } else if (is(&write, 0, "flushall flushdb")) {
         flush(replay, is(&write, 0, "flushall") ? ALL_DATABASES : replay->database);
-    } else if (is_shard && is(&write, 0, "restore-asking trimslots")) {
+    } else if (is_shard && is(&write, 0, "restore-asking trimslots cluster")) {
         MOVE_FAIL(replay->kvd.move, SHARD_MOVING_SLOTS);
     } else if (replay->kvd.move->has_one_database) {
         pass_on_in_one_database(replay, &write);

@@ -5,6 +5,7 @@
 #include "key_pages.h"
 #include "keyspace.h"
 #include "minimum.h"
+#include "redis_shards.h"
 
 #include <stdlib.h>
 
@@ -28,7 +29,10 @@ bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struc
                                 *keys = answer_at(page, 1);
             cursor = answer_number(answer_at(page, 0));
             for (size_t i = 0; i < keys->count; i++) {
-                item_list_add(&names, &(struct item){.a = answer_bytes(&keys->elements[i])});
+                const struct argument name = answer_bytes(&keys->elements[i]);
+                if (shard_has_key(wire->shard, name)) {
+                    item_list_add(&names, &(struct item){.a = name});
+                }
             }
             goes_on =
                 !wire->is_broken &&
@@ -176,7 +180,7 @@ void key_reader_read(struct key_reader *reader, const struct key_batch *batch)
     }
     wire_select(wire, batch->database);
     for (size_t i = 0; i < batch->count && reader->expiry_command != NULL; i++) {
-        if (!move_skips(wire->move, batch->names[i].a)) {
+        if (!move_skips(wire->move, batch->names[i].a) && shard_has_key(wire->shard, batch->names[i].a)) {
             *end++ = (struct wanted_key){
                 .key = {.database = batch->database, .name = batch->names[i].a, .index = i},
                 .state = NEEDS_TYPE};

@@ -460,6 +460,12 @@ void *copier_run(void *context)
         for (; broken == NULL && is_connected(&copier); move_sleep(IDLE_MS)) {
             run_round(&copier);
         }
+        if (broken == NULL) {
+            const struct wire *lost = copier.source.is_broken          ? &copier.source
+                                      : copier.listener.wire.is_broken ? &copier.listener.wire
+                                                                       : &copier.steps.wire;
+            move_say(move, "waiting", "The copy starts again, because of %s", lost->error);
+        }
         job->phase = JOB_WAITS;
     }
 }

@@ -16,6 +16,11 @@ static void check_copy(struct rdb_pass *pass)
     if (!rdb_pass_check(pass, &findings)) {
         MOVE_FAIL(pass->move, "%s.", pass->damage);
     }
+    if (pass->strays_count > 0) {
+        move_say(pass->move, "skipped",
+                 "Skipped %lu keys that a shard holds outside its slots, where no client can read them.",
+                 pass->strays_count);
+    }
     if (findings_print(&findings) > 0) {
         MOVE_FAIL(pass->move, "some keys do not fit, so the copy was not imported");
     }
@@ -27,7 +32,8 @@ static void import_copy(struct shard_job *job, struct steps *steps)
     struct position from;
     job->phase = JOB_RECEIVES;
     struct input_file file = {.name = name, .bytes = replica_link_copy(&job->link, &from)};
-    struct rdb_pass pass = {.move = steps->wire.move, .file = &file, .keeps_expired = true};
+    struct rdb_pass pass = {
+        .move = steps->wire.move, .file = &file, .shard = job->shard, .keeps_expired = true};
     struct key_pieces pieces = {.steps = steps};
     const struct key_sink sink = key_pieces_sink(&pieces);
     replica_link_start(&job->link, &from);

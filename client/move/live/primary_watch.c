@@ -10,10 +10,14 @@ bool primary_watch_look(struct wire *watch, const struct redis *redis, const str
         (void)wire_open(watch, &redis->access, primary);
     }
     const struct answer *info = wire_ask(watch, "INFO replication");
-    if (info_after(info, "master_failover_state:waiting-for-sync")[0] != '\0' &&
-        !info_next_replica(info, &(size_t){0}, &(struct endpoint){0})) {
+    const bool waits_in_vain = info_after(info, "master_failover_state:waiting-for-sync")[0] != '\0' &&
+                               !info_next_replica(info, &(size_t){0}, &(struct endpoint){0});
+    /* At offset 0 there is no byte to hold back. */
+    const bool has_chosen_kvcli = info_after(info, "master_failover_state:failover-in-progress")[0] != '\0' &&
+                                  info_after(info, "master_port:0\r")[0] != '\0';
+    if (waits_in_vain || has_chosen_kvcli) {
         const bool has_failed = answer_failed(wire_ask(watch, "FAILOVER ABORT"));
-        move_say(redis->move, "warning", "%s has no replica for its FAILOVER: kvcli is none. %s", watch->name,
+        move_say(redis->move, "warning", "%s cannot fail over to kvcli. %s", watch->name,
                  has_failed ? "It takes no writes until you send FAILOVER ABORT." : "It was aborted.");
     }
     return info_after(wire_ask(watch, "INFO server"), "shutdown_in_milliseconds:")[0] != '\0';

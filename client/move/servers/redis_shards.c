@@ -163,6 +163,7 @@ bool shard_open(const struct shard *shard, struct wire *wire)
 {
     const struct redis *redis = shard->redis;
     struct endpoint address;
+    wire->shard = shard;
     if (!redis->is_cluster && !move_has(redis->move, OPTION_SENTINEL)) {
         return wire_open(wire, &redis->access, &shard->address);
     }
@@ -190,7 +191,7 @@ bool shard_shares_kvd(const struct shard *shard)
 
 bool shard_has_key(const struct shard *shard, struct argument key)
 {
-    if (!shard->redis->is_cluster) {
+    if (shard == NULL || !shard->redis->is_cluster) {
         return true;
     }
     const uint16_t slot = key_slot(key.bytes, key.size);

@@ -11,12 +11,15 @@
 #include "node_access.h"
 #include "words.h"
 
+struct shard;
+
 struct wire {
     struct move *move;
     struct node_connection connection;
     uint64_t timeout_ms; /* for each reply */
     uint64_t database;   /* that is selected */
     bool is_broken, is_denied, is_kvd;
+    const struct shard *shard; /* whose primary it leads to; may be NULL */
     char name[ENDPOINT_TEXT_BYTES_MAX];
     char error[1024];
     struct words words;

@@ -30,6 +30,7 @@ struct request {
     bool sets_time;   /* otherwise fields keep theirs */
     uint32_t first;   /* position of the first field */
     uint32_t end;     /* of the fields. Options may follow */
+    bool deletes;     /* also during an import, when no time passes */
     bool has_time;    /* among its options */
     bool has_changed; /* the hash has to be saved */
 };
@@ -174,13 +175,14 @@ static bool begin(struct request *request, struct command_context *context, cons
     request->form = form;
     request->condition = ALWAYS;
     request->due_ms = 0;
-    request->sets_time = request->has_time = request->has_changed = false;
+    request->sets_time = request->deletes = request->has_time = request->has_changed = false;
     return open_key_begin(&request->open, context, &context->arguments[1], COLLECTION_HASH);
 }
 
 static bool time_has_passed(const struct request *request)
 {
-    return request->due_ms != 0 && request->due_ms <= key_expired_until_ms(request->open.context);
+    return request->deletes ||
+           (request->due_ms != 0 && request->due_ms <= key_expired_until_ms(request->open.context));
 }
 
 static const char *event_of_time(const struct request *request)
@@ -387,6 +389,7 @@ void command_hgetdel(struct command_context *context)
     }
     request.sets_time = true;
     request.due_ms = 1; /* long ago */
+    request.deletes = command_knows_newer_forms(context->map);
     if (read_only_fields(&request, 2, NULL)) {
         get_fields(&request);
     }
