@@ -241,6 +241,7 @@ def test_a_key_outside_the_slots_of_its_shard_is_left_out(move, way):
     shards[0].kill()
     move.file(rdb(b"\1\1a\1\5stray"), os.path.join(shards[0].directory, "dump.rdb"))
     shards[0].start()
+    shards[0].command("CLUSTER", "SETSLOT", shards[0].command("CLUSTER", "KEYSLOT", "a"), "STABLE")
     wait_until(lambda: b"state:ok" in shards[0].command("CLUSTER", "INFO"), 30, "the shard")
     move.follow("import", shards[0].url, *way)
     move.switch(shards[0].url)
