@@ -230,7 +230,9 @@ static void compare_with_server(struct diff *diff)
     for (; diff->shard < diff->redis.shards_count; diff->shard++) {
         struct wire *primary = &diff->primary;
         shard_connect(&diff->redis.shards[diff->shard], primary);
-        compare_libraries(diff);
+        if (!diff->move->has_one_database) {
+            compare_libraries(diff);
+        }
         (void)key_reader_scan(primary, on_their_keys, diff);
         wire_require(primary);
         scan_kvd(diff);

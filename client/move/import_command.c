@@ -73,11 +73,12 @@ static uint64_t count_keys(struct wire *kvd)
 /* An import that follows closes all of kvd. */
 static void spare_other_databases(struct move *move, struct wire *kvd)
 {
-    if (move->has_one_database && !move_has(move, OPTION_ANYWAY) &&
+    if (move->has_one_database && !move_has(move, OPTION_CLOSE_ALL) &&
         info_keys_count(wire_ask_kvd(kvd, "INFO keyspace")) > 0) {
-        MOVE_FAIL(move,
-                  "kvd has keys in other databases. Until this import ends, those take no writes either, "
-                  "and nothing expires. To accept that, add --anyway. An RDB file is imported without it.");
+        MOVE_FAIL(
+            move,
+            "kvd has keys in other databases. Until this import ends, those take no writes either, "
+            "and nothing expires. To accept that, add --close-all. An RDB file is imported without it.");
     }
 }
 
@@ -98,6 +99,9 @@ static void begin(struct move *move, struct wire *kvd, const struct source *sour
     const struct answer *status = positions_ask(kvd);
     const bool needs_empty = !move_has(move, OPTION_REPLACE), is_open = !positions_state_is(status, "closed");
     move->waits_for_kvd = true;
+    if (move->has_one_database) {
+        move_say(move, "skipped", "Function libraries belong to no database, so they are not copied.");
+    }
     write_plan(move, source->identity, move->options->move.skips_count, plan);
     if (is_open && positions_get(status, "plan")[0] != '\0') {
         continue_plan(move, kvd, source, plan);

@@ -12,27 +12,37 @@ struct pull {
     struct key_reader reader;
     bool replaces;
     struct item_list restored; /* names whose RESTORE awaits its reply */
-    uint64_t copied_count, kept_count;
+    uint64_t copied_count, kept_count, failed_count;
     /* Of a large key: */
     struct steps steps;
     struct key_pieces pieces;
     const struct moved_key *key;
+    enum map_value_type type;
     struct moved_key draft;
     char draft_name[48];
 };
 
-static void count(struct pull *pull, struct wire *wire, struct argument name)
+static void note_failure(struct pull *pull, struct argument name, const char *reason)
+{
+    enum { SHOWN_MAX = 10 };
+    if (++pull->failed_count <= SHOWN_MAX) {
+        move_say(pull->move, "error", "%s was not copied: %s", QUOTED(name), reason);
+    }
+}
+
+/* Of RESTORE or a rename. A feed of this cluster is never replaced. */
+static void take_outcome(struct pull *pull, struct wire *wire, struct argument name)
 {
     const struct answer *reply = wire_take(wire);
-    const bool is_kept =
-        server_error_begins(reply, "BUSYKEY") || (reply->type == ANSWER_INTEGER && reply->integer == 0);
     wire_require(wire);
-    if (answer_failed(reply) && !is_kept &&
-        !server_error_begins(reply, "ERR no such key")) { /* it has expired */
-        MOVE_FAIL(pull->move, "kvd refuses %s: %s", QUOTED(name), reply->text);
+    if (server_error_begins(reply, "BUSYKEY") || strstr(answer_text(reply), "FEED DROP") != NULL ||
+        (reply->type == ANSWER_INTEGER && reply->integer == 0)) {
+        pull->kept_count++;
+    } else if (answer_failed(reply)) {
+        note_failure(pull, name, reply->text);
+    } else {
+        pull->copied_count++;
     }
-    pull->kept_count += is_kept;
-    pull->copied_count += !is_kept && !answer_failed(reply);
 }
 
 /* ---- small keys ---- */
@@ -41,7 +51,7 @@ static void await_restores(struct pull *pull)
 {
     const struct item *names = item_list_finish(&pull->restored);
     for (size_t i = 0; i < pull->restored.count; i++) {
-        count(pull, pull->kvd, names[i].a);
+        take_outcome(pull, pull->kvd, names[i].a);
     }
     item_list_deinit(&pull->restored);
 }
@@ -73,23 +83,40 @@ static void on_begin(void *context, const struct moved_key *key)
 static void on_element(void *context, const struct rdb_element *element)
 {
     struct pull *pull = context;
+    pull->type = element->type;
     key_pieces_sink(&pull->pieces).element(&pull->pieces, element);
     move_show(pull->move, "copying", "Copying %s", QUOTED(pull->key->name));
 }
 
-/* A source that breaks cuts the key short. */
+static uint64_t length_of(const struct pull *pull, struct wire *wire, const struct argument *name)
+{
+    const uint64_t length =
+        answer_number(wire_ask(wire, "%s %p", VALUE_TYPES[pull->type].length_command, name));
+    wire_require(wire);
+    return length;
+}
+
+/* The key may have gone from the source meanwhile, or the draft may have been evicted or flushed. */
 static void on_end(void *context)
 {
     struct pull *pull = context;
     struct wire *wire = &pull->steps.wire;
+    const struct moved_key *key = pull->key;
     if (!pull->pieces.exists) {
         return;
     }
     key_pieces_sink(&pull->pieces).end(&pull->pieces);
     steps_finish(&pull->steps);
-    wire_require(pull->reader.wire);
-    wire_add(wire, "%s %s %p", pull->replaces ? "RENAME" : "RENAMENX", pull->draft_name, &pull->key->name);
-    count(pull, wire, pull->key->name);
+    const bool is_whole =
+        length_of(pull, pull->reader.wire, &key->name) == length_of(pull, wire, &pull->draft.name);
+    if (key->expiry_ms == 0 || key->expiry_ms > move_wall_clock_ms()) {
+        if (is_whole) {
+            wire_add(wire, "%s %s %p", pull->replaces ? "RENAME" : "RENAMENX", pull->draft_name, &key->name);
+            take_outcome(pull, wire, key->name);
+        } else {
+            note_failure(pull, key->name, "it has changed meanwhile, or its copy was evicted or deleted");
+        }
+    }
     (void)wire_ask(wire, "UNLINK %s", pull->draft_name);
 }
 
@@ -101,7 +128,8 @@ static void give_up(void *context)
         wire_select(pull->kvd, pull->draft.database);
         (void)wire_ask(pull->kvd, "UNLINK %s", pull->draft_name);
     }
-    move_say(pull->move, "unfinished", "Only %lu keys were copied. Run the same command again for the rest.",
+    move_say(pull->move, "unfinished",
+             "At least %lu keys were copied. Run it again for the rest; --skip PATTERN leaves keys out.",
              pull->copied_count);
 }
 
@@ -128,7 +156,7 @@ static bool on_keys(void *context, const struct key_batch *batch)
     await_restores(pull);
     item_list_deinit(&wanted);
     move_show(pull->move, "copying", "Copying: %lu keys", pull->copied_count);
-    return true;
+    return pull->failed_count == 0;
 }
 
 /* The other cluster has the same login, unless a URL names it. */
@@ -138,9 +166,17 @@ static void read_source(struct move *move, struct options *options, struct node_
     if (move_options_is_url(move->argument)) {
         redis_url_read(move, &options->nodes, access);
         options->access = access;
-    } else if (!endpoint_list_parse(&options->nodes, move->argument, &(const char *){NULL}, &(size_t){0})) {
-        move_end(move, EXIT_CODE_USAGE, "pull needs a node of the other cluster: HOST:PORT");
+    } else if (strchr(move->argument, '@') != NULL ||
+               !endpoint_list_parse(&options->nodes, move->argument, &(const char *){NULL}, &(size_t){0})) {
+        move_end(move, EXIT_CODE_USAGE,
+                 "pull needs a node of the other cluster: HOST:PORT, or redis://USER@HOST:PORT");
     }
+}
+
+static bool is_same_node(struct wire *one, struct wire *other)
+{
+    const char *id = info_after(wire_ask_kvd(one, "INFO server"), "run_id:");
+    return strncmp(id, info_after(wire_ask_kvd(other, "INFO server"), "run_id:"), strcspn(id, "\r") + 1) == 0;
 }
 
 void pull_keys(struct move *move, struct wire *kvd)
@@ -156,7 +192,7 @@ void pull_keys(struct move *move, struct wire *kvd)
     wire_init(&source, &there);
     wire_reach_kvd(&source);
     wire_reach_kvd(kvd);
-    if (endpoint_equal(&source.connection.peer, &kvd->connection.peer)) {
+    if (is_same_node(&source, kvd)) {
         move_end(move, EXIT_CODE_USAGE, "%s belongs to the cluster that is to get the keys, which -c names",
                  source.name);
     }
@@ -171,6 +207,10 @@ void pull_keys(struct move *move, struct wire *kvd)
     (void)wire_ask_kvd(&source, "DBSIZE");
     (void)key_reader_scan(&source, on_keys, &pull);
     wire_require(&source);
+    if (pull.failed_count > 0) {
+        MOVE_FAIL(move, "it has stopped, because %lu keys could not be copied", pull.failed_count);
+    }
     move_end(move, EXIT_CODE_OK, "Copied %lu keys. %lu exist already, and were left as they are%s",
-             pull.copied_count, pull.kept_count, pull.kept_count > 0 ? ": --replace overwrites them." : ".");
+             pull.copied_count, pull.kept_count,
+             pull.kept_count > 0 && !pull.replaces ? ": --replace overwrites them." : ".");
 }

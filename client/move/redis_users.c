@@ -1,8 +1,13 @@
 /* redis_users.c: see redis_users.h. */
 #include "redis_users.h"
 
+#include "allocate.h"
 #include "move_tasks.h"
+#include "positions.h"
 #include "redis_shards.h"
+#include "script_fence.h"
+
+#include <stdlib.h>
 
 static struct argument name_in(const char **line)
 {
@@ -43,8 +48,7 @@ void redis_users_check(struct findings *findings, struct wire *kvd, const char *
 }
 
 /* It never opens kvd to everybody, and never changes the user that kvcli is logged in as. */
-static bool copy_user(struct wire *kvd, struct argument name, const char *rules, bool is_default,
-                      bool has_all_channels)
+static bool copy_user(struct wire *kvd, struct argument name, const char *rules, bool is_default)
 {
     const char *own = kvd->move->options->access->user;
     if (is_default ? strstr(rules, " on ") != NULL && strstr(rules, " nopass") != NULL
@@ -56,9 +60,6 @@ static bool copy_user(struct wire *kvd, struct argument name, const char *rules,
         return true;
     }
     add_request(kvd, name, rules);
-    if (has_all_channels) {
-        words_format(&kvd->words, "allchannels");
-    }
     const bool has_failed = answer_failed(wire_ask_kvd_words(kvd));
     move_say(kvd->move, has_failed ? "error" : "user", "%s: %s", QUOTED(name),
              has_failed   ? kvd->answer.text
@@ -79,12 +80,17 @@ void import_users(struct move *move, struct wire *kvd)
         version != 0 && version < REDIS_VERSION(6, 2, 0); /* it has no rules for them */
     const struct answer *lines = wire_demand(&source, "ACL LIST");
     wire_require(&source);
+    (void)positions_ask(kvd);
+    const struct answer status = wire_keep(kvd);
     for (int round = 0; round < 2 && are_all_copied; round++) { /* `default` comes last */
         for (size_t i = 0; i < lines->count; i++) {
             const char *rules = answer_text(&lines->elements[i]);
             const struct argument name = name_in(&rules);
             if ((argument_compare(name, argument_of_text("default")) == 0) == (round == 1)) {
-                are_all_copied &= copy_user(kvd, name, rules, round == 1, has_all_channels);
+                char *all = allocate_format("%s%s %s", rules, has_all_channels ? " allchannels" : "",
+                                            script_fence_taken_rules(&source, &status, name));
+                are_all_copied &= copy_user(kvd, name, all, round == 1);
+                free(all);
             }
         }
     }

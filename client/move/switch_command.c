@@ -99,8 +99,9 @@ static void catch_up(struct attempt *attempt, const char *word)
                       is_strict ? "--anyway" : "--timeout");
         }
     }
-    if (!move_has(attempt->move, OPTION_ANYWAY) &&
-        positions_tell_errors(attempt->move, &attempt->kvd->answer) > 0) {
+    const bool insists = move_has(attempt->move, OPTION_ANYWAY);
+    if ((!insists || strcmp(word, SWITCH_FENCED) == 0) &&
+        positions_tell_errors(attempt->move, &attempt->kvd->answer) > 0 && !insists) {
         MOVE_FAIL(attempt->move,
                   "some writes have failed in kvd, so their keys are wrong. --anyway switches all the same.");
     }
@@ -163,14 +164,21 @@ static void catch_up_without_fence(struct attempt *attempt)
     const uint32_t count = attempt->redis.shards_count;
     struct write_watch *watches = allocate_zeroed(count, sizeof *watches);
     for (uint32_t i = 0; i < count; i++) {
-        write_watch_begin(&watches[i], &attempt->redis, &attempt->fence.servers[i]);
+        const char *position = positions_get(positions_ask(attempt->kvd), attempt->redis.shards[i].name);
+        watches[i] = (struct write_watch){.primary = &attempt->fence.servers[i],
+                                          .is_shared = attempt->is_shared,
+                                          .is_scanned = position_read(position).place.phase == PHASE_BY_SCAN};
+        write_watch_begin(&watches[i], &attempt->redis);
     }
     move_say(attempt->move, "warning",
              "Redis is not closed: what it takes after the switch is lost. Waiting for 5 s without a write.");
     pause_for(attempt, QUIET_MS);
+    for (uint32_t i = 0; i < count; i++) {
+        write_watch_look(&watches[i]);
+    }
     catch_up(attempt, SWITCH_FENCED);
     for (uint32_t i = 0; i < count; i++) {
-        write_watch_end(&watches[i], attempt->is_shared);
+        write_watch_end(&watches[i]);
     }
     free(watches);
 }
@@ -178,18 +186,12 @@ static void catch_up_without_fence(struct attempt *attempt)
 /* `imported`: the position of `database`. */
 static void look_for_other_databases(struct attempt *attempt, const char *imported)
 {
-    struct move *move = attempt->move;
-    move->has_one_database = false;
+    attempt->move->has_one_database = false;
     for (uint32_t i = 0; i < attempt->redis.shards_count && imported[0] != '\0'; i++) {
         const struct answer *keyspace = keyspace_ask(&attempt->fence.servers[i]);
         FOR_EACH_DATABASE (database, keyspace) {
             attempt->is_shared |= database.number != strtoull(imported, NULL, 10);
         }
-    }
-    if (attempt->is_shared && !move_has(move, OPTION_WRITERS_STOPPED) && !move_has(move, OPTION_ANYWAY)) {
-        MOVE_FAIL(move,
-                  "Redis has keys in databases that were not imported, and the switch would close them too. "
-                  "To leave Redis open, use --writers-stopped. To close it, add --anyway.");
     }
 }
 
@@ -256,8 +258,14 @@ void switch_to_kvd(struct move *move, struct wire *kvd)
     }
     fence_init(&attempt.fence, &attempt.redis);
     interrupt_begin(&attempt.interrupt);
+    look_for_other_databases(&attempt, positions_get(status, "database"));
+    if (is_open && attempt.is_shared && !move_has(move, OPTION_WRITERS_STOPPED) &&
+        !move_has(move, OPTION_CLOSE_ALL)) {
+        MOVE_FAIL(move,
+                  "Redis has keys in databases that were not imported, and the switch would close them too. "
+                  "To leave Redis open, use --writers-stopped. To close it, add --close-all.");
+    }
     if (is_open) {
-        look_for_other_databases(&attempt, positions_get(status, "database"));
         hand_over(&attempt, is_fenced || positions_switch_is(status, SWITCH_FENCING));
     } else if (!move_has(move, OPTION_WRITERS_STOPPED)) {
         fence_require_closed(&attempt.fence);

@@ -42,6 +42,7 @@ static const unsigned TASKS_OF[OPTION_MOVE_END] = {
     [OPTION_SENTINEL_PASSWORD_FILE] = WITH_SERVER,
     [OPTION_DATABASE] = WITH_DATABASE,
     [OPTION_INTO] = WITH_DATABASE,
+    [OPTION_CLOSE_ALL] = IMPORTS | MOVE_SWITCH,
 };
 
 bool move_options_take(struct move_options *options, int code, const char *value)

@@ -102,6 +102,8 @@ const struct option_row OPTION_ROWS[] = {
      "--sentinel: the Sentinels' own password is in this file"},
     {OPTION_DATABASE, "database", "NUMBER", "import, diff, pull: only this database of the source"},
     {OPTION_INTO, "into", "NUMBER", "--database: its number in kvd; default: the same"},
+    {OPTION_CLOSE_ALL, "close-all", NULL,
+     "import, switch of one database: the other databases may be closed for writes too"},
 };
 const size_t OPTION_ROWS_COUNT = sizeof OPTION_ROWS / sizeof OPTION_ROWS[0];
 _Static_assert(sizeof OPTION_ROWS / sizeof OPTION_ROWS[0] <= OPTIONS_COUNT_MAX,

@@ -140,17 +140,20 @@ def test_an_undone_switch_gives_each_user_what_it_had(move):
         assert [getattr(reply, "code", None) for reply in replies[1:]] == codes
 
 
-def test_an_old_server_without_acl_is_not_switched_under_scripts(move):
-    old, url = old_source(move, *lacking("acl"))
+@pytest.mark.parametrize("line", [*lacking("acl"), "user default on nopass ~* +@all -acl +acl|list"])
+def test_an_old_server_without_acl_is_not_switched_under_scripts(move, line):
+    old, url = old_source(move, line)
     old.command("EVAL", "return 1", 0)
     move.follow("import", url, "--by-scan")
     assert "--writers-stopped" in move.run("switch", url, "--anyway", code=1) and old.command("SET", "a", 1) == "OK"
 
 
-def test_users_of_redis_6_keep_their_channels(move):
-    _, url = old_source(move, "user shop on >pw ~* +@all")
+def test_users_of_redis_6_keep_their_channels_and_scripts(move):
+    _, url = old_source(move, "user shop on >pw ~* +@all", "notify-keyspace-events EA", *lacking("client"))
+    move.follow("import", url, "--by-scan")
+    move.switch(url)
     move.run("import", "--users", url)
-    assert run_all(move.kvd, ["AUTH shop pw", "PUBLISH news 1"]) == ["OK", 0]
+    assert run_all(move.kvd, ["AUTH shop pw", "PUBLISH news 1", ["EVAL", "return 1", 0]]) == ["OK", 0, 1]
     move.kvd.command("ACL", "DELUSER", "shop")
 
 
@@ -253,18 +256,43 @@ def test_a_key_outside_the_slots_of_its_shard_is_left_out(move, way):
 def test_one_database_moves_into_another(move, way):
     old, one = move.redis(), ["--database", 2, "--into", 7]
     fill(old)
-    run_all(move.kvd, ["SELECT 2", "SET mine 1", ["FUNCTION", "LOAD", LIBRARY.replace("s", "z").replace("rediz.regiz", "redis.regis")]])
+    run_all(move.kvd, ["SELECT 2", "SET mine 1", ["FUNCTION", "LOAD", LIBRARY.replace("7", "8")]])
     assert "other databases" in move.run("import", old.url, *one, *way, code=1)
-    move.follow("import", old.url, *one, *way, "--anyway")
+    move.follow("import", old.url, *one, *way, "--close-all")
     run_all(old, ["SELECT 2", "SET early 1", "FLUSHALL", "SWAPDB 0 1"] + ["FUNCTION FLUSH"] * (not old.is_old))
     fill(old)
     run_all(old, ["SELECT 2", "MOVE set 3", "SELECT 0", "FLUSHDB", "SET other 1", "SELECT 2"] + ["COPY list l2 DB 2", "COPY list l3 DB 7"] * (not old.is_old))
     assert "another import" in move.run("import", old.url, "--database", 0, *way, code=1)
     assert "would close them too" in move.run("switch", old.url, code=1)
-    move.switch(old.url, "--anyway")
+    move.switch(old.url, "--close-all")
     move.run("diff", old.url, *one)
     expected = {(b"7", key): value for (database, key), value in contents(old).items() if database == b"2"}
-    assert contents(move.kvd) == {**expected, (b"2", b"mine"): (b"1", -1)} and move.kvd.command("FCALL", "zeven", 0) == 7
+    assert contents(move.kvd) == {**expected, (b"2", b"mine"): (b"1", -1)} and move.kvd.command("FCALL", "seven", 0) == 8
+
+
+def test_one_database_of_a_redis_that_stays_in_use(move):
+    old = move.redis()
+    run_all(old, ["SELECT 1", "SET other 1"])
+    move.follow("import", old.url, "--database", 1)
+    with Load(old), old.connect() as neighbour:
+        refused = move.start("switch", old.url, "--writers-stopped", "--timeout", "20s")
+        wait_until(lambda: run_all(old, ["SELECT 1", "INCR n"]) and refused.process.poll() is not None, 60, "the refusal", interval=0.1)
+        assert re.search("still writes|s behind", refused.end()[2])
+        move.switch(old.url, "--writers-stopped")
+        move.switch(old.url, "--writers-stopped")
+        assert neighbour.command("PING") == "PONG"
+
+
+def test_anyway_hides_no_failed_write_and_allows_no_later_loss(move):
+    old = move.redis()
+    old.command("MSET", "a", 1, "b", 2)
+    started = move.follow("import", old.url, "--anyway")
+    old.kill()
+    old.start()
+    assert "only 0 keys" in started.end()[2] and move.kvd.command("DBSIZE") == 2
+    move.follow("import", old.url, "--anyway")
+    run_all(move.kvd, ["MULTI", "IMPORT STEP other  x".split(" "), "SET t x", "INCR t", "EXEC"])
+    assert "Failed in kvd: incr t" in move.run("switch", old.url, "--anyway")
 
 
 def test_one_database_of_a_file(move):
@@ -272,7 +300,7 @@ def test_one_database_of_a_file(move):
     move.run("import", move.file(rdb(b"\0\1a\1b\xfe\3\0\1c\1d")), "--database", 3, "--into", 9)
     assert set(contents(move.kvd)) == {(b"0", b"mine"), (b"9", b"c")}
     for line in ("MOVE a 3", "COPY a b DB 3", "SWAPDB 3 4"):
-        assert "cannot hold" in move.run("import", move.file(aof("SET a 1", line)), "--database", 3, "--anyway", code=1)
+        assert re.search("cannot hold|may bring keys", move.run("import", move.file(aof("SET a 1", line)), "--database", 3, "--close-all", code=1))
 
 
 # ---- what servers send ----
@@ -284,6 +312,10 @@ def test_forms_of_newer_servers(move):
         "HPEXPIREAT h 5 FIELDS 1 b GT", "HSET h n text", "HGETDEL h FIELDS 1 n", "HINCRBY h n 1")))
     assert run_all(move.kvd, ["XADD s IDMP shop one * n 5", "XADD s IDMPAUTO shop * n 2", "XLEN s", "HPEXPIRETIME h FIELDS 2 a b"]) == [
         b"5-3", b"5-2", 3, [FUTURE_MS - 1, FUTURE_MS]]
+    move.empty()
+    move.run("import", move.file(encode_command("HSETEX", "h", "FIELDS", 2, "a", 1, "large", bytes(9 << 20), "KEEPTTL")))
+    assert move.kvd.command("HSTRLEN", "h", "large") == 9 << 20
+    assert run_all(move.kvd, ["XGROUP CREATE s g 0 MKSTREAM", "XCLAIM s g c 0 0-0 FORCE JUSTID KEEPREF"])[1] == []
     assert "auto-generated" in move.kvd.command("XADD", "s", "IDMP", "shop", "two", "6-1", "n", 6)
     assert run_all(move.kvd, ["HGETEX h FIELDS 1 a PERSIST", "HTTL h FIELDS 1 a"]) == [[b"1"], [-1]]
     for line, said in [("HEXPIRE h 9 NX FIELDS 1 a GT", "Multiple"), ("HGETEX h FIELDS 1 a EX", "missing"), ("HGETEX h EX 9 FIELDS 1 a PERSIST", "Only one"),
@@ -358,10 +390,24 @@ def test_keys_come_back_from_another_cluster(move):
         run_all(restored, [["SET", "long", bytes(9 << 20), "PXAT", FUTURE_MS], "SELECT 2", "XDEL stream 1"])
         run_all(move.kvd, ["SET list newer", "SET mine 1", "SELECT 2", "SET set newer"])
         before = contents(move.kvd)
-        assert "-c names" in move.run("pull", move.cluster.nodes[0].address, code=2)
+        assert "-c names" in move.run("pull", move.kvd.address.replace("127.0.0.1", "localhost"), code=2)
         assert "Copied 1 keys" in move.run("pull", restored.address, "--pattern", "h*", "--skip", "hll", "--database", 2, "--into", 5)
         assert run_all(move.kvd, ["SELECT 5", "HLEN hash", "DEL hash"])[1:] == [40000, 1]
         assert "2 exist already" in move.run("pull", restored.address)
         assert contents(move.kvd) == {**contents(restored), **before}
         move.run("pull", restored.address, "--replace")
         assert contents(move.kvd) == {**before, **contents(restored)}
+        for node in (restored, move.kvd):
+            node.command("FEED", "CREATE", "changes", "PREFIX", "user:")
+        assert "1 exist already" in move.run("pull", restored.address, "--replace", "--pattern", "changes")
+        move.kvd.command("FEED", "DROP", "changes")
+
+
+def test_a_large_key_is_pulled_whole_or_not_at_all(move):
+    with Cluster(1) as other:
+        restored = other.wait_for_leader()
+        run_all(restored, [["RPUSH", "big", *[bytes(1000)] * 4000]] * 10)
+        started = move.start("pull", restored.address)
+        drafts = wait_until(lambda: move.kvd.command("KEYS", "kvcli-pull:*"), 30, "the draft", interval=0.001)
+        was_in_time = move.kvd.command("UNLINK", *drafts) == 1
+        assert (started.end()[0], move.kvd.command("LLEN", "big")) == ((1, 0) if was_in_time else (0, 40000))

@@ -148,6 +148,10 @@ bool rdb_pass_check(struct rdb_pass *pass, struct findings *findings)
 void rdb_pass_load_code(struct steps *steps)
 {
     struct move *move = steps->wire.move;
+    if (move->has_one_database) {
+        words_finish(&steps->words, NULL);
+        return;
+    }
     const struct answer *answer = steps_run_alone(steps);
     if (!answer_failed(answer) || steps->wire.is_broken ||
         server_error_begins(answer, "ERR Library not found")) {

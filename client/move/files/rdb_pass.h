@@ -25,7 +25,8 @@ struct rdb_pass {
 bool rdb_pass_check(struct rdb_pass *pass, struct findings *findings);
 /* Of a checked file. With `steps` it continues at their position, and loads scripts and libraries too. */
 void rdb_pass_read(struct rdb_pass *pass, const struct key_sink *sink, struct steps *steps);
-/* Runs steps->words, which are FUNCTION or SCRIPT. A refusal needs --skip-unfit. */
+/* Runs steps->words, which are FUNCTION or SCRIPT. A refusal needs --skip-unfit. With --database nothing
+ * runs: other databases use kvd's own. */
 void rdb_pass_load_code(struct steps *steps);
 
 #endif

@@ -195,6 +195,19 @@ static void add_without_limit(const struct replay *replay, const struct write *w
     }
 }
 
+/* kvd takes a large value only if the options come before FIELDS. */
+static void add_with_options_first(const struct replay *replay, const struct write *write)
+{
+    uint32_t at = 2;
+    while (at < write->count && !is(write, at, "fields")) {
+        at++;
+    }
+    const uint32_t end = (uint32_t)min_u64(at + 2 + 2 * number_at(write, at + 1), write->count);
+    add_words(replay, write, 0, at);
+    add_words(replay, write, end, write->count);
+    add_words(replay, write, at, end);
+}
+
 static void restore(struct replay *replay, const struct write *write)
 {
     struct moved_key key = {
@@ -229,12 +242,9 @@ static void run_code_command(const struct replay *replay, const struct write *wr
                  "Skipped a library of a release candidate of Redis 7.0, as Redis does.");
         return;
     }
-    if (replay->kvd.move->has_one_database && is(write, 1, "flush")) {
-        return; /* other databases may use them */
-    }
     if (loads) {
         words_format(words, "FUNCTION LOAD REPLACE %p", last);
-    } else if (restores && (!is(write, 3, "flush") || replay->kvd.move->has_one_database)) {
+    } else if (restores && !is(write, 3, "flush")) {
         words_format(words, "FUNCTION RESTORE %p REPLACE", &write->words[2]);
     } else {
         add_words(replay, write, 0, write->count);
@@ -278,6 +288,8 @@ static void pass_on(struct replay *replay, struct write *write)
             add_in_pieces(replay, write);
         } else if (is(write, 0, "xadd xtrim")) {
             add_without_limit(replay, write);
+        } else if (is(write, 0, "hsetex")) {
+            add_with_options_first(replay, write);
         } else {
             add_words(replay, write, 0, write->count);
         }
@@ -308,10 +320,12 @@ static void pass_on_in_one_database(struct replay *replay, struct write *write)
     const bool is_from_ours = replay->database == ours, is_to_ours = destination_of(replay, write) == ours;
     const bool swaps = is(write, 0, "swapdb");
     const struct argument *words = write->words;
-    if (swaps && (number_at(write, 1) == ours) != (number_at(write, 2) == ours)) {
-        (void)refuse(replay, argument_of_text("*"), "changes its database by SWAPDB");
-    } else if (is(write, 0, "eval evalsha")) {
-        (void)refuse(replay, argument_of_text("*"), "is written by a script, which may select any database");
+    if ((swaps && (number_at(write, 1) == ours) != (number_at(write, 2) == ours)) ||
+        is(write, 0, "eval evalsha")) {
+        MOVE_FAIL(replay->kvd.move, "%s may bring keys from a database that is not imported. %s",
+                  QUOTED(words[0]),
+                  replay->shard != NULL ? "Continue with --by-scan."
+                                        : "Load the file into a Redis, and import from that.");
     } else if (is_to_ours && !is_from_ours) {
         const struct argument key = words[is(write, 0, "copy") ? 2 : 1];
         if (!move_skips(replay->kvd.move, key)) {

@@ -16,8 +16,8 @@ struct key_batch {
     size_t count;
 };
 
-/* All keys that --database and --pattern allow, some perhaps twice. visit() may use the wire, and returns false to stop.
- * Returns false if it has not come to the end. */
+/* All keys that --database and --pattern allow, some perhaps twice. visit() may use the wire, and returns
+ * false to stop. Returns false if it has not come to the end. */
 bool key_reader_scan(struct wire *wire, bool (*visit)(void *context, const struct key_batch *batch),
                      void *context);
 

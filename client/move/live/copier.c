@@ -155,7 +155,7 @@ static void copy_functions(struct copier *copier)
         return;
     }
     if (!answer_failed(dump)) {
-        const bool adds = !copier->owns_functions || shard_shares_kvd(copier->job->shard);
+        const bool adds = !copier->owns_functions || copier->job->shard->redis->is_cluster;
         words_format(&copier->steps.words, "FUNCTION RESTORE %p %s", &payload, adds ? "REPLACE" : "FLUSH");
         rdb_pass_load_code(&copier->steps);
         copier->owns_functions = true;
@@ -411,7 +411,7 @@ void copier_require_changes(const struct change_listener *listener)
 /* Returns one that is broken, or NULL. */
 static struct wire *open_wires(struct copier *copier)
 {
-    const struct shard_job *job = copier->job;
+    struct shard_job *job = copier->job;
     struct wire *source = &copier->source, *listener = &copier->listener.wire;
     steps_finish(&copier->steps);
     if (job->exports) {

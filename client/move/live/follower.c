@@ -47,7 +47,7 @@ static void import_copy(struct shard_job *job, struct steps *steps)
         move_say(pass.move, "copying", "The source cannot continue where kvd is, so the copy starts again.");
         steps_mark(steps, PHASE_KEYS, 0, 0);
         key_removal_of_shard(steps, job->shard, ALL_DATABASES);
-        if (!shard_shares_kvd(job->shard)) {
+        if (!job->shard->redis->is_cluster) {
             words_format(&steps->words, "FUNCTION FLUSH");
             rdb_pass_load_code(steps);
         }
@@ -93,6 +93,7 @@ static void follow(struct shard_job *job, struct steps *steps)
     for (size_t left = 0; replica_link_read(&job->link, &input, steps->position.id);
          left = byte_buffer_size(&input)) {
         const bool is_idle = byte_buffer_size(&input) == left;
+        job->has_guarded |= !is_idle; /* a later copy is not the one that --anyway meant */
         replay_all(&replay, &parser, &input);
         const uint64_t arrived = job->link.offset;
         job->behind = arrived > place->offset ? arrived - place->offset : 0;

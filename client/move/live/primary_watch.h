@@ -9,8 +9,14 @@
 
 #include "redis_shards.h"
 
-/* `watch` is opened if it is broken. It aborts a FAILOVER that cannot end. True: the primary is shutting
+struct primary_watch {
+    struct wire wire;
+    bool has_tried; /* to abort this FAILOVER, in vain */
+};
+
+/* It opens the wire if that is broken. It aborts a FAILOVER that cannot end. True: the primary is shutting
  * down, and needs the last byte too. */
-bool primary_watch_look(struct wire *watch, const struct redis *redis, const struct endpoint *primary);
+bool primary_watch_look(struct primary_watch *state, const struct redis *redis,
+                        const struct endpoint *primary);
 
 #endif

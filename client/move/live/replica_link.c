@@ -2,7 +2,6 @@
 #include "replica_link.h"
 
 #include "minimum.h"
-#include "primary_watch.h"
 #include "scratch_file.h"
 
 #include <errno.h>
@@ -43,7 +42,7 @@ void replica_link_init(struct replica_link *link, const struct shard *shard)
 {
     *link = (struct replica_link){.shard = shard, .lock = PTHREAD_MUTEX_INITIALIZER};
     wire_init(&link->wire, shard->redis->move);
-    wire_init(&link->watch, shard->redis->move);
+    wire_init(&link->watch.wire, shard->redis->move);
 }
 
 static void await_bytes(struct wire *wire)

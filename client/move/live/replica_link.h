@@ -7,7 +7,7 @@
 #define REPLICA_LINK_H
 
 #include "positions.h"
-#include "redis_shards.h"
+#include "primary_watch.h"
 
 struct replica_link {
     const struct shard *shard;
@@ -15,7 +15,8 @@ struct replica_link {
     _Atomic uint64_t copy_bytes; /* that have arrived */
     _Atomic bool is_connected, has_ended;
     /* private */
-    struct wire wire, watch;
+    struct wire wire;
+    struct primary_watch watch;
     pthread_mutex_t lock; /* of `id` */
     char id[POSITION_ID_BYTES];
     struct position offer; /* of a copy that is about to arrive */

@@ -25,13 +25,27 @@ static bool may_run(const char *rules, const char *command)
     return may;
 }
 
+static char *note_of(struct argument user, const struct wire *server)
+{
+    return allocate_format(SCRIPT_FENCE_NOTE "%.*s %s", (int)user.size, user.bytes, server->name);
+}
+
+const char *script_fence_taken_rules(const struct wire *server, const struct answer *status,
+                                     struct argument user)
+{
+    char *source = note_of(user, server);
+    const char *rules = positions_get(status, source);
+    free(source);
+    return rules;
+}
+
 /* The note of an interrupted switch stays. */
 static void note_user(const struct wire *server, struct wire *kvd, const char *line)
 {
     (void)word_next(&line);
     const struct argument user = word_next(&line);
     const bool evals = may_run(line, "eval"), evals_by_hash = may_run(line, "evalsha");
-    char *source = allocate_format(SCRIPT_FENCE_NOTE "%.*s %s", (int)user.size, user.bytes, server->name);
+    char *source = note_of(user, server);
     if (evals || evals_by_hash) {
         (void)positions_set(kvd, source, "",
                             !evals          ? "+evalsha"
@@ -59,30 +73,34 @@ void script_fence_prepare(struct wire *server, struct wire *kvd)
     if (!script_fence_is_needed(wire_ask(server, "INFO server"))) {
         return;
     }
-    const struct answer *lines = wire_ask(server, "ACL LIST");
+    (void)wire_ask(server, "ACL LIST");
+    struct answer lines = wire_keep(server);
+    const bool may_change = !answer_failed(&lines) && !answer_failed(wire_ask(server, "ACL SETUSER default"));
     wire_require(server);
-    if (answer_failed(lines)) {
+    if (!may_change) {
         do_without_acl(server);
-        return;
     }
-    for (size_t i = 0; i < lines->count; i++) {
-        note_user(server, kvd, answer_text(&lines->elements[i]));
+    for (size_t i = 0; may_change && i < lines.count; i++) {
+        note_user(server, kvd, answer_text(&lines.elements[i]));
     }
+    answer_deinit(&lines);
 }
 
 /* A script that is queued has passed the ACL already. */
-static bool end_transactions(struct wire *server)
+static void end_transactions(struct wire *server)
 {
-    (void)wire_ask(server, "CLIENT LIST");
+    if (answer_failed(wire_ask(server, "CLIENT LIST"))) {
+        move_say(server->move, "warning", "A script that is queued in MULTI at %s could still write: %s",
+                 server->name, server->answer.text);
+        return;
+    }
     struct answer clients = wire_keep(server);
-    const bool is_listed = !answer_failed(&clients);
-    for (char *rest = clients.text, *line; is_listed && (line = strsep(&rest, "\n")) != NULL;) {
+    for (char *rest = clients.text, *line; (line = strsep(&rest, "\n")) != NULL;) {
         if (strncmp(line, "id=", 3) == 0 && strstr(line, " multi=-1 ") == NULL) {
             (void)wire_ask(server, "CLIENT KILL ID %lu", (uint64_t)strtoull(line + 3, NULL, 10));
         }
     }
     answer_deinit(&clients);
-    return is_listed;
 }
 
 static bool set_users(struct wire *server, const struct answer *status, bool closes)
@@ -111,7 +129,10 @@ static bool set_users(struct wire *server, const struct answer *status, bool clo
     if (has_any) {
         (void)wire_ask(server, "ACL SAVE"); /* without an aclfile, CONFIG REWRITE keeps the users */
     }
-    return !has_any || !closes || end_transactions(server);
+    if (has_any && closes) {
+        end_transactions(server);
+    }
+    return !server->is_broken;
 }
 
 bool script_fence_close(struct wire *server, const struct answer *status)

@@ -14,5 +14,8 @@ void script_fence_prepare(struct wire *server, struct wire *kvd);
 /* Both go by the notes in IMPORT STATUS. False: the server has refused, or is gone. */
 bool script_fence_close(struct wire *server, const struct answer *status);
 bool script_fence_open(struct wire *server, const struct answer *status);
+/* What gives a user back what it had. Empty: nothing was taken. */
+const char *script_fence_taken_rules(const struct wire *server, const struct answer *status,
+                                     struct argument user);
 
 #endif

@@ -32,15 +32,17 @@ void shard_jobs_show(const struct shard_job *jobs, size_t count)
     }
 }
 
-void shard_job_guard_keys(const struct shard_job *job, uint64_t keys_count)
+void shard_job_guard_keys(struct shard_job *job, uint64_t keys_count)
 {
     struct move *move = job->shard->redis->move;
-    const uint64_t in_kvd = move_has(move, OPTION_ANYWAY) ? 0 : key_removal_count(move, job->shard);
+    const uint64_t in_kvd =
+        move_has(move, OPTION_ANYWAY) && !job->has_guarded ? 0 : key_removal_count(move, job->shard);
+    job->has_guarded = true;
     if (2 * keys_count < in_kvd) {
         MOVE_FAIL(move,
                   "the source has only %lu keys now, and kvd has %lu. If it has lost data, keep kvd's with "
                   "kvcli import --abort. "
-                  "To copy it all the same, add --anyway.",
+                  "To copy it all the same, run it again with --anyway.",
                   keys_count, in_kvd);
     }
 }

@@ -9,7 +9,7 @@ enum job_phase { JOB_WAITS, JOB_RECEIVES, JOB_COPIES, JOB_FOLLOWS };
 struct shard_job {
     const struct shard *shard;
     uint64_t version; /* of its primary, when the import began */
-    bool exports, scans;
+    bool exports, scans, has_guarded;
     _Atomic bool is_deaf;     /* the source tells of no changes */
     struct replica_link link; /* unless it scans */
     _Atomic enum job_phase phase;
@@ -21,7 +21,7 @@ struct shard_job {
 /* One line for all. */
 void shard_jobs_show(const struct shard_job *jobs, size_t count);
 /* A Redis without persistence comes back empty, and then kvd has the only copy. So this ends kvcli if the
- * shard has less than half the keys that kvd has of it. */
-void shard_job_guard_keys(const struct shard_job *job, uint64_t keys_count);
+ * shard has less than half the keys that kvd has of it. --anyway counts only for the first call. */
+void shard_job_guard_keys(struct shard_job *job, uint64_t keys_count);
 
 #endif

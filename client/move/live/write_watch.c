@@ -10,18 +10,28 @@ static const struct answer *ask_for_changes(const struct write_watch *watch)
     return info;
 }
 
-void write_watch_begin(struct write_watch *watch, const struct redis *redis, struct wire *primary)
+static bool listen_on(struct change_listener *listener)
+{
+    change_listener_begin(listener);
+    listener->has_gap = false;
+    return change_listener_hears_all(listener);
+}
+
+void write_watch_begin(struct write_watch *watch, const struct redis *redis)
 {
     struct move *move = redis->move;
-    *watch = (struct write_watch){.primary = primary};
-    const bool counts = info_after(ask_for_changes(watch), CHANGES)[0] != '\0';
+    struct wire *primary = watch->primary, *wire = &watch->listener.wire;
+    const bool counts = info_after(ask_for_changes(watch), CHANGES)[0] != '\0' && !watch->is_shared;
     watch->changes_count = info_number(&primary->answer, CHANGES);
-    wire_init(&watch->listener.wire, move);
-    if (watch->changes_count == 0 &&
-        wire_open(&watch->listener.wire, &redis->access, &primary->connection.peer)) {
-        change_listener_begin(&watch->listener);
-        watch->listener.has_gap = false;
-        watch->listens = change_listener_hears_all(&watch->listener);
+    wire_init(wire, move);
+    if (watch->is_shared ? watch->is_scanned : watch->changes_count == 0) {
+        watch->listens =
+            wire_open(wire, &redis->access, &primary->connection.peer) && listen_on(&watch->listener);
+    }
+    if (watch->is_shared && (watch->listens || !watch->is_scanned)) {
+        wire_break(wire, "it listens to kvd");
+        wire_reach_kvd(wire);
+        watch->listens = listen_on(&watch->listener);
     }
     if (counts || watch->listens) {
         return;
@@ -38,23 +48,33 @@ void write_watch_begin(struct write_watch *watch, const struct redis *redis, str
              primary->name);
 }
 
-void write_watch_end(struct write_watch *watch, bool is_shared)
+void write_watch_look(struct write_watch *watch)
 {
     struct move *move = watch->primary->move;
     struct change_listener *listener = &watch->listener;
-    const bool insists = move_has(move, OPTION_ANYWAY);
-    if (info_number(ask_for_changes(watch), CHANGES) != watch->changes_count && !(is_shared && insists)) {
-        MOVE_FAIL(move, "someone still writes to Redis, or it has just saved%s",
-                  is_shared ? ". If that is only in other databases, add --anyway." : "");
+    if (!watch->listens) {
+        return;
     }
-    if (watch->listens) {
-        change_listener_catch_up(listener);
-        wire_require(&listener->wire);
-    }
-    if (watch->listens && (listener->has_gap || listener->changed.first != NULL) && !insists) {
-        MOVE_FAIL(move, "someone still writes to Redis: %s has changed. If keys only expire, add --anyway.",
-                  listener->changed.first != NULL ? QUOTED(listener->changed.first->name) : "a database");
+    change_listener_catch_up(listener);
+    wire_require(&listener->wire);
+    if (listener->has_gap || listener->changed.first != NULL) {
+        move_say(move, "warning", "%s has changed.",
+                 listener->changed.first != NULL ? QUOTED(listener->changed.first->name) : "A database");
+        if (!move_has(move, OPTION_ANYWAY)) {
+            MOVE_FAIL(move, "someone still writes to Redis. If keys only expire, add --anyway.");
+        }
     }
     name_set_clear(&listener->changed);
-    wire_deinit(&listener->wire);
+    listener->has_gap = false;
+}
+
+void write_watch_end(struct write_watch *watch)
+{
+    if (!watch->is_shared) {
+        if (info_number(ask_for_changes(watch), CHANGES) != watch->changes_count) {
+            MOVE_FAIL(watch->primary->move, "someone still writes to Redis, or it has just saved");
+        }
+        write_watch_look(watch);
+    }
+    wire_deinit(&watch->listener.wire);
 }

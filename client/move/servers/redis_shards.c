@@ -184,11 +184,6 @@ void shard_connect(const struct shard *shard, struct wire *wire)
     wire_require(wire);
 }
 
-bool shard_shares_kvd(const struct shard *shard)
-{
-    return shard->redis->is_cluster || shard->redis->move->has_one_database;
-}
-
 bool shard_has_key(const struct shard *shard, struct argument key)
 {
     if (shard == NULL || !shard->redis->is_cluster) {

@@ -32,8 +32,6 @@ void redis_find(struct redis *redis, struct move *move);
 bool shard_open(const struct shard *shard, struct wire *wire);
 /* Initializes the wire too. A failure ends kvcli. */
 void shard_connect(const struct shard *shard, struct wire *wire);
-/* kvd has keys and libraries from elsewhere too. */
-bool shard_shares_kvd(const struct shard *shard);
 /* By its slot. A shard may hold others, left by a resharding, but no client can read them. NULL has all. */
 bool shard_has_key(const struct shard *shard, struct argument key);
 /* By its primary: a slot is moving, or has moved. */

@@ -70,7 +70,7 @@ static void hide_login(struct move *move, const char *login)
     }
 }
 
-/* A single word is a user if a password is given elsewhere. Otherwise it is the password, as for redis-cli. */
+/* A single word is the password, as for redis-cli, unless one is given elsewhere. Then it is the user. */
 static void read_login(struct move *move, char *login, struct options *options, const char **password)
 {
     char *colon = strchr(login, ':');

@@ -4,7 +4,8 @@
  * from which it can repeat its commands. After a restart it begins at `position.place`, and the commands that
  * are done already are dropped here.
  *
- * In Redis, and for a pull, `source` is NULL: there are no positions. After a break, the caller copies everything again.
+ * In Redis, and for a pull, `source` is NULL: there are no positions. After a break, the caller copies
+ * everything again.
  */
 #ifndef STEPS_H
 #define STEPS_H

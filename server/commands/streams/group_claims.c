@@ -123,7 +123,8 @@ static void claim_named(struct open_stream *open, struct claim *claim, struct st
     struct stream_pending pending;
     struct stream_entry entry;
     const bool is_pending = stream_find_pending(&open->it, &claim->group, id, &pending);
-    const bool is_kept = claim->keeps_references && !stream_id_is_below(open->it.head.last_id, id);
+    const bool is_kept = claim->keeps_references && !stream_id_is(id, STREAM_ID_MIN) &&
+                         !stream_id_is_below(open->it.head.last_id, id);
     if (!stream_find_entry(&open->it, id, &entry) && !is_kept) {
         claim->has_changed |= stream_remove_pending(&open->it, &claim->group, id);
     } else if (is_pending ? is_idle(open, claim, &pending) : claim->is_forced) {
