@@ -34,17 +34,28 @@ static bool is_open(const struct writes_in_flight *all, uint32_t serial)
     return serial != 0 && all->open[serial % SERIALS] == serial;
 }
 
-/* Its place, or else that of the oldest key in its bucket. */
-static struct written_key *find(struct replica *replica, struct argument key, uint32_t *hash)
+static struct written_key *bucket_of(struct replica *replica, struct argument key, uint32_t *hash)
 {
-    struct writes_in_flight *all = replica->sessions->writes_in_flight;
     const uint64_t whole = storage_hash_key(replica->options.seed, key.bytes, key.size);
-    struct written_key *bucket = all->keys[whole % BUCKETS], *oldest = bucket;
     *hash = (uint32_t)(whole >> 32);
+    return replica->sessions->writes_in_flight->keys[whole % BUCKETS];
+}
+
+/* NULL: the bucket does not have it. */
+static struct written_key *find(struct written_key *bucket, uint32_t hash)
+{
     for (struct written_key *one = bucket; one < bucket + BUCKET_KEYS; one++) {
-        if (one->hash == *hash) {
+        if (one->hash == hash) {
             return one;
         }
+    }
+    return NULL;
+}
+
+static struct written_key *oldest_of(const struct writes_in_flight *all, struct written_key *bucket)
+{
+    struct written_key *oldest = bucket;
+    for (struct written_key *one = bucket; one < bucket + BUCKET_KEYS; one++) {
         oldest = all->last_serial - one->serial > all->last_serial - oldest->serial ? one : oldest;
     }
     return oldest;
@@ -63,7 +74,9 @@ static void add_keys(struct replica *replica, struct command_call call, uint32_t
         call.command == NULL ? NULL : command_with_named_keys(call.command, &room);
     for (uint32_t at = 0, hash;
          command != NULL && (at = command_next_key(command, call.arguments, call.count, at)) != 0;) {
-        struct written_key *place = find(replica, call.arguments[at], &hash);
+        struct written_key *bucket = bucket_of(replica, call.arguments[at], &hash),
+                           *place = find(bucket, hash);
+        place = place != NULL ? place : oldest_of(replica->sessions->writes_in_flight, bucket);
         *place = (struct written_key){hash, serial};
     }
 }
@@ -108,8 +121,9 @@ static uint32_t find_latest(struct replica *replica, const struct command_call *
         const struct command_call *one = &walk.call;
         for (uint32_t at = 0, hash;
              (at = command_next_key(one->command, one->arguments, one->count, at)) != 0;) {
-            const struct written_key *key = find(replica, one->arguments[at], &hash);
-            if (key->hash == hash && is_open(all, key->serial) &&
+            struct written_key *bucket = bucket_of(replica, one->arguments[at], &hash);
+            const struct written_key *key = find(bucket, hash);
+            if (key != NULL && is_open(all, key->serial) &&
                 (latest == 0 || all->last_serial - key->serial < all->last_serial - latest)) {
                 latest = key->serial;
             }
