@@ -110,86 +110,112 @@ another-version:
 $(patsubst %.c,$(B)/objects/%.o,$(VERSIONED)): another-version
 endif
 
-# The folders, from the bottom up (docs/internals/architecture.md). Each is a library. Its files may include the headers of the
-# folders behind the comma, and what those may include. Any other include does not compile. % matches among the folders above.
-folder = $(eval SEES_$(1) := $(sort $(1) $(foreach other,$(filter $(2),$(FOLDERS)),$(SEES_$(other)))))$(eval FOLDERS += $(1))
+# The folders, from the bottom up (docs/internals/architecture.md). Each is a library, and names the folders whose headers it
+# includes, without their floor. All may include base. tests/check-structure keeps the lists exact.
+FLOORS := server/common server/state server/replica server/runtime server
+named = $(filter $(foreach name,base $(1),$(name) $(FLOORS:%=%/$(name))),$(FOLDERS))
+folder = $(eval SEES_$(1) := $(sort $(1) $(foreach other,$(call named,$(2)),$(SEES_$(other)))))$(eval FOLDERS += $(1))
 FOLDERS :=
-$(call folder,server/base,)
-$(call folder,raft,server/base)
-$(call folder,storage/format,server/base)
-$(call folder,storage/lmdb,storage/format)
-$(call folder,storage/log,storage/lmdb)
+$(call folder,server/common/base,)
+$(call folder,raft,)
+$(call folder,storage/format,)
 $(call folder,storage/buffer,storage/format)
-$(call folder,storage/map,storage/lmdb storage/buffer)
-$(call folder,storage/compaction,storage/map)
-$(call folder,storage,storage/%)
-$(call folder,server/protocol,server/base)
-$(call folder,server/collections,server/protocol storage/format)
-$(call folder,server/streams,server/collections)
-$(call folder,server/rdb,server/streams)
-$(call folder,server/tls,server/protocol)
-$(call folder,server/view,server/protocol)
-$(call folder,server/commands,server/rdb server/view storage)
-$(call folder,server/commands/strings,server/commands)
-$(call folder,server/commands/types,server/commands)
-$(call folder,server/commands/streams,server/commands/types)
-$(call folder,server/commands/keys,server/commands/streams)
-$(call folder,server/commands/metrics,server/commands)
-$(call folder,server/commands/node,server/commands/types server/commands/metrics)
-$(call folder,server/commands/feeds,server/commands/keys)
-$(call folder,server/commands/cost,server/commands/feeds)
-$(call folder,server/commands/transactions,server/commands/cost)
-$(call folder,server/commands/table,server/commands/%)
-$(call folder,server/scripts/store,server/commands/table)
-$(call folder,server/scripts/lua,server/scripts/store)
-$(call folder,server/scripts,server/scripts/lua)
-$(call folder,server/rights,server/commands/table)
-$(call folder,server/messages,server/protocol storage/format raft)
-$(call folder,server/gateway/table,server/protocol storage)
-$(call folder,server/waiters,server/commands/table server/gateway/table)
-$(call folder,server/gateway/core,server/waiters)
-$(call folder,server/replica,server/messages server/waiters)
-$(call folder,server/members,server/replica)
-$(call folder,server/channels,server/members)
-$(call folder,server/disk,server/channels)
-$(call folder,server/entries,server/disk)
-$(call folder,server/session/queue,server/entries server/rights)
-$(call folder,server/session/pubsub,server/session/queue)
-$(call folder,server/session/blocking,server/session/pubsub)
-$(call folder,server/session/sentinel,server/session/pubsub)
-$(call folder,server/session/auth,server/session/sentinel)
-$(call folder,server/session/tracking,server/session/auth server/session/blocking)
-$(call folder,server/session/scripts,server/session/tracking server/scripts)
-$(call folder,server/session/lanes,server/session/tracking)
-$(call folder,server/session/request,server/session/%)
-$(call folder,server/turn,server/session/request)
-$(call folder,server/http,server/members)
-$(call folder,server/system,server/replica)
-$(call folder,server/bus,server/system server/tls)
-$(call folder,server/clients,server/system server/tls)
-$(call folder,server/settings,server/bus)
-$(call folder,server/gateway/process,server/gateway/core server/settings server/clients server/http)
-$(call folder,server/runtime,server/gateway/process)
-$(call folder,client/cluster,server/tls server/view server/rdb)
-$(call folder,client/words,client/cluster)
-$(call folder,client/commands,client/words)
-$(call folder,client/archive,client/commands)
-$(call folder,client/move/servers,client/commands)
-$(call folder,client/move/keys,client/move/servers)
-$(call folder,client/move/files,client/move/keys)
-$(call folder,client/move/live,client/move/files)
-$(call folder,client/move,client/move/%)
-$(call folder,client,client/%)
-$(call folder,tests/world,server/replica)
-$(call folder,tests/sim,tests/world server/turn server/gateway/core client)
-$(call folder,tests/bench,server/protocol)
+$(call folder,storage/lmdb,storage/format)
+$(call folder,storage/log,storage/format storage/lmdb)
+$(call folder,storage/map,storage/format storage/buffer storage/lmdb)
+$(call folder,storage,storage/format storage/lmdb storage/log storage/map)
+$(call folder,storage/compaction,storage/format storage/lmdb storage/map)
+$(call folder,server/common/protocol,)
+$(call folder,server/common/collections,storage/format protocol)
+$(call folder,server/common/streams,protocol collections)
+$(call folder,server/common/rdb,storage/format protocol collections streams)
+$(call folder,server/common/tls,protocol)
+$(call folder,server/common/view,protocol)
+$(call folder,server/state/commands,storage/format storage/map protocol collections streams rdb view)
+$(call folder,server/state/commands/metrics,protocol view commands)
+$(call folder,server/state/commands/strings,storage/format storage/map protocol commands)
+$(call folder,server/state/commands/types,storage/format storage/map protocol collections streams view commands)
+$(call folder,server/state/commands/keys,storage/format storage/map protocol collections rdb view commands commands/types)
+$(call folder,server/state/commands/node,storage/format protocol view commands commands/metrics commands/types)
+$(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
+$(call folder,server/state/commands/feeds,storage/format collections streams commands commands/keys commands/streams)
+$(call folder,server/state/commands/cost,storage/format storage/map rdb commands commands/types commands/keys commands/feeds)
+$(call folder,server/state/commands/transactions,protocol commands commands/feeds commands/cost)
+$(call folder,server/state/commands/table,commands commands/strings commands/types commands/keys commands/node commands/streams \
+	commands/feeds commands/transactions)
+$(call folder,server/state/gateways,storage/map protocol)
+$(call folder,server/state/rights,storage/format protocol commands commands/types commands/node commands/feeds \
+	commands/transactions)
+$(call folder,server/state/scripts/store,storage/format protocol rdb commands)
+$(call folder,server/state/scripts/lua,storage/format protocol commands scripts/store)
+$(call folder,server/state/scripts,protocol commands commands/transactions scripts/store scripts/lua)
+$(call folder,server/state/waiters,storage/format protocol collections commands commands/types commands/streams commands/feeds \
+	commands/transactions gateways)
+$(call folder,server/replica/messages,raft protocol)
+$(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log storage/map storage storage/compaction protocol \
+	view commands commands/metrics messages)
+$(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
+	commands/keys gateways messages shared)
+$(call folder,server/replica/channels,raft storage/format protocol commands commands/node gateways messages shared members)
+$(call folder,server/replica/disk,raft storage/map view commands gateways waiters shared members channels)
+$(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
+	commands/cost commands/transactions gateways waiters messages shared members channels disk)
+$(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table messages shared \
+	members channels entries)
+$(call folder,server/replica/session/pubsub,protocol commands commands/keys commands/node commands/table rights shared channels \
+	session/queue)
+$(call folder,server/replica/session/blocking,storage/format storage/map protocol commands commands/types commands/streams \
+	commands/table waiters shared members disk entries session/queue session/pubsub)
+$(call folder,server/replica/session/sentinel,view commands commands/table shared members session/queue session/pubsub)
+$(call folder,server/replica/session/auth,storage/format protocol view commands commands/keys commands/node commands/transactions \
+	commands/table rights waiters messages shared members channels disk entries session/queue session/pubsub session/sentinel)
+$(call folder,server/replica/session/tracking,storage/format protocol commands commands/node commands/table waiters shared entries \
+	session/queue session/pubsub session/blocking session/auth)
+$(call folder,server/replica/session/lanes,storage/format protocol commands gateways shared members channels disk entries \
+	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking)
+$(call folder,server/replica/session/scripts,storage/format storage/map protocol commands commands/keys commands/feeds commands/cost \
+	commands/transactions commands/table gateways rights scripts/store scripts/lua scripts waiters messages shared members disk entries \
+	session/queue session/pubsub session/auth session/tracking)
+$(call folder,server/replica/session/request,raft storage/format storage/map protocol streams rdb view commands commands/keys \
+	commands/node commands/feeds commands/cost commands/transactions commands/table rights waiters shared members channels disk entries \
+	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
+$(call folder,server/replica/turn,storage/format storage/map commands/cost gateways waiters shared members channels disk entries \
+	session/queue session/auth session/scripts session/request)
+$(call folder,server/runtime/http,protocol view commands/metrics shared members)
+$(call folder,server/runtime/system,view messages shared)
+$(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)
+$(call folder,server/runtime/clients,storage protocol collections rdb tls commands shared system)
+$(call folder,server/runtime/settings,storage/format storage/log protocol tls view commands shared system bus)
+$(call folder,server/runtime/node,storage/format storage/log storage protocol tls view commands shared members http system bus \
+	clients settings)
+$(call folder,server/gateway/core,storage/format protocol collections view commands commands/types commands/keys commands/node \
+	commands/transactions waiters)
+$(call folder,server/gateway/process,protocol tls view http system clients settings gateway/core)
+$(call folder,server,system settings node gateway/process)
+$(call folder,client/cluster,protocol tls)
+$(call folder,client/words,protocol tls client/cluster)
+$(call folder,client/commands,storage/format protocol collections view client/cluster client/words)
+$(call folder,client/archive,storage/format protocol view client/cluster client/words client/commands)
+$(call folder,client/move/servers,storage/format protocol rdb client/cluster client/words client/commands)
+$(call folder,client/move/keys,storage/format protocol collections rdb client/cluster client/move/servers)
+$(call folder,client/move/files,protocol collections rdb client/cluster client/move/servers client/move/keys)
+$(call folder,client/move/live,storage/format protocol collections rdb client/cluster client/move/servers client/move/keys \
+	client/move/files)
+$(call folder,client/move,storage/format protocol collections view client/cluster client/words client/commands client/move/servers \
+	client/move/keys client/move/files client/move/live)
+$(call folder,client,protocol client/cluster client/words client/commands client/archive client/move)
+$(call folder,tests/bench,protocol)
+$(call folder,tests/world,storage/format storage/map storage messages shared)
+$(call folder,tests/sim,storage/format storage/map protocol collections view commands gateways rights scripts/store waiters messages \
+	shared members disk entries session/queue session/request gateway/core client/cluster tests/world)
 
 libraries = $(foreach f,$(1),$(B)/lib$(subst /,_,$(f)).a)
 # The command table and the commands know each other, so the linker looks at all libraries together.
 link = $(CC) $(LDFLAGS) -o $@ $(filter %.o,$^) -Wl,--start-group $(filter %.a,$^) -Wl,--end-group
-SERVER_LIBRARIES := $(call libraries,$(sort $(SEES_server/runtime) $(SEES_server/turn)))
+DETERMINISTIC := $(filter raft storage% server/common/% server/state/% server/replica/% server/gateway/core,$(FOLDERS))
+SERVER_LIBRARIES := $(call libraries,$(filter raft storage% server%,$(FOLDERS)))
 STORAGE_LINK := -llmdb -lsodium -lxxhash
-# Lua is linked statically, so that one of its functions can be replaced: server/scripts/lua/script_strings.h.
+# Lua is linked statically, so that one of its functions can be replaced: server/state/scripts/lua/script_strings.h.
 NODE_LINK := -Wl,--wrap=luaS_newlstr -l:liblua5.1.a -lcrypto -lm $(STORAGE_LINK)
 SERVER_LINK := -levent_extra -levent_openssl -levent_core -levent_pthreads -lssl $(NODE_LINK)
 CLIENT_LINK := -ledit -lsodium -lcjson -lxxhash -lssl -lcrypto -lm
@@ -214,13 +240,13 @@ $(B)/objects/%.o: %.c
 	$(call say,CC,$<)
 	$(Q)$(CC) $(CFLAGS) $(LTO) $(INCLUDES) $(if $(filter $<,$(VERSIONED)),$(VERSION_FLAGS)) -MMD -MP -c $< -o $@
 # The page is a part of the program, as one file.
-$(B)/objects/server/http/http_page.o: $(B)/page.html
-$(B)/objects/server/http/http_page.o: CFLAGS += -Wa,-I$(B)
-$(B)/page.html: $(wildcard server/http/page/*)
+$(B)/objects/server/runtime/http/http_page.o: $(B)/page.html
+$(B)/objects/server/runtime/http/http_page.o: CFLAGS += -Wa,-I$(B)
+$(B)/page.html: $(wildcard server/runtime/http/page/*)
 	@mkdir -p $(@D)
-	@server/http/page/join > $@.new && mv $@.new $@
+	@server/runtime/http/page/join > $@.new && mv $@.new $@
 
-$(B)/kvd: $(B)/objects/server/runtime/main.o $(SERVER_LIBRARIES)
+$(B)/kvd: $(B)/objects/server/main.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) $(SERVER_LINK)
 
@@ -228,21 +254,21 @@ $(B)/kvcli: $(B)/objects/client/main.o $(call libraries,$(SEES_client))
 	$(call say,LD,$@)
 	$(Q)$(link) $(CLIENT_LINK)
 
-# A server that pretends to be the next release, for tests of upgrades (server/members/versions.c).
+# A server that pretends to be the next release, for tests of upgrades (server/replica/members/versions.c).
 PRETEND := '-DKVD_TEST_RULES_VERSION=(COMMAND_RULES_VERSION + 1)' '-DKVD_TEST_BUS_VERSION=(BUS_PROTOCOL_VERSION + 1)' \
 	'-DKVD_TEST_NEW_COMMAND="swapdb"'
-PRETENDING := members/rules members/versions
+PRETENDING := replica/members/rules replica/members/versions
 $(B)/objects/newer/%.o: server/%.c
 	@mkdir -p $(@D)
 	$(call say,CC,$@)
 	$(Q)$(CC) $(CFLAGS) $(INCLUDES) $(PRETEND) -MMD -MP -c $< -o $@
-$(B)/kvd-newer: $(B)/objects/server/runtime/main.o $(PRETENDING:%=$(B)/objects/newer/%.o) $(SERVER_LIBRARIES)
+$(B)/kvd-newer: $(B)/objects/server/main.o $(PRETENDING:%=$(B)/objects/newer/%.o) $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) $(SERVER_LINK)
 
 # A server with a bug, for tests of the way out of it (tests/cluster/planted_crash.c).
-$(B)/objects/tests/cluster/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/commands))
-$(B)/kvd-crashing: $(B)/objects/server/runtime/main.o $(B)/objects/tests/cluster/planted_crash.o $(SERVER_LIBRARIES)
+$(B)/objects/tests/cluster/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/state/commands))
+$(B)/kvd-crashing: $(B)/objects/server/main.o $(B)/objects/tests/cluster/planted_crash.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) -Wl,--wrap=command_run $(SERVER_LINK)
 
@@ -338,7 +364,7 @@ clean:
 FUZZ_SECONDS ?= 60
 FUZZERS := $(patsubst tests/fuzz/%.c,%,$(wildcard tests/fuzz/fuzz_*.c))
 
-FUZZED := $(sort $(SEES_server/gateway/core) $(SEES_server/scripts) $(SEES_server/rights) $(SEES_server/messages))
+FUZZED := $(filter-out server/common/tls server/replica/%,$(DETERMINISTIC)) server/replica/messages
 $(B)/objects/tests/fuzz/%.o: INCLUDES = $(addprefix -iquote ,$(FUZZED))
 $(FUZZERS:%=$(B)/fuzz/%): $(B)/fuzz/%: $(B)/objects/tests/fuzz/%.o $(call libraries,$(FUZZED))
 	@mkdir -p $(@D)
@@ -356,7 +382,7 @@ fuzz:
 # ---- simulator (tests/sim) -----------------------------------------------------------------------
 
 COUNTED := malloc calloc aligned_alloc realloc reallocarray free # tests/sim/sim_memory.c
-$(B)/kvsim: $(B)/objects/tests/sim/main.o $(call libraries,$(SEES_tests/sim))
+$(B)/kvsim: $(B)/objects/tests/sim/main.o $(call libraries,$(sort $(DETERMINISTIC) $(SEES_tests/sim)))
 	$(call say,LD,$@)
 	$(Q)$(link) $(COUNTED:%=-Wl,--wrap=%) $(NODE_LINK)
 
@@ -415,7 +441,7 @@ CHART := $(B)/bench-results/cells-set.svg
 pictures:
 	@tests/install-packages pictures
 	@$(MAKE) --no-print-directory -j2 programs
-	for name in cluster write; do dot -Tsvg -o docs/pictures/$$name.svg docs/pictures/$$name.dot || exit 1; done
+	for name in cluster write floors; do dot -Tsvg -o docs/pictures/$$name.svg docs/pictures/$$name.dot || exit 1; done
 	tests/page/failover_picture.py docs/pictures/web-ui.png
 	[ ! -e $(CHART) ] || cp $(CHART) docs/pictures/benchmark.svg
 

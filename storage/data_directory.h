@@ -4,7 +4,7 @@
  * - <data>/log/: the log environment.
  * - <data>/map-<generation>/: the map. The log environment names the live one; others are left-overs.
  * - <data>/map-<generation>.new/: its copy, during a compaction.
- * - <data>/admin.sock: a Unix socket, while a node runs (server/clients/admin_socket.h).
+ * - <data>/admin.sock: a Unix socket, while a node runs (server/runtime/clients/admin_socket.h).
  *
  * Refused: a folder that cannot be written, one that another process has locked, and one on a network or
  * overlay filesystem, where LMDB's locks and mmap are not safe (pitfall 25).

@@ -1,8 +1,8 @@
 /* entry_times.h: what the cluster's clock showed at an entry. Pure.
  *
- * Entries have log time (server/members/clocks.c). A node adds the offset of its wall clock as it is now.
- * That is wrong for an entry from before the clock was set. So the archive follows the offset through the
- * log.
+ * Entries have log time (server/replica/members/clocks.c). A node adds the offset of its wall clock as it is
+ * now. That is wrong for an entry from before the clock was set. So the archive follows the offset through
+ * the log.
  */
 #ifndef ENTRY_TIMES_H
 #define ENTRY_TIMES_H

@@ -1,7 +1,7 @@
 /* cluster_status.h: the state of a whole cluster, put together from what each node says of itself.
  *
  * cluster_status_collect() asks, all nodes at once. cluster_status_judge() is pure: it compares the answers,
- * and has them judged by the rules that the nodes have, too (server/view/judgement.h).
+ * and has them judged by the rules that the nodes have, too (server/common/view/judgement.h).
  */
 #ifndef CLUSTER_STATUS_H
 #define CLUSTER_STATUS_H

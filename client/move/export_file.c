@@ -213,7 +213,7 @@ static enum storage_status on_chunk(void *stream, const uint8_t *chunk, size_t s
     return map_stream_add(stream, chunk, size, error);
 }
 
-/* The replies are listed in server/bus/stream_backup.c. */
+/* The replies are listed in server/runtime/bus/stream_backup.c. */
 static enum storage_status read_cluster(struct exporter *exporter, struct wire *kvd,
                                         struct storage_error *error)
 {

@@ -30,8 +30,8 @@ struct map_version {
     uint32_t command;
 };
 
-/* On-disk numbers. A new type comes last, and has a row in server/collections/value_types.h. It needs a rules
- * version (server/members/rules.h), for older members would not understand it. */
+/* On-disk numbers. A new type comes last, and has a row in server/common/collections/value_types.h. It needs
+ * a rules version (server/replica/members/rules.h), for older members would not understand it. */
 enum map_value_type {
     MAP_VALUE_STRING = 1,
     MAP_VALUE_ANSWER = 2, /* of a command that ran ONCE; rules version 5 */

@@ -1,7 +1,7 @@
 /* map_node.h: nodes of trees, as plain data, and the calls of whoever keeps them.
  *
- * A large collection is a tree (server/collections/). Its nodes are records of their own. Whoever keeps them
- * does not know what they hold.
+ * A large collection is a tree (server/common/collections/). Its nodes are records of their own. Whoever
+ * keeps them does not know what they hold.
  *
  * What the map (MAP_NODE_CALLS) promises and asks:
  * - A tree lives as long as a key has its root. One key at most has it, in the database of its nodes.

@@ -1,4 +1,4 @@
-/* map_node_record.c: see map_node_record.h. The whole root: server/collections/collection.c. */
+/* map_node_record.c: see map_node_record.h. The whole root: server/common/collections/collection.c. */
 #include "map_node_record.h"
 
 #include "map_name.h"

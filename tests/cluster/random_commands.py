@@ -7,7 +7,7 @@ import re
 
 from resp import ErrorReply
 
-KEY_BYTES_MAX = 65535  # COMMAND_KEY_BYTES_MAX in server/commands/command.h
+KEY_BYTES_MAX = 65535  # COMMAND_KEY_BYTES_MAX in server/state/commands/command.h
 SHORT_KEYS = ["a", "b", "c", "d"]
 # Some differ only at their very end. The map has a hash in place of keys over 510 bytes.
 LONG_KEYS = ["", *("l" * (size - 1) + end for size in (95, 96, 509, 510, 511, 1024, KEY_BYTES_MAX) for end in "lm")]

@@ -11,7 +11,7 @@ import pytest
 from kvd_cluster import STEADY, Cluster, wait_until
 from resp import ConnectionLost, ReplyTimeout
 
-AT_ONCE, PER_SECOND = 20, 20  # server/session/auth/guesses.h
+AT_ONCE, PER_SECOND = 20, 20  # server/replica/session/auth/guesses.h
 PASSWORD = "long-and-secret"
 
 

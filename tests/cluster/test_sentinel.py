@@ -1,5 +1,5 @@
 """Nodes that are asked as Sentinels: their answers beside those of Redis, their addresses, and what their subscribers hear. Real clients
-are in tests/applications, and nodes that are cut off in tests/unit/server/session/sentinel/test_session_sentinel.c too."""
+are in tests/applications, and nodes that are cut off in tests/unit/server/replica/session/sentinel/test_session_sentinel.c too."""
 
 import pytest
 

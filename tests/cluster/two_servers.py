@@ -20,7 +20,7 @@ from random_collections import Request
 from redis_reference import RedisReference
 from resp import Connection
 
-SORTED_INTEGERS_MAX = 512  # SET_ORDER_MEMBERS_MAX in server/commands/types/set_order.h
+SORTED_INTEGERS_MAX = 512  # SET_ORDER_MEMBERS_MAX in server/state/commands/types/set_order.h
 KEPT_REPLY_BYTES_MAX = 64 * 1024  # by ONCE
 DRAWS = {"SPOP", "SRANDMEMBER", "HRANDFIELD", "ZRANDMEMBER"}
 READ_ALL = {"string": ("GET",), "hash": ("HGETALL",), "list": ("LRANGE", 0, -1), "set": ("SMEMBERS",),

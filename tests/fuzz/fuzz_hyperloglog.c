@@ -4,7 +4,7 @@
  * added, has the registers that it should have, and says the same when it becomes dense.
  *
  * Build and run: clang -g -O1 -fsanitize=fuzzer,address,undefined -Iserver/commands
- * tests/fuzz/fuzz_hyperloglog.c server/commands/strings/hyperloglog.c -lm
+ * tests/fuzz/fuzz_hyperloglog.c server/state/commands/strings/hyperloglog.c -lm
  */
 #include "hyperloglog.h"
 

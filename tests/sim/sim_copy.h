@@ -14,7 +14,7 @@
 /* Takes the place of an older one. Between two events a disk is as after a power cut. */
 void sim_copy_take(struct sim_node *node);
 /* The node has a copy, and who may meet it would know that it is older than what the node has confirmed; or
- * it is not. Else nobody could find out (server/members/promises.c), and this may not happen. */
+ * it is not. Else nobody could find out (server/replica/members/promises.c), and this may not happen. */
 bool sim_copy_would_be_known(const struct sim_node *node);
 /* The process of this node is about to end. What it remembers is on its disk by then, if somebody runs from a
  * copy: it would be after a minute, and a run is shorter than that. */

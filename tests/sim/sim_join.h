@@ -1,5 +1,5 @@
 /* sim_join.h: how a node that was started with --join asks a member to be added: dial, hello, the answer, and
- * it is over (server/bus/bus_join.c). */
+ * it is over (server/runtime/bus/bus_join.c). */
 #ifndef SIM_JOIN_H
 #define SIM_JOIN_H
 

@@ -4,7 +4,7 @@
  * a turn reads it. A cut direction lets nothing through: what is on its way waits, as TCP would send it
  * again, until the cut ends or the connection is given up. With the knobs for it messages are lost, arrive
  * twice, or overtake each other, which TCP would not do: Raft must bear that too. Urgent ones do not wait
- * behind long ones in any case (server/bus/bus.h).
+ * behind long ones in any case (server/runtime/bus/bus.h).
  *
  * A socket takes only so much: a receiver that does not read makes the sender's messages pile up, and from
  * some point on they are dropped, as the runtime's bus does.

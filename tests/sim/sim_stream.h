@@ -1,5 +1,5 @@
 /* sim_stream.h: snapshots on their way: what the threads and connections of the runtime's streams do
- * (server/bus/streams.h), step by step in simulated time.
+ * (server/runtime/bus/streams.h), step by step in simulated time.
  *
  *   sender: opens the map's snapshot, dials, says hello, announces it, sends chunk after chunk
  *   receiver: loads each beside its live map, then sorts and syncs, and says that it has all of it

@@ -2,7 +2,8 @@
  * says what it takes.
  *
  * After each command, whoever has waited longest for a key that has something for it is served, before any
- * other write. Reports and verdicts in the log decide whether that stays out (server/waiters/README.md).
+ * other write. Reports and verdicts in the log decide whether that stays out
+ * (server/state/waiters/README.md).
  */
 #ifndef SIM_WAITERS_H
 #define SIM_WAITERS_H

@@ -1,5 +1,5 @@
 /* sim_witness.c: stands between the entries of a replica and the sessions of its clients
- * (server/replica/requester.h), and listens. */
+ * (server/replica/shared/requester.h), and listens. */
 #include "sim_witness.h"
 
 #include "answers.h"

@@ -1,8 +1,8 @@
 /* gateway_messages.c: a subscriber gets each message of the log once, also through a failover.
  *
  * A lane remembers the place of the last message that it has passed on. The next node sends the messages
- * again from there (server/session/pubsub/resuming.h). One message may come by several subscriptions, so the
- * lane also remembers by which ones it has come.
+ * again from there (server/replica/session/pubsub/resuming.h). One message may come by several subscriptions,
+ * so the lane also remembers by which ones it has come.
  */
 #include "gateway_internal.h"
 

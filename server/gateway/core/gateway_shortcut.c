@@ -1,4 +1,4 @@
-/* gateway_shortcut.c: messages that come without the log (server/session/lanes/shortcut.h).
+/* gateway_shortcut.c: messages that come without the log (server/replica/session/lanes/shortcut.h).
  *
  * One frame has all that a flight publishes for this gateway's subscribers. So either all of them have got
  * it, or none has. A flight that may have taken the shortcut is repeated as it was, under the next number.

@@ -27,7 +27,7 @@ struct request_mode {
 };
 
 /* Inside a transaction, only the node that has the connection can answer it. The others are answered by all
- * nodes (server/entries/apply_marked.c). */
+ * nodes (server/replica/entries/apply_marked.c). */
 bool request_needs_its_node(const struct command_call *call);
 /* Bits of enum request_trait. `call->command` is NULL if it is unknown. */
 uint16_t request_traits_find(struct request_mode *mode, const struct command_call *call);

@@ -49,11 +49,12 @@ static void another_property_is_another_failure(void **state)
         SIM_LIVENESS,
         "FAILED seed=1 kind=liveness at 73.4 s: not all nodes have everything, although nothing has failed",
         SIM_LIVENESS, "FAILED seed=1 kind=liveness at 73.4 s: no write is acknowledged"));
-    assert_false(is_alike(
-        SIM_CRASH,
-        "FAILED seed=1 kind=crash kvsim: server/entries/apply.c:216: begin_entry: Assertion `a' failed.",
-        SIM_CRASH,
-        "FAILED seed=1 kind=crash kvsim: server/entries/apply.c:216: begin_entry: Assertion `b' failed."));
+    assert_false(is_alike(SIM_CRASH,
+                          "FAILED seed=1 kind=crash kvsim: server/replica/entries/apply.c:216: begin_entry: "
+                          "Assertion `a' failed.",
+                          SIM_CRASH,
+                          "FAILED seed=1 kind=crash kvsim: server/replica/entries/apply.c:216: begin_entry: "
+                          "Assertion `b' failed."));
 }
 
 static void another_kind_is_another_failure(void **state)

@@ -70,7 +70,7 @@ static void who_follows_soon_needs_none(void **state)
     expect_advice(status, "");
 }
 
-/* The rules are those of the nodes: server/view/judgement.h. */
+/* The rules are those of the nodes: server/common/view/judgement.h. */
 static void each_problem_has_a_line(void **state)
 {
     struct cluster_status *status = make_status(4);

@@ -1,0 +1,464 @@
+/* access.c: as whom clients are logged in, and what they may do.
+ *
+ * Users are replicated state: a row of changes in the map (MAP_ROW_USERS). Each node judges its clients by
+ * the users of its own map, when a command begins, and again when it comes from a queue or runs after its
+ * read index has arrived. So a read shows no data that is newer than the rights it was judged by. What this
+ * means for writes is in server/replica/entries/users_mark.h.
+ *
+ * Most clients may do everything, and cost one test: client_access.is_limited.
+ *
+ * The administrator, who comes by a socket of his own, may do everything whatever the users say.
+ */
+#include "access.h"
+
+#include "batch.h"
+#include "channels.h"
+#include "checkpoint.h"
+#include "forwarding.h"
+#include "lane_rights.h"
+#include "replica.h"
+#include "replica_state.h"
+#include "sentinel_access.h"
+#include "statistics.h"
+#include "subscribers.h"
+#include "transaction_walk.h"
+#include "user_change.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+#define ADMINISTRATOR  "(administrator)"
+#define ERROR_STRANGER "NOAUTH Authentication required."
+#define ERROR_REMOVED  "NOAUTH The user of this connection was removed."
+
+/* ---- who a client is ----------------------------------------------------------------------------- */
+
+bool access_is_open(const struct access *access)
+{
+    struct user_account *account = user_store_welcome(&access->store);
+    user_account_release(account);
+    return account != NULL;
+}
+
+bool access_is_administrator(const struct replica_client *client)
+{
+    return client->info.is_administrator && client->access->account == NULL;
+}
+
+static void note_rights(struct replica_client *client)
+{
+    struct user_account *account = client->access->account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    const bool is_administrator = access_is_administrator(client);
+    client->access->is_limited = !is_administrator && (user == NULL || !rights_are_full(user));
+    client->access->version = ++client->replica->sessions->access->versions;
+    client->info.is_stranger = account == NULL && !is_administrator;
+    client->info.user = account != NULL ? account->name : is_administrator ? ADMINISTRATOR : NULL;
+}
+
+static void log_out(struct replica *replica, struct replica_client *client)
+{
+    (void)replica;
+    user_account_release(client->access->account);
+    client->access->account = NULL;
+    client->info.user = NULL;
+}
+
+void access_look(struct replica_client *client)
+{
+    struct client_access *own = client->access;
+    const bool came_in_time = own->account != NULL && client->kind != CLIENT_REMOTE &&
+                              client->replica->sessions->freshness.known_ms > own->welcomed_ms;
+    own->has_logged_in = own->has_logged_in || own->has_changed_users || came_in_time;
+    own->has_changed_users = false;
+    if (own->account != NULL && !own->has_logged_in &&
+        (!access_is_open(client->replica->sessions->access) ||
+         (client->kind == CLIENT_LOCAL && access_needs_password(client->replica)))) {
+        log_out(client->replica, client);
+    }
+    note_rights(client);
+}
+
+bool access_needs_password(const struct replica *replica)
+{
+    return replica->options.default_password[0] != '\0';
+}
+
+bool replica_wants_login(const struct replica *replica)
+{
+    return access_needs_password(replica) || !access_is_open(replica->sessions->access);
+}
+
+bool replica_has_other_password(const struct replica *replica, const char *hash)
+{
+    const struct user_store *store = &replica->sessions->access->store;
+    const struct user_account *account = user_store_find(store, USER_DEFAULT_NAME, strlen(USER_DEFAULT_NAME));
+    const struct argument password = argument_of_text(hash);
+    struct user *user = user_read(account->rules, account->rules_size);
+    const bool has_passwords = user->is_enabled && !user->needs_no_password && user->passwords_count > 0;
+    user_destroy(user);
+    return has_passwords && !user_rules_accept(account->rules, account->rules_size, &password);
+}
+
+/* Who sees what others send may have lost the right to. */
+static void judge_monitor(struct replica_client *client)
+{
+    const struct argument name = argument_of_text("monitor");
+    client->info.is_monitor =
+        client->info.is_monitor && access_allows(client, command_find(name.bytes, name.size), &name, 1);
+}
+
+static bool may_listen(const struct replica_client *client)
+{
+    struct user_account *account = client->access->account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    for (int kind = 0; kind < CHANNEL_KINDS; kind++) {
+        const struct subscription *subscription =
+            LIST_FIRST(&client->subscribers->subscriber.subscriptions[kind]);
+        for (; subscription != NULL; subscription = LIST_NEXT(subscription, of_subscriber)) {
+            const struct argument name = channel_name(subscription->channel);
+            if (user == NULL || !rights_check_channel(user, &name, kind == CHANNEL_PATTERN)) {
+                return false;
+            }
+        }
+    }
+    return true;
+}
+
+/* So may a subscriber. False: it has, and its connection ends, as in Redis. */
+static bool judge_subscriber(struct replica_client *client)
+{
+    if (client->mail == NULL || !client->access->is_limited ||
+        (client->info.is_sentinel ? sentinel_access_may_listen(client) : may_listen(client))) {
+        return true;
+    }
+    subscribers_unsubscribe_all(client);
+    client->closing = true;
+    return false;
+}
+
+static void become(struct replica_client *client, struct user_account *account, bool has_logged_in)
+{
+    log_out(client->replica, client);
+    client->access->account = account;
+    client->access->has_logged_in = has_logged_in;
+    note_rights(client);
+    judge_monitor(client);
+    (void)judge_subscriber(client);
+}
+
+void access_judge_anew(struct replica_client *client)
+{
+    note_rights(client);
+    (void)judge_subscriber(client);
+}
+
+/* A change of users is answered when all members have heard of it, or have been silent for long. */
+static bool knows_answered_changes(const struct replica *replica)
+{
+    if (replica->raft == NULL || delivery_awaits_entry(&replica->channels->delivery)) {
+        return false;
+    }
+    const struct map_meta *meta = map_get_meta(replica->map);
+    return meta->applied_term == raft_get_term(replica->raft) &&
+           (replica_can_propose(replica) ||
+            (replica_has_fresh_leader(replica) && replica->sessions->freshness.known_ms != 0 &&
+             meta->applied_index >= raft_get_commit(replica->raft)));
+}
+
+void access_welcome(struct replica *replica, struct replica_client *client)
+{
+    struct access *access = replica->sessions->access;
+    const bool is_let_in = !client->info.is_administrator && !access_needs_password(replica);
+    struct user_account *account = is_let_in ? user_store_welcome(&access->store) : NULL;
+    become(client, account, account != NULL && knows_answered_changes(replica));
+    client->access->welcomed_ms = replica->now_ms;
+    if (account != NULL && !client->access->has_logged_in) {
+        access->welcomed_ms = replica->now_ms;
+    }
+}
+
+void access_become(struct replica_client *client, struct user_account *account)
+{
+    become(client, account, true);
+}
+
+/* ---- what it may do ------------------------------------------------------------------------------ */
+
+void access_log(struct replica_client *client, struct acl_log_event event)
+{
+    const uint64_t count = 1 + (uint64_t)event.repeats;
+    const struct replica *replica = client->replica;
+    struct acl_log *log = &replica->sessions->access->log;
+    struct byte_buffer text = {0};
+    command_describe_client(&text, client_describe(client), replica->now_ms);
+    event.client = (struct argument){.bytes = byte_buffer_front(&text), .size = byte_buffer_size(&text) - 1};
+    event.time_ms = replica->now_ms;
+    event.wall_clock_ms = replica->wall_clock_ms;
+    struct node_view_counts *counts = &replica->statistics->counts;
+    counts->denied_logins_total += event.reason == ACL_LOG_AUTH ? count : 0;
+    counts->denied_commands_total += event.reason == ACL_LOG_COMMAND ? count : 0;
+    counts->denied_keys_total += event.reason == ACL_LOG_KEY ? count : 0;
+    counts->denied_channels_total += event.reason == ACL_LOG_CHANNEL ? count : 0;
+    log->entries_max = (uint32_t)replica->options.acl_log_entries_max;
+    acl_log_add(log, &event);
+    byte_buffer_deinit(&text);
+}
+
+static void log_denial(struct replica_client *client, const struct rights_denial *denial,
+                       enum rights_place place)
+{
+    char name[RIGHTS_NAME_BYTES_MAX];
+    struct acl_log_event event = acl_log_denial(denial, name);
+    event.context = place == RIGHTS_IN_SCRIPT                                ? ACL_LOG_LUA
+                    : place == RIGHTS_AT_EXEC || client->transaction.is_open ? ACL_LOG_MULTI
+                                                                             : ACL_LOG_TOPLEVEL;
+    event.user = (struct argument){.bytes = (const uint8_t *)client->access->account->name,
+                                   .size = client->access->account->name_size};
+    if (place == RIGHTS_IN_SCRIPT && client->access->log_script_denial != NULL) {
+        client->access->log_script_denial(client, event);
+    } else {
+        access_log(client, event);
+    }
+}
+
+/* False: `denial` says what. */
+static bool may_run(const struct user *user, const struct command *command, const struct argument *arguments,
+                    uint32_t count, struct rights_denial *denial)
+{
+    uint64_t steps = 0;
+    FOR_EACH_COMMAND (walk, (&(struct command_call){command, arguments, count, 0})) {
+        if (!rights_check(user, walk.call.command, walk.call.arguments, walk.call.count, &steps, denial)) {
+            return false;
+        }
+    }
+    return true;
+}
+
+const char *access_refuses(struct replica_client *client, const struct command *command,
+                           const struct argument *arguments, uint32_t count, enum rights_place place)
+{
+    struct byte_buffer *error = &client->replica->sessions->access->error;
+    if (!client->access->is_limited || sentinel_access_is_free(client, command, arguments, count)) {
+        return NULL;
+    }
+    if (client->access->account == NULL) {
+        return (command->flags & COMMAND_NO_AUTH) != 0 ? NULL : ERROR_STRANGER;
+    }
+    const struct user *user = user_account_rights(client->access->account);
+    if (user == NULL) {
+        return ERROR_REMOVED;
+    }
+    struct rights_denial denial;
+    if (may_run(user, command, arguments, count, &denial) ||
+        lane_rights_allow(&client->lane, user, &(struct command_call){command, arguments, count, 0})) {
+        return NULL;
+    }
+    place = transaction_is(command) ? RIGHTS_AT_EXEC : place;
+    log_denial(client, &denial, place);
+    byte_buffer_consume(error, byte_buffer_size(error));
+    rights_write_error(&denial, place, error);
+    byte_buffer_append(error, "", 1);
+    return (const char *)byte_buffer_front(error);
+}
+
+bool access_allows(const struct replica_client *client, const struct command *command,
+                   const struct argument *arguments, uint32_t count)
+{
+    struct user_account *account = client->access->account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    struct rights_denial denial;
+    return !client->access->is_limited ||
+           (user != NULL &&
+            (may_run(user, command, arguments, count, &denial) ||
+             lane_rights_allow(&client->lane, user, &(struct command_call){command, arguments, count, 0}))) ||
+           sentinel_access_is_free(client, command, arguments, count);
+}
+
+bool access_may_read(const struct replica_client *client, const struct argument *key)
+{
+    struct user_account *account = client->access->account;
+    const struct user *user = account == NULL ? NULL : user_account_rights(account);
+    return !client->access->is_limited || (user != NULL && rights_check_reading(user, key));
+}
+
+struct ticket_login access_login(const struct replica_client *client)
+{
+    _Static_assert((int)USER_NAME_BYTES_MAX <= (int)POP_TICKET_NAME_BYTES_MAX, "every name fits");
+    const struct user_account *account = client->access->account;
+    if (account == NULL || !client->access->has_logged_in) {
+        return (struct ticket_login){.kind = account == NULL ? TICKET_LOGIN_UNKNOWN : TICKET_LOGIN_NONE};
+    }
+    return (struct ticket_login){TICKET_LOGIN_USER, {(const uint8_t *)account->name, account->name_size}};
+}
+
+struct user_account *access_find_login(const struct access *access, struct ticket_login login)
+{
+    if (login.kind == TICKET_LOGIN_NONE && access_is_open(access)) {
+        return user_store_find(&access->store, USER_DEFAULT_NAME, strlen(USER_DEFAULT_NAME));
+    }
+    return login.kind == TICKET_LOGIN_USER
+               ? user_store_find(&access->store, login.name.bytes, login.name.size)
+               : NULL;
+}
+
+bool access_allows_account(struct user_account *account, const struct command_call *call)
+{
+    struct rights_denial denial;
+    return may_run(user_account_rights(account), call->command, call->arguments, call->count, &denial);
+}
+
+bool access_judge(struct replica_client *client, uint64_t number, const struct argument *arguments,
+                  uint32_t count)
+{
+    struct slot *slot = client_slot(client, number);
+    if (slot->judged == client->access->version || client->kind == CLIENT_REMOTE) {
+        return true; /* scripts of other nodes are judged when they run */
+    }
+    const char *refusal = access_refuses(client, slot->command, arguments, count, RIGHTS_AT_COMMAND);
+    slot->judged = client->access->version;
+    if (refusal != NULL) {
+        client_answer_error(client->replica, client, number, refusal);
+    }
+    return refusal == NULL;
+}
+
+/* ---- changes ------------------------------------------------------------------------------------- */
+
+static void follow_row(struct access *access, const struct map_row *row)
+{
+    const bool goes_on = row->begun_index == access->mark.begun_index && row->size >= access->mark.size;
+    const size_t known = goes_on ? access->mark.size : 0;
+    struct byte_buffer change = {0};
+    if (!goes_on) { /* at once, so that those who are there again stay logged in */
+        user_change_clear(&change, 0);
+    }
+    byte_buffer_append(&change, row->bytes + known, row->size - known);
+    const bool is_change =
+        user_store_apply(&access->store, byte_buffer_front(&change), byte_buffer_size(&change));
+    assert(is_change);
+    byte_buffer_deinit(&change);
+    access->mark = (struct bus_users_mark){.begun_index = row->begun_index, .size = row->size};
+}
+
+/* It gets the replies that are ready: it may have removed itself. */
+static void close_removed(struct replica *replica, struct replica_client *client)
+{
+    if (client->first_slot != client->end_slot) {
+        client_cut_off(replica, client);
+    } else {
+        client->closing = true;
+        client_mark_ready(replica, client);
+    }
+}
+
+/* A node that starts knows the map on disk, until it has applied the rest of its log. It is not to let in
+ * everybody meanwhile. */
+static void ask_for_checkpoint(struct replica *replica)
+{
+    replica->checkpointing->urgent_index = map_get_meta(replica->map)->applied_index;
+}
+
+static void judge_all(struct replica *replica)
+{
+    const uint64_t gate = channels_announce_users(replica);
+    replica->sessions->access->changed_index =
+        replica->map == NULL ? 0 : map_get_meta(replica->map)->applied_index;
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->access->has_changed_users) { /* it is answered when all members have heard of that */
+            client_hold_replies(replica, client, gate);
+        }
+        access_look(client);
+        judge_monitor(client);
+        const bool is_elsewhere = client->kind == CLIENT_REMOTE; /* its own node closes it */
+        if (!judge_subscriber(client) ||
+            (client->access->account != NULL && client->access->account->is_removed && !is_elsewhere)) {
+            close_removed(replica, client);
+        }
+    }
+    batch_judge_anew(replica);
+    forwarding_judge_anew(replica, false);
+    CALL_FEATURES(note_users, replica);
+    replica_wake(replica, WAKE_USERS);
+}
+
+void access_follow(struct replica *replica)
+{
+    struct access *access = replica->sessions->access;
+    const struct map_row row =
+        replica->map == NULL ? (struct map_row){0} : map_get_row(replica->map, MAP_ROW_USERS);
+    if (row.begun_index == access->mark.begun_index && row.size == access->mark.size) {
+        return;
+    }
+    const bool was_open = access_is_open(access);
+    follow_row(access, &row);
+    if (was_open && !access_is_open(access)) {
+        ask_for_checkpoint(replica);
+    }
+    judge_all(replica);
+}
+
+void access_follow_password(struct replica *replica)
+{
+    ask_for_checkpoint(replica);
+    judge_all(replica);
+}
+
+/* After a read index, those who came before it are as if they had logged in. */
+static uint64_t deadline_ms(const struct replica *replica)
+{
+    enum { ASK_AGAIN_MS = 100 };
+    const struct access *access = replica->sessions->access;
+    if (access->welcomed_ms == 0) {
+        return UINT64_MAX;
+    }
+    return replica->sessions->freshness.known_ms > access->welcomed_ms ? replica->now_ms
+           : access->asked_ms > access->welcomed_ms                    ? access->asked_ms + ASK_AGAIN_MS
+                                                                       : access->welcomed_ms + 1;
+}
+
+static void tick(struct replica *replica)
+{
+    struct access *access = replica->sessions->access;
+    if (replica->now_ms < deadline_ms(replica)) {
+        return;
+    }
+    if (replica->sessions->freshness.known_ms <= access->welcomed_ms) {
+        access->asked_ms = replica->now_ms;
+        replica->sessions->freshness.wants_to_know |= replica->raft != NULL;
+        return;
+    }
+    access->welcomed_ms = 0;
+    FOR_EACH_CLIENT (client, replica) {
+        if (client->access->account != NULL && !client->access->has_logged_in &&
+            client_is_connected(client)) {
+            client->access->has_logged_in = true;
+            client_mark_ready(replica, client); /* its gateway gets a token */
+        }
+    }
+}
+
+static void start(struct replica *replica)
+{
+    user_store_init(&replica->sessions->access->store);
+    acl_log_init(&replica->sessions->access->log);
+}
+
+static void destroy(struct replica *replica)
+{
+    struct access *access = replica->sessions->access;
+    user_store_deinit(&access->store);
+    acl_log_deinit(&access->log);
+    byte_buffer_deinit(&access->error);
+}
+
+const struct feature access_feature = {
+    .node_bytes = sizeof(struct access),
+    .client_bytes = sizeof(struct client_access),
+    .start = start,
+    .destroy = destroy,
+    .open = access_welcome,
+    .close = log_out,
+    .tick = tick,
+    .deadline_ms = deadline_ms,
+};

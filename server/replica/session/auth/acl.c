@@ -1,0 +1,78 @@
+/* acl.c: the command ACL of a client. server/state/rights/acl_commands.h does the work; here is what it needs
+ * to know.
+ *
+ * What changes users runs on the leader, when the log is quiet, as scripts do: so it changes the newest ones.
+ * The log gets the change and the answer. Everything else is answered by the node that was asked, and what it
+ * tells of users is as of when it was asked (a read index).
+ */
+#include "acl.h"
+
+#include "access.h"
+#include "audit.h"
+#include "client.h"
+#include "disk_space.h"
+#include "replica_state.h"
+#include "versions.h"
+
+#include "acl_commands.h"
+#include "command_text.h"
+
+#include <string.h>
+
+static void fill_random(void *context, uint8_t *bytes, size_t size)
+{
+    const struct replica *replica = context;
+    replica->io.fill_random(replica->io.context, bytes, size);
+}
+
+static bool tells_of_users(const struct argument *subcommand)
+{
+    static const char *const NAMES[] = {"dryrun", "getuser", "list", "users"};
+    size_t i = 0;
+    while (i < sizeof NAMES / sizeof NAMES[0] && !command_word_is(subcommand, NAMES[i])) {
+        i++;
+    }
+    return i < sizeof NAMES / sizeof NAMES[0];
+}
+
+void acl_run(struct command_context *context)
+{
+    struct replica_client *client = context->session.handle;
+    struct replica *replica = client->replica;
+    const struct argument *subcommand = &context->arguments[1];
+    const bool is_led = context->command->opcode == COMMAND_OPCODE_LED_ACL;
+    if (!is_led && !context->users.are_all_known && replica->raft != NULL && !client->info.is_administrator &&
+        tells_of_users(subcommand)) {
+        context->users.are_asked_for = true;
+        return;
+    }
+    if (client->access->account == NULL && command_word_is(subcommand, "whoami")) {
+        reply_bulk_text(context->reply, client->info.user);
+        return;
+    }
+    const struct acl_commands commands = {
+        .store = is_led ? context->users.store : &replica->sessions->access->store,
+        .account = client->access->account,
+        .client = &client->info,
+        .growth_refusal = disk_space_refuses_growth(replica),
+        .default_password = access_needs_password(replica) && access_is_open(replica->sessions->access)
+                                ? replica->options.default_password
+                                : NULL,
+        .log = &replica->sessions->access->log,
+        .now_ms = replica->now_ms,
+        .fill_random = fill_random,
+        .context = replica,
+    };
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const struct command_call call = command_call_of(context);
+    const char *refusal = versions_refuse_command(replica, &call, buffer);
+    if (refusal != NULL) {
+        reply_error(context->reply, refusal);
+        return;
+    }
+    acl_commands_run(&commands, context->arguments, context->arguments_count, context->reply,
+                     context->users.change);
+    if (is_led && byte_buffer_size(context->users.change) > 0) {
+        audit_order(replica, &client->info, context->command, context->arguments, context->arguments_count);
+    }
+}

@@ -1,0 +1,30 @@
+/* tickets.h: a blocked client follows its ticket in the table of waiters (server/state/waiters/README.md).
+ *
+ * It gets its reply when the ticket is claimed. Its timeout goes through the log, so that a push is either
+ * before it or after it. Only if the log is slow does it get its nil at once: a late item then goes back.
+ * A worker that polls gets it at once, too (polling.h).
+ */
+#ifndef TICKETS_H
+#define TICKETS_H
+
+#include "blocked.h"
+
+/* Its pop is about to leave. Returns the number of its ticket. */
+uint64_t tickets_draw(struct blocked *blocked, struct ticket_news *news);
+/* Its pop is applied. `reply`: NULL if it has found nothing. */
+void tickets_on_pop(struct blocked *blocked, const struct byte_buffer *reply);
+/* The table may have news of this ticket, which is of any process. */
+void tickets_follow(struct replica *replica, struct ticket name);
+/* Of one that is in line: its timer is due. */
+void tickets_on_due(struct blocked *blocked);
+/* It will take no reply for its ticket, if it has one. */
+void tickets_abandon(struct blocked *blocked);
+/* Of one that is in line: its user has lost the right to it. It still gets what was taken for it up to this
+ * sequence of the table. Otherwise it leaves its lines, and its request begins again. */
+void tickets_revoke(struct blocked *blocked, uint64_t sequence);
+
+bool tickets_is_in_line(const struct blocked *blocked);
+/* Items were taken for it, and the claim is on its way. */
+bool tickets_has_offer(const struct blocked *blocked);
+
+#endif

@@ -1,0 +1,440 @@
+/* client.h: a client's queue of requests. Its replies leave in the same order. See client.c. Features join by
+ * session_features.h. They keep here only what belongs to one request, or what each request has to check. */
+#ifndef REPLICA_CLIENT_H
+#define REPLICA_CLIENT_H
+
+#include "channels.h"
+#include "client_info.h"
+#include "command.h"
+#include "command_call.h"
+#include "command_codec.h"
+#include "mailbox.h"
+#include "node_view.h"
+#include "requester.h"
+#include "session_features.h"
+#include "silence.h"
+#include "transaction.h"
+
+#include <assert.h>
+#include <stdbool.h>
+#include <stdint.h>
+#include <sys/queue.h>
+
+struct replica;
+
+/* A request goes from SLOT_QUEUED to SLOT_DONE: at once, or by one of the other two, from which it may come
+ * back. A read or a script may also go from SLOT_READING to SLOT_PROPOSED. */
+enum slot_state {
+    SLOT_QUEUED,   /* has not begun: waits for a leader, or for an earlier request */
+    SLOT_PROPOSED, /* in a batch, as a write or as a read at that place of the log */
+    SLOT_READING,  /* waits for a read index, for its turn to run, or as a login that is held */
+    SLOT_DONE,     /* `reply` is complete, but those before it are not */
+};
+
+enum { SLOT_ROOM_BYTES = 48 }; /* most reads fit: a command with one key of 32 bytes */
+
+enum { CACHING_YES = 1, CACHING_NO = 2 }; /* bits: what CLIENT CACHING has said of a request */
+
+/* One request, from its arrival until its reply is in the client's output. */
+struct slot {
+    /* In all states: */
+    const struct command *command; /* NULL: it was answered when it arrived, so SLOT_DONE */
+    enum slot_state state;
+    uint32_t bytes;           /* counted in pending_bytes */
+    struct byte_buffer reply; /* empty in the first slot, which writes into the output, unless is_silent */
+    bool is_silent;           /* CLIENT REPLY: its reply is thrown away */
+    bool ran_ahead;           /* a SELECT that is SLOT_DONE before earlier writes: see databases.c */
+    uint8_t database_before, database; /* ... and what it has changed */
+    bool ends_watch;                   /* an EXEC behind WATCH */
+    /* Before SLOT_DONE: */
+    bool selects;        /* an EXEC with SELECT inside */
+    bool replies_alone;  /* an EXEC that stands for one command: see large_writes.c */
+    bool ends_silent;    /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
+    bool only_publishes; /* an EXEC that is a write for the sake of its messages: see logged_way.h */
+    bool has_order;      /* the log is still to tell of it: see audit.h */
+    bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
+    bool was_counted;    /* a script that runs again, because it only read */
+    bool needs_entry;    /* a write that changes something: see trials.c */
+    bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
+    bool is_uploaded;    /* its pieces are in the log: see uploads.h */
+    bool hides_reads;    /* a script whose leader may be too old for script_reads.h */
+    uint8_t caching;     /* CACHING_ bits */
+    uint32_t capitals;   /* in its name, as it was sent: see command_spell() */
+    uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */
+    uint64_t waiting_since_ms; /* when its time began: see patience.c */
+    uint64_t arrived_ns;       /* to measure how long its client waits; 0: it is not measured */
+    /* See writes_in_flight.h: of a write that has begun; of the one that a read waits for. 0: none. */
+    uint32_t write_serial, awaited_serial;
+    /* In SLOT_PROPOSED: */
+    uint32_t reach; /* counted in reach_on_way; 0: it is no long write (long_writes.c) */
+    /* In SLOT_READING: */
+    bool is_long;        /* long_reads.c has it, perhaps without `encoded` */
+    bool is_unconfirmed; /* a script that runs before the leader knows that it still leads */
+    /* waiting_since_ms when it asked for a read index. Before that: when it got `awaited_serial`. */
+    uint64_t read_begun_ms;
+    /* As command_codec.h writes it, in `room` if it fits. Always there in SLOT_QUEUED and SLOT_READING, and
+     * never in SLOT_DONE. In SLOT_PROPOSED only scripts, uploads and blocking commands have it. */
+    uint8_t *encoded;
+    uint8_t room[SLOT_ROOM_BYTES];
+};
+
+/* Of a client that has subscribed, or published to other nodes: see client_mail.c. */
+struct client_mail {
+    struct replica_client *client;
+    struct mailbox box;
+    uint64_t gate; /* the highest one in the box that is closed; 0: none */
+    struct {
+        uint64_t gate;           /* only the client's `output_open` bytes may leave before it; 0: all may */
+        uint64_t asked_gate;     /* an earlier one, ... */
+        size_t asked_bytes;      /* ... which lets so many leave */
+        struct byte_buffer open; /* shows those that may */
+    } replies;
+    LIST_ENTRY(client_mail) of_unconfirmed; /* while it has a closed gate */
+};
+
+/* A client's first request is one that may wait for long. Nothing behind it begins. */
+struct client_wait {
+    enum { WAITS_NOT_YET, WAITS_FOR_ITEMS, WAITS_FOR_DISKS } kind;
+    bool is_asleep;    /* it does not begin, and is in SLOT_QUEUED; never with WAITS_NOT_YET */
+    bool was_sent;     /* it has been in SLOT_PROPOSED, so other nodes may know of it */
+    uint64_t begun_ms; /* when it came, or was woken last */
+    /* It is answered. Calls client_end_wait(). */
+    void (*end)(struct replica *replica, struct replica_client *client);
+};
+
+/* What its connection had at the last node, by its token: see lane_rights.h. */
+struct lane_grants {
+    uint8_t are_on, database, tracks, subscribes;
+};
+
+/* Of a client that came through a gateway (server/replica/session/lanes). It stays when the client is
+ * closed. */
+struct client_lane {
+    struct node_lane *own;       /* what lanes.c keeps of it */
+    struct replica_client *link; /* the gateway's connection; NULL: the client is closed */
+    struct lane_mark mark;       /* of its flight */
+    uint64_t first_slot;         /* of its flight */
+    uint64_t logged_end;         /* requests before this slot must go through the log */
+    uint64_t state_end;          /* the request before this slot is answered with NOTE_STATE; 0: none is */
+    uint64_t ticket;             /* the number of its last blocking pop; 0: none */
+    uint32_t *receivers;       /* of each message of its flight, if that has taken the shortcut; else NULL */
+    bool is_unanswered;        /* it closes, and its blocking command gets no reply */
+    bool may_return_job;       /* it had left when this flight began, so no pause drops the flight */
+    bool puts_back;            /* FLIGHT_PUTS_BACK */
+    bool takes_notes;          /* of GATEWAY_LEVEL 2 */
+    struct lane_grants grants; /* are on while its state is restored */
+    uint32_t waited_ms;        /* by its blocking command, at other nodes */
+};
+
+enum client_kind {
+    CLIENT_LOCAL,    /* has come to this node */
+    CLIENT_REMOTE,   /* stands for a client of another node, whose script runs here */
+    CLIENT_INTERNAL, /* this node's own writes: each has its database; a full disk refuses none */
+};
+
+/* client_check() asserts what the comments say. */
+struct replica_client {
+    struct replica *replica;
+    struct client_info info;
+    enum client_kind kind;
+    struct script_origin origin; /* of CLIENT_REMOTE; else zeros */
+    struct client_lane lane;     /* zeros: it is none */
+    struct gateway_link *link;   /* not NULL: it is a gateway, and sends only frames */
+    void *connection;            /* the runtime's; NULL unless it is an open CLIENT_LOCAL with a socket */
+
+    /* It is open, then perhaps closing, then not open. It is freed when no slot is proposed or reading. */
+    bool open;        /* it is in the list of all clients */
+    bool closing;     /* it takes no more requests: QUIT, or an error */
+    bool cut_off;     /* closing, and nothing more is written: it did not read its replies */
+    bool has_hung_up; /* it has closed, but not all that it sent may have been taken */
+    bool ready;       /* it is in the list of those whose connections have to hear something; so open */
+    bool parked;      /* it is in the list of those whose requests wait to begin */
+    TAILQ_ENTRY(replica_client) of_all, of_ready, of_parked;
+
+    /* Its input, while it is open: */
+    bool throttled;   /* it was told to stop sending */
+    bool holds_input; /* nothing is read until all is answered: AUTH and SUBSCRIBE change what may follow */
+    struct byte_buffer *lent; /* holds the request that arrives now, and may be taken; or NULL */
+    struct silence silence;
+    struct transaction transaction;
+    size_t gathered_counted; /* the size of the transaction's commands, as counted in gathered_bytes */
+    bool is_silent;          /* of the request that arrives now: its reply is thrown away, ... */
+    uint32_t capitals;       /* ... and these are in its name: see command_spell() */
+    uint8_t caching;         /* ... and these are its CACHING_ bits */
+
+    /* Its requests. Those from first_slot to before end_slot are unanswered, and the first is not SLOT_DONE
+     * while the client is open. None before next_slot is SLOT_QUEUED: if one comes back, next_slot goes back
+     * to it. Slot n is slots[n & (slots_capacity - 1)]. */
+    struct slot *slots;
+    uint32_t slots_capacity;
+    uint64_t first_slot, next_slot, end_slot;
+    uint64_t pending_bytes;  /* the sum of their `bytes` */
+    uint32_t reading_count;  /* of them in SLOT_READING */
+    uint32_t proposed_count; /* ... and in SLOT_PROPOSED */
+    /* While proposed_count > 0: the term in which they were proposed. If another term has begun, later writes
+     * wait until these are decided, so that a pipeline keeps its order when the leader changes. */
+    uint64_t proposed_term;
+    uint64_t select_end;     /* requests from here on wait for those before: SELECT is in one of them */
+    uint64_t ahead_end;      /* the number behind its last slot with `ran_ahead` */
+    uint64_t writes_end;     /* the number behind its last write that has begun */
+    uint32_t shown_capitals; /* in the name of the request that runs */
+    struct {
+        uint64_t number;
+        uint8_t caching;
+    } running; /* see tracking_begin_run() */
+
+    /* While it has requests, and is open: */
+    bool awaits_room;          /* the next one waited for room when dispatch.c looked last */
+    bool is_paused;            /* the next one waits for the end of a pause: see pause.c */
+    struct client_wait *wait;  /* of the first one; NULL: it has none */
+    uint64_t patient_until_ms; /* with `wait`, or CLIENT_INTERNAL: so long it waits for the cluster */
+    uint64_t backup_index;     /* RAFT BACKUP waits until the map on disk has this entry; 0: none does */
+
+    /* Its output, which is empty unless client_takes_replies(): */
+    struct byte_buffer output;
+    size_t output_counted;    /* its size, as counted in output_bytes */
+    uint64_t output_moved_ms; /* when the client last took some of it, or when it became empty */
+    size_t output_open;       /* its first bytes, which the runtime may be sending */
+    struct client_mail *mail; /* NULL: it has never needed any, or is not open */
+    uint32_t long_count;      /* slots with `is_long`; nothing may come in the middle of their replies */
+    struct byte_buffer held;  /* ... so messages wait here */
+    uint64_t sent_bytes;      /* that its socket has taken so far */
+    size_t doubted_bytes;     /* with `is_deaf`: it may have taken so many more */
+    bool awaits_exec;   /* a few replies wait for that of a slot with `ends_silent`, and leave with it */
+    bool is_deaf;       /* nothing reaches it any more */
+    bool tells_of_sent; /* a feature waits for `sent_bytes` */
+
+#define CLIENT_STATE(name) struct client_##name *name;
+    SESSION_FEATURES(CLIENT_STATE)
+};
+
+TAILQ_HEAD(client_list, replica_client);
+
+/* All clients of this node. */
+struct sessions {
+    struct client_list clients, ready, parked; /* the first is by id */
+    uint64_t clients_count;
+    struct replica_client *parked_next_one; /* whose turn it is when there is room; NULL: the first one's */
+    uint64_t parked_next_ms;                /* when the time of the first parked command is over */
+    bool anybody_throttled;
+    bool has_leavers; /* a blocked client may have left: writes wait for the next tick, which reports that */
+    uint64_t gathered_bytes;    /* commands between MULTI and EXEC */
+    uint64_t reach_on_way;      /* of the slots that are proposed */
+    uint64_t output_bytes;      /* replies that are not sent yet */
+    struct byte_buffer nothing; /* always empty */
+    struct {
+        uint64_t memory_bytes;                /* of parcels and mailboxes */
+        LIST_HEAD(, client_mail) unconfirmed; /* those with a closed gate */
+        uint64_t dropped_total;               /* subscribers that were cut off */
+    } mail;
+    struct {
+        uint64_t known_ms;  /* this node has all that was acknowledged before; 0: not known */
+        bool wants_to_know; /* it asks for a read index with the end of the turn, though nobody reads */
+        bool is_awaited;    /* waiting requests are looked at when the next one is applied */
+    } freshness;
+    struct argument_list arguments; /* of the request that is looked at */
+    struct node_view view;          /* for the local command that is run */
+
+    /* From request/sessions.c: the table, which ends with NULL, and what lower folders call. */
+    const struct feature *const *features;
+    void (*fill_local_command)(struct replica_client *client, struct command_context *context);
+    void (*lane_ready)(struct node_lane *lane);
+    void (*end_lane_request)(struct node_lane *lane);
+    bool (*take_request)(struct replica *replica, struct replica_client *client,
+                         const struct argument *arguments, uint32_t count, struct byte_buffer *lent);
+    bool (*would_begin)(struct replica_client *client, const struct command_call *call);
+    void (*end_write)(struct replica *replica, struct slot *slot);
+    void (*refuse_request)(struct replica *replica, struct replica_client *client, const char *text);
+    void (*end_with_error)(struct replica *replica, struct replica_client *client, const char *text);
+#define NODE_STATE(name) struct name *name;
+    SESSION_FEATURES(NODE_STATE)
+};
+
+#define DECLARE_FEATURE(name) extern const struct feature name##_feature;
+SESSION_FEATURES(DECLARE_FEATURE)
+
+/* The open ones. None may be closed meanwhile. */
+#define FOR_EACH_CLIENT(client, replica)                                                                     \
+    for (struct replica_client *client = TAILQ_FIRST(&(replica)->sessions->clients); client != NULL;         \
+         client = TAILQ_NEXT(client, of_all))
+
+static inline struct slot *client_slot(const struct replica_client *client, uint64_t number)
+{
+    assert(number >= client->first_slot && number < client->end_slot);
+    return &client->slots[number & (client->slots_capacity - 1)];
+}
+
+/* False: the connection is gone, or the client was cut off. */
+static inline bool client_takes_replies(const struct replica_client *client)
+{
+    return client->open && !client->cut_off;
+}
+
+static inline bool client_is_lane(const struct replica_client *client)
+{
+    return client->lane.mark.gateway != 0;
+}
+
+/* By a socket, or by a lane. */
+static inline bool client_is_connected(const struct replica_client *client)
+{
+    return client->connection != NULL || (client->open && client_is_lane(client));
+}
+
+/* A write stands behind it, so it could not be repeated after a failover. */
+static inline bool client_must_log(const struct replica_client *client, uint64_t number)
+{
+    return number < client->lane.logged_end;
+}
+
+/* The messages of its flight have left. So none of its requests may be refused any more. */
+static inline bool client_took_shortcut(const struct replica_client *client)
+{
+    return client->lane.receivers != NULL;
+}
+
+/* A gateway has its own timeout. */
+static inline uint64_t client_patient_until_ms(const struct replica_client *client)
+{
+    return client->lane.link != NULL ? UINT64_MAX : client->patient_until_ms;
+}
+
+/* Its first request has found nothing to pop, or waits for disks. */
+static inline bool client_is_blocked(const struct replica_client *client)
+{
+    return client->wait != NULL && client->wait->kind != WAITS_NOT_YET;
+}
+
+/* ---- client_check.c ---- */
+
+/* Asserts what this file says of an open client between two turns. It looks at each slot, so it is for tests
+ * and the simulator. */
+void client_check(const struct replica_client *client);
+
+/* ---- client_output.c ---- */
+
+/* Its output has grown or shrunk. */
+void client_count_output(struct replica *replica, struct replica_client *client);
+/* Drops the unsent replies, writes nothing more, and closes the connection. After a gap, the client would
+ * take a reply for that to another command. */
+void client_cut_off(struct replica *replica, struct replica_client *client);
+/* This node cannot serve the client, but another one may. If it has a gateway, that loses its connection. */
+void client_send_gateway_away(struct replica *replica, const struct replica_client *client);
+/* With `plain-outage close`, cuts off a plain client that is about to get -CLUSTERDOWN or -UNKNOWN. Some
+ * programs end at an error that one Redis server never gives, and go on after a connection that breaks. */
+void client_maybe_spare_error(struct replica *replica, struct replica_client *client, const char *error);
+/* It has taken its replies, and others leave room. Then its next one need not be limited, however large. */
+bool client_may_get_any_reply(const struct replica *replica, const struct replica_client *client);
+/* Cuts off a client that asks for more than it reads. */
+void client_limit_output(struct replica *replica, struct replica_client *client);
+/* True: no reply may be added now, because this client, or all together, have too many unsent ones. Commands
+ * that do not read values have short replies, and may go on for longer. So clients that do not take their
+ * replies hold up no writes. */
+bool client_output_is_full(const struct replica *replica, const struct replica_client *client, bool reads);
+/* For what comes unasked. True: it has to wait for the end of a long reply, and was copied. */
+bool client_maybe_hold(struct replica *replica, struct replica_client *client, const uint8_t *bytes,
+                       size_t size);
+/* Cuts off a subscriber that has left too much in its mailbox. True: it did. */
+bool client_limit_mail(struct replica *replica, struct replica_client *client);
+/* If all mailboxes together take too much memory, cuts off those who are furthest behind. */
+void clients_shed_mail(struct replica *replica);
+
+/* ---- client_mail.c ---- */
+
+/* Makes client->mail if there is none. */
+struct client_mail *client_open_mail(struct replica *replica, struct replica_client *client);
+/* For one that has it: the parcel follows all replies that are written. No command may be half way through
+ * one. */
+void client_post(struct replica *replica, struct replica_client *client, struct parcel *parcel);
+/* Its replies, from the one that is being written on, wait until relay.confirmed has come to `gate`. */
+void client_hold_replies(struct replica *replica, struct replica_client *client, uint64_t gate);
+/* After relay.confirmed has risen. */
+void clients_open_gates(struct replica *replica);
+/* What may be sent next; and so many bytes of that were sent. */
+struct byte_buffer *client_next_output(struct replica_client *client);
+void client_take_output(struct replica *replica, struct replica_client *client, size_t bytes);
+void client_close_mail(struct replica_client *client);
+
+static inline bool client_has_closed_gate(const struct replica_client *client)
+{
+    return client->mail != NULL && (client->mail->gate != 0 || client->mail->replies.gate != 0);
+}
+
+static inline uint64_t client_mail_bytes(const struct replica_client *client)
+{
+    return client->mail == NULL ? 0 : client->mail->box.bytes;
+}
+
+/* ---- client_lane.c ---- */
+
+/* What its request carries into the log. Zeros if it has no gateway, or is a read that only takes a place
+ * there. */
+struct lane_mark client_mark(const struct replica_client *client, uint64_t number);
+/* For a lane: its first request is answered; it waits, and is now this command. */
+void client_note_answered(struct replica_client *client);
+void client_note_rewritten(struct replica_client *client, const struct command_call *call);
+
+/* ---- client_lists.c ---- */
+
+void client_mark_ready(struct replica *replica, struct replica_client *client);
+/* How long a command waits for a leader. */
+uint64_t client_leader_wait_ms(const struct replica *replica, const struct replica_client *client);
+void client_mark_parked(struct replica *replica, struct replica_client *client);
+/* Moves all that are parked to an empty list, in the order in which they should begin. */
+void clients_take_parked(struct replica *replica, struct client_list *to);
+void clients_announce_ready(struct replica *replica);
+/* Its requests have waited for its own sake: their time begins anew. */
+void client_give_new_time(const struct replica *replica, struct replica_client *client);
+void client_end_wait(const struct replica *replica, struct replica_client *client);
+/* Its connection is gone. */
+void client_leave_lists(struct replica *replica, struct replica_client *client);
+
+/* ---- client.c ---- */
+
+/* What CLIENT LIST shows, as it is now. */
+struct client_info *client_describe(struct replica_client *client);
+/* Adds a slot in SLOT_QUEUED at the end, which counts for `bytes` in the limits. */
+struct slot *client_push_slot(struct replica *replica, struct replica_client *client,
+                              const struct command *command, size_t bytes);
+/* Changes what it counts for. */
+void client_count_slot(struct replica *replica, struct replica_client *client, struct slot *slot,
+                       size_t bytes);
+/* Its transaction has grown or shrunk. */
+void client_count_gathered(struct replica *replica, struct replica_client *client);
+/* Where the reply of this slot is written: into the output if it is the first unanswered request, else into
+ * its own buffer. A reply that nobody wants is thrown away there. */
+struct byte_buffer *client_reply_target(struct replica_client *client, uint64_t number);
+/* The request runs now. Returns the capitals of its name. */
+uint32_t client_begin_run(struct replica_client *client, uint64_t number);
+/* The reply of this slot is complete. Frees what the slot held, and moves the replies behind it into the
+ * output. */
+void client_finish_slot(struct replica *replica, struct replica_client *client, uint64_t number);
+void client_answer_error(struct replica *replica, struct replica_client *client, uint64_t number,
+                         const char *text);
+/* Drops the requests after this one. None of them has begun. */
+void client_drop_behind(struct replica *replica, struct replica_client *client, uint64_t number);
+/* Room for the encoded command of a slot that has none yet. */
+uint8_t *client_keep_encoded(struct slot *slot, size_t size);
+uint8_t *client_replace_encoded(struct slot *slot, size_t size); /* the same for one that may have some */
+/* The same for a request that `input` holds in RESP. It is encoded in that memory, which the slot takes. */
+void client_take_input(struct slot *slot, struct byte_buffer *input, const struct command_call *call);
+uint8_t *client_copy_encoded(const struct slot *slot);
+/* The request has not begun any more. `encoded` is copied; NULL: the slot still has its own. */
+void client_requeue_slot(struct replica *replica, struct replica_client *client, uint64_t number,
+                         const uint8_t *encoded);
+/* Frees a client if its connection is gone and nothing refers to it any more. */
+void client_maybe_free(struct replica *replica, struct replica_client *client);
+void clients_release_throttled(struct replica *replica);
+/* True: commands that were proposed in another term are undecided, and later ones must wait (see
+ * dispatch.c). */
+bool client_is_fenced(const struct replica *replica, const struct replica_client *client);
+/* The slot's command is in a batch now, which holds its bytes. */
+void client_note_proposed(struct replica *replica, struct replica_client *client, uint64_t number);
+/* The slot is SLOT_READING, and its reply comes in parts. The second call follows client_finish_slot(). */
+void client_begin_long_reply(struct replica *replica, struct replica_client *client, uint64_t number);
+void client_end_long_reply(struct replica *replica, struct replica_client *client);
+/* The arguments of a request that this node encoded, name first. They are valid until the next call. */
+const struct argument_list *client_decode(struct replica *replica, const struct command *command,
+                                          const uint8_t *encoded);
+
+#endif

@@ -1,0 +1,29 @@
+/* log_replay.h: applies entries to a map without a log, a cluster or clients: for a restore from an archive.
+ *
+ * It runs the same code as a node, so the result is the same. All calls block. See
+ * server/replica/turn/log_replay.c.
+ */
+#ifndef LOG_REPLAY_H
+#define LOG_REPLAY_H
+
+#include "archive_log.h"
+#include "map.h"
+
+struct log_replay;
+
+/* Takes the map over, also if it fails. The map must not check its pages (PAGE_CHECKS_NEVER). */
+enum storage_status log_replay_create(struct map *map, struct log_replay **replay,
+                                      struct storage_error *error) STORAGE_MUST_CHECK;
+void log_replay_destroy(struct log_replay *replay); /* NULL is allowed */
+
+/* Shows it entries before they are applied: a later one may say that a command is to be skipped. */
+void log_replay_read_ahead(struct log_replay *replay, const struct archive_entry *entry);
+/* The entry follows the map's last one. STORAGE_INCOMPATIBLE: it needs a newer kvd. STORAGE_CORRUPT: it
+ * makes no sense, or the digest after it is not the cluster's. After an error only destroying is allowed. */
+enum storage_status log_replay_apply(struct log_replay *replay, const struct archive_entry *entry,
+                                     struct storage_error *error) STORAGE_MUST_CHECK;
+/* Makes all that was applied durable. */
+enum storage_status log_replay_save(struct log_replay *replay,
+                                    struct storage_error *error) STORAGE_MUST_CHECK;
+
+#endif

@@ -1,0 +1,164 @@
+/* replica_state.h: what all parts of a replica share. Each part has a header and a state of its own, and only
+ * those who include the header can look into that state. server/replica/turn/creation.c makes them all.
+ */
+#ifndef REPLICA_STATE_H
+#define REPLICA_STATE_H
+
+#include "log_identity.h"
+#include "raft.h"
+#include "replica_world.h"
+#include "storage_error.h"
+#include "storage_status.h"
+
+#include <assert.h>
+#include <stdbool.h>
+#include <stdint.h>
+
+/* Sent only for commands that were certainly not appended. The text is that of Redis. */
+#define REPLICA_CLUSTERDOWN_ERROR "CLUSTERDOWN The cluster is down"
+
+#define REPLICA_UNKNOWN_ERROR                                                                                \
+    "UNKNOWN the write may or may not have happened: its outcome was not known in time; do not retry it "    \
+    "blindly"
+
+enum { DISK_STALL_ELECTION_TIMEOUTS = 5 }; /* a leader whose disk does not answer for so long hands over */
+
+/* What has changed when requests that wait are looked at again. */
+enum wake_reason {
+    WAKE_STARTED,    /* Raft runs now */
+    WAKE_STOPPING,   /* this node stops, or is no member any more: they are sent away */
+    WAKE_LEADER,     /* who leads, or whether it is heard of */
+    WAKE_MEMBERS,    /* who the others are, and where */
+    WAKE_READ_INDEX, /* the leader was asked what is committed, and all of that is applied */
+    WAKE_LOG_ROOM,   /* the next entry can take more, or the leader can */
+    WAKE_DISK_ROOM,  /* which nodes have room for data that grows */
+    WAKE_REPLY_ROOM, /* clients have taken replies */
+    WAKE_MAP,        /* a checkpoint is written, or a snapshot loaded */
+    WAKE_USERS,      /* who may do what */
+    WAKE_PAUSE,      /* CLIENT PAUSE is over */
+    WAKE_CHANNELS,   /* there is room for messages, or a subscription is confirmed */
+    WAKE_ORDER,      /* it was not their turn, and may be now */
+};
+
+struct replica {
+    struct replica_options options;
+    struct replica_io io;
+    struct log_identity identity; /* as durable */
+    uint64_t process_id;          /* random, new with each start; not 0 */
+    uint64_t now_ms, wall_clock_ms, started_ms;
+    struct raft *raft;                /* NULL until the cluster is formed */
+    struct map *map;                  /* NULL until the cluster is formed */
+    uint32_t jobs_out;                /* disk jobs that are running */
+    uint32_t map_jobs_out;            /* those of them that have the map */
+    const struct disk_job *map_write; /* the job that writes the map's file; NULL: none */
+    uint64_t shown_digest;            /* the digest of the map after the last whole entry */
+
+    struct {
+        enum raft_role role;
+        raft_node_id leader, transferee;
+        uint64_t term;
+    } seen;                         /* the state of the Raft core when it was last looked at */
+    raft_node_id last_leader_known; /* 0 until the first one */
+    uint64_t leaderless_since_ms;   /* 0: a leader is known */
+    bool scripts_wait;              /* for the log to be quiet: no entry leaves */
+    bool has_monitors;              /* somebody wants to see all commands: see monitors.h */
+    bool has_ready_readers;         /* blocked XREADs run before the next command is applied */
+    bool has_blocked_clients;       /* one of any node has waited for items: see turns.h */
+    uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
+    uint32_t wakes;                 /* see replica_wake() */
+    uint64_t least_request_bytes;   /* see least_memory.h; 0: this node's own */
+    uint64_t pending_bytes;         /* requests of all clients that are not answered */
+
+    bool is_within_entry;       /* only a part of an entry is applied: the map is between two states */
+    bool awaits_checkpoint;     /* the next command needs the memory that it frees */
+    bool is_within_command;     /* ... and only a part of a command: nobody may read the map */
+    bool wakes_between_entries; /* requests are looked at again when the entry is applied */
+    bool is_compacting;         /* no snapshot may replace the map: see compaction.c */
+    bool is_low_on_space;       /* see disk_space.c */
+    bool is_damaged;            /* its disk: see scrub.c, lost_files.c */
+    bool log_is_full;           /* the last write of the log found no room */
+    bool is_alone;              /* this node is the only member */
+    bool wants_commit_hint;     /* the commit index is written to disk at the end of this turn */
+
+    bool stopping;          /* io.stop was called: no message or answer leaves any more */
+    bool shutting_down;     /* an orderly end has begun: see shutdown.c */
+    uint64_t input_ends_ms; /* nothing is read from clients after this; UINT64_MAX: not known yet */
+
+    const struct requester_functions *requesters;
+    struct application *application;
+    struct backups *backups;
+    struct batches *batches;
+    struct caches *caches;
+    struct channels *channels;
+    struct checkpointing *checkpointing;
+    struct clocks *clocks;
+    struct compaction *compaction;
+    struct formation *formation;
+    struct gateway_table *gateways;
+    struct history *history;
+    struct forwarding *forwarding;
+    struct join *join;
+    struct large_values *large_values;
+    struct leader_story *leader_story;
+    struct lost_files *lost_files;
+    struct map_readers *map_readers;
+    struct member_story *member_story;
+    struct membership *membership;
+    struct notifications *notifications;
+    struct page_reads *page_reads;
+    struct peers *peers;
+    struct persistence *persist;
+    struct priorities *priorities;
+    struct promises *promises;
+    struct replica_scrub *scrub;
+    struct disk_space *disk_space;
+    struct shutdown *shutdown;
+    struct reports *reports;
+    struct returning_clients *returning_clients;
+    struct senders *senders;
+    struct sessions *sessions;
+    struct skips *skips;
+    struct snapshots *snapshots;
+    struct statistics *statistics;
+    struct node_view_story *story;
+    struct vitals *vitals;
+    struct waiters *waiters;
+};
+
+/* Requests that wait are looked at again: see sessions_dispatch(). Until then, `wakes` has a bit for each
+ * reason. */
+static inline void replica_wake(struct replica *replica, enum wake_reason reason)
+{
+    replica->wakes |= 1u << reason;
+}
+
+static inline uint64_t replica_request_bytes_max(const struct replica *replica)
+{
+    return replica->options.request_bytes_max != 0 ? replica->options.request_bytes_max : 256 << 20;
+}
+
+/* The same for what all members have to carry out. */
+static inline uint64_t replica_write_bytes_max(const struct replica *replica)
+{
+    const uint64_t own = replica_request_bytes_max(replica), least = replica->least_request_bytes;
+    return least != 0 && least < own ? least : own;
+}
+
+/* Gives a job to the disk. */
+void replica_submit(struct replica *replica, struct disk_job *job);
+void replica_stop(struct replica *replica, enum replica_exit code, const char *reason);
+/* The same, with the exit code for an error of log or map. */
+void replica_stop_for_storage(struct replica *replica, enum storage_status status, const char *reason);
+/* Hands leadership over if another node can take it. Otherwise this node leads on. */
+void replica_hand_over(struct replica *replica, const char *reason);
+void replica_log(struct replica *replica, enum replica_log_level level, const char *event, const char *format,
+                 ...) __attribute__((format(printf, 4, 5)));
+/* Another node leads, and was heard of recently. */
+bool replica_has_fresh_leader(const struct replica *replica);
+bool replica_transfer_leadership(struct replica *replica, uint64_t target);
+/* This node is the leader, and does not hand over. It may be stopping. */
+bool replica_can_propose(const struct replica *replica);
+/* This node leads and takes commands. */
+bool replica_leads(const struct replica *replica);
+
+#endif

@@ -1,0 +1,222 @@
+/* replica_world.h: what a replica is given: its settings, and the functions that reach the outside. */
+#ifndef REPLICA_WORLD_H
+#define REPLICA_WORLD_H
+
+#include "bus_message.h"
+#include "disk_job.h"
+#include "encoding_settings.h"
+#include "log_store.h"
+#include "map.h"
+#include "members.h"
+#include "node_view.h"
+
+#include <stdbool.h>
+#include <stdint.h>
+
+struct argument;
+struct data_directory;
+struct replica_client;
+
+enum replica_log_level { REPLICA_LOG_DEBUG, REPLICA_LOG_INFO, REPLICA_LOG_WARNING, REPLICA_LOG_ERROR };
+
+/* Why a node stops by itself. The process exits with this number. */
+enum replica_exit {
+    REPLICA_EXIT_OK = 0,
+    REPLICA_EXIT_USAGE = 2,   /* bad flags or configuration */
+    REPLICA_EXIT_START = 3,   /* cannot start: a port in use, a directory that is not ours ... */
+    REPLICA_EXIT_REFUSED = 4, /* the cluster refuses this node: wrong or empty disk, another cluster */
+    REPLICA_EXIT_DISK = 5,    /* a write failed: start again, or replace the node if it fails again */
+    REPLICA_EXIT_CORRUPT = 6, /* what is on disk is damaged: starting again does not help */
+    /* The process goes on, and starts the node again. These two come from nodes whose id is not fixed yet. */
+    REPLICA_AGAIN = 100,        /* with the settings, and with what is on the disk by then */
+    REPLICA_AGAIN_ASKING = 101, /* with REPLICA_ID_WANTED */
+};
+
+static inline bool replica_lives_again(enum replica_exit code)
+{
+    return code >= REPLICA_AGAIN;
+}
+
+/* Who says which id a node has (server/replica/members/join.c). */
+enum replica_id_source {
+    REPLICA_ID_FIXED = 0, /* its operator, or its disk */
+    REPLICA_ID_PROPOSED,  /* the configured members; it counts if they form a cluster */
+    REPLICA_ID_WANTED,    /* the cluster that it asks; until then `node_id` is a stand-in */
+};
+
+/* The exit code for an error of log or map at the start. */
+enum replica_exit replica_exit_at_start(enum storage_status status);
+
+/* A snapshot to be streamed to a follower. */
+struct snapshot_order {
+    uint64_t peer;
+    struct replica_member address;  /* with its disk id */
+    struct map *map;                /* open until replica_on_snapshot_sent() */
+    struct bus_hello hello;         /* the hello to send */
+    uint32_t first_membership_size; /* for SNAPSHOT_BEGIN; 0: none is known */
+    uint8_t first_membership[RAFT_MEMBERSHIP_BYTES_MAX];
+};
+
+/* A backup to be streamed to a client. */
+struct backup_order {
+    uint64_t id;
+    struct map *map; /* open until replica_on_backup_ended() */
+    /* For the head of the backup. */
+    uint64_t cluster_id[2];
+    uint64_t node_id;
+    uint64_t wall_clock_ms;
+};
+
+/* The functions that reach the outside. Each gets `context`. */
+struct replica_io {
+    void *context;
+    /* Sends a message to a peer, or drops it if there is no connection. The message stays the caller's:
+     * encode or copy it now. Raft messages to one peer must arrive in order, but some may be lost. */
+    void (*send)(void *context, uint64_t peer, const struct bus_message *message);
+    /* Bytes of messages to this peer that the network has not taken yet. */
+    size_t (*queued_bytes)(void *context, uint64_t peer);
+    /* The messages sent so far should leave now, because the turn will take longer. May be NULL. */
+    void (*send_now)(void *context);
+    /* Takes a job, and gives it back with replica_on_disk_job_done(). */
+    void (*submit)(void *context, struct disk_job *job);
+    /* The client has output to send, or another state (wants input, closing). At most once in a turn for each
+     * client. */
+    void (*client_ready)(void *context, struct replica_client *client, void *connection);
+    /* Stop the process with this code after this turn. */
+    void (*stop)(void *context, enum replica_exit code, const char *reason);
+    /* Logs one event. `event` is a word; `fields` is "key=value key=value", or "". */
+    void (*log)(void *context, enum replica_log_level level, const char *event, const char *fields);
+    /* Fills in the numbers of *view that only the runtime knows (clients_*, memory_*, *_bytes_total,
+     * ports). */
+    void (*fill_view)(void *context, struct node_view *view);
+    /* Nanoseconds since some moment, to measure commands. Nothing else depends on it. May be NULL: all times
+     * are 0. */
+    uint64_t (*clock_ns)(void *context);
+    /* The same, but it only goes on while this thread runs. May be NULL: as clock_ns. */
+    uint64_t (*processor_ns)(void *context);
+    /* Unix time in microseconds, at this moment and not at the beginning of the turn. Only clients are told.
+     */
+    uint64_t (*wall_clock_us)(void *context);
+    /* Streams the map to a follower. Calls replica_on_snapshot_opened() when the stream begins, and always
+     * replica_on_snapshot_sent() in the end. May be NULL: this node sends no snapshots. */
+    void (*send_snapshot)(void *context, const struct snapshot_order *order);
+    /* Takes over a client's connection when its output is sent, streams a backup on it, and always calls
+     * replica_on_backup_ended() in the end. The client is closing: read no more from it. May be NULL: this
+     * node makes no backups. */
+    void (*start_backup)(void *context, void *connection, const struct backup_order *order);
+    /* Fills in bytes that nobody can guess, for ACL GENPASS. */
+    void (*fill_random)(void *context, uint8_t *bytes, size_t size);
+    /* Gives memory that is free back to the system, for MEMORY PURGE. May be NULL. */
+    void (*release_memory)(void *context);
+    /* Puts a name and a value in force that a client has set for all nodes. May be NULL. */
+    void (*take_setting)(void *context, const struct argument *pair);
+    /* Remove all maps but the live one from the disk. May be NULL. */
+    void (*map_replaced)(void *context);
+};
+
+/* The command of the log that is being applied. An index of 0: none is. */
+struct running_command {
+    uint64_t index;
+    uint32_t number; /* within the entry */
+    uint16_t opcode;
+};
+
+/* A row of config_table.c may name any uint64_t here. Of a choice, it gets the number: 0 or 1. */
+struct replica_options {
+    uint64_t node_id;
+    enum replica_id_source id_source;
+    bool may_form; /* with REPLICA_ID_WANTED: it is one of the members that form a cluster if there is none */
+    /* Copied: ids and addresses of the configured initial members, this node included. They count until the
+     * cluster is formed; their addresses count until the log has some. A node that joins has only itself
+     * here. */
+    const struct replica_member *members;
+    uint32_t members_count;
+    /* Copied: addresses of members. A node with an empty directory asks them to be added to their cluster. */
+    const struct replica_member *joins;
+    uint32_t joins_count;
+    const struct bus_listener_address
+        *listeners; /* copied; the names and announced addresses of the own client listeners */
+    uint32_t listeners_count;
+    struct bus_plain_listeners plain; /* as they are announced; their numbers follow those of `listeners` */
+    struct bus_http_address http;     /* as it is announced */
+    const char *sentinel_master_name; /* stays the caller's; needed only with plain listeners */
+    bool sentinel_is_open;            /* Sentinel's questions need no login */
+
+    /* Random numbers from outside. */
+    uint64_t seed;
+    uint64_t new_cluster_id[2]; /* used if this node proposes the cluster */
+
+    struct log_store *log;        /* log and map stay the caller's */
+    struct log_identity identity; /* as on disk; disk_id is not 0 */
+    /* Called when the cluster is formed, because the map's hash seed comes from the cluster's id. Errors: see
+     * map_open(). */
+    enum storage_status (*open_map)(void *context, uint64_t hash_seed, struct map **map,
+                                    struct storage_error *error);
+    const struct data_directory *directory; /* stays the caller's; NULL: nobody looks after its lock */
+    const char *data_directory;             /* for INFO */
+    const char *config_file;
+
+    const struct encoding_settings *encodings; /* stays the caller's; NULL: the defaults */
+    const char *queues;                        /* stays the caller's; queue_names.h */
+    const char *skipped_commands;              /* stays the caller's; skip_rule.h. NULL: none */
+    struct running_command
+        *running; /* the replica keeps it up to date, for a crash to be told. May be NULL */
+
+    uint32_t election_timeout_ms;
+    uint32_t heartbeat_interval_ms;
+    uint32_t unreachable_delay_ms;
+    uint64_t leader_priority, leader_priority_delay_ms; /* see priorities.c */
+    uint64_t parking_ms;            /* how long a command waits for a leader before -CLUSTERDOWN */
+    uint64_t command_timeout_ms;    /* how long a command waits in all, before -UNKNOWN */
+    uint64_t script_timeout_ms;     /* how long a script may run, or an EXEC with some */
+    uint64_t tracked_keys_max;      /* for CLIENT TRACKING. 0: any number */
+    uint64_t busy_reply_ms;         /* a script that runs longer makes others get -BUSY. 0: never */
+    uint64_t entries_in_flight_max; /* proposed by this leader and not committed yet */
+    /* After an entry was answered, the next one waits for the commands of those clients until so many turns
+     * in a row have brought none (returning_clients.c). 0: it does not wait, and small entries leave at
+     * once. */
+    uint32_t gather_idle_turns;
+    /* An entry takes no further commands when it has this many bytes. */
+    uint64_t entry_bytes_max;
+    uint64_t checkpoint_log_bytes; /* a checkpoint starts after this many bytes of applied log */
+    uint64_t checkpoint_idle_ms;   /* ... or after so long without writes */
+    uint64_t log_tail_bytes;       /* kept in the log for slow followers, though the map on disk has it */
+    uint64_t data_bytes_max;       /* maxmemory; 0: no limit */
+    uint64_t eviction_policy;      /* maxmemory-policy: enum eviction_policy */
+    /* Requests and replies of one client in flight, before nothing more is read from it. */
+    uint64_t client_pending_bytes_max;
+    uint64_t pending_bytes_max; /* ... of all clients */
+    /* Memory that one request may take: for its reply, or for what it changes. 0: kvd's own. */
+    uint64_t request_bytes_max;
+    uint64_t pop_room_bytes;   /* for tests: see pop_room.h. 0: kvd's own */
+    uint64_t pinned_bytes_max; /* by which the data file may grow during a read; 0: no limit */
+    /* Clients that sent READONLY get answers from the local map as it is, without a read index. */
+    uint64_t follower_reads_stale;
+    uint64_t outage_closes;    /* plain clients get no -CLUSTERDOWN and no -UNKNOWN: their connection ends */
+    uint64_t protected_mode;   /* for the clients of gateways. The runtime denies the others */
+    uint64_t puts_doubts_back; /* pops-in-doubt: see server/state/waiters/README.md */
+    /* The SHA-256 of the password that this node wants of the default user, as hexadecimal digits; "": none.
+     */
+    char default_password[65];
+    uint64_t acl_log_entries_max; /* kept for ACL LOG */
+    uint64_t slow_command_us;     /* SLOWLOG keeps commands that take so long; UINT64_MAX: none */
+    uint64_t slow_commands_max;   /* ... the last ones of them */
+    uint64_t latency_event_us;    /* LATENCY tells of commands that take so long; 0: of none */
+    uint64_t idle_timeout_ms;     /* clients that do nothing for longer are closed; 0: never */
+    /* Limits of the Raft core (struct raft_config). 0: kvd's own. */
+    uint32_t append_bytes_max, inflight_messages_max, inflight_bytes_max;
+    uint64_t cache_bytes_max, unstable_bytes_max;
+    /* Work of applying in one turn (map_work_bytes()). 0: kvd's own. */
+    uint64_t apply_work_per_turn;
+    /* So many bytes a second of log and map on disk are read again and checked (0: none), with this pause
+     * between two passes. */
+    uint64_t scrub_rate;
+    uint64_t scrub_pause_ms;
+    /* The newest rules that this node claims to know (rules.c). 0: those that kvd knows. */
+    uint32_t rules_version_max;
+    /* Members compare the digests of their maps after each so many entries; all must have the same number. 0:
+     * kvd's own. */
+    uint64_t digest_interval;
+};
+
+#endif
