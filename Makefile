@@ -266,9 +266,9 @@ $(B)/kvd-newer: $(B)/objects/server/main.o $(PRETENDING:%=$(B)/objects/newer/%.o
 	$(call say,LD,$@)
 	$(Q)$(link) $(SERVER_LINK)
 
-# A server with a bug, for tests of the way out of it (tests/cluster/planted_crash.c).
-$(B)/objects/tests/cluster/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/state/commands))
-$(B)/kvd-crashing: $(B)/objects/server/main.o $(B)/objects/tests/cluster/planted_crash.o $(SERVER_LIBRARIES)
+# A server with a bug, for tests of the way out of it (tests/cluster/harness/planted_crash.c).
+$(B)/objects/tests/cluster/harness/planted_crash.o: INCLUDES = $(addprefix -iquote ,$(SEES_server/state/commands))
+$(B)/kvd-crashing: $(B)/objects/server/main.o $(B)/objects/tests/cluster/harness/planted_crash.o $(SERVER_LIBRARIES)
 	$(call say,LD,$@)
 	$(Q)$(link) -Wl,--wrap=command_run $(SERVER_LINK)
 
@@ -392,16 +392,8 @@ sim:
 	@$(MAKE) --no-print-directory -j2 $(B)/kvsim
 
 MINUTES ?= 30
-NEWER_REDIS ?= $(B)/redis/redis-server
 soak: sim
 	@$(B)/kvsim $(SOAK) --seeds $$(date +%s)000:100000000 --seconds $$(($(MINUTES) * 60)) --run-seconds 600 --keep-failures $(B)/failed-seeds
-
-SOAK_REDIS = KVD_BINARY=$(B)/kvd KVD_TEST_SEED=new KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) \
-	/usr/bin/python3 -B -m pytest -p no:cacheprovider -q --tb=short
-soak-redis: programs $(NEWER_REDIS)
-	@end=$$(($$(date +%s) + $(MINUTES) * 60)); while [ $$(date +%s) -lt $$end ]; do \
-		KVD_TEST_LONG=10 $(SOAK_REDIS) tests/cluster/test_together_against_redis.py || exit 1; \
-		$(SOAK_REDIS) tests/cluster/test_*against_redis.py tests/cluster/test_blocking.py tests/cluster/test_scripts.py || exit 1; done
 
 mutants: sim
 	@tests/sim/mutants/run --table tests/sim/mutants/results.md
@@ -445,85 +437,23 @@ pictures:
 	tests/page/failover_picture.py docs/pictures/web-ui.png
 	[ ! -e $(CHART) ] || cp $(CHART) docs/pictures/benchmark.svg
 
-# Clients and libraries of several languages, through 20 failovers (tests/applications).
-GO ?= $(firstword $(wildcard /usr/local/go/bin/go) go)
+# What CI leaves out: tests/long_runs.py.
+queues stream-suites proofs large migration move-versions newer-redis soak-redis monitoring test-package test-chart:
+	@BUILD=$(B) tests/run $@
 applications:
-	@tests/install-packages applications
-	@$(MAKE) --no-print-directory -j2 programs $(B)/applications/hiredis
-	@cd tests/applications/programs/go && $(GO) build -o $(CURDIR)/$(B)/applications/ ./...
-	@cd tests/applications/programs/rueidis && $(GO) build -o $(CURDIR)/$(B)/applications/ . || \
-		echo "rueidis is left out: it needs a recent Go"
-	@GOBIN=$(CURDIR)/$(B)/applications $(GO) install github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6 || \
-		echo "oauth2-proxy is left out: it needs a recent Go"
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/applications $(QUEUE_TESTS:%=--ignore=%) --ignore=$(STREAM_SUITES)
-
-JOBS ?= 10000
-QUEUE_TESTS := $(patsubst %,tests/applications/test_%.py,lost_replies consumer_groups queues asynq_suite)
-queues:
-	@tests/install-packages queues
-	@$(MAKE) --no-print-directory -j2 $(B)/kvd
-	@cd tests/applications/programs/asynq && $(GO) build -o $(CURDIR)/$(B)/applications/ .
-	@GO=$(GO) KVD_TEST_JOBS=$(JOBS) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(QUEUE_TESTS) $(PYTEST)
+	@BUILD=$(B) tests/run applications-all
 
 $(B)/applications/hiredis: tests/applications/programs/hiredis.c
 	@mkdir -p $(@D)
 	$(call say,LD,$@)
 	$(Q)$(CC) $(CFLAGS) -o $@ $< -lhiredis
 
-proofs:
-	@tests/install-packages
-	@$(MAKE) --no-print-directory -j2 programs
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short tests/proofs --ignore=$(MIGRATION) --ignore=$(LARGE) $(PYTEST)
-
-LARGE := tests/proofs/test_large_things.py
-large: programs
-	@tests/install-packages
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -q -s --tb=short $(LARGE) $(PYTEST)
-
-MIGRATION := tests/proofs/test_migration.py
-RANDOM_MOVES := tests/proofs/test_random_moves.py
-migration: programs $(NEWER_REDIS)
-	@tests/install-packages queues
-	@$(if $(SAMPLES),KVD_TEST_SAMPLES=$(SAMPLES)) KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) \
-		/usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(MIGRATION) $(PYTEST)
-
-# All tests of a migration with each of these as the source, and then random commands and failures.
-VERSIONS ?= redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1
-move-versions: programs
-	@tests/install-packages
-	@for version in $(VERSIONS); do server=$(abspath $(B))/$$version/$${version%-*}-server; \
-		[ -x $$server ] || tests/get-server $$version $(B) || exit 1; echo $$version; \
-		KVD_TEST_NEWER_REDIS=$$server KVD_TEST_SOURCE=$$server /usr/bin/python3 -B -m pytest -p no:cacheprovider -q -rs --tb=short tests/cluster/test_move_*.py $(PYTEST) && \
-		KVD_TEST_SOURCE=$$server /usr/bin/python3 -B -m pytest -p no:cacheprovider -q -s --tb=short $(RANDOM_MOVES) || exit 1; done
-
-# Prometheus and the alerts and the dashboard of deploy/prometheus (tests/monitoring).
-monitoring: programs
-	@tests/install-packages monitoring
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/monitoring
-
 # UNITS="expire keyspace" runs only these; UNITS=--write brings the page's counts up to date.
 redis-suite: programs
 	@tests/redis-suite/check $(or $(REDIS_TREE),$(error REDIS_TREE names a checkout of Redis 7.0.15)) $(UNITS)
 
-newer-redis: $(B)/kvd $(NEWER_REDIS)
-	@KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) /usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short \
-		tests/cluster/test_field_times_against_redis.py tests/cluster/test_streams_against_redis.py tests/cluster/test_move_*.py
-
-STREAM_SUITES := tests/applications/test_stream_suites.py
-stream-suites: $(B)/kvd $(NEWER_REDIS)
-	@tests/install-packages stream-suites
-	@cd tests/applications/programs/suites && $(GO) test -c -vet=off -tags integration -o $(CURDIR)/$(B)/applications/ \
-		github.com/centrifugal/centrifuge github.com/redis/go-redis/v9
-	@KVD_TEST_OWN_NETWORK=1 KVD_TEST_NEWER_REDIS=$(abspath $(NEWER_REDIS)) unshare --net --map-root-user \
-		sh -c 'ip link set lo up && exec "$$@"' sh /usr/bin/python3 -B -m pytest -p no:cacheprovider -v -s --tb=short $(STREAM_SUITES) $(PYTEST)
-
 $(B)/redis/redis-server:
 	@tests/get-server redis $(B)
-
-# The package in fresh Debian 12 and 13 systems, as root: some minutes, and a few more for the first time.
-test-package:
-	@tests/install-packages test-package
-	@/usr/bin/python3 -B -m pytest -p no:cacheprovider -v --tb=short tests/package $(PYTEST)
 
 unit:
 	@tests/run $(if $(filter asan,$(V)),unit-asan,unit)
@@ -538,10 +468,6 @@ $(CHART_TOOLS)/kinds:
 
 manifests: $(filter $(CHART_TOOLS)/%,$(HELM))
 	@deploy/helm/make-manifests $(HELM) deploy/kubernetes
-
-test-chart: $(CHART_TOOLS)/kinds
-	@tests/install-packages chart
-	@KVD_TEST_CHART_TOOLS=$(CHART_TOOLS) /usr/bin/python3 -B -m pytest -p no:cacheprovider -q --tb=short tests/chart $(PYTEST)
 
 test-kubernetes: $(filter $(CHART_TOOLS)/%,$(HELM))
 	@tests/install-packages

@@ -1,4 +1,5 @@
-/* main.c: the kvd program: settings, then one node until it stops; or one of the commands of subcommands.h. */
+/* main.c: the kvd program: settings, then one node until it stops; or one of the commands of
+ * subcommands.h. */
 #include "config.h"
 #include "config_warnings.h"
 #include "fatal_signals.h"

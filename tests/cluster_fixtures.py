@@ -1,7 +1,6 @@
 """cluster_fixtures.py: the fixtures and hooks of tests/cluster/, for the conftest.py of another folder. Its tests then find the
-modules of tests/cluster/, too."""
+modules of tests/cluster/harness/, too."""
 import importlib.util
-import sys
 from pathlib import Path
 from typing import Any
 
@@ -9,7 +8,6 @@ CLUSTER = Path(__file__).resolve().parent / "cluster"
 
 
 def take() -> dict[str, Any]:
-    sys.path.insert(0, str(CLUSTER))
     spec = importlib.util.spec_from_file_location("cluster_conftest", CLUSTER / "conftest.py")
     assert spec and spec.loader
     module = importlib.util.module_from_spec(spec)

@@ -17,7 +17,7 @@ import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster"))
+sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster", "harness"))
 from kvd_cluster import Cluster  # noqa: E402
 
 from loads import missing_redis_benchmark  # noqa: E402

@@ -4,7 +4,7 @@
     members.py life                       1 -> 3 -> 5 nodes, every node replaced, then down to 3, under load
     members.py join --keys 10000000       a new node joins three that hold so many keys
 
-The load is redis-benchmark at the leader, in slices of half a second, and clients that remember every answer (tests/cluster/workload.py); at
+The load is redis-benchmark at the leader, in slices of half a second, and clients that remember every answer (tests/cluster/harness/workload.py); at
 the end every acknowledged write must be on every node. A step's p99 is that of the slices that have a part in it (median
 and worst), beside that of the calm seconds before it: look at the ratio. All nodes, the load and the disk are one machine.
 """
@@ -14,7 +14,7 @@ import sys
 import time
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster"))
+sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster", "harness"))
 from growing import Growing  # noqa: E402
 from kvd_cluster import wait_until  # noqa: E402
 from workload import WriterLoad  # noqa: E402

@@ -18,7 +18,7 @@ import urllib.error
 import urllib.request
 
 HERE = os.path.dirname(os.path.abspath(__file__))
-sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster"))
+sys.path.insert(0, os.path.join(os.path.dirname(HERE), "cluster", "harness"))
 from kvd_cluster import Cluster, free_ports, release_ports  # noqa: E402
 from resp import Connection, ConnectionLost, ReplyTimeout  # noqa: E402
 

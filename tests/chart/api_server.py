@@ -16,7 +16,7 @@ from typing import Any
 import yaml  # type: ignore[import]
 
 TREE = Path(__file__).resolve().parents[2]
-sys.path.insert(0, str(TREE / "tests" / "cluster"))
+sys.path.insert(0, str(TREE / "tests" / "cluster" / "harness"))
 from kvd_cluster import free_ports, release_ports  # noqa: E402
 
 TOOLS = Path(os.environ.get("KVD_TEST_CHART_TOOLS", TREE / "build" / "chart-tools"))

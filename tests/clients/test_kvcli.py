@@ -15,10 +15,10 @@ import time
 
 import pytest
 
+from catching_up import wait_until_caught_up
 from kvcli import KVCLI, NOT_EXECUTED, OK, SERVER_ERROR, UNKNOWN, USAGE, environment, kvcli
 from kvcli import command as kvcli_command
 from kvd_cluster import PATIENCE, Cluster, deaf_to_nothing, free_ports, rounds
-from test_failover import wait_until_caught_up
 
 pytestmark = pytest.mark.skipif(not os.path.exists(KVCLI), reason="kvcli is not built")
 

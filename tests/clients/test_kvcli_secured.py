@@ -6,10 +6,10 @@ import subprocess
 
 import pytest
 
+from catching_up import wait_until_caught_up
 from kvcli import DENIED, KVCLI, NOT_EXECUTED, OK, UNKNOWN, environment
 from kvd_cluster import PATIENCE, STEADY, rounds
 from secured import PASSWORD, SecuredCluster
-from test_failover import wait_until_caught_up
 
 pytestmark = pytest.mark.skipif(not os.path.exists(KVCLI), reason="kvcli is not built")
 

@@ -7,8 +7,8 @@ import traceback
 
 import pytest
 
+from catching_up import wait_until_caught_up
 from kvd_cluster import Cluster, rounds, wait_until
-from test_failover import wait_until_caught_up
 
 redis = pytest.importorskip("redis", reason="redis-py is not installed (package python3-redis)")
 

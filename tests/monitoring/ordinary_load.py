@@ -10,7 +10,7 @@ import sys
 import time
 from pathlib import Path
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster" / "harness"))
 from kvd_cluster import Cluster  # noqa: E402
 from prometheus_server import RULES, Prometheus, open_http_ports  # noqa: E402
 from resp import Connection, ErrorReply  # noqa: E402

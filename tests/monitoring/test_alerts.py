@@ -12,12 +12,12 @@ import pytest
 
 from archives import Archive
 from certificates import Authority
+from data_damage import SETTINGS as SCRUBBED, fill, flip
 from kvcli import kvcli
 from kvd_cluster import STEADY, Cluster, Node, free_ports, release_ports, wait_until
 from prometheus_server import Prometheus, open_http_ports, rules_at_once
 from resp import ConnectionLost
 from small_disk import SmallDisk, why_not
-from test_damage import SETTINGS as SCRUBBED, fill, flip
 
 FAKETIME = next(Path("/usr/lib").glob("*/faketime/libfaketimeMT.so.1"), None)
 
@@ -242,7 +242,7 @@ def test_a_group_whose_worker_has_died() -> None:
 
 def test_slow_disks(scratch: str) -> None:
     library, setting = os.path.join(scratch, "slow_disk.so"), os.path.join(scratch, "slow")
-    source = Path(__file__).resolve().parent.parent / "cluster" / "slow_disk.c"
+    source = Path(__file__).resolve().parent.parent / "cluster" / "harness" / "slow_disk.c"
     subprocess.run(["cc", "-shared", "-fPIC", "-D_GNU_SOURCE", "-o", library, source], check=True)
 
     def configure(cluster: Cluster) -> None:

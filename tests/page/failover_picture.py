@@ -6,7 +6,7 @@ from pathlib import Path
 
 from browser import Browser
 
-sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster"))
+sys.path.insert(0, str(Path(__file__).resolve().parent.parent / "cluster" / "harness"))
 from http_port import open_http_ports  # noqa: E402
 from kvd_cluster import Cluster, wait_until  # noqa: E402
 from workload import WriterLoad  # noqa: E402

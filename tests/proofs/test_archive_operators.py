@@ -15,11 +15,11 @@ import time
 
 import pytest
 
+from archive_damage import flip
 from archives import Archive, archived_until, files, position, put_back, restore, restore_in_place, take_snapshot, write
+from false_clock import Clock
 from http_port import open_http_ports
 from kvd_cluster import Cluster
-from test_archive import flip
-from test_expiry import Clock
 
 SEED = int(os.environ.get("KVD_TEST_SEED", 1))
 MISHAPS = int(os.environ.get("KVD_TEST_MISHAPS", 100))

@@ -2,9 +2,9 @@
 
 import pytest
 
+from backup_shell import shell
 from kvcli import SERVER_ERROR
 from kvd_cluster import Cluster
-from test_backup_pipes import shell
 
 
 @pytest.mark.seconds(240)

@@ -1,5 +1,5 @@
 /* test_client_backup_command.c: what kvcli makes of a node that refuses, breaks off or talks nonsense: never
- * a file. (Whole backups: tests/cluster/test_backup.py.) */
+ * a file. (Whole backups: tests/cluster/backup/test_backup.py.) */
 #include "backup_command.h"
 #include "client_fake_server.h"
 #include "client_testing.h"

@@ -1,5 +1,5 @@
 /* test_protocol_private_memory.c: the kernel knows that core dumps leave it out. What a real one holds:
- * tests/cluster/test_core_dump.py. */
+ * tests/cluster/faults/test_core_dump.py. */
 #include "private_memory.h"
 
 #include <setjmp.h>

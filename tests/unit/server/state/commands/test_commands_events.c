@@ -1,5 +1,5 @@
 /* Events of keys, where time matters or Redis 7.0 has no such command. All others are compared with
- * redis-server (tests/cluster/test_notifications_against_redis.py). */
+ * redis-server (tests/cluster/messages/test_notifications_against_redis.py). */
 #include "cluster_settings.h"
 #include "command_text.h"
 #include "commands_testing.h"

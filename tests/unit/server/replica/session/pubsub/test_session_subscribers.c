@@ -1,5 +1,5 @@
 /* test_session_subscribers.c: when messages leave, their order among replies, rights and limits. The forms of
- * replies are compared with Redis in tests/cluster/test_messages_against_redis.py. */
+ * replies are compared with Redis in tests/cluster/messages/test_messages_against_redis.py. */
 #include "channels_testing.h"
 
 #include "channels.h"

@@ -1,5 +1,5 @@
 /* test_session_tracking.c: CLIENT TRACKING where a cluster makes it differ from one server. Its replies are
- * compared with those of redis-server in tests/cluster/test_tracking.py. */
+ * compared with those of redis-server in tests/cluster/messages/test_tracking.py. */
 #include "replica_cluster.h"
 
 #include <setjmp.h>

@@ -1,5 +1,5 @@
 /* test_commands_streams_dump.c: DUMP and RESTORE of streams. Payloads of real servers are tried in
- * tests/cluster/test_streams_against_redis.py. */
+ * tests/cluster/commands/test_streams_against_redis.py. */
 #include "command_cost.h"
 #include "dump_payload.h"
 #include "rdb_packed.h"

@@ -1,0 +1,180 @@
+"""The upgrade from the last release, the way back, and finalizing, while all kinds of clients work."""
+
+import contextlib
+import itertools
+import re
+import subprocess
+import time
+
+import pytest
+
+import earlier
+from gateway_chat import Chat
+from gateways import Gateway
+from growing import Growing
+from job_flow import Jobs
+from kvcli import command, kvcli
+from kvd_cluster import kvd_binary, wait_until
+from resp import Connection, ConnectionLost
+from test_upgrade import PlainLoad, check_all, finalize_with_a_member_down, roll, start_rolling, tell_gaps, wait_for_rules
+from upgrades import expect_no_way_back, let_lead, plain, restart_with, rules
+from workload import Workload
+
+RULES_BEFORE, RULES_AFTER = 9, 10
+SETTINGS = {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "256KiB", "command-timeout": "10s"}
+LENGTHS = itertools.count(200)
+DOCUMENT = "d" * 5000
+ADD = "redis.call('INCR', KEYS[2]) return redis.call('XADD', KEYS[1], 'MINID', '~', ARGV[1], ARGV[2], 'body', ARGV[3])"
+
+
+class GatewayLoad(Workload):
+    """Each gateway has a producer and a blocked consumer of a stream. They keep their connections, and each entry comes once."""
+
+    def __init__(self, gateways):
+        super().__init__()
+        self.counts = {gateway.address: 0 for gateway in gateways}
+        for gateway in gateways:
+            with Connection(gateway.address) as client:
+                assert client.command("XGROUP", "CREATE", gateway.address, "g", 0, "MKSTREAM") == "OK"
+            self.run(self._produce, gateway.address)
+            self.run(self._consume, gateway.address)
+
+    def _produce(self, address):
+        with Connection(address, 60) as client:
+            for number in itertools.takewhile(lambda _: not self.stopping, itertools.count(1)):
+                added = client.command("EVAL", ADD, 2, address, address + ":count", self.counts[address], number, DOCUMENT)
+                assert (added, client.command("GET", address + ":count")) == (b"%d-0" % number, b"%d" % number)
+                time.sleep(0.01)
+
+    def _consume(self, address):
+        with Connection(address, 60) as client:
+            while not self.stopping:
+                reply = client.command("XREADGROUP", "GROUP", "g", "c", "COUNT", 1, "BLOCK", 500, "STREAMS", address, ">")
+                if reply is not None:
+                    assert reply == [[address.encode(), [[b"%d-0" % (self.counts[address] + 1), [b"body", DOCUMENT.encode()]]]]], str(reply)[:200]
+                    assert client.command("XACK", address, "g", self.counts[address] + 1) == 1
+                    self.counts[address] += 1
+
+
+class MessageLoad(Workload):
+    """A publisher, and a subscriber at each address. Messages may be lost at a restart, but never overtake each other."""
+
+    def __init__(self, addresses):
+        super().__init__()
+        self.counts, self.numbers = dict.fromkeys(addresses, 0), itertools.count()
+        self.run(self._reconnect, self._publish, addresses[0])
+        for address in addresses:
+            self.run(self._reconnect, self._listen, address)
+
+    def _reconnect(self, work, address):
+        while not self.stopping:
+            with contextlib.suppress(ConnectionLost), Connection(address, 60) as client:
+                work(client, address)
+            time.sleep(0.02)
+
+    def _publish(self, client, _):
+        while not self.stopping:
+            client.command("PUBLISH", "news", next(self.numbers))
+            time.sleep(0.01)
+
+    def _listen(self, client, address):
+        client.send("SUBSCRIBE", "news")
+        last = -1
+        while not self.stopping:
+            client.send("PING")  # so it need not wait for a message in order to stop
+            while (reply := client.read_reply())[0] in (b"subscribe", b"message"):
+                if reply[0] == b"message":
+                    assert int(reply[2]) >= last
+                    last = int(reply[2])
+                    self.counts[address] += 1
+            time.sleep(0.05)
+
+
+def try_streams(node):
+    """What a trim removes, and what a group delivers of 50,001 entries."""
+    with plain(node) as client:
+        client.pipeline([("DEL", "documents"), *(("XADD", "documents", number, "body", DOCUMENT) for number in range(1, 10))])
+        assert client.command("XGROUP", "SETID", "events", "g", 0) == "OK"
+        kept = client.pipeline([("DEL", "token"), ("MULTI",), ("ONCE", "token", 100), ("XREAD", "STREAMS", "documents", 8), ("EXEC",)])
+        assert kept[-1][1] == [[b"documents", [[b"9-0", [b"body", DOCUMENT.encode()]]]]]
+        count = "return #redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'NOACK', 'STREAMS', KEYS[1], '>')[1][2]"
+        return client.command("XTRIM", "documents", "MINID", "~", 8), client.command("EVAL", count, 1, "events")
+
+
+def try_sharing(cluster, node):
+    """How many nodes get a setting of a standalone client. Its pause is a short one."""
+    length = str(next(LENGTHS)).encode()
+    with plain(node) as client:
+        assert client.pipeline([("CONFIG", "SET", "slowlog-max-len", length), ("CLIENT", "PAUSE", 20, "WRITE"), ("DEL", "token")])[:2] == ["OK"] * 2
+    index = node.status()["applied_index"]
+    wait_until(lambda: all(other.status()["applied_index"] >= index for other in cluster.nodes), 40, "all nodes to follow")
+    return sum(other.command("CONFIG", "GET", "slowlog-max-len")[1] == length for other in cluster.nodes)
+
+
+def try_old_kvcli(released, cluster):
+    def run(*arguments):
+        return subprocess.run([released + "-cli", *command(cluster.nodes, *arguments)[1:]], capture_output=True, text=True, timeout=60, check=False).stdout
+
+    assert run("SET", "by-old-kvcli", 1) == "OK\n"
+    assert " LEADER " in run("status")
+
+
+def begin_gateway(cluster, binary):
+    gateway = Gateway(cluster)
+    gateway.binary = binary
+    return gateway
+
+
+@pytest.mark.seconds(400)
+def test_members_go_up_and_down_and_up_and_act_as_the_last_release_until_the_upgrade_is_finalized(capsys):
+    released = earlier.released(earlier.LAST_RELEASE)
+    with Growing(3, 3, {**SETTINGS, "script-timeout": "60s"}, plain=True) as cluster:
+        with contextlib.ExitStack() as stack:
+            load = stack.enter_context(start_rolling(cluster, released))
+            load.wait_for_success(0, wait_until)
+            wait_for_rules(cluster, RULES_BEFORE)
+            fill = "for i = 1, 50001 do redis.call('XADD', KEYS[1], i, 'f', 'v') end return redis.call('XGROUP', 'CREATE', KEYS[1], 'g', 0)"
+            assert cluster.leader().command("EVAL", fill, 1, "events") == "OK"
+            gateways = [stack.enter_context(begin_gateway(cluster, binary)) for binary in (released, kvd_binary())]
+            addresses = ["%s:%d" % (node.host, node.plain_port) for node in cluster.nodes] + [gateway.address for gateway in gateways]
+            loads = [stack.enter_context(one) for one in (PlainLoad(cluster), GatewayLoad(gateways), MessageLoad(addresses))]
+            jobs = stack.enter_context(Jobs(cluster))
+
+            def all_go_on():
+                for one in loads:
+                    counts = dict(one.counts)
+                    wait_until(lambda: one.check() or all(one.counts[name] > count + 2 for name, count in counts.items()), 40,
+                               "all clients of %s" % type(one).__name__)
+                jobs.go_on()
+
+            def while_mixed(changed):
+                all_go_on()
+                let_lead(cluster, changed)
+                refused = kvcli(cluster.nodes, "finalize")
+                assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
+                assert try_streams(changed) == (0, 50000)
+                try_old_kvcli(released, cluster)
+
+            moments = []
+            for binary in (kvd_binary(), released, kvd_binary()):
+                moments += roll(cluster, load, binary, while_mixed)
+                all_go_on()
+                assert try_streams(cluster.followers()[0]) == (0, 50000)
+                assert binary == released or try_sharing(cluster, cluster.followers()[0]) == 1
+                assert rules(cluster) == [RULES_BEFORE] * 3
+            finalize_with_a_member_down(cluster)
+            assert cluster.leader().command("FEED", "CREATE", "changes", "PREFIX", "nothing:") == "OK"
+            finalized = kvcli(cluster.nodes, "finalize")
+            assert finalized.stdout == "the cluster version is %d now; it was %d\n" % (RULES_AFTER, RULES_BEFORE) and "kvcli backup" in finalized.stderr
+            wait_for_rules(cluster, RULES_AFTER)
+            assert try_streams(cluster.followers()[0]) == (7, 50001)
+            assert try_sharing(cluster, cluster.followers()[0]) == 3
+            try_old_kvcli(released, cluster)
+            with Chat(gateways[1:], pause_s=0.02):
+                restart_with(cluster, gateways[1].node(), kvd_binary())
+                restart_with(cluster, cluster.leader(), kvd_binary())  # both gateways go through a failover by the new rules
+            all_go_on()
+            jobs.check()
+        check_all(cluster, load)
+        tell_gaps(capsys, "9 restarts", load, moments)
+        expect_no_way_back(cluster, cluster.followers()[0], released, RULES_BEFORE)

@@ -1,0 +1,163 @@
+"""long_runs.py: the suites of tests/run that CI leaves out. Each has a make target, and shows its output as it comes.
+
+The Makefile's head names their variables, which arrive in the environment. A step that fails ends the suite.
+"""
+
+import os
+import shlex
+import shutil
+import subprocess
+import time
+from collections.abc import Callable
+from pathlib import Path
+
+TREE = Path(__file__).resolve().parent.parent
+BUILD = TREE / os.environ.get("BUILD", "build")
+GO = os.environ.get("GO") or shutil.which("go", path="/usr/local/go/bin") or "go"
+PROGRAMS = TREE / "tests" / "applications" / "programs"
+QUEUE_TESTS = [f"tests/applications/test_{name}.py" for name in ("lost_replies", "consumer_groups", "queues", "asynq_suite")]
+STREAM_SUITES = "tests/applications/test_stream_suites.py"
+LARGE, MIGRATION, RANDOM_MOVES = (f"tests/proofs/test_{name}.py" for name in ("large_things", "migration", "random_moves"))
+VERSIONS = "redis-6.0 redis-7.0 redis-8.0 redis-8.6 valkey-8.1 valkey-9.1"
+
+
+def step(*words: str | Path, folder: Path = TREE, **variables: str) -> None:
+    subprocess.run([str(word) for word in words], cwd=folder, env={**os.environ, **variables}, check=True)
+
+
+def prepare(packages: str, *targets: str) -> None:
+    step("tests/install-packages", packages)
+    if targets:
+        step("make", "--no-print-directory", "-j2", *targets)
+
+
+def pytest(*words: str, inside: tuple[str, ...] = (), **variables: str) -> None:
+    step(*inside, "/usr/bin/python3", "-B", "-m", "pytest", "-p", "no:cacheprovider", "--tb=short", *words,
+         *shlex.split(os.environ.get("PYTEST", "")), folder=TREE, **variables)
+
+
+def server(version: str) -> str:
+    path = BUILD / version / (version.partition("-")[0] + "-server")
+    if not path.exists():
+        step("tests/get-server", version, BUILD)
+    return str(path)
+
+
+def newer_redis() -> str:
+    return os.path.abspath(os.environ.get("NEWER_REDIS") or server("redis"))
+
+
+def build_go(name: str, *words: str) -> None:
+    step(GO, *words[:-1], "-o", f"{BUILD}/applications/", *words[-1].split(), folder=PROGRAMS / name)
+
+
+def applications() -> None:
+    """clients and libraries of several languages, through 20 failovers"""
+    prepare("applications", "programs", os.path.relpath(BUILD / "applications" / "hiredis", TREE))
+    build_go("go", "build", "./...")
+    proxy = "github.com/oauth2-proxy/oauth2-proxy/v7@v7.15.6"
+    optional: dict[str, Callable[[], None]] = {"rueidis": lambda: build_go("rueidis", "build", "."),
+                                               "oauth2-proxy": lambda: step(GO, "install", proxy, GOBIN=f"{BUILD}/applications")}
+    for name, build in optional.items():
+        try:
+            build()
+        except subprocess.CalledProcessError:
+            print(f"{name} is left out: it needs a recent Go")
+    pytest("-v", "tests/applications", *(f"--ignore={path}" for path in (*QUEUE_TESTS, STREAM_SUITES)))
+
+
+def queues() -> None:
+    """job queues through failovers, and asynq's own tests"""
+    prepare("queues", "programs")
+    build_go("asynq", "build", ".")
+    pytest("-vs", *QUEUE_TESTS, GO=GO, KVD_TEST_JOBS=os.environ.get("JOBS", "10000"))
+
+
+def stream_suites() -> None:
+    """the stream tests of go-redis, redis-py and centrifuge, in a network of their own"""
+    prepare("stream-suites", "programs")
+    build_go("suites", "test", "-c", "-vet=off", "-tags", "integration", "github.com/centrifugal/centrifuge github.com/redis/go-redis/v9")
+    pytest("-vs", STREAM_SUITES, inside=("unshare", "--net", "--map-root-user", "sh", "-c", 'ip link set lo up && exec "$@"', "sh"),
+           KVD_TEST_OWN_NETWORK="1", KVD_TEST_NEWER_REDIS=newer_redis())
+
+
+def proofs() -> None:
+    """failovers, little memory, cold data"""
+    prepare("test", "programs")
+    pytest("-vs", "tests/proofs", f"--ignore={MIGRATION}", f"--ignore={LARGE}")
+
+
+def large() -> None:
+    """large values, reads and results, beside Redis"""
+    prepare("test", "programs")
+    pytest("-qs", LARGE)
+
+
+def migration() -> None:
+    """imports at full size, and Sidekiq there and back"""
+    prepare("queues", "programs")
+    if os.environ.get("SAMPLES"):
+        os.environ["KVD_TEST_SAMPLES"] = os.environ["SAMPLES"]
+    pytest("-vs", MIGRATION, KVD_TEST_NEWER_REDIS=newer_redis())
+
+
+def move_versions() -> None:
+    """the tests of migration with six servers as the source, and then random commands and failures"""
+    prepare("test", "programs")
+    for version in os.environ.get("VERSIONS", VERSIONS).split():
+        print(version, flush=True)
+        pytest("-q", "-rs", "tests/cluster/move", KVD_TEST_SOURCE=server(version), KVD_TEST_NEWER_REDIS=server(version))
+        pytest("-qs", RANDOM_MOVES, KVD_TEST_SOURCE=server(version))
+
+
+def with_newer_redis() -> None:
+    """streams, migrations and fields that expire, beside Redis 8"""
+    prepare("test", "programs")
+    pytest("-v", *(f"tests/cluster/commands/test_{name}_against_redis.py" for name in ("field_times", "streams")), "tests/cluster/move",
+           KVD_TEST_NEWER_REDIS=newer_redis())
+
+
+def soak_redis() -> None:
+    """random requests with new seeds, to kvd and to Redis"""
+    prepare("test", "programs")
+    os.environ.update(KVD_BINARY=f"{BUILD}/kvd", KVD_TEST_SEED="new", KVD_TEST_NEWER_REDIS=newer_redis())
+    compared = [str(path) for path in sorted((TREE / "tests" / "cluster").rglob("test_*against_redis.py"))]
+    end = time.monotonic() + 60 * float(os.environ.get("MINUTES", "30"))
+    while time.monotonic() < end:
+        pytest("-q", "tests/cluster/commands/test_together_against_redis.py", KVD_TEST_LONG="10")
+        pytest("-q", *compared, "tests/cluster/sessions/test_blocking.py", "tests/cluster/commands/test_scripts.py")
+
+
+def monitoring() -> None:
+    """a Prometheus watches real clusters: does each alert fire?"""
+    prepare("monitoring", "programs")
+    pytest("-v", "tests/monitoring")
+
+
+def package() -> None:
+    """the Debian package, in fresh systems of Debian 12 and 13"""
+    prepare("test-package")
+    pytest("-v", "tests/package")
+
+
+def chart() -> None:
+    """each option of the Helm chart, before Kubernetes' API server"""
+    tools = os.environ.get("CHART_TOOLS", str(TREE / "build" / "chart-tools"))
+    prepare("chart", f"{tools}/kinds")
+    pytest("-q", "tests/chart", KVD_TEST_CHART_TOOLS=tools)
+
+
+LONG_RUNS: dict[str, Callable[[], None]] = {
+    "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
+    "migration": migration, "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
+    "monitoring": monitoring, "test-package": package, "test-chart": chart}
+
+
+def run(name: str) -> int:
+    try:
+        LONG_RUNS[name]()
+    except subprocess.CalledProcessError as error:
+        return max(error.returncode, 1)
+    except KeyboardInterrupt:
+        return 130
+    return 0
