@@ -21,9 +21,8 @@ struct dirty_pages {
 };
 
 /* Before a change that copies so many bytes of pages at most. Keys and values that the transaction has
- * returned are void afterwards; cursors stay where they are. An LMDB result. */
+ * returned are void afterwards; cursors stay where they are. An LMDB result. The transaction ends
+ * with lmdb_insides_end_transaction(). */
 int dirty_pages_add(struct dirty_pages *dirty, MDB_txn *transaction, uint64_t bytes);
-/* Right before the transaction is committed or aborted. */
-void dirty_pages_end(MDB_txn *transaction);
 
 #endif

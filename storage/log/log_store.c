@@ -7,9 +7,9 @@
 
 #include "allocate.h"
 #include "lmdb_environment.h"
+#include "lmdb_insides.h"
 #include "log_store_internal.h"
 #include "log_terms.h"
-#include "spare_pages.h"
 #include "storage_bytes.h"
 #include "storage_lmdb_error.h"
 #include "storage_record.h"
@@ -404,7 +404,7 @@ void log_store_free_spare_pages(struct log_store *store)
         if (pthread_mutex_trylock(&store->tables_mutex) != 0) {
             return;
         }
-        has_more = spare_pages_free_some(store->environment, store->state);
+        has_more = lmdb_insides_free_spare_pages(store->environment, store->state);
         pthread_mutex_unlock(&store->tables_mutex);
     }
 }

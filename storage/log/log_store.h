@@ -210,7 +210,7 @@ struct log_store_usage {
     uint64_t map_bytes;             /* the most that LMDB's file can have */
 };
 void log_store_get_usage(const struct log_store *store, struct log_store_usage *usage);
-/* Frees what LMDB has kept of earlier writes (spare_pages.h), unless it is writing. Any thread. */
+/* Frees what LMDB has kept of earlier writes (lmdb_insides.h), unless it is writing. Any thread. */
 void log_store_free_spare_pages(struct log_store *store);
 /* Room on the disk, as the last write found it. */
 void log_store_get_space(const struct log_store *store, struct storage_space *space);

@@ -285,7 +285,7 @@ struct map_usage {
 void map_get_usage(const struct map *map, struct map_usage *usage);
 
 /* For a node at rest. The first forgets what it remembers of keys, if most of them have gone. The second
- * frees what LMDB has kept of earlier checkpoints (spare_pages.h), on the thread that writes them. */
+ * frees what LMDB has kept of earlier checkpoints (lmdb_insides.h), on the thread that writes them. */
 void map_shrink_cache(struct map *map);
 void map_free_spare_pages(struct map *map);
 

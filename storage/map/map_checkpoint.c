@@ -4,9 +4,9 @@
 #include "map_internal.h"
 
 #include "lmdb_environment.h"
+#include "lmdb_insides.h"
 #include "minimum.h"
 #include "node_checkpoint.h"
-#include "spare_pages.h"
 
 #include <pthread.h>
 #include <string.h>
@@ -441,7 +441,7 @@ void map_free_spare_pages(struct map *map)
 {
     bool has_more = true;
     for (int round = 0; round < SPARE_PAGES_ROUNDS_MAX && has_more; round++) {
-        has_more = spare_pages_free_some(map->store->environment, map->store->meta);
+        has_more = lmdb_insides_free_spare_pages(map->store->environment, map->store->meta);
     }
 }
 

@@ -10,6 +10,7 @@
 #include "allocate.h"
 #include "free_pages.h"
 #include "lmdb_environment.h"
+#include "lmdb_insides.h"
 #include "lmdb_page.h"
 #include "minimum.h"
 #include "node_checkpoint.h"
@@ -534,7 +535,7 @@ enum storage_status map_store_write(struct map_store *store, const struct map_st
     if (result == 0) {
         id = mdb_txn_id(transaction);
         result = checkpoint_write_all(store, transaction, changes, &changed, &stored);
-        dirty_pages_end(transaction);
+        lmdb_insides_end_transaction(transaction);
         if (result == 0) {
             result = mdb_txn_commit(transaction);
         } else {

@@ -74,7 +74,7 @@ class Writes:
                 lambda: [("MULTI",), any_command(choose), self.collections.any("mixed"), ("EXEC",)]: 2}
         requests = choose.choices(list(ways), list(ways.values()))[0]()
         is_rare = "FLUSH" in str(requests) and choose.random() < 0.98
-        is_stray = self.is_cluster and requests[0][0] == "MSETEX"  # Valkey 9.1 stores its keys whatever their slots
+        is_stray = self.is_cluster and "MSETEX" in str(requests)  # Valkey 9.1 stores its keys whatever their slots
         return self.next() if is_rare or is_stray or any(map(meets_a_bug, requests)) else requests
 
     def send(self, servers):

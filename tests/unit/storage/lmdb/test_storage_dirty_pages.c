@@ -1,4 +1,5 @@
 /* test_storage_dirty_pages.c: a checkpoint that changes many pages does not keep them all in memory. */
+#include "lmdb_insides.h"
 #include "map_internal.h"
 #include "storage_testing.h"
 
@@ -43,7 +44,7 @@ static void pages_reach_the_file_before_the_commit_and_do_not_count_without_it(v
         assert_int_equal(mdb_put(transaction, table, &key, &value, 0), 0);
     }
     assert_true(file_bytes(environment) > KEYS * VALUE_BYTES - DIRTY_BYTES_MAX);
-    dirty_pages_end(transaction);
+    lmdb_insides_end_transaction(transaction);
     mdb_txn_abort(transaction);
     assert_int_equal(mdb_env_stat(environment, &statistics), 0);
     assert_int_equal(statistics.ms_entries, 0);

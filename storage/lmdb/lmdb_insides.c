@@ -1,0 +1,113 @@
+/* lmdb_insides.c: see lmdb_insides.h. */
+#include "lmdb_insides.h"
+
+#include "lmdb_environment.h"
+#include "storage_bytes.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum release {
+    RELEASE_THAT_LEAKS, /* 0.9.24 */
+    RELEASE_KNOWN,
+    RELEASE_WITH_OUR_FORMAT,
+    RELEASE_WITH_OTHER_FORMAT,
+};
+
+static enum release find_release(void)
+{
+    enum { PATCH_THAT_LEAKS = 24, PATCH_KNOWN_MAX = 35, PATCH_OF_DEVELOPMENT = 70 };
+    int major = 0, minor = 0, patch = 0;
+    (void)mdb_version(&major, &minor, &patch);
+    return major != 0 || minor != 9 || patch >= PATCH_OF_DEVELOPMENT ? RELEASE_WITH_OTHER_FORMAT
+           : patch == PATCH_THAT_LEAKS                               ? RELEASE_THAT_LEAKS
+           : patch > PATCH_THAT_LEAKS && patch <= PATCH_KNOWN_MAX    ? RELEASE_KNOWN
+                                                                     : RELEASE_WITH_OUR_FORMAT;
+}
+
+enum storage_status lmdb_insides_check_format(struct storage_error *error)
+{
+    int major = 0, minor = 0, patch = 0;
+    (void)mdb_version(&major, &minor, &patch);
+    return find_release() != RELEASE_WITH_OTHER_FORMAT
+               ? STORAGE_OK
+               : storage_fail(error, STORAGE_INCOMPATIBLE,
+                              "this machine has LMDB %d.%d.%d, which has another file format. kvd needs LMDB "
+                              "0.9, before 0.9.70. No file was changed",
+                              major, minor, patch);
+}
+
+/* No function leads to the list, so this knows where it is. Without the list LMDB takes those pages for
+ * unchanged ones, and would copy one that it changes again. */
+void lmdb_insides_end_transaction(MDB_txn *transaction)
+{
+    enum { ID = 3, ENVIRONMENT = 4, LIST = 8 }; /* words of the transaction */
+    void *words[LIST + 1];
+    if (find_release() != RELEASE_THAT_LEAKS) {
+        return;
+    }
+    memcpy((void *)words, transaction, sizeof words);
+    if ((uintptr_t)words[ID] == mdb_txn_id(transaction) && words[ENVIRONMENT] == mdb_txn_env(transaction) &&
+        words[LIST] != NULL) {
+        free((size_t *)words[LIST] - 1); /* its capacity comes first */
+        ((void **)transaction)[LIST] = NULL;
+    }
+}
+
+/* ---- spare pages ----
+ *
+ * When a transaction ends, LMDB 0.9 keeps the single pages, and frees those of values that take several
+ * (mdb.c: mdb_dpage_free). So a transaction reserves values of one page each, which come from the list. Their
+ * heads are then made to say "two pages", and the transaction is aborted. Nothing is written: the heads
+ * change after the last call that could write a page. A head that is not as expected is left alone.
+ *
+ * A page from the list still has its old bytes, and a new one has zeros. So the end of the list shows.
+ */
+
+/* MDB_page, of a value that has pages of its own. */
+struct large_head {
+    uint64_t number;
+    uint16_t unused, flags;
+    uint32_t pages;
+};
+
+enum { PAGE_IS_LARGE = 4, PAGE_IS_DIRTY = 16 };
+
+static bool is_zero(const uint8_t *bytes, size_t size)
+{
+    return bytes[0] == 0 && memcmp(bytes, bytes + 1, size - 1) == 0;
+}
+
+/* The head of a page that comes from the list. NULL: there is none. */
+static struct large_head *take_page(MDB_txn *transaction, MDB_dbi table, uint64_t number, size_t page_bytes)
+{
+    uint8_t name[8]; /* begins with zeros, as no record's does */
+    MDB_val key = {sizeof name, name}, value = {page_bytes - sizeof(struct large_head), NULL};
+    storage_put_u64_big(name, number);
+    if (mdb_put(transaction, table, &key, &value, MDB_RESERVE | MDB_NOOVERWRITE) != 0 ||
+        is_zero(value.mv_data, value.mv_size)) {
+        return NULL;
+    }
+    struct large_head *head = (struct large_head *)value.mv_data - 1;
+    return head->flags == (PAGE_IS_LARGE | PAGE_IS_DIRTY) && head->pages == 1 ? head : NULL;
+}
+
+bool lmdb_insides_free_spare_pages(MDB_env *environment, MDB_dbi table)
+{
+    struct large_head *heads[SPARE_PAGES_AT_ONCE];
+    size_t count = 0;
+    MDB_txn *transaction = NULL;
+    if (find_release() > RELEASE_KNOWN || mdb_txn_begin(environment, NULL, 0, &transaction) != 0) {
+        return false;
+    }
+    while (count < SPARE_PAGES_AT_ONCE &&
+           (heads[count] = take_page(transaction, table, count, lmdb_environment_page_bytes(environment))) !=
+               NULL) {
+        count++;
+    }
+    for (size_t i = 0; i < count; i++) {
+        heads[i]->pages = 2;
+    }
+    mdb_txn_abort(transaction);
+    return count == SPARE_PAGES_AT_ONCE;
+}
