@@ -143,7 +143,7 @@ $(call folder,server/state/commands/cost,storage/format storage/map rdb commands
 $(call folder,server/state/commands/transactions,protocol commands commands/feeds commands/cost)
 $(call folder,server/state/commands/table,commands commands/strings commands/types commands/keys commands/node commands/streams \
 	commands/feeds commands/transactions)
-$(call folder,server/state/gateways,storage/map protocol)
+$(call folder,server/state/gateways,storage/format storage/map protocol)
 $(call folder,server/state/rights,storage/format protocol commands commands/types commands/node commands/feeds \
 	commands/transactions)
 $(call folder,server/state/scripts/store,storage/format protocol rdb commands)
@@ -153,11 +153,11 @@ $(call folder,server/state/waiters,storage/format protocol collections commands 
 	commands/transactions gateways)
 $(call folder,server/replica/messages,raft protocol)
 $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log storage/map storage storage/compaction protocol \
-	view commands commands/metrics messages)
+	view commands commands/metrics gateways waiters messages)
 $(call folder,server/replica/members,raft storage/format storage/log storage/map protocol view commands commands/metrics \
 	commands/keys gateways messages shared)
 $(call folder,server/replica/channels,raft storage/format protocol commands commands/node gateways messages shared members)
-$(call folder,server/replica/disk,raft storage/map view commands gateways waiters shared members channels)
+$(call folder,server/replica/disk,raft storage/map view commands shared members channels)
 $(call folder,server/replica/entries,raft storage/map protocol collections commands commands/keys commands/node commands/feeds \
 	commands/cost commands/transactions gateways waiters messages shared members channels disk)
 $(call folder,server/replica/session/queue,protocol view commands commands/keys commands/transactions commands/table messages shared \
@@ -179,7 +179,7 @@ $(call folder,server/replica/session/scripts,storage/format storage/map protocol
 $(call folder,server/replica/session/request,raft storage/format storage/map protocol streams rdb view commands commands/keys \
 	commands/node commands/feeds commands/cost commands/transactions commands/table rights waiters shared members channels disk entries \
 	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
-$(call folder,server/replica/turn,storage/format storage/map commands/cost gateways waiters shared members channels disk entries \
+$(call folder,server/replica/turn,storage/format storage/map commands/cost waiters shared members channels disk entries \
 	session/queue session/auth session/scripts session/request)
 $(call folder,server/runtime/http,protocol view commands/metrics shared members)
 $(call folder,server/runtime/system,view messages shared)

@@ -2,6 +2,7 @@
 #include "sim_check.h"
 
 #include "map_inspection.h"
+#include "replicated_tables.h"
 #include "sim_eviction.h"
 #include "sim_history.h"
 #include "sim_members.h"
@@ -419,19 +420,6 @@ static uint64_t hash_of_waiters(const struct waiters *waiters)
     return hash;
 }
 
-static uint64_t hash_of_gateways(const struct gateway_table *table)
-{
-    uint64_t hash = table->last_id;
-    FOR_EACH_GATEWAY (gateway, table) {
-        hash = storage_hash_chain(hash, &gateway->is, sizeof gateway->is);
-        FOR_EACH_FLIGHT (flight, gateway) {
-            hash +=
-                storage_hash_chain(flight->number << 16 | flight->count, &flight->end, sizeof flight->end);
-        }
-    }
-    return hash;
-}
-
 /* Nodes that have applied the same entries hold the same (State Machine Safety). */
 static void check_same_content(struct sim_node *node, const struct map *map)
 {
@@ -440,7 +428,7 @@ static void check_same_content(struct sim_node *node, const struct map *map)
     check->contents =
         sim_grow_to(check->contents, meta->applied_index, &check->contents_count, sizeof *check->contents);
     uint64_t content =
-        meta->digest ^ hash_of_waiters(node->replica->waiters) ^ hash_of_gateways(node->replica->gateways);
+        meta->digest ^ hash_of_waiters(node->replica->waiters) ^ replicated_tables_digest(node->replica);
     for (int kind = 0; kind < MAP_ROWS_COUNT; kind++) {
         if (kind == MAP_ROW_DATABASES || kind == MAP_ROW_WAITERS ||
             kind == MAP_ROW_GATEWAYS) { /* as of the last checkpoint */

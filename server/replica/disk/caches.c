@@ -118,7 +118,7 @@ static void decide_on_writes(struct replica *replica)
 {
     const bool holds = should_hold_writes(replica);
     if (replica->caches->holds_writes && !holds) {
-        replica_wake(replica, WAKE_LOG_ROOM);
+        replica_wake(replica);
     }
     replica->caches->holds_writes = holds;
 }

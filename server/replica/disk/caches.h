@@ -12,7 +12,7 @@ struct caches {
     uint64_t uncounted_index;       /* changes up to this entry count only when a checkpoint has them */
     uint64_t news_ms;               /* when the next news may leave */
     uint64_t well_ms, well_index;   /* when eviction last had nothing to do, or took keys */
-    bool holds_writes;              /* those that may add to the data wait for WAKE_LOG_ROOM */
+    bool holds_writes;              /* those that may add to the data wait for room in the log */
     uint64_t floor_bytes;           /* 0: not known */
     uint64_t look_ms, looked_bytes; /* they wait on if the data shrinks by then; its size at the last look */
     bool is_stalled;                /* it has not: they are refused */

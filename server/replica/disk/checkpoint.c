@@ -21,13 +21,12 @@
 #include "backup.h"
 #include "caches.h"
 #include "disk_space.h"
-#include "gateway_row.h"
 #include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
+#include "replicated_tables.h"
 #include "snapshot.h"
 #include "statistics.h"
-#include "waiters_row.h"
 
 enum {
     DUE_PARTS = 2,    /* a checkpoint is done after 1 / DUE_PARTS of the way to the next one */
@@ -190,8 +189,7 @@ void checkpoint_tick(struct replica *replica)
         return;
     }
     if (replica->checkpointing->frozen == NULL && !map_has_frozen(replica->map) && is_due(replica)) {
-        waiters_row_store(replica->waiters, replica->map);
-        gateway_row_store(replica->gateways, replica->map);
+        replicated_tables_store(replica);
         replica->checkpointing->frozen = map_freeze(replica->map);
         note_begin(replica->checkpointing, replica->now_ms);
         replica->checkpointing->part = replica->checkpointing->parts = 1;
@@ -252,7 +250,7 @@ void checkpoint_on_done(struct replica *replica, const struct disk_job *job)
     map_checkpoint_finish(replica->map, checkpointing->frozen);
     checkpointing->frozen = NULL;
     replica->statistics->checkpoints_total++;
-    replica_wake(replica, WAKE_MAP);
+    replica_wake(replica);
 }
 
 void checkpoint_on_map_replaced(struct replica *replica)

@@ -66,7 +66,7 @@ static void note_change(struct replica *replica)
 {
     const struct disk_space *space = replica->disk_space;
     replica->is_low_on_space = space->log.low || space->map.low || space->log_is_short;
-    replica_wake(replica, WAKE_DISK_ROOM);
+    replica_wake(replica);
     report_send_to_all(replica);
 }
 
@@ -297,7 +297,7 @@ static void maybe_hand_over(struct replica *replica)
     if (!disk_space_may_hand_over(replica)) {
         return;
     }
-    replica_wake(replica, WAKE_DISK_ROOM); /* some requests waited for this */
+    replica_wake(replica); /* some requests waited for this */
     replica->disk_space->hand_over_ms = replica->now_ms + 2 * (uint64_t)replica->options.election_timeout_ms;
     uint64_t successor = successor_find(replica);
     if (successor != RAFT_NODE_NONE && raft_transfer_leadership(replica->raft, successor)) {

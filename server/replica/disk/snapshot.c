@@ -15,17 +15,16 @@
  */
 #include "snapshot.h"
 
-#include "gateway_row.h"
 #include "map_readers.h"
 #include "membership.h"
 #include "notifications.h"
 #include "page_reads.h"
 #include "peers.h"
 #include "replica_state.h"
+#include "replicated_tables.h"
 #include "rules.h"
 #include "statistics.h"
 #include "story.h"
-#include "waiters_row.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -276,10 +275,7 @@ bool snapshot_take_over(struct replica *replica)
     enum storage_status status =
         replica->options.open_map(replica->io.context, replica->identity.cluster_id[0], &opened, &error);
     if (status == STORAGE_OK) {
-        status = waiters_row_load(replica->waiters, opened, &error);
-    }
-    if (status == STORAGE_OK) {
-        status = gateway_row_load(replica->gateways, opened, &error);
+        status = replicated_tables_load(replica, opened, &error);
     }
     if (status != STORAGE_OK) { /* the old map stays until the end of the turn */
         map_close(opened);
@@ -293,7 +289,7 @@ bool snapshot_take_over(struct replica *replica)
     assert(meta->applied_index == snapshots->upto.index);
     remove_other_maps(replica);
     replica->shown_digest = map_digest(replica->map);
-    replica_wake(replica, WAKE_MAP);
+    replica_wake(replica);
     replica->statistics->snapshots_installed_total++;
     story_tell_snapshot_ended(replica, replica->options.node_id);
     replica_log(replica, REPLICA_LOG_INFO, "snapshot-installed",

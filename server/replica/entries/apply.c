@@ -141,7 +141,7 @@ static void raise_rules(struct replica *replica, const struct raft_entry *entry,
     uint32_t before = map_get_meta(replica->map)->rules_version;
     if (version > before) {
         map_set_rules_version(replica->map, version);
-        replica_wake(replica, WAKE_MEMBERS);
+        replica_wake(replica);
         replica_log(replica, REPLICA_LOG_INFO, "rules-in-force", "version=%u before=%u index=%llu",
                     (unsigned)version, (unsigned)before, (unsigned long long)entry->id.index);
     }
@@ -291,7 +291,7 @@ static void end_commands(struct replica *replica)
     if (replica->wakes_between_entries) {
         replica->wakes_between_entries = false;
         replica->application->work_end = 0;
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
     if (replica->key_listeners_count > 0) {
         replica->requesters->end_entry(replica);

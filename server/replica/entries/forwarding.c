@@ -173,7 +173,7 @@ static void keep_only_place(struct replica *replica, struct forwarded *script)
     replica->forwarding->bytes -= command_codec_whole_size(script->encoded) - sizeof PLACE;
     free(script->encoded);
     script->encoded = memcpy(allocate(sizeof PLACE), PLACE, sizeof PLACE);
-    replica_wake(replica, WAKE_LOG_ROOM);
+    replica_wake(replica);
 }
 
 static void expire(struct replica *replica)
@@ -296,7 +296,7 @@ struct forwarded forwarding_take(struct replica *replica, uint64_t number)
     const struct forwarded forwarded = take_out(forwarding, number);
     forwarding->moved_ms = replica->now_ms;
     if (!had_room && forwarding_has_room(replica)) {
-        replica_wake(replica, WAKE_LOG_ROOM);
+        replica_wake(replica);
     }
     return forwarded;
 }

@@ -107,7 +107,7 @@ void sealing_propose(struct replica *replica)
                 batch->script_clock_ms != 0 && !batch->changes_users && rules <= rules_in_force(replica);
             batch_note_sealed(replica);
             if (!had_room && batch_has_room(replica)) {
-                replica_wake(replica, WAKE_LOG_ROOM);
+                replica_wake(replica);
             }
             break;
         case RAFT_PROPOSE_NOT_LEADER:
@@ -115,5 +115,21 @@ void sealing_propose(struct replica *replica)
         case RAFT_PROPOSE_FULL:
             return; /* certainly not appended: it stays, or goes back if this node does not lead any more */
         }
+    }
+}
+
+void sealing_propose_first(struct replica *replica)
+{
+    struct batch_list *unsealed = &replica->batches->unsealed;
+    const struct batch_list behind = {
+        .first = unsealed->first->next, .last = unsealed->last, .count = unsealed->count - 1};
+    unsealed->first->next = NULL;
+    unsealed->last = unsealed->first;
+    unsealed->count = 1;
+    sealing_propose(replica);
+    if (behind.first != NULL) {
+        *(unsealed->first == NULL ? &unsealed->first : &unsealed->last->next) = behind.first;
+        unsealed->last = behind.last;
+        unsealed->count += behind.count;
     }
 }

@@ -6,5 +6,7 @@ struct replica;
 
 /* Proposes the batches that may leave now. */
 void sealing_propose(struct replica *replica);
+/* The same for the first batch alone. There is one. */
+void sealing_propose_first(struct replica *replica);
 
 #endif

@@ -380,7 +380,7 @@ void membership_follow(struct replica *replica)
     }
     if (now->id.index <= raft_get_commit(replica->raft) && membership->committed_index != now->id.index) {
         membership->committed_index = now->id.index;
-        replica_wake(replica, WAKE_MEMBERS); /* they may agree on newer rules now */
+        replica_wake(replica); /* they may agree on newer rules now */
         membership->was_here =
             membership->was_here || names_this_disk(replica, &replica->membership->members);
     }
@@ -390,7 +390,7 @@ void membership_follow(struct replica *replica)
         leave(replica);
     }
     if (membership->left) {
-        replica_wake(replica, WAKE_STOPPING);
+        replica_wake(replica);
     }
 }
 

@@ -179,7 +179,7 @@ void peers_set_members(struct replica *replica, const struct members *members)
                                       .disk_id = replica->identity.disk_id};
         add(replica, &self, PEER_LEAVING);
     }
-    replica_wake(replica, WAKE_MEMBERS);
+    replica_wake(replica);
 }
 
 bool peers_add_newer(struct replica *replica, const struct bus_hello *hello)
@@ -266,7 +266,7 @@ void peers_note_hello(struct replica *replica, struct peer *peer, const struct b
     peer->has_forgotten = false;
     peer->refused_us = peer->removed_us = false;
     peer->until_ms = replica->now_ms + PEER_NEWER_MS;
-    replica_wake(replica, WAKE_MEMBERS);
+    replica_wake(replica);
 }
 
 void replica_on_peer_unreachable(struct replica *replica, uint64_t node_id)

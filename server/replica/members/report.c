@@ -4,19 +4,23 @@
  * A report goes to all members when something in it changes, when a connection opens, and every second in
  * case one was lost. Members with a bus version before 3 get none.
  *
- * Digests: members that have applied the same entries have the same digest. Each of them reports it at
- * multiples of a fixed number of entries. When more than half of the voters agree at an entry, a member with
- * another digest differs from them: its data is not what the log says, because of its memory, its disk, or a
- * bug in kvd. The leader logs that and shows it in RAFT STATUS. If it is the one that differs, it hands
- * leadership over, because new nodes get their data from the leader. An operator has to replace the node.
+ * Digests: members that have applied the same entries have the same digest. It covers the map, and from rules
+ * version 10 on the replicated tables too. Each member reports it at multiples of a fixed number of entries.
+ * When more than half of the voters agree at an entry, a member with another digest differs from them: its
+ * data is not what the log says, because of its memory, its disk, or a bug in kvd. The leader logs that and
+ * shows it in RAFT STATUS. If it is the one that differs, it hands leadership over, because new nodes get
+ * their data from the leader. An operator has to replace the node.
  */
 #include "report.h"
 
 #include "clocks.h"
+#include "command_versions.h"
 #include "membership.h"
 #include "peers.h"
 #include "promises.h"
 #include "replica_state.h"
+#include "replicated_tables.h"
+#include "rules.h"
 
 #include <inttypes.h>
 #include <string.h>
@@ -217,6 +221,9 @@ void report_note_applied(struct replica *replica, uint64_t index, uint64_t diges
     if (index % interval != 0) {
         return;
     }
+    if (rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TABLE_DIGESTS) {
+        digest ^= replicated_tables_digest(replica);
+    }
     replica->reports->own.index = index;
     replica->reports->own.digest = digest;
     note_digest(replica, replica->options.node_id, index, digest);
@@ -232,7 +239,7 @@ void report_on_message(struct replica *replica, uint64_t node_id, const struct b
         return;
     }
     if (peer->report.low_space != report->low_space) {
-        replica_wake(replica, WAKE_DISK_ROOM);
+        replica_wake(replica);
     }
     peer->report = *report;
     if (report->digest_index > 0) {

@@ -1,11 +1,11 @@
-/* replica_state.h: what all parts of a replica share. Each part has a header and a state of its own, and only
- * those who include the header can look into that state. server/replica/turn/creation.c makes them all.
+/* replica_state.h: what all parts of a replica share. replica_parts.h lists the parts.
  */
 #ifndef REPLICA_STATE_H
 #define REPLICA_STATE_H
 
 #include "log_identity.h"
 #include "raft.h"
+#include "replica_parts.h"
 #include "replica_world.h"
 #include "storage_error.h"
 #include "storage_status.h"
@@ -22,23 +22,6 @@
     "blindly"
 
 enum { DISK_STALL_ELECTION_TIMEOUTS = 5 }; /* a leader whose disk does not answer for so long hands over */
-
-/* What has changed when requests that wait are looked at again. */
-enum wake_reason {
-    WAKE_STARTED,    /* Raft runs now */
-    WAKE_STOPPING,   /* this node stops, or is no member any more: they are sent away */
-    WAKE_LEADER,     /* who leads, or whether it is heard of */
-    WAKE_MEMBERS,    /* who the others are, and where */
-    WAKE_READ_INDEX, /* the leader was asked what is committed, and all of that is applied */
-    WAKE_LOG_ROOM,   /* the next entry can take more, or the leader can */
-    WAKE_DISK_ROOM,  /* which nodes have room for data that grows */
-    WAKE_REPLY_ROOM, /* clients have taken replies */
-    WAKE_MAP,        /* a checkpoint is written, or a snapshot loaded */
-    WAKE_USERS,      /* who may do what */
-    WAKE_PAUSE,      /* CLIENT PAUSE is over */
-    WAKE_CHANNELS,   /* there is room for messages, or a subscription is confirmed */
-    WAKE_ORDER,      /* it was not their turn, and may be now */
-};
 
 struct replica {
     struct replica_options options;
@@ -65,7 +48,8 @@ struct replica {
     bool has_ready_readers;         /* blocked XREADs run before the next command is applied */
     bool has_blocked_clients;       /* one of any node has waited for items: see turns.h */
     uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
-    uint32_t wakes;                 /* see replica_wake() */
+    bool is_woken;                  /* see replica_wake() */
+    bool has_other_users;           /* ... and users have changed since */
     uint64_t least_request_bytes;   /* see least_memory.h; 0: this node's own */
     uint64_t pending_bytes;         /* requests of all clients that are not answered */
 
@@ -85,51 +69,16 @@ struct replica {
     uint64_t input_ends_ms; /* nothing is read from clients after this; UINT64_MAX: not known yet */
 
     const struct requester_functions *requesters;
-    struct application *application;
-    struct backups *backups;
-    struct batches *batches;
-    struct caches *caches;
-    struct channels *channels;
-    struct checkpointing *checkpointing;
-    struct clocks *clocks;
-    struct compaction *compaction;
-    struct formation *formation;
-    struct gateway_table *gateways;
-    struct history *history;
-    struct forwarding *forwarding;
-    struct join *join;
-    struct large_values *large_values;
-    struct leader_story *leader_story;
-    struct lost_files *lost_files;
-    struct map_readers *map_readers;
-    struct member_story *member_story;
-    struct membership *membership;
-    struct notifications *notifications;
-    struct page_reads *page_reads;
-    struct peers *peers;
-    struct persistence *persist;
-    struct priorities *priorities;
-    struct promises *promises;
-    struct replica_scrub *scrub;
-    struct disk_space *disk_space;
-    struct shutdown *shutdown;
-    struct reports *reports;
-    struct returning_clients *returning_clients;
-    struct senders *senders;
-    struct sessions *sessions;
-    struct skips *skips;
-    struct snapshots *snapshots;
-    struct statistics *statistics;
-    struct node_view_story *story;
-    struct vitals *vitals;
-    struct waiters *waiters;
+#define POINTER(name, type, start, deadline_ms, destroy) struct type *name;
+    REPLICA_PARTS(POINTER)
+#undef POINTER
 };
 
-/* Requests that wait are looked at again: see sessions_dispatch(). Until then, `wakes` has a bit for each
- * reason. */
-static inline void replica_wake(struct replica *replica, enum wake_reason reason)
+/* Something has changed that a request may wait for, so those that wait are looked at again: see
+ * sessions_dispatch(). */
+static inline void replica_wake(struct replica *replica)
 {
-    replica->wakes |= 1u << reason;
+    replica->is_woken = true;
 }
 
 static inline uint64_t replica_request_bytes_max(const struct replica *replica)

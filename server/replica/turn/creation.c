@@ -16,7 +16,6 @@
 #include "disk_space.h"
 #include "formation.h"
 #include "forwarding.h"
-#include "gateway_row.h"
 #include "handshake.h"
 #include "history.h"
 #include "join.h"
@@ -34,6 +33,7 @@
 #include "priorities.h"
 #include "promises.h"
 #include "replica_state.h"
+#include "replicated_tables.h"
 #include "report.h"
 #include "returning_clients.h"
 #include "scripting.h"
@@ -46,7 +46,7 @@
 #include "statistics.h"
 #include "versions.h"
 #include "vitals.h"
-#include "waiters_row.h"
+#include "waiters.h"
 
 #include <stdio.h>
 #include <stdlib.h>
@@ -164,10 +164,7 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
         status = check_map_against_log(meta, &state, error);
     }
     if (status == STORAGE_OK) {
-        status = waiters_row_load(replica->waiters, replica->map, error);
-    }
-    if (status == STORAGE_OK) {
-        status = gateway_row_load(replica->gateways, replica->map, error);
+        status = replicated_tables_load(replica, replica->map, error);
     }
     if (status == STORAGE_OK) {
         status = promises_start(replica, error);
@@ -205,7 +202,7 @@ static enum storage_status start_raft(struct replica *replica, struct storage_er
     replica->checkpointing->last_write_ms = replica->now_ms;
     replica->seen.role = RAFT_FOLLOWER;
     replica->leaderless_since_ms = replica->now_ms;
-    replica_wake(replica, WAKE_STARTED);
+    replica_wake(replica);
     disk_space_start(replica);
     scrub_start(replica);
     lost_files_start(replica);
@@ -235,102 +232,65 @@ static void take_configured(struct replica *replica)
     replica->options.members = NULL;
 }
 
-/* All parts, in one piece of memory. `replica` has a pointer to each. */
+/* ---- the parts ---- */
+
+#define STATE(name, type, start, deadline_ms, destroy)    struct type name;
+#define POINT_TO(name, type, start, deadline_ms, destroy) parts->replica.name = &parts->name;
+#define START(name, type, start, deadline_ms, destroy)    start,
+#define DESTROY(name, type, start, deadline_ms, destroy)  destroy,
+#define NO_STEP                                           NULL
+
+typedef void part_step(struct replica *replica);
+
+/* All of them, in one piece of memory. */
 struct replica_parts {
     struct replica replica;
-    struct application application;
-    struct backups backups;
-    struct batches batches;
-    struct caches caches;
-    struct channels channels;
-    struct notifications notifications;
-    struct checkpointing checkpointing;
-    struct clocks clocks;
-    struct compaction compaction;
-    struct formation formation;
-    struct forwarding forwarding;
-    struct history history;
-    struct join join;
-    struct large_values large_values;
-    struct leader_story leader_story;
-    struct map_readers map_readers;
-    struct member_story member_story;
-    struct membership membership;
-    struct page_reads page_reads;
-    struct peers peers;
-    struct persistence persist;
-    struct priorities priorities;
-    struct promises promises;
-    struct replica_scrub scrub;
-    struct lost_files lost_files;
-    struct disk_space disk_space;
-    struct reports reports;
-    struct returning_clients returning_clients;
-    struct senders senders;
-    struct sessions sessions;
-    struct shutdown shutdown;
-    struct skips skips;
-    struct snapshots snapshots;
-    struct statistics statistics;
-    struct node_view_story story;
-    struct vitals vitals;
-    struct waiters waiters;
-    struct gateway_table gateways;
+    REPLICA_PARTS(STATE)
 };
 
 static struct replica *allocate_parts(void)
 {
     struct replica_parts *parts = allocate_zeroed(1, sizeof *parts);
-    struct replica *replica = &parts->replica;
-    replica->application = &parts->application;
-    replica->backups = &parts->backups;
-    replica->batches = &parts->batches;
-    replica->caches = &parts->caches;
-    replica->channels = &parts->channels;
-    replica->notifications = &parts->notifications;
-    replica->checkpointing = &parts->checkpointing;
-    replica->clocks = &parts->clocks;
-    replica->compaction = &parts->compaction;
-    replica->formation = &parts->formation;
-    replica->forwarding = &parts->forwarding;
-    replica->history = &parts->history;
-    replica->join = &parts->join;
-    replica->large_values = &parts->large_values;
-    replica->leader_story = &parts->leader_story;
-    replica->map_readers = &parts->map_readers;
-    replica->member_story = &parts->member_story;
-    replica->membership = &parts->membership;
-    replica->page_reads = &parts->page_reads;
-    replica->peers = &parts->peers;
-    replica->persist = &parts->persist;
-    replica->priorities = &parts->priorities;
-    replica->promises = &parts->promises;
-    replica->scrub = &parts->scrub;
-    replica->lost_files = &parts->lost_files;
-    replica->disk_space = &parts->disk_space;
-    replica->reports = &parts->reports;
-    replica->returning_clients = &parts->returning_clients;
-    replica->senders = &parts->senders;
-    replica->sessions = &parts->sessions;
-    replica->shutdown = &parts->shutdown;
-    replica->skips = &parts->skips;
-    replica->snapshots = &parts->snapshots;
-    replica->statistics = &parts->statistics;
-    replica->story = &parts->story;
-    replica->vitals = &parts->vitals;
-    replica->waiters = &parts->waiters;
-    replica->gateways = parts->waiters.gateways = &parts->gateways;
-    return replica;
+    REPLICA_PARTS(POINT_TO)
+    return &parts->replica;
 }
 
 static void start_parts(struct replica *replica)
 {
-    waiters_init(replica->waiters, replica->options.seed);
-    gateway_table_init(replica->gateways);
-    page_reads_start(replica);
-    channels_start(replica);
-    sessions_start(replica);
+    static part_step *const STEPS[] = {REPLICA_PARTS(START)};
+    for (size_t i = 0; i < sizeof STEPS / sizeof STEPS[0]; i++) {
+        if (STEPS[i] != NULL) {
+            STEPS[i](replica);
+        }
+    }
 }
+
+static void end_statistics(struct replica *replica)
+{
+    statistics_deinit(replica->statistics);
+}
+
+static void end_notifications(struct replica *replica)
+{
+    notifications_deinit(replica->notifications);
+}
+
+static void end_skips(struct replica *replica)
+{
+    skips_deinit(replica->skips);
+}
+
+static void destroy_parts(struct replica *replica)
+{
+    static part_step *const STEPS[] = {REPLICA_PARTS(DESTROY)};
+    for (size_t i = sizeof STEPS / sizeof STEPS[0]; i > 0; i--) {
+        if (STEPS[i - 1] != NULL) {
+            STEPS[i - 1](replica);
+        }
+    }
+}
+
+/* ---- a replica ---- */
 
 static struct replica *create_replica(const struct replica_options *options, const struct replica_io *io,
                                       uint64_t now_ms, uint64_t wall_clock_ms)
@@ -395,22 +355,9 @@ void replica_destroy(struct replica *replica)
     scripting_abandon(replica);
     locked_read_abandon(replica);
     sessions_close(replica);
-    apply_destroy(replica);
-    skips_deinit(replica->skips);
-    batches_destroy(replica);
-    forwarding_destroy(replica);
-    sessions_destroy(replica);
-    waiters_clear(replica->waiters);
-    gateway_table_clear(replica->gateways);
-    channels_destroy(replica);
-    notifications_deinit(replica->notifications);
-    page_reads_destroy(replica);
-    persist_destroy(replica);
-    snapshot_destroy(replica);
+    destroy_parts(replica);
     raft_destroy(replica->raft);
     map_compaction_destroy(replica->compaction->files);
     map_close(replica->map);
-    caches_destroy(replica);
-    statistics_deinit(replica->statistics);
     free(replica);
 }

@@ -60,7 +60,7 @@ static void on_raft(struct replica *replica, uint64_t peer, const struct bus_mes
     bool was_stale = !replica_has_fresh_leader(replica);
     raft_step(replica->raft, &message->raft);
     if (was_stale && replica_has_fresh_leader(replica)) {
-        replica_wake(replica, WAKE_LEADER); /* waiting commands can be redirected again */
+        replica_wake(replica); /* waiting commands can be redirected again */
     }
 }
 

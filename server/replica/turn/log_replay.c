@@ -4,13 +4,12 @@
 #include "allocate.h"
 #include "apply.h"
 #include "creation.h"
-#include "gateway_row.h"
 #include "replica.h"
 #include "replica_state.h"
+#include "replicated_tables.h"
 #include "skips.h"
 #include "storage_error.h"
 #include "versions.h"
-#include "waiters_row.h"
 
 #include <inttypes.h>
 #include <stdlib.h>
@@ -44,10 +43,7 @@ enum storage_status log_replay_create(struct map *map, struct log_replay **repla
     created->replica = replica_create_offline(map, &io);
     enum storage_status status = versions_check_start(created->replica, error);
     if (status == STORAGE_OK) {
-        status = waiters_row_load(created->replica->waiters, map, error);
-    }
-    if (status == STORAGE_OK) {
-        status = gateway_row_load(created->replica->gateways, map, error);
+        status = replicated_tables_load(created->replica, map, error);
     }
     if (status != STORAGE_OK) {
         log_replay_destroy(created);
@@ -71,8 +67,7 @@ enum storage_status log_replay_save(struct log_replay *replay, struct storage_er
     if (map_is_clean(replica->map)) {
         return STORAGE_OK;
     }
-    waiters_row_store(replica->waiters, replica->map);
-    gateway_row_store(replica->gateways, replica->map);
+    replicated_tables_store(replica);
     struct map_checkpoint *checkpoint = map_freeze(replica->map);
     const enum storage_status status = map_checkpoint_write(checkpoint, error);
     if (status == STORAGE_OK) {

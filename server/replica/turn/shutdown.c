@@ -31,7 +31,7 @@ void replica_begin_shutdown(struct replica *replica)
     const uint64_t limit_ms = replica->options.command_timeout_ms;
     shutdown->deadline_ms = replica->now_ms + (limit_ms > SHUTDOWN_MS_MIN ? limit_ms : SHUTDOWN_MS_MIN);
     promises_store_soon(replica);
-    replica_wake(replica, WAKE_STOPPING);
+    replica_wake(replica);
     if (!replica_leads(replica)) {
         batch_return_unsealed(replica); /* these commands were not proposed: they are redirected */
     }
@@ -103,4 +103,10 @@ void shutdown_tick(struct replica *replica)
                               raft_transfer_leadership(replica->raft, RAFT_NODE_NONE);
         shutdown->handing_over = is_begun || shutdown->handing_over;
     }
+}
+
+uint64_t shutdown_deadline_ms(const struct replica *replica)
+{
+    enum { LOOK_MS = 10 };
+    return replica->shutting_down ? replica->now_ms + LOOK_MS : UINT64_MAX;
 }

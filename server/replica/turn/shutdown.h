@@ -20,5 +20,6 @@ struct shutdown {
 void shutdown_tick(struct replica *replica);
 /* Begins the shutdown if this node is not a member any more. */
 void shutdown_if_removed(struct replica *replica);
+uint64_t shutdown_deadline_ms(const struct replica *replica);
 
 #endif

@@ -25,6 +25,7 @@
 #include "map_copy_cost.h"
 #include "member_story.h"
 #include "membership.h"
+#include "minimum.h"
 #include "page_reads.h"
 #include "peers.h"
 #include "persist.h"
@@ -98,7 +99,7 @@ static void note_leader_change(struct replica *replica)
     replica->seen.transferee = transferee;
     replica->seen.leader = leader;
     replica->seen.term = term;
-    replica_wake(replica, WAKE_LEADER);
+    replica_wake(replica);
 }
 
 static void send_now(const struct replica *replica)
@@ -162,7 +163,7 @@ static void work(struct replica *replica)
         shared_state_follow(replica);
         reads_serve(replica);
         const bool has_scripts = batch_has_scripts(replica); /* which ran as reads, and write */
-        if (!applied && !has_scripts && replica->wakes == 0 && !raft_has_ready(replica->raft)) {
+        if (!applied && !has_scripts && !replica->is_woken && !raft_has_ready(replica->raft)) {
             break;
         }
         if (replica->application->is_left) {
@@ -231,32 +232,23 @@ void replica_end_turn(struct replica *replica)
     }
 }
 
+#define NEVER(replica) UINT64_MAX
+#define LOOK_AT_DEADLINE(name, type, start, deadline_ms, destroy)                                            \
+    first_ms = min_u64(first_ms, deadline_ms(replica));
+
 uint64_t replica_deadline_ms(const struct replica *replica)
 {
-    uint64_t deadline_ms = sessions_deadline_ms(replica);
     if (replica->raft == NULL) {
-        uint64_t next_ms =
+        const uint64_t next_ms =
             replica->options.joins_count > 0 ? join_deadline_ms(replica) : replica->formation->next_ms;
-        if (!replica->formation->is_storing && next_ms < deadline_ms) {
-            deadline_ms = next_ms;
-        }
-        return deadline_ms;
+        return min_u64(sessions_deadline_ms(replica), replica->formation->is_storing ? UINT64_MAX : next_ms);
     }
-    const uint64_t others[] = {
-        raft_deadline_ms(replica->raft), join_deadline_ms(replica),
-        batch_deadline_ms(replica),      persist_deadline_ms(replica),
-        forwarding_deadline_ms(replica), leader_commands_deadline_ms(replica),
-        late_nodes_deadline_ms(replica), checkpoint_deadline_ms(replica),
-        disk_space_deadline_ms(replica), report_deadline_ms(replica),
-        vitals_deadline_ms(replica),     scrub_deadline_ms(replica),
-        lost_files_deadline_ms(replica), replica->shutting_down ? replica->now_ms + 10 : UINT64_MAX,
-        compaction_deadline_ms(replica), caches_deadline_ms(replica),
-        eviction_deadline_ms(replica),
-    };
-    for (size_t i = 0; i < sizeof others / sizeof others[0]; i++) {
-        deadline_ms = others[i] < deadline_ms ? others[i] : deadline_ms;
-    }
-    return deadline_ms;
+    /* These have no state of their own. */
+    uint64_t first_ms =
+        min_u64(min_u64(raft_deadline_ms(replica->raft), leader_commands_deadline_ms(replica)),
+                min_u64(late_nodes_deadline_ms(replica), eviction_deadline_ms(replica)));
+    REPLICA_PARTS(LOOK_AT_DEADLINE)
+    return first_ms;
 }
 
 bool replica_awaits_clients(const struct replica *replica)

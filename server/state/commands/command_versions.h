@@ -37,6 +37,7 @@ enum {
     COMMAND_RULES_VERSION_OF_SENT_SCRIPTS = 10,  /* the row of scripts has those of EVAL apart */
     COMMAND_RULES_VERSION_OF_WHOLE_SCANS = 10,   /* of small collections, in what ONCE keeps */
     COMMAND_RULES_VERSION_OF_NEWER_SERVERS = 10, /* forms that Redis 8.2 to 8.6 send to a replica */
+    COMMAND_RULES_VERSION_OF_TABLE_DIGESTS = 10, /* that members report to each other */
     COMMAND_RULES_VERSION_MIN = 1,               /* the oldest that this kvd can go by */
 };
 

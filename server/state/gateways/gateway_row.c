@@ -1,6 +1,8 @@
 /* gateway_row.c: see gateway_row.h. */
 #include "gateway_row.h"
 
+#include "storage_hash.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -97,4 +99,17 @@ enum storage_status gateway_row_load(struct gateway_table *table, const struct m
     (void)snprintf(error->text, sizeof error->text,
                    "the map's record of gateways is corrupt; replace this node");
     return STORAGE_CORRUPT;
+}
+
+uint64_t gateway_row_digest(const struct gateway_table *table)
+{
+    uint64_t hash = table->last_id;
+    FOR_EACH_GATEWAY (gateway, table) {
+        hash = storage_hash_chain(hash, &gateway->is, sizeof gateway->is);
+        FOR_EACH_FLIGHT (flight, gateway) {
+            hash +=
+                storage_hash_chain(flight->number << 16 | flight->count, &flight->end, sizeof flight->end);
+        }
+    }
+    return hash;
 }

@@ -17,5 +17,7 @@ void gateway_row_store(struct gateway_table *table, struct map *map);
 /* Replaces all that the table has. */
 enum storage_status gateway_row_load(struct gateway_table *table, const struct map *map,
                                      struct storage_error *error) STORAGE_MUST_CHECK;
+/* Of what is the same on all nodes: not the bytes of replies. */
+uint64_t gateway_row_digest(const struct gateway_table *table);
 
 #endif

@@ -2,6 +2,7 @@
 #include "waiters_row.h"
 
 #include "storage_bytes.h"
+#include "storage_hash.h"
 
 #include <stdio.h>
 
@@ -144,4 +145,20 @@ enum storage_status waiters_row_load(struct waiters *waiters, const struct map *
     (void)snprintf(error->text, sizeof error->text,
                    "the map's record of blocked clients is corrupt; replace this node");
     return STORAGE_CORRUPT;
+}
+
+uint64_t waiters_row_digest(const struct waiters *waiters)
+{
+    uint64_t digest = waiters->sequence;
+    FOR_EACH_PROCESS (process, waiters) {
+        const uint64_t facts[] = {process->id, process->node_id, process->seen, process->late};
+        digest = storage_hash_chain(digest, facts, sizeof facts);
+    }
+    FOR_EACH_WAITER (waiter, waiters) {
+        const uint64_t facts[] = {waiter->process->id, waiter->member.order,
+                                  waiter->taken,       waiter->state,
+                                  waiter->is_flushed,  byte_buffer_size(&waiter->reply)};
+        digest = storage_hash_chain(digest, facts, sizeof facts);
+    }
+    return digest;
 }

@@ -22,5 +22,7 @@ void waiters_row_store(struct waiters *waiters, struct map *map);
 /* From a map that was just opened. */
 enum storage_status waiters_row_load(struct waiters *waiters, const struct map *map,
                                      struct storage_error *error) STORAGE_MUST_CHECK;
+/* Of what the row would have. Commands are left out, and of a reply only its size counts. */
+uint64_t waiters_row_digest(const struct waiters *waiters);
 
 #endif

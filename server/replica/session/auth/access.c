@@ -379,7 +379,8 @@ static void judge_all(struct replica *replica)
     batch_judge_anew(replica);
     forwarding_judge_anew(replica, false);
     CALL_FEATURES(note_users, replica);
-    replica_wake(replica, WAKE_USERS);
+    replica->has_other_users = true;
+    replica_wake(replica);
 }
 
 void access_follow(struct replica *replica)

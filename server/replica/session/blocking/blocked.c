@@ -40,7 +40,7 @@ void blocked_wake(struct blocked *blocked)
         blocked->wait.is_asleep = false;
         client_give_new_time(replica, blocked->client);
         client_mark_parked(replica, blocked->client);
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
 }
 

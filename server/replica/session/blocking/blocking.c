@@ -61,7 +61,7 @@ bool blocking_unblock(struct replica *replica, struct replica_client *client, bo
     client->patient_until_ms = 0;
     replica->sessions->has_leavers = true;
     blocked_look_at(blocked, replica->now_ms);
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
     return true;
 }
 
@@ -302,14 +302,14 @@ static void tick(struct replica *replica)
     if (blocking->count == 0) {
         return;
     }
-    const bool has_led = blocking->leads, has_other_users = (replica->wakes & 1u << WAKE_USERS) != 0;
+    const bool has_led = blocking->leads, has_other_users = replica->has_other_users;
     const bool sheds =
         replica->pending_bytes >= replica->options.pending_bytes_max && replica->now_ms >= blocking->shed_ms;
     blocking->leads = replica_leads(replica);
     blocking->shed_ms = sheds ? replica->now_ms + SHED_LOOK_MS : blocking->shed_ms;
     if (blocking->holds_pops && can_apply_pops(replica)) {
         blocking->holds_pops = false;
-        replica_wake(replica, WAKE_MAP);
+        replica_wake(replica);
     }
     for (struct replica_client *client = TAILQ_FIRST(&replica->sessions->ready); client != NULL;
          client = TAILQ_NEXT(client, of_ready)) {

@@ -32,7 +32,7 @@ uint64_t errands_add(struct replica *replica, const struct command_call *call)
     struct slot *slot = client_push_slot(replica, client, call->command, sizeof *slot + size);
     command_call_write(client_keep_encoded(slot, size), call);
     client_mark_parked(replica, client);
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
     return ++replica->sessions->errands->added_count;
 }
 

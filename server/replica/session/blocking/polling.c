@@ -103,7 +103,7 @@ enum polling_start polling_begin(struct blocked *blocked, const struct command_c
     /* A move pushes. But workers that poll with moves would withdraw each other's tickets for ever. */
     if (content.pop.destination != NULL && !blocked->polls && ticket_reports_has_kept(replica)) {
         ticket_reports_withdraw_kept(replica);
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
         return POLLING_WAITS;
     }
     return POLLING_POPS;

@@ -86,7 +86,7 @@ static void tick(struct replica *replica)
     struct pop_room *room = replica->sessions->pop_room;
     if (room->look_ms != 0 && !pop_room_holds(replica)) {
         room->look_ms = 0;
-        replica_wake(replica, WAKE_REPLY_ROOM);
+        replica_wake(replica);
     } else if (room->look_ms != 0 && replica->now_ms >= room->look_ms) {
         room->look_ms = replica->now_ms + LOOK_MS;
         cut_off_stuck_workers(replica, room);

@@ -68,7 +68,7 @@ uint32_t resuming_maybe_begin_round(struct replica *replica)
             client->resuming->round_end = resuming->round_end;
         }
     }
-    replica_wake(replica, WAKE_CHANNELS);
+    replica_wake(replica);
     return closed_count;
 }
 

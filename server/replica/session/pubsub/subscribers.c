@@ -323,15 +323,15 @@ static void end_turn(struct replica *replica)
         (subscribers->entry_awaited_at <= channels->delivery.applied_index ||
          !delivery_awaits_entry(&channels->delivery))) {
         subscribers->entry_awaited_at = 0;
-        replica_wake(replica, WAKE_CHANNELS);
+        replica_wake(replica);
     }
     if (subscribers->anybody_awaits_round && !channels->have_lagged) {
         subscribers->anybody_awaits_round = false;
-        replica_wake(replica, WAKE_CHANNELS);
+        replica_wake(replica);
     }
     if (subscribers->anybody_waits && (has_handed_out || channels_have_room(replica))) {
         subscribers->anybody_waits = false;
-        replica_wake(replica, WAKE_CHANNELS);
+        replica_wake(replica);
     }
 }
 

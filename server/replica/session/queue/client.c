@@ -167,7 +167,7 @@ static void end_proposal(struct replica *replica, struct replica_client *client,
     client->proposed_count--;
     if (slot->reach > 0) {
         replica->sessions->reach_on_way -= slot->reach;
-        replica_wake(replica, WAKE_LOG_ROOM);
+        replica_wake(replica);
     }
 }
 
@@ -284,7 +284,7 @@ static void finish_slot(struct replica *replica, struct replica_client *client, 
     }
     if (client->next_slot < client->end_slot) {
         client_mark_parked(replica, client);
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
 }
 
@@ -334,7 +334,7 @@ void client_requeue_slot(struct replica *replica, struct replica_client *client,
         client->next_slot = number;
     }
     client_mark_parked(replica, client);
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
 }
 
 bool client_is_fenced(const struct replica *replica, const struct replica_client *client)
@@ -564,7 +564,7 @@ void replica_client_sent(struct replica *replica, struct replica_client *client,
         client_mark_ready(replica, client);
     }
     if (client->next_slot < client->end_slot) {
-        replica_wake(replica, WAKE_REPLY_ROOM);
+        replica_wake(replica);
     }
 }
 

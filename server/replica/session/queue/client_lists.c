@@ -10,7 +10,7 @@ void client_mark_ready(struct replica *replica, struct replica_client *client)
 {
     replica->sessions->has_leavers |= client->wait != NULL && (client->closing || client->has_hung_up);
     if (client->is_paused && client->has_hung_up) {
-        replica_wake(replica, WAKE_PAUSE);
+        replica_wake(replica);
     }
     if (client->open && !client->ready) {
         client->ready = true;

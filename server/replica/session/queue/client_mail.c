@@ -103,7 +103,7 @@ void clients_open_gates(struct replica *replica)
         client_mark_ready(replica, mail->client);
         if (!client_has_closed_gate(mail->client)) {
             LIST_REMOVE(mail, of_unconfirmed);
-            replica_wake(replica, WAKE_CHANNELS);
+            replica_wake(replica);
         }
     }
 }

@@ -37,7 +37,7 @@ void client_count_output(struct replica *replica, struct replica_client *client)
     client->output_counted = size;
     replica->sessions->output_bytes += size;
     if (was_full && replica->sessions->output_bytes < limit) {
-        replica_wake(replica, WAKE_REPLY_ROOM);
+        replica_wake(replica);
         replica->sessions->output_limits->full_since_ms = 0;
         replica->sessions->output_limits->check_ms = UINT64_MAX;
     }

@@ -148,7 +148,7 @@ static void take_answer(struct replica *replica, struct head head, struct argume
         byte_buffer_append(&question->text, text.bytes, text.size);
         question->count += head.count;
         question->awaited_count--;
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
 }
 
@@ -161,7 +161,7 @@ static void tick(struct replica *replica)
             forget(replica, question->client);
         } else if (question->awaited_count > 0 && replica->now_ms >= question->due_ms) {
             question->awaited_count = 0;
-            replica_wake(replica, WAKE_ORDER);
+            replica_wake(replica);
         }
     }
 }

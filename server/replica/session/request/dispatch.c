@@ -270,7 +270,7 @@ static enum begin_result begin_large_write(struct replica *replica, const struct
         return dispatch_refuse(replica, request, refusal);
     }
     large_writes_lead(client, request->number, &request->call);
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
     return WAIT_ORDER; /* it begins again, as what it is now */
 }
 
@@ -546,7 +546,7 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
     }
     if ((request->call.command->flags & COMMAND_WRITE) != 0) {
         if (replica->sessions->has_leavers) {
-            replica_wake(replica, WAKE_ORDER);
+            replica_wake(replica);
             return WAIT_ORDER;
         }
         client->writes_end = request->number + 1;

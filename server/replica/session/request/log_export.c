@@ -98,7 +98,7 @@ void log_export_on_read(struct replica *replica, struct disk_job *job)
     if (job->export->is_abandoned) {
         free_read(job->export);
     } else {
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
 }
 

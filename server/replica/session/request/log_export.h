@@ -5,7 +5,7 @@
 #include "client.h"
 #include "disk_job.h"
 
-/* For the client's first request. False: the entries are being read; ask again after WAKE_ORDER. */
+/* For the client's first request. False: the entries are being read; ask again after replica_wake(). */
 bool log_export_is_ready(struct replica_client *client, uint64_t first);
 /* Then this answers the request, whose slot is SLOT_READING. */
 void log_export_answer(struct replica_client *client, uint64_t number, int64_t behind_ms);

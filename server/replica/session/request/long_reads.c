@@ -305,7 +305,7 @@ static void end(struct replica *replica, struct long_read *read, const char *err
     TAILQ_REMOVE(&replica->sessions->long_reads->all, read, link);
     replica->sessions->long_reads->count--;
     replica->sessions->long_reads->is_awaited = false;
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
     byte_buffer_deinit(&read->unsent);
     free(read);
 }

@@ -16,7 +16,7 @@
 /* False: so many are running that a new one should wait. */
 bool long_reads_have_room(const struct replica *replica);
 
-/* True: a write with a reply of this size waits for WAKE_ORDER, because others have not left yet. */
+/* True: a write with a reply of this size waits, because others have not left yet. */
 bool long_reads_hold_reply(struct replica *replica, uint64_t bytes);
 
 /* These take over a request, which need not be its client's first one. */

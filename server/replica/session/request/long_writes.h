@@ -11,7 +11,7 @@ static inline bool long_writes_may_be_one(const struct command *command)
             (COMMAND_COLLECTION | COMMAND_TAKES_TURNS | COMMAND_TRANSACTION | COMMAND_TELLS_VALUE)) != 0;
 }
 
-/* For such a write, which begins next. True: it waits for WAKE_LOG_ROOM. Sets its slot's `reach`. */
+/* For such a write, which begins next. True: it waits for room in the log. Sets its slot's `reach`. */
 bool long_writes_hold(struct replica_client *client, uint64_t number, const struct command_call *call);
 
 #endif

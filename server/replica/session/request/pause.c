@@ -148,7 +148,7 @@ static void note_change(struct replica *replica)
     const bool was_on = replica->batches->is_paused;
     replica->batches->all_are_paused = pause_is_for_cluster(replica);
     replica->batches->is_paused = pause->own.until_ms != 0 || pause_is_for_cluster(replica);
-    replica_wake(replica, WAKE_PAUSE);
+    replica_wake(replica);
     if (was_on && !replica->batches->is_paused) {
         replica_log(replica, REPLICA_LOG_INFO, "clients-go-on", "held=%u", (unsigned)pause->clients_held);
     }
@@ -227,7 +227,7 @@ static void tick(struct replica *replica)
         pause_end(replica);
     } else if (pause->is_settling && is_settled(replica)) {
         pause->is_settling = false;
-        replica_wake(replica, WAKE_PAUSE);
+        replica_wake(replica);
     }
 }
 

@@ -40,7 +40,7 @@ static void keep_large(struct replica *replica, struct slot *slot, const struct 
     }
     dispatch_keep(slot, request);
     client_mark_parked(replica, client);
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
 }
 
 void pipeline_add(struct replica *replica, struct replica_client *client, const struct command *command,

@@ -400,7 +400,7 @@ static void note_known(struct replica *replica, const struct read_round *round)
         replica->sessions->freshness.known_ms = round->asked_ms;
     }
     if (replica->sessions->freshness.is_awaited) {
-        replica_wake(replica, WAKE_READ_INDEX);
+        replica_wake(replica);
     }
     replica->sessions->freshness.is_awaited = false;
 }

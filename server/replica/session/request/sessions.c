@@ -92,7 +92,7 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
         }
         if (bytes >= bytes_max) {
             client_mark_parked(replica, client);
-            replica_wake(replica, WAKE_ORDER);
+            replica_wake(replica);
             return;
         }
         if (patience_is_over(replica, client)) {
@@ -132,10 +132,10 @@ static void begin_requests(struct replica *replica, struct replica_client *clien
 void sessions_dispatch(struct replica *replica)
 {
     CALL_FEATURES(tick, replica);
-    if (replica->wakes == 0 && replica->now_ms < replica->sessions->parked_next_ms) {
+    if (!replica->is_woken && replica->now_ms < replica->sessions->parked_next_ms) {
         return;
     }
-    replica->wakes = 0;
+    replica->is_woken = replica->has_other_users = false;
     replica->sessions->parked_next_ms = UINT64_MAX;
     struct client_list taken = TAILQ_HEAD_INITIALIZER(taken);
     clients_take_parked(replica, &taken);
@@ -171,7 +171,7 @@ uint64_t sessions_deadline_ms(const struct replica *replica)
 
 bool sessions_are_busy(const struct replica *replica)
 {
-    bool is_busy = replica->wakes != 0 && !TAILQ_EMPTY(&replica->sessions->parked);
+    bool is_busy = replica->is_woken && !TAILQ_EMPTY(&replica->sessions->parked);
     for (const struct feature *const *feature = FEATURES; *feature != NULL && !is_busy; feature++) {
         is_busy = (*feature)->is_busy != NULL && (*feature)->is_busy(replica);
     }

@@ -181,7 +181,7 @@ enum upload_step uploads_continue(struct replica_client *client, const struct co
     upload->label.id = replica->process_id + ++replica->sessions->uploads->tries_total;
     upload->label.size = 0;
     upload->is_sending = true;
-    replica_wake(replica, WAKE_ORDER);
+    replica_wake(replica);
     return UPLOAD_GOES_ON;
 }
 
@@ -261,7 +261,7 @@ static void tick(struct replica *replica)
             client_give_new_time(replica, upload->client);
             upload->is_sending = upload->label.size < upload->size || has_pieces_in_flight(replica, upload);
             if (!upload->is_sending) {
-                replica_wake(replica, WAKE_ORDER);
+                replica_wake(replica);
             }
         }
     }

@@ -21,7 +21,7 @@ static inline uint64_t uploads_threshold_bytes(const struct replica_client *clie
 }
 
 enum upload_step {
-    UPLOAD_GOES_ON,  /* WAKE_ORDER follows */
+    UPLOAD_GOES_ON,  /* replica_wake() follows */
     UPLOAD_IS_WHOLE, /* *last is to be proposed in place of the request; it is valid until the next call */
     UPLOAD_FAILS,
 };

@@ -108,7 +108,7 @@ void writes_in_flight_remove(struct replica *replica, struct slot *slot)
     all->count--;
     if (all->due_ms != 0) {
         all->due_ms = 0;
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
 }
 
@@ -161,7 +161,7 @@ static void tick(struct replica *replica)
     struct writes_in_flight *all = replica->sessions->writes_in_flight;
     if (all->due_ms != 0 && replica->now_ms >= all->due_ms) {
         all->due_ms = 0;
-        replica_wake(replica, WAKE_ORDER);
+        replica_wake(replica);
     }
 }
 

@@ -61,20 +61,8 @@ static void maybe_give_time(struct replica *replica)
  * has not seen it. */
 static void seal_earlier(struct replica *replica)
 {
-    struct batch_list *unsealed = &replica->batches->unsealed;
-    if (!batch_has_scripts(replica)) {
-        return;
-    }
-    const struct batch_list behind = {
-        .first = unsealed->first->next, .last = unsealed->last, .count = unsealed->count - 1};
-    unsealed->first->next = NULL;
-    unsealed->last = unsealed->first;
-    unsealed->count = 1;
-    sealing_propose(replica);
-    if (behind.first != NULL) {
-        *(unsealed->first == NULL ? &unsealed->first : &unsealed->last->next) = behind.first;
-        unsealed->last = behind.last;
-        unsealed->count += behind.count;
+    if (batch_has_scripts(replica)) {
+        sealing_propose_first(replica);
     }
 }
 

@@ -1,5 +1,7 @@
 /* test_members_report.c: what members tell one another; whose digest differs is named (pitfall 27). */
 #include "replica_cluster.h"
+#include "replica_state.h"
+#include "waiters.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -81,6 +83,22 @@ static void test_pitfall_27_the_leader_names_a_follower_that_differs(void **stat
     assert_true(cluster_has_event(leader, "digest-agrees"));
     assert_true(status_has(leader, "\ndigest_differs:\n"));
     cluster_destroy(cluster);
+}
+
+static void test_a_follower_whose_waiters_or_gateways_differ_is_named(void **state)
+{
+    (void)state;
+    for (uint64_t seed = 1; seed <= 2; seed++) {
+        struct cluster *cluster = create(3, seed);
+        write_entries(cluster, INTERVAL);
+        struct replica *wrong = cluster_follower(cluster, 0)->replica;
+        wrong->waiters->sequence += seed == 1;
+        wrong->gateways->last_id += seed == 2;
+        cluster->may_differ = true;
+        write_entries(cluster, INTERVAL);
+        assert_true(cluster_has_event(cluster_find_leader(cluster), "digest-differs"));
+        cluster_destroy(cluster);
+    }
 }
 
 static void test_pitfall_27_a_leader_that_differs_names_itself(void **state)
@@ -225,6 +243,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_members_that_agree_are_not_named),
         cmocka_unit_test(test_pitfall_27_the_leader_names_a_follower_that_differs),
+        cmocka_unit_test(test_a_follower_whose_waiters_or_gateways_differ_is_named),
         cmocka_unit_test(test_pitfall_27_a_leader_that_differs_names_itself),
         cmocka_unit_test(test_pitfall_27_of_two_members_both_are_named),
         cmocka_unit_test(test_a_learner_beside_two_voters_makes_nobody_differ),
