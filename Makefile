@@ -164,7 +164,7 @@ $(call folder,server/replica/session/queue,protocol view commands commands/keys 
 	members channels entries)
 $(call folder,server/replica/session/pubsub,protocol commands commands/keys commands/node commands/table rights shared channels \
 	session/queue)
-$(call folder,server/replica/session/blocking,storage/format storage/map protocol commands commands/types commands/streams \
+$(call folder,server/replica/session/blocking,storage/format storage/map commands commands/streams \
 	commands/table waiters shared members disk entries session/queue session/pubsub)
 $(call folder,server/replica/session/sentinel,view commands commands/table shared members session/queue session/pubsub)
 $(call folder,server/replica/session/auth,storage/format protocol view commands commands/keys commands/node commands/transactions \

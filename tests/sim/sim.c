@@ -227,7 +227,6 @@ struct sim *sim_create(const struct sim_options *options)
     struct sim *sim = sim_allocate(sizeof *sim);
     sim->seed = options->seed;
     sim->knobs = options->knobs;
-    sim_knobs_fit_rules(&sim->knobs);
     sim->trace = options->trace;
     sim->random.state = options->seed * UINT64_C(0x2545F4914F6CDD1D) + 1;
     sim->large_values = sim->knobs.large_values;

@@ -147,7 +147,7 @@ static void plan_next(struct application *it, struct sim *sim)
     if (all->phase == WORKING && polls(it)) {
         plan(it, JOB, it->key % 2 == 0 ? "BLPOP qjobs 0.02" : "BLMOVE qjobs qtaken LEFT LEFT 0.05");
     } else if (all->phase == WORKING && it->key % 3 == 0 && it->user == 0 &&
-               !sim_workload_may_lack_room(sim) && !sim_knobs_have_old_rules(&sim->knobs)) {
+               !sim_workload_may_lack_room(sim)) {
         plan_login(it);
     } else if (all->phase == WORKING) {
         if (it->user != 0) {

@@ -152,8 +152,7 @@ static void replay_blocking(struct sim_consumer_history *replay, uint32_t number
     if (waiter.is_once) {
         (void)snprintf(waiter.keys[waiter.keys_count++], SIM_WAITER_KEY_BYTES, "qp%u", request->token);
     }
-    if (pop_ticket_read(&content, &logged->call) == NULL &&
-        !content.news.is_v8) { /* else its node asks again */
+    if (pop_ticket_read(&content, &logged->call) == NULL) {
         sim_waiters_pop(replay->waiters, waiter, &content, logged);
     }
     pop_ticket_end(&content);

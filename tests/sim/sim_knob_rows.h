@@ -83,7 +83,6 @@ SIM_KNOB(tight_pops, 0, 1, 1, 200, "1: the table of waiters holds one reply for 
 SIM_KNOB(pollers, 0, 1, 6, 300,
          "so many of the applications behind gateways only ask for jobs, again and again")
 SIM_KNOB(doubts, 0, 1, 1, 300, "1: pops-in-doubt put-back; and a node is killed while it answers a worker")
-SIM_KNOB(old_rules, 0, 1, 1, 200, "1: without subscribers, nodes know only rules version 8")
 
 /* Streams and feeds. Their clients go by push_ms, too, and those of streams by the workers' percentages. */
 SIM_KNOB(consumers, 0, 2, 8, 100, "consumers in groups, beside other clients of streams")

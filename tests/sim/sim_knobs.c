@@ -132,15 +132,6 @@ void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed)
     fit_node_size(knobs);
 }
 
-void sim_knobs_fit_rules(struct sim_knobs *knobs)
-{
-    if (sim_knobs_have_old_rules(knobs)) {
-        knobs->gateway_percent = knobs->gateway_clients = knobs->importers = knobs->large_clients = 0;
-        knobs->cache_fillers = knobs->consumers = knobs->feed_readers = knobs->script_clients =
-            knobs->key_listeners = knobs->pausers = 0;
-    }
-}
-
 bool sim_knobs_parse(struct sim_knobs *knobs, const char *text)
 {
     const char *equals = strchr(text, '=');

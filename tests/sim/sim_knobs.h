@@ -33,17 +33,10 @@ void sim_knobs_neutral(struct sim_knobs *knobs);
 void sim_knobs_draw(struct sim_knobs *knobs, uint64_t seed);
 /* Only what belongs to `snapshots`, which is on. */
 void sim_knobs_draw_part(struct sim_knobs *knobs, uint64_t seed);
-/* Switches off what rules version 8 does not have, in a run that goes by these. */
-void sim_knobs_fit_rules(struct sim_knobs *knobs);
 /* "name=value". False: no such knob, or a value that it cannot have; says which on stderr. */
 bool sim_knobs_parse(struct sim_knobs *knobs, const char *text);
 /* The knobs that are not neutral, as `name=value` words. */
 void sim_knobs_print(const struct sim_knobs *knobs, FILE *out);
 void sim_knobs_print_help(FILE *out);
-
-static inline bool sim_knobs_have_old_rules(const struct sim_knobs *knobs)
-{
-    return knobs->old_rules != 0 && knobs->workers > 0 && knobs->subscribers == 0;
-}
 
 #endif

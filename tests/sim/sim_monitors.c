@@ -34,8 +34,7 @@ static void send_probe(struct monitor *monitor)
     if (is_queued) {
         sim_caller_send(companion, SIM_CALLER_IGNORED, "MULTI");
     }
-    if (form == 3 &&
-        !sim_knobs_have_old_rules(&companion->sim->knobs)) { /* a follower shows calls from version 9 on */
+    if (form == 3) {
         sim_caller_send(companion, probe,
                         "EVAL \"redis.call('set', KEYS[1], 'pro' .. ARGV[1])\" 1 probed be:%u:%u",
                         monitor->number, probe);

@@ -273,10 +273,6 @@ static void connect_now(struct link *link)
         return;
     }
     bool fine = world_say_hello(to->replica, from->replica, from->id, &link->answer, &refused);
-    /* No talk about channels: seeds are what they were without it. */
-    if (sim->knobs.subscribers == 0 && sim->knobs.priorities == 0) {
-        hello.protocol_version = link->answer.protocol_version = BUS_PROTOCOL_VERSION_OF_CHANNELS - 1;
-    }
     replica_on_peer_hello(to->replica, from->id, &hello);
     if (!fine) {
         tell_unreachable(to, from);

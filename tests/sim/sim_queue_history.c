@@ -139,8 +139,7 @@ static void replay_pop(struct sim_queue_history *replay, const struct sim_logged
         blame(replay, number, "what was sent behind a pop is before it, which is in entry %" PRIu64,
               replay->index);
     }
-    if (pop_ticket_read(&content, &logged->call) == NULL &&
-        content.news.is_v8 == sim_knobs_have_old_rules(&replay->sim->knobs)) {
+    if (pop_ticket_read(&content, &logged->call) == NULL) {
         sim_queue_model_pop(&replay->model, number, &content, logged);
     }
     pop_ticket_end(&content);
@@ -164,7 +163,7 @@ static void on_claimed(void *owner, uint32_t number, const struct sim_queue_item
     const struct sim_queue_pop *pop = &request->pop;
     const struct sim_queue_items items = *claimed;
     struct fate *fate = fate_of(replay, number);
-    const bool may_return = pop->token == 0 && !sim_knobs_have_old_rules(&replay->sim->knobs);
+    const bool may_return = pop->token == 0;
     if (fate->index != 0 && pop->token == 0 && !fate->is_returned) {
         blame(replay, number, "one pop takes items in entry %" PRIu64 " and in entry %" PRIu64, fate->index,
               replay->index);
@@ -240,7 +239,7 @@ static void replay_push(struct sim_queue_history *replay, const struct command_c
     const int64_t found = (int64_t)data_find_key(&replay->model.data, &call->arguments[1])->items_count;
     const int64_t length = sim_queue_model_write(&replay->model, call).integer;
     if (number < replay->count && replay->fates[number].index != 0) {
-        if (!sim_knobs_have_old_rules(&replay->sim->knobs) && !is_of_gateway) {
+        if (!is_of_gateway) {
             blame(replay, number, "a push is in entry %" PRIu64 " again", replay->index);
         }
         for (uint32_t i = 2; i < call->count; i++) {

@@ -59,7 +59,6 @@ struct sim_queue_request {
     struct sim_connection *connection;
     uint64_t asked_us;
     uint64_t committed_before, committed_after; /* when it was asked, and answered */
-    uint64_t lives[SIM_NODES_MAX]; /* of the nodes then: each start and each snapshot begins one */
     enum sim_queue_told told;
     bool is_heard;
     bool has_node_failed;

@@ -23,11 +23,6 @@ static bool percent(struct sim *sim, uint64_t chance)
 
 /* ---- requests ------------------------------------------------------------------------------------ */
 
-static uint64_t life_of(const struct sim_node *node)
-{
-    return node->log == NULL ? 0 : node->incarnation << 32 | log_store_map_generation(node->log);
-}
-
 /* Nodes may have been stopped, added or removed, and leaders may have handed over. */
 static bool nothing_has_failed(const struct sim *sim)
 {
@@ -41,23 +36,9 @@ static bool nothing_has_failed(const struct sim *sim)
     return is_calm;
 }
 
-/* Under rules version 8, a snapshot loses items too, and nodes forget those that are in doubt. */
-static bool may_be_lost_by_old_rules(struct sim *sim, const struct sim_queue_request *request, bool has_ended)
-{
-    const struct sim_node *own = request->connection->node;
-    const bool has_loaded = life_of(own) != request->lives[own->number];
-    bool is_forgotten =
-        sim->knobs.doubts == 0 || sim_find_leader(sim) == own || own->snapshot_us > request->asked_us;
-    for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        is_forgotten = is_forgotten || (sim->nodes[i] != own && life_of(sim->nodes[i]) != request->lives[i]);
-    }
-    return (has_ended || has_loaded) && is_forgotten;
-}
-
 void sim_queue_note_lives(struct sim *sim)
 {
-    const bool has_old_rules = sim_knobs_have_old_rules(&sim->knobs);
-    const bool is_calm = !has_old_rules && nothing_has_failed(sim);
+    const bool is_calm = nothing_has_failed(sim);
     for (size_t number = 1; number < sim->queue_requests->count; number++) {
         struct sim_queue_request *request = &sim->queue_requests->all[number];
         const struct sim_node *own = request->connection->node;
@@ -72,8 +53,7 @@ void sim_queue_note_lives(struct sim *sim)
         request->may_be_doubted = !is_calm && (request->may_be_doubted ||
                                                (sim->knobs.doubts != 0 && (own->was_cut_off || has_ended)));
         request->has_node_failed = has_ended && !is_calm;
-        request->may_be_lost = has_old_rules ? may_be_lost_by_old_rules(sim, request, has_ended)
-                                             : request->has_node_failed && sim->knobs.doubts == 0;
+        request->may_be_lost = request->has_node_failed && sim->knobs.doubts == 0;
     }
 }
 
@@ -91,9 +71,6 @@ static uint32_t add_request(struct sim_caller *caller)
         .committed_before = sim_check_committed(sim),
         .watched_count = -1,
     };
-    for (uint32_t i = 0; i < sim->nodes_count; i++) {
-        requests->all[requests->count].lives[i] = life_of(sim->nodes[i]);
-    }
     sim->counts.commands++;
     return (uint32_t)requests->count++;
 }

@@ -354,7 +354,7 @@ void sim_queues_create(struct sim *sim)
         caller.owner = worker;
         *worker = (struct worker){.caller = caller, .unblocker = caller, .number = i};
         worker->caller.functions = &of_worker;
-        worker->caller.wishes.is_slow = i % 3 == 2 && !sim_knobs_have_old_rules(&sim->knobs);
+        worker->caller.wishes.is_slow = i % 3 == 2;
         worker->unblocker.wishes.way = SIM_WAY_DIRECT;
         worker->unblocker.functions = &of_unblocker;
     }

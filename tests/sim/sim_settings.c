@@ -99,7 +99,7 @@ static void on_answer(void *owner, uint32_t asked, const struct answer *answer)
 void sim_settings_start(struct sim *sim)
 {
     static const struct sim_routine_functions functions = {step, on_answer, NULL};
-    if (sim->knobs.pausers == 0 || sim_knobs_have_old_rules(&sim->knobs)) {
+    if (sim->knobs.pausers == 0) {
         return;
     }
     struct setter *setter = sim_keep(sim, sizeof *setter);

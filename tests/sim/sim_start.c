@@ -124,7 +124,6 @@ static void fill_limits(const struct sim *sim, struct replica_options *options)
     options->digest_interval = knobs->digest_interval;
     options->unstable_bytes_max = knobs->unstable_bytes;
     options->puts_doubts_back = knobs->workers > 0 && knobs->doubts != 0;
-    options->rules_version_max = sim_knobs_have_old_rules(knobs) ? COMMAND_RULES_VERSION_OF_WAITERS - 1 : 0;
     options->scrub_rate = knobs->scrub_rate;
     options->tracked_keys_max = knobs->tracked_keys;
     options->scrub_pause_ms = knobs->election_timeout_ms;

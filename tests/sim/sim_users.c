@@ -158,8 +158,7 @@ static bool knows_of_end(const struct person *person, const struct sim_connectio
 static void send_marks(struct person *person, const char *name, const char *mark)
 {
     struct sim_caller *caller = &person->administrator.caller;
-    if (!sim_knobs_have_old_rules(&caller->sim->knobs) &&
-        (person->stage == FEED || knows_of_end(person, caller->connection))) {
+    if (person->stage == FEED || knows_of_end(person, caller->connection)) {
         sim_caller_send(caller, SIM_CALLER_IGNORED, "PUBLISH %s %s", name, mark);
     }
     if (person->stage == MARK) {
@@ -335,7 +334,6 @@ static void start_person(struct sim *sim, struct person *person)
         *guest = (struct guest){{&of_guest, guest, pause_us, sim_client_writers_wait, .caller = caller},
                                 .person = person,
                                 .role = role};
-        guest->routine.is_over = role == SUBSCRIBES && sim_knobs_have_old_rules(&sim->knobs);
         sim_routine_start(&guest->routine);
     }
 }

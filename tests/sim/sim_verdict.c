@@ -378,9 +378,6 @@ static void settle_queues(struct sim *sim)
         (void)snprintf(what, sizeof what, "%s goes on waiting", sim_queues_find_waiting(sim));
         fail_waiting(sim, what);
     }
-    if (sim->knobs.workers > 0 && sim_knobs_have_old_rules(&sim->knobs)) {
-        (void)comes_true(sim, all_equal); /* a snapshot that is still to come may lose jobs */
-    }
     sim_queues_end(sim);
 }
 

@@ -160,7 +160,7 @@ void sim_waiters_pop(struct sim_waiters *table, struct sim_waiter waiter, const 
     if (waiter.state == POP_OFFERED) {
         claim(table, &waiter);
     }
-    if (!waiter.news.is_v8 && (waiter.state == POP_WAITING || has_items || has_room_for_one(&waiter))) {
+    if (waiter.state == POP_WAITING || has_items || has_room_for_one(&waiter)) {
         const struct sim_waiter *sibling = find(table, waiter.ticket.process_id, 0);
         waiter.taken = ++table->sequence;
         waiter.seen = sibling == NULL ? table->sequence : sibling->seen;

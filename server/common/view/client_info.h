@@ -21,7 +21,6 @@ static inline size_t client_host_size(const char *address)
 /* Which database a connection has selected. */
 struct selection {
     uint8_t database;
-    bool was_refused; /* SELECT of another one, because not all members know it: see databases.c */
 };
 
 /* As CLIENT TRACKING was told. Zeros while it is off. */

@@ -23,7 +23,7 @@
  * had a message since the last acknowledgement. Its subscribers are dismissed: they learn of the gap as they
  * do with Redis, by the end of their connection. Messages that went to nobody count too, because the other
  * side may have ended the session, and confirmed a subscription that is not known here. If the channels are
- * too many, or the other side is older, READY says that any of them may have a gap.
+ * too many, READY says that any of them may have a gap.
  */
 #include "relay.h"
 
@@ -88,7 +88,7 @@ static void say_index(const struct replica *replica, struct relay_link *link, ui
                       bool is_of_users)
 {
     uint8_t bytes[sizeof index];
-    if (link->keeps_order && link->now.after < index) {
+    if (link->now.after < index) {
         link->now.after = index;
         storage_put_u64(bytes, index);
         relay_say(replica, link,
@@ -169,10 +169,8 @@ uint64_t relay_publish(struct replica *replica, struct relay *relay, const struc
         }
         say_after(replica, relay, link);
         relay_say(replica, link, &record);
-        if (link->keeps_order) { /* an older one takes its time to acknowledge */
-            mark_as_needed(relay, link);
-            gate = relay->changes;
-        }
+        mark_as_needed(relay, link);
+        gate = relay->changes;
     }
     return gate;
 }
@@ -182,7 +180,7 @@ uint64_t relay_announce_entry(struct replica *replica, struct relay *relay)
     uint64_t gate = 0;
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
-        if (!link->now.is_known || !link->keeps_order) {
+        if (!link->now.is_known) {
             continue;
         }
         if (link->now.after < relay->message_index) {
@@ -218,8 +216,7 @@ static bool tell_missed_channels(const struct replica *replica, const struct rel
 
 static void tell_ready(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
-    const bool has_gap =
-        link->keeps_order ? !tell_missed_channels(replica, relay, link) : relay->published != 0;
+    const bool has_gap = !tell_missed_channels(replica, relay, link);
     say_after(replica, relay, link);
     relay_say(replica, link, &(struct channels_record){.type = CHANNELS_RECORD_READY, .number = has_gap});
     link->now.ready = ++relay->changes;
@@ -300,9 +297,6 @@ static void take_record(const struct replica *replica, struct relay *relay, stru
     case CHANNELS_RECORD_MESSAGE:
         delivery_add(relay->delivery,
                      &(struct published){kind, record->name, {record->text, record->number}});
-        if (!link->keeps_order) {
-            return;
-        }
         break;
     case CHANNELS_RECORD_MISSED:
     case CHANNELS_RECORD_MISSED_AT_NODE:

@@ -2,7 +2,6 @@
 #include "relay_links.h"
 
 #include "replica_state.h"
-#include "versions.h"
 
 enum {
     SILENCE_MS = 500,               /* and an election timeout: by default less than 2 s in all */
@@ -134,20 +133,14 @@ static void follow_peer(const struct replica *replica, struct relay *relay, stru
 {
     const struct peer *peer = peers_find_const(replica, link->node_id);
     const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
-    const bool is_older =
-        versions_bus() < BUS_PROTOCOL_VERSION_OF_CHANNELS ||
-        (peer->hello_known && peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_CHANNELS);
-    if (is_older || peer->breaks != link->breaks ||
-        (link->process_id != 0 && process_id != link->process_id)) {
+    if (peer->breaks != link->breaks || (link->process_id != 0 && process_id != link->process_id)) {
         give_up(replica, relay, link);
     }
     link->breaks = peer->breaks;
     link->process_id = process_id;
-    link->keeps_order = peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_ORDER;
-    link->knows_gateways = peer->hello_known &&
-                           peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_GATEWAYS &&
-                           versions_bus() >= BUS_PROTOCOL_VERSION_OF_GATEWAYS;
-    if (!link->now.is_open && peer->dialled && !is_older) {
+    link->knows_gateways =
+        peer->hello_known && peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_GATEWAYS;
+    if (!link->now.is_open && peer->dialled) {
         relay_begin_session(replica, relay, link, link->session + 1);
     }
 }

@@ -35,8 +35,7 @@ struct relay_link {
     uint64_t due_ms;     /* when it is given up, if it owes an answer and says nothing */
     bool is_overdue;     /* that time has come once */
     uint64_t safe;       /* its subscribers have missed no message up to this change, or it was told so */
-    bool keeps_order;    /* it knows BUS_PROTOCOL_VERSION_OF_ORDER */
-    bool knows_gateways; /* ... and BUS_PROTOCOL_VERSION_OF_GATEWAYS */
+    bool knows_gateways; /* it knows BUS_PROTOCOL_VERSION_OF_GATEWAYS */
     struct relay_session {
         bool is_open;
         bool is_told;  /* our interest is in the stream, and each change follows */

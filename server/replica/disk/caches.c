@@ -179,8 +179,7 @@ void caches_tick(struct replica *replica)
     message.bytes->size = size;
     for (uint32_t i = 0; i < replica->peers->count && !replica->stopping; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (!peer->is_self && peer->hello_known &&
-            peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_USES) {
+        if (!peer->is_self && peer->hello_known) {
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }

@@ -1,9 +1,8 @@
-/* admission.c: which commands of clients may go into the log: those that all members know, for which there is
- * room, and that do not keep a node busy for long.
+/* admission.c: which commands of clients may go into the log: those that all members know, and for which
+ * there is room.
  */
 #include "admission.h"
 
-#include "command_cost.h"
 #include "disk_space.h"
 #include "feeds.h"
 #include "once.h"
@@ -60,12 +59,5 @@ const char *admission_refuses(const struct replica *replica, const struct comman
                feeds_added_bytes(replica->map, call) > FEED_VALUE_BYTES_MAX) {
         refusal = disk_space_refuses_growth(replica);
     }
-    if (refusal != NULL || !transaction_is(call->command)) {
-        return refusal;
-    }
-    if (copy_weight_is_too_much(replica->map, replica->large_values, call)) {
-        return "ERR the transaction changes too many large values: 64 MiB of them are possible";
-    }
-    return transaction_works_too_long(replica->map, call->arguments, call->count) ? ERROR_TRANSACTION_WORK
-                                                                                  : NULL;
+    return refusal;
 }

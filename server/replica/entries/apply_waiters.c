@@ -16,7 +16,7 @@ bool apply_waiters_are_elsewhere(const struct replica *replica)
             return true;
         }
     }
-    return replica->has_blocked_clients;
+    return false;
 }
 
 void apply_waiters_note_change(struct replica *replica, const struct key_change *change)

@@ -237,7 +237,7 @@ bool batch_was_overtaken(const struct replica *replica)
 }
 
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,
-                      const struct command_call *call, uint64_t clock_ms, bool has_old_draws)
+                      const struct command_call *call, uint64_t clock_ms)
 {
     struct batch_list *list = &replica->batches->unsealed;
     if (!batch_has_scripts(replica)) {
@@ -251,7 +251,6 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
     if (origin.process_id != 0) {
         begin_origin(replica, list->first, origin.process_id, origin.number);
     }
-    list->first->rules.has_old_draws |= has_old_draws;
     add_command(replica, list->first, requester, call, &origin.mark,
                 copy_weight_of_command(replica->map, replica->large_values, call));
     if (origin.process_id != 0) {

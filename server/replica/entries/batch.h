@@ -62,6 +62,7 @@ struct batches {
     uint32_t spare_batches_count;
     uint32_t users_changes;          /* batches with `changes_users` that are not applied */
     uint64_t large_entries_until_ms; /* large entries may be on their way until then: see patience.c */
+    uint64_t announcements_until_ms; /* a new cluster's first entry waits no longer; 0: it has not waited */
     uint64_t busy_ms;                /* when a large entry was committed last: see patience.c */
     uint64_t work_seen;              /* of map_work_bytes(), when the last entry was committed */
     bool purge_in_flight;
@@ -82,7 +83,7 @@ void batch_add_forwarded(struct replica *replica, struct script_origin origin,
 /* What a script wrote, at this log time: part of the next entry. `origin`: has a process only if it is for
  * another node. */
 void batch_add_script(struct replica *replica, struct requester requester, struct script_origin origin,
-                      const struct command_call *call, uint64_t clock_ms, bool has_old_draws);
+                      const struct command_call *call, uint64_t clock_ms);
 /* ... which has not left yet. */
 bool batch_has_scripts(const struct replica *replica);
 bool batch_was_overtaken(const struct replica *replica); /* is it true of the first unsealed batch? */

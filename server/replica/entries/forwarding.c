@@ -66,21 +66,6 @@ static const uint8_t *form_to_send(const struct forwarded *forwarded)
 
 /* ---- this node's commands ------------------------------------------------------------------------ */
 
-/* Why the leader can take no commands of this node. */
-static const char *find_obstacle(const struct replica *replica, char buffer[COMMAND_ERROR_BYTES_MAX])
-{
-    const struct command *origin = command_by_opcode(COMMAND_OPCODE_ORIGIN);
-    const struct argument name = command_name_argument(origin);
-    return versions_refuse_command(replica, &(struct command_call){origin, &name, 1, 0}, buffer);
-}
-
-const char *forwarding_refuses(const struct replica *replica, const struct command_call *call,
-                               char buffer[COMMAND_ERROR_BYTES_MAX])
-{
-    const char *obstacle = find_obstacle(replica, buffer);
-    return obstacle != NULL ? obstacle : admission_refuses(replica, call, buffer);
-}
-
 bool forwarding_has_room(const struct replica *replica)
 {
     return replica->forwarding->bytes < BYTES_MAX;
@@ -326,10 +311,6 @@ void forwarding_destroy(struct replica *replica)
 /* False: it is none that travels, or none that all members know, as far as this node can tell by now. */
 static bool take(struct replica *replica, struct script_origin origin, const struct command_call *call)
 {
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (find_obstacle(replica, buffer) != NULL) {
-        return false;
-    }
     if (command_runs_script(call->command) && call->count > 2) {
         struct command_call script = *call;
         script.count--; /* the last argument describes the client */

@@ -35,9 +35,6 @@ struct forwarding {
     uint64_t look_ms;  /* when somebody may have waited too long */
 };
 
-/* NULL: the leader can take this command from this node. Otherwise why not, as an error for the client. */
-const char *forwarding_refuses(const struct replica *replica, const struct command_call *call,
-                               char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* False: too much is on its way; later. */
 bool forwarding_has_room(const struct replica *replica);
 /* Sends a command with the end of the turn. */

@@ -68,6 +68,19 @@ static void note_large_entry(struct replica *replica, uint64_t bytes)
     }
 }
 
+/* The first entry of a cluster decides its rules. A member may be just about to say which ones it knows. */
+static bool awaits_announcements(struct replica *replica)
+{
+    enum { PATIENCE_MS = 1500 };
+    uint64_t *until_ms = &replica->batches->announcements_until_ms;
+    if (rules_in_force(replica) != COMMAND_RULES_VERSION_MIN ||
+        versions_announced(replica) >= rules_served(replica)) {
+        return false;
+    }
+    *until_ms = *until_ms == 0 ? replica->now_ms + PATIENCE_MS : *until_ms;
+    return replica->now_ms < *until_ms;
+}
+
 void sealing_propose(struct replica *replica)
 {
     /* What does not leave with these scripts may have to wait for the next ones, again and again. */
@@ -77,7 +90,8 @@ void sealing_propose(struct replica *replica)
     }
     while (replica->batches->unsealed.first != NULL && replica_can_propose(replica) &&
            may_seal(replica, replica->batches->unsealed.first, is_last_chance) &&
-           proposal_pace_allows(replica) && (replica->map == NULL || !map_is_full(replica->map))) {
+           !awaits_announcements(replica) && proposal_pace_allows(replica) &&
+           (replica->map == NULL || !map_is_full(replica->map))) {
         struct batch *batch = replica->batches->unsealed.first;
         const bool had_room = batch_has_room(replica);
         const uint32_t rules = versions_of_entry(replica, &batch->rules);

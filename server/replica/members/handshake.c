@@ -57,7 +57,6 @@ void replica_fill_hello(const struct replica *replica, uint64_t peer, struct bus
     hello->to = peer;
     if (peer == RAFT_NODE_NONE && replica->options.id_source == REPLICA_ID_WANTED) {
         hello->from = RAFT_NODE_NONE;
-        hello->protocol_version_min = BUS_PROTOCOL_VERSION_OF_NUMBERS;
     }
     hello->disk_id = replica->identity.disk_id;
     hello->cluster_id[0] = replica->identity.cluster_id[0];
@@ -270,13 +269,9 @@ static bool check_joining(struct replica *replica, const struct bus_hello *hello
 }
 
 /* It has no id yet, or has not heard that it was added: whoever looks for it will find it soon. */
-static bool refuse_until_joined(const struct bus_hello *hello, struct bus_message *refused)
+static bool refuse_until_joined(struct bus_message *refused)
 {
-    return bus_message_refuse(refused,
-                              hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_STATES
-                                  ? BUS_REFUSAL_NOT_YET
-                                  : BUS_REFUSAL_NOT_A_MEMBER,
-                              "this node waits to be told that it may join");
+    return bus_message_refuse(refused, BUS_REFUSAL_NOT_YET, "this node waits to be told that it may join");
 }
 
 /* Judges the hello of an initial member before the cluster is formed. */
@@ -285,7 +280,7 @@ static bool check_forming(const struct replica *replica, const struct bus_hello 
 {
     const struct peer *peer = peers_find_const(replica, hello->from);
     if (replica->options.joins_count > 0) {
-        return refuse_until_joined(hello, refused);
+        return refuse_until_joined(refused);
     }
     if (peer == NULL) {
         return bus_message_refuse(refused, BUS_REFUSAL_NOT_A_MEMBER,
@@ -336,7 +331,7 @@ static bool check_identity(struct replica *replica, const struct bus_hello *hell
             return refuse_removed(replica, hello, refused);
         }
         if (replica->options.id_source == REPLICA_ID_WANTED) {
-            return refuse_until_joined(hello, refused);
+            return refuse_until_joined(refused);
         }
         const struct replica_member *self =
             members_find_const(&replica->membership->configured, replica->options.node_id);

@@ -47,9 +47,7 @@ static bool has_caught_up(const struct replica *replica)
     if (leader == replica->options.node_id || peer == NULL) {
         return leader != RAFT_NODE_NONE;
     }
-    bool says_nothing = peer->hello_known && peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_VITALS;
-    return says_nothing ||
-           (peer->vitals.said.known && raft_get_commit(replica->raft) >= peer->vitals.said.applied_index);
+    return peer->vitals.said.known && raft_get_commit(replica->raft) >= peer->vitals.said.applied_index;
 }
 
 static void follow_changes(struct replica *replica)

@@ -41,15 +41,6 @@ static bool begin_plan(const struct replica *replica, struct plan *plan)
     plan->membership = *raft_get_membership(replica->raft);
     plan->members = replica->membership->members;
     plan->text[0] = '\0';
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        const struct peer *peer = &replica->peers->list[i];
-        if (peer->standing == PEER_MEMBER && peer->hello_known &&
-            peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_CHANGES) {
-            return fail(plan,
-                        "ERR node %" PRIu64 " runs a kvd that does not know of changes: upgrade it first",
-                        peer->member.node_id);
-        }
-    }
     if (!membership_is_settled(replica)) {
         return fail(plan, "TRYAGAIN a change of the members is under way: wait until RAFT STATUS shows "
                           "membership:stable");

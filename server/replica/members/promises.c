@@ -19,7 +19,6 @@
  *   or put back, too, since they last stored the numbers.
  * - The loss is from the last second, of which only the leader of that time knows, and that leader cannot be
  *   reached.
- * - The node speaks a version of the bus before 5.
  */
 #include "promises.h"
 

@@ -2,7 +2,7 @@
  * map at certain entries (pitfall 27).
  *
  * A report goes to all members when something in it changes, when a connection opens, and every second in
- * case one was lost. Members with a bus version before 3 get none.
+ * case one was lost.
  *
  * Digests: members that have applied the same entries have the same digest. It covers the map, and from rules
  * version 10 on the replicated tables too. Each member reports it at multiples of a fixed number of entries.
@@ -64,9 +64,6 @@ void report_fill_hello_state(const struct replica *replica, struct bus_state *st
 
 static void send_state(struct replica *replica, const struct peer *peer)
 {
-    if (peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_STATES) {
-        return;
-    }
     struct bus_message message = {.type = BUS_MESSAGE_STATE};
     report_fill_state(replica, &message.state);
     replica->io.send(replica->io.context, peer->member.node_id, &message);
@@ -74,8 +71,7 @@ static void send_state(struct replica *replica, const struct peer *peer)
 
 void report_send(struct replica *replica, const struct peer *peer)
 {
-    if (replica->raft == NULL || peer->is_self || !peer->hello_known ||
-        peer->hello.protocol_version < BUS_PROTOCOL_VERSION_OF_REPORTS) {
+    if (replica->raft == NULL || peer->is_self || !peer->hello_known) {
         return;
     }
     struct bus_message message = {.type = BUS_MESSAGE_REPORT};

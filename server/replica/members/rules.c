@@ -21,3 +21,9 @@ uint32_t rules_in_force(const struct replica *replica)
     uint32_t applied = replica->map == NULL ? 0 : map_get_meta(replica->map)->rules_version;
     return applied > COMMAND_RULES_VERSION_MIN ? applied : COMMAND_RULES_VERSION_MIN;
 }
+
+uint32_t rules_served(const struct replica *replica)
+{
+    const uint32_t known = rules_known(replica);
+    return known < COMMAND_RULES_VERSION_SERVED ? known : COMMAND_RULES_VERSION_SERVED;
+}

@@ -10,5 +10,6 @@ struct replica;
 
 uint32_t rules_known(const struct replica *replica);    /* the newest that this node knows */
 uint32_t rules_in_force(const struct replica *replica); /* those of the map */
+uint32_t rules_served(const struct replica *replica);   /* the oldest under which it serves clients */
 
 #endif

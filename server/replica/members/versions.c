@@ -10,13 +10,13 @@
  * in the map's meta, and so in snapshots. They never go back: a new leader that has not applied the raise yet
  * may still write the older number, but the newer rules apply.
  *
- * When. Rules up to RULES_RISING_UNASKED rise with the next entry. Later ones only add commands and forms, so
- * they wait for an entry that needs them, and may be agreed but not in force for a long time. So whatever an
- * older member would refuse or do differently must say so: also a read within a transaction, and what travels
- * to the leader. A new cluster has no way back to keep open, and takes the newest rules at once: afterwards
- * it could not while a member is away. Rules that change what an old command does (SPOP, XREADGROUP, XTRIM)
- * are needed by no command: applications would close the way back without doing anything new. SWAPDB 0 0 asks
- * for them.
+ * When. A node applies entries of all rules, but serves clients only under those of the last release and its
+ * own (rules_served()). Older rules rise to these at once: see session/request/old_rules.c. Newer ones wait
+ * for an entry that needs them, and may be agreed but not in force for a long time. So whatever an older
+ * member would refuse or do differently must say so: also a read within a transaction. A new cluster has no
+ * way back to keep open, and takes the newest rules at once: afterwards it could not while a member is away.
+ * Rules that change what an old command does (XREADGROUP, XTRIM) are needed by no command: applications would
+ * close the way back without doing anything new. SWAPDB 0 0 asks for them.
  *
  * Commands. What older members do not know must not get into the log before: the command table says what a
  * command needs (command_rules_needed()). It is refused as long as that is not agreed, and an entry that has
@@ -30,18 +30,16 @@
 #include "versions.h"
 
 #include "membership.h"
+#include "minimum.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
 
 #include "commands_databases.h"
-#include "request_sizes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
 #include <string.h>
-
-enum { RULES_RISING_UNASKED = COMMAND_RULES_VERSION_OF_USERS };
 
 /* Tests of upgrades build a server that pretends to be newer (kvd-newer in the Makefile). */
 #ifndef KVD_TEST_BUS_VERSION
@@ -72,7 +70,7 @@ static bool has_announced(const struct replica *replica, const struct peer *peer
            (peer->dialled || (replica->map != NULL && map_all_keys(replica->map) == 0));
 }
 
-uint32_t versions_agreed(const struct replica *replica)
+uint32_t versions_announced(const struct replica *replica)
 {
     uint32_t in_force = rules_in_force(replica), least = rules_known(replica);
     if (in_force >= least || !membership_is_settled(replica)) {
@@ -92,16 +90,20 @@ uint32_t versions_agreed(const struct replica *replica)
     return least > in_force ? least : in_force;
 }
 
+/* A member that does not know the served rules is refused anyway. So they need not wait for who is away. */
+uint32_t versions_agreed(const struct replica *replica)
+{
+    return (uint32_t)max_u64(versions_announced(replica), rules_served(replica));
+}
+
 uint32_t versions_of_entry(const struct replica *replica, const struct entry_rules *entry)
 {
-    const uint32_t in_force = rules_in_force(replica), agreed = versions_agreed(replica);
-    const uint32_t unasked = in_force > RULES_RISING_UNASKED ? in_force : RULES_RISING_UNASKED;
-    /* Also if it has written before all members were heard: every release knows more than the first rules. */
+    const uint32_t in_force = rules_in_force(replica);
+    const uint32_t unasked = (uint32_t)max_u64(in_force, rules_served(replica));
     const bool is_new = in_force == COMMAND_RULES_VERSION_MIN;
-    const bool rises = is_new || entry->needed > unasked || entry->wants_newest || agreed < unasked;
-    const uint32_t rules = rises ? agreed : unasked;
-    const bool draws_differ = entry->has_old_draws && versions_begin_draws(replica, rules).are_counted;
-    return rules < entry->needed || draws_differ ? 0 : rules;
+    const bool rises = is_new || entry->needed > unasked || entry->wants_newest;
+    const uint32_t rules = rises ? versions_agreed(replica) : unasked;
+    return rules < entry->needed ? 0 : rules;
 }
 
 /* Scripts draw before their entry has its rules. So the rules before the entry decide, unless it is the first
@@ -163,23 +165,8 @@ uint32_t versions_needed(const struct replica *replica, const struct command_cal
     if (in_force >= COMMAND_RULES_VERSION) {
         return 0;
     }
-    const uint32_t rules = command_call_rules(call);
+    const uint32_t rules = command_rules_needed(call->command, call->arguments, call->count);
     return rules > in_force ? rules : 0;
-}
-
-_Static_assert(MAP_SHORT_KEY_BYTES_MAX == 510, "the error says so");
-
-/* What makes a command need more than its name does. */
-static const char *tell_novelty(const struct command_call *call, uint32_t rules)
-{
-    if (call->command->rules >= rules) {
-        return "";
-    }
-    if (rules == COMMAND_RULES_VERSION_OF_DATABASES) {
-        return " with another database than 0 or a key over 510 bytes";
-    }
-    return request_sizes_are_new(call->command, call->arguments, call->count) ? " of this size"
-                                                                              : " with these options";
 }
 
 const char *versions_refuse_command(const struct replica *replica, const struct command_call *call,
@@ -189,22 +176,19 @@ const char *versions_refuse_command(const struct replica *replica, const struct 
     if (rules == 0 || rules <= versions_agreed(replica)) {
         return NULL;
     }
-    char subject[96] = "this node does not lead, and sending commands to the leader", obstacle[128];
-    if (call->command->opcode != COMMAND_OPCODE_ORIGIN) {
-        (void)snprintf(subject, sizeof subject, "'%s'%s", call->command->name, tell_novelty(call, rules));
-    }
+    char obstacle[128];
     tell_obstacle(replica, rules, obstacle, sizeof obstacle);
-    (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR %s needs rules version %" PRIu32 ", %s", subject,
-                   rules, obstacle);
+    (void)snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR '%s'%s needs rules version %" PRIu32 ", %s",
+                   call->command->name, call->command->rules >= rules ? "" : " with these options", rules,
+                   obstacle);
     return buffer;
 }
 
 bool versions_are_awaited(const struct replica *replica, const struct command_call *call)
 {
-    const uint32_t of_call = versions_needed(replica, call);
-    const uint32_t rules = of_call != 0 ? of_call : command_by_opcode(COMMAND_OPCODE_ORIGIN)->rules;
+    const uint32_t rules = versions_needed(replica, call);
     bool are_awaited = replica->raft == NULL || !membership_is_settled(replica);
-    if (rules <= rules_in_force(replica) || rules > rules_known(replica)) {
+    if (rules == 0 || rules > rules_known(replica)) {
         return false;
     }
     for (uint32_t i = 0; i < replica->membership->members.count; i++) {
@@ -239,9 +223,9 @@ bool versions_check_bus(const struct bus_hello *hello, struct bus_message *refus
         return true;
     }
     return bus_message_refuse(
-        refused, BUS_REFUSAL_VERSION, "node %" PRIu64 " speaks bus versions %u to %u, this node %d to %u",
+        refused, BUS_REFUSAL_VERSION, "node %" PRIu64 " speaks bus versions %u to %u, this node %d to %u. %s",
         hello->from, (unsigned)hello->protocol_version_min, (unsigned)hello->protocol_version,
-        BUS_PROTOCOL_VERSION_MIN, (unsigned)versions_bus());
+        BUS_PROTOCOL_VERSION_MIN, (unsigned)versions_bus(), VERSIONS_TOO_FAR_APART);
 }
 
 bool versions_check_rules(const struct replica *replica, const struct bus_hello *hello,

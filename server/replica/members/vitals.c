@@ -103,14 +103,10 @@ static void find_out(struct replica *replica, uint64_t clients)
 static void tell(struct replica *replica)
 {
     struct bus_message message = {.type = BUS_MESSAGE_VITALS, .vitals = replica->vitals->own};
-    struct bus_priority priority;
-    priorities_tell_own(replica, &priority);
+    priorities_tell_own(replica, &message.vitals.priority);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (!peer->is_self && peer->hello_known &&
-            peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_VITALS) {
-            const bool knows_priority = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_PRIORITY;
-            message.vitals.priority = knows_priority ? priority : (struct bus_priority){0};
+        if (!peer->is_self && peer->hello_known) {
             message.vitals.request_bytes_max = peer->hello.protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY
                                                    ? replica_request_bytes_max(replica)
                                                    : 0;

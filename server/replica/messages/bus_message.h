@@ -14,29 +14,13 @@
 #include <stdint.h>
 
 enum {
-    /* 2: hellos tell the node's address and how new its membership is; joining. 3: reports. 4: hellos tell
-     * the oldest rules. 5: nodes tell their state; hellos tell the process, and what is on its disk. 6:
-     * commands of plain clients travel. 7: ... and tell which users they were judged by. 8: vitals. 9: a node
-     * that joins may ask for its id. 10: hellos tell the plain listeners and those for Sentinel's clients;
-     * publish and subscribe. 11: messages are acknowledged at once; the records MISSED and AFTER. 12: hellos
-     * tell the replica ports; uses of keys. 13: request-memory; the subscribers of gateways; the clients of
-     * other nodes */
+    /* docs/internals/formats.md says what each version adds. */
     BUS_PROTOCOL_VERSION = 13,
-    BUS_PROTOCOL_VERSION_OF_CHANGES = 2, /* nodes of an older one take no notice of membership entries */
-    BUS_PROTOCOL_VERSION_OF_REPORTS = 3, /* sent to nodes of this version and later */
-    BUS_PROTOCOL_VERSION_OF_STATES = 5,  /* the same */
-    BUS_PROTOCOL_VERSION_OF_VITALS = 8,  /* the same */
-    BUS_PROTOCOL_VERSION_OF_URGENT = 5,  /* nodes hear urgent messages on the connection that they dialled */
-    BUS_PROTOCOL_VERSION_OF_NUMBERS = 9, /* one without an id speaks only with nodes that can give it one */
-    BUS_PROTOCOL_VERSION_OF_CHANNELS = 10, /* publish and subscribe, among nodes of this version and later */
-    BUS_PROTOCOL_VERSION_OF_ORDER = 11,    /* ... in the order of one server */
-    BUS_PROTOCOL_VERSION_OF_PRIORITY = 12, /* vitals tell the leader-priority */
-    BUS_PROTOCOL_VERSION_OF_USES = 12,     /* sent to nodes of this version and later */
-    BUS_PROTOCOL_VERSION_OF_MEMORY = 13,   /* hellos and vitals tell request-memory */
-    BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13, /* members tell which subscribers are behind one */
-    BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,  /* sent to nodes of this version and later */
+    BUS_PROTOCOL_VERSION_OF_MEMORY = 13,     /* hellos and vitals tell request-memory */
+    BUS_PROTOCOL_VERSION_OF_GATEWAYS = 13,   /* members tell which subscribers are behind one */
+    BUS_PROTOCOL_VERSION_OF_CLIENTS = 13,    /* sent to nodes of this version and later */
     BUS_PROTOCOL_VERSION_OF_ROLE_PORTS = 13, /* hellos tell them */
-    BUS_PROTOCOL_VERSION_MIN = 1,            /* the oldest that we still understand */
+    BUS_PROTOCOL_VERSION_MIN = 12,           /* of the last release: older nodes are refused */
     BUS_LISTENERS_MAX = 4,
     BUS_PLAIN_LISTENERS_MAX = 8, /* those for Sentinel's clients included */
     BUS_NAME_BYTES_MAX = 31,

@@ -21,8 +21,7 @@ enum channels_record_type {
     CHANNELS_RECORD_TOLD = 3,     /* that was all that it had when the session began */
     CHANNELS_RECORD_READY = 4,    /* it has the receiver's TOLD. `number`: 1 if any channel may have a gap */
     CHANNELS_RECORD_MESSAGE = 5,  /* to kind and name, of `number` bytes */
-    /* From BUS_PROTOCOL_VERSION_OF_ORDER on: */
-    CHANNELS_RECORD_MISSED = 6, /* kind and name had a message `number` ms ago, which may not have come */
+    CHANNELS_RECORD_MISSED = 6,   /* kind and name had a message `number` ms ago, which may not have come */
     /* Later messages follow those of this log entry. `name`: its index, as u64. `number`: 1 if it changes
      * users, which nodes before BUS_PROTOCOL_VERSION_OF_GATEWAYS neither say nor notice */
     CHANNELS_RECORD_AFTER = 7,

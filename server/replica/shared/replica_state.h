@@ -46,7 +46,6 @@ struct replica {
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
     bool has_monitors;              /* somebody wants to see all commands: see monitors.h */
     bool has_ready_readers;         /* blocked XREADs run before the next command is applied */
-    bool has_blocked_clients;       /* one of any node has waited for items: see turns.h */
     uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
     bool is_woken;                  /* see replica_wake() */
     bool has_other_users;           /* ... and users have changed since */

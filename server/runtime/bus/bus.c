@@ -330,8 +330,7 @@ void bus_destroy(struct bus *bus)
 /* On the connection that it dialled; if the process there is the one that we dialled. */
 static bool takes_urgent(const struct bus_peer *peer)
 {
-    return peer->accepted != NULL && peer->accepted_version >= BUS_PROTOCOL_VERSION_OF_URGENT &&
-           peer->accepted_process == peer->hello.process_id;
+    return peer->accepted != NULL && peer->accepted_process == peer->hello.process_id;
 }
 
 void bus_send(struct bus *bus, uint64_t node_id, const struct bus_message *message)

@@ -112,7 +112,6 @@ void bus_member_take(struct bus_peer *peer, struct bus_link *link, const struct 
     bus_link_set_deadline(link, 0);
     peer->accepted = link;
     peer->accepted_process = hello->process_id;
-    peer->accepted_version = hello->protocol_version;
     link->owner = peer;
     link->handlers = &handlers;
     link->body_bytes_max = BUS_FRAME_BYTES_MAX;

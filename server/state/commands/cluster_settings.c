@@ -112,17 +112,6 @@ uint64_t cluster_setting_stream_block(const struct map *map)
     return entries == 0 ? ENTRIES_MAX : min_u64(entries, ENTRIES_MAX);
 }
 
-uint32_t cluster_settings_rules(const struct argument *arguments, uint32_t count)
-{
-    for (uint32_t i = 2; i < count; i += 2) {
-        const enum cluster_setting setting = cluster_setting_find(&arguments[i]);
-        if (setting > CLUSTER_SETTING_KEY_EVENTS && setting < CLUSTER_SETTINGS_COUNT) {
-            return COMMAND_RULES_VERSION_OF_STREAMS;
-        }
-    }
-    return 0;
-}
-
 void cluster_setting_change(struct map *map, enum cluster_setting setting, uint64_t value)
 {
     uint8_t bytes[CLUSTER_SETTINGS_COUNT * sizeof(uint64_t)];

@@ -49,14 +49,11 @@ enum cluster_setting cluster_setting_find(const struct argument *name);
 uint64_t cluster_setting(const struct map *map, enum cluster_setting setting);
 /* How many entries of a stream Redis would keep together: at least 1. */
 uint64_t cluster_setting_stream_block(const struct map *map);
-/* The rules version that a CONFIG SET with these arguments needs. */
-uint32_t cluster_settings_rules(const struct argument *arguments, uint32_t count);
 /* While an entry is applied. */
 void cluster_setting_change(struct map *map, enum cluster_setting setting, uint64_t value);
 
-/* A CONFIG that sets some of these, has no error, and changes nothing of one node alone. *has_only_defaults:
- * it sets them to what they are in a cluster that has never set any. */
-bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count, bool *has_only_defaults);
+/* A CONFIG that sets some of these, has no error, and changes nothing of one node alone. */
+bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count);
 /* It is a CONFIG SET for the cluster with cache-databases. */
 bool command_config_names_caches(const struct command_call *call);
 /* A CONFIG SET that names settings of shared_row.h, and none that is about one machine. */

@@ -226,13 +226,12 @@ struct command_context {
         struct key_events *events;           /* see key_events.h; NULL: nobody hears of them */
         const struct command_upload *upload; /* NULL: it has none */
         struct byte_buffer *deferred;        /* out: see large_replies.h; NULL: the reply must be whole */
-        bool may_block, blocks;  /* its client can wait. Out: it has found nothing, and runs again */
-        bool has_waited;         /* it has blocked before */
-        bool passes_import;      /* it may write while an import follows: import_row.h */
-        bool brings_large_rules; /* on a draft: its entry will need the rules of large things */
-        bool met_limit;          /* out: it has failed at one of item_limits.h, or at a size of older rules */
-        bool changes_token;      /* of ONCE, which no feed tells of */
-        bool is_marked;          /* its reply is kept for a gateway */
+        bool may_block, blocks; /* its client can wait. Out: it has found nothing, and runs again */
+        bool has_waited;        /* it has blocked before */
+        bool passes_import;     /* it may write while an import follows: import_row.h */
+        bool met_limit;         /* out: it has failed at one of item_limits.h, or at a size of older rules */
+        bool changes_token;     /* of ONCE, which no feed tells of */
+        bool is_marked;         /* its reply is kept for a gateway */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
         bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
     } write;
@@ -387,11 +386,9 @@ struct command {
     uint8_t stored_step;             /* not 0: so is every n-th one from the end: the values of MSET */
     command_value_bytes value_bytes; /* where few bytes make a large value: SETRANGE, SETBIT */
 
-    /* Writes that older members do not know, which would have to apply them: */
+    /* Writes that members of the last release do not know, which would have to apply them: */
     uint16_t rules;         /* the version that the command needs; 0: any */
     command_rules rules_of; /* for options that are newer than the command */
-    /* A local command that they do not know: the version that a transaction with it needs, in the log. */
-    uint16_t rules_inside;
 
     uint8_t group; /* enum command_group */
     /* For people. Only COMMAND, HELP and the manual read these. */
@@ -435,9 +432,10 @@ static inline void command_maybe_pause(const struct command_context *context)
     }
 }
 
+/* False only for entries of older rules. A draft becomes a new entry, even if it is a cluster's first. */
 static inline bool command_may_be_large(const struct map *map)
 {
-    return map_get_meta(map)->rules_version >= COMMAND_RULES_VERSION_OF_LARGE_THINGS;
+    return map_get_meta(map)->rules_version >= COMMAND_RULES_VERSION_OF_LARGE_THINGS || map_draft_is_on(map);
 }
 
 static inline bool command_knows_newer_forms(const struct map *map)

@@ -14,15 +14,6 @@ struct command_call command_call_as_run(const struct command_context *context)
     return call;
 }
 
-uint32_t command_call_rules(const struct command_call *call)
-{
-    const uint32_t rules = command_rules_needed(call->command, call->arguments, call->count);
-    /* PING and SELECT 0 are for every connection, whatever its database. */
-    const bool is_for_database = call->database != 0 && (call->command->flags & COMMAND_LOCAL) == 0;
-    return is_for_database && rules < COMMAND_RULES_VERSION_OF_DATABASES ? COMMAND_RULES_VERSION_OF_DATABASES
-                                                                         : rules;
-}
-
 struct command_context command_call_caused_by(const struct command_context *cause,
                                               const struct command_call *call, struct reply *reply)
 {

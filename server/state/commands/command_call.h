@@ -23,8 +23,6 @@ struct command_call command_call_as_run(const struct command_context *context);
  * and it has limits of its own. */
 struct command_context command_call_caused_by(const struct command_context *cause,
                                               const struct command_call *call, struct reply *reply);
-/* The rules version that all members have to know before this may go into the log. */
-uint32_t command_call_rules(const struct command_call *call);
 /* Bytes that command_call_write() writes. */
 size_t command_call_size(const struct command_call *call);
 void command_call_write(uint8_t *to, const struct command_call *call);

@@ -25,8 +25,7 @@
 /* A command of collections. It has no check before the log: which error Redis answers often depends on what
  * the key holds. */
 #define TYPE_ROW(name, opcode, run, flags, ...)                                                              \
-    COMMAND_ROW(name, opcode, run, (flags) | COMMAND_COLLECTION,                                             \
-                .rules = COMMAND_RULES_VERSION_OF_COLLECTIONS, __VA_ARGS__)
+    COMMAND_ROW(name, opcode, run, (flags) | COMMAND_COLLECTION, __VA_ARGS__)
 
 #define KEYS(first, last, step, use) .first_key = first, .last_key = last, .key_step = step, .key_use = use
 #define ONE_KEY(use)                 KEYS(1, 1, 1, use)

@@ -72,10 +72,10 @@ static inline bool key_range(const struct command *command, const struct argumen
     return true;
 }
 
-/* The position of the first key that has more bytes; 0: there is none. */
-static uint32_t find_long_key(const struct command *command, const struct argument *arguments, uint32_t count,
-                              size_t bytes_max)
+/* The position of the first key that is too long; 0: there is none. */
+static uint32_t find_long_key(const struct command *command, const struct argument *arguments, uint32_t count)
 {
+    const size_t bytes_max = COMMAND_KEY_BYTES_MAX;
     uint32_t first = 0, end = 0;
     if (command->first_key != 0) {
         if (!key_range(command, arguments, count, &first, &end)) {
@@ -133,7 +133,7 @@ uint32_t command_next_key(const struct command *command, const struct argument *
 static const char *check_sizes(const struct command *command, const struct argument *arguments,
                                uint32_t count, char *buffer, size_t buffer_bytes)
 {
-    const uint32_t key = find_long_key(command, arguments, count, COMMAND_KEY_BYTES_MAX);
+    const uint32_t key = find_long_key(command, arguments, count);
     if (key != 0) {
         snprintf(buffer, buffer_bytes, "ERR key is too long: %zu bytes, at most %d are possible",
                  arguments[key].size, COMMAND_KEY_BYTES_MAX);
@@ -202,15 +202,7 @@ const char *command_validate(const struct command *command, const struct argumen
 uint32_t command_rules_needed(const struct command *command, const struct argument *arguments, uint32_t count)
 {
     const uint32_t of_arguments = command->rules_of == NULL ? 0 : command->rules_of(arguments, count);
-    const uint32_t rules = of_arguments > command->rules ? of_arguments : command->rules;
-    if (rules < COMMAND_RULES_VERSION_OF_LARGE_THINGS && request_sizes_are_new(command, arguments, count)) {
-        return COMMAND_RULES_VERSION_OF_LARGE_THINGS;
-    }
-    /* Older members cannot store a long key. */
-    return rules < COMMAND_RULES_VERSION_OF_DATABASES &&
-                   find_long_key(command, arguments, count, MAP_SHORT_KEY_BYTES_MAX) != 0
-               ? (uint32_t)COMMAND_RULES_VERSION_OF_DATABASES
-               : rules;
+    return of_arguments > command->rules ? of_arguments : command->rules;
 }
 
 const char *command_unknown_error(const struct argument *arguments, uint32_t count, char *buffer,

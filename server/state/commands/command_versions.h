@@ -10,22 +10,15 @@ enum {
     COMMAND_RULES_VERSION_OF_MEMORY = 2,
     COMMAND_RULES_VERSION_OF_SHORT_CURSORS = 4,
     COMMAND_RULES_VERSION_OF_DURATIONS = 4,
-    COMMAND_RULES_VERSION_OF_CONDITIONS = 5, /* SET ... IFEQ and its like */
-    COMMAND_RULES_VERSION_OF_USERS = 6,
     COMMAND_RULES_VERSION_OF_DATABASES = 7,
     COMMAND_RULES_VERSION_OF_COLLECTIONS = 8,
-    COMMAND_RULES_VERSION_OF_MESSAGES = 8, /* PUBLISH and PUBSUB within an entry */
     COMMAND_RULES_VERSION_OF_DRAWS = 9,
     COMMAND_RULES_VERSION_OF_NEW_ANSWERS = 9,     /* that ONCE keeps: HSCAN NOVALUES, some errors */
-    COMMAND_RULES_VERSION_OF_SAVING = 9,          /* WAITAOF, BGSAVE and their like within an entry */
     COMMAND_RULES_VERSION_OF_WAITERS = 9,         /* a write serves blocked clients: server/state/waiters */
     COMMAND_RULES_VERSION_OF_LOGGED_MESSAGES = 9, /* each node takes the messages of an entry from its log */
-    COMMAND_RULES_VERSION_OF_SCRIPT_READS = 9,    /* the leader records them for CLIENT TRACKING */
     COMMAND_RULES_VERSION_OF_STREAMS = 9,         /* and feeds */
     COMMAND_RULES_VERSION_OF_IMPORT = 9,          /* and more forms of RESTORE */
     COMMAND_RULES_VERSION_OF_LARGE_THINGS = 9,    /* values in pieces, uploads, no limits on elements */
-    COMMAND_RULES_VERSION_OF_GATEWAYS = 9,
-    COMMAND_RULES_VERSION_OF_EVICTION = 9,
     COMMAND_RULES_VERSION_OF_WHOLE_STREAM_REPLIES = 10,
     COMMAND_RULES_VERSION_OF_SKIPS = 10,
     COMMAND_RULES_VERSION_OF_BUDGETS = 10, /* room for replies of pops; the least memory; 8 MiB of WATCH */
@@ -38,7 +31,8 @@ enum {
     COMMAND_RULES_VERSION_OF_WHOLE_SCANS = 10,   /* of small collections, in what ONCE keeps */
     COMMAND_RULES_VERSION_OF_NEWER_SERVERS = 10, /* forms that Redis 8.2 to 8.6 send to a replica */
     COMMAND_RULES_VERSION_OF_TABLE_DIGESTS = 10, /* that members report to each other */
-    COMMAND_RULES_VERSION_MIN = 1,               /* the oldest that this kvd can go by */
+    COMMAND_RULES_VERSION_SERVED = 9, /* of the last release: clients are not served under older ones */
+    COMMAND_RULES_VERSION_MIN = 1,    /* the oldest whose entries this kvd can apply */
 };
 
 #endif

@@ -17,7 +17,7 @@ bool items_are_limited(const struct command_context *context)
     return context->trial.is_on
                ? context->trial.counts_change
                : context->write.may_block || (context->command->flags & COMMAND_REPEATS) != 0 ||
-                     !(command_may_be_large(context->map) || context->write.brings_large_rules);
+                     !command_may_be_large(context->map);
 }
 
 bool items_may_work(struct command_context *context, uint64_t work)

@@ -43,11 +43,10 @@ bool open_string_begin(struct open_string *open, struct command_context *context
     return exists;
 }
 
-/* On a draft, a large value may come before the rules that its entry brings. */
 bool open_string_may_grow(const struct open_string *open, uint64_t size, bool is_bit)
 {
     struct command_context *context = open->context;
-    const bool is_large = open->text.home != NULL || context->write.brings_large_rules;
+    const bool is_large = open->text.home != NULL;
     const int bytes_max =
         is_large || command_may_be_large(context->map) ? PIECES_BYTES_MAX : MAP_VALUE_BYTES_MAX;
     if (size <= (uint64_t)bytes_max) {

@@ -112,13 +112,3 @@ const char *request_sizes_refuse(uint64_t memory, const struct command_call *cal
     return made > value.bytes && made <= PIECES_BYTES_MAX ? refuse_value(made, value, buffer)
                                                           : check_sum(bytes, most, buffer);
 }
-
-bool request_sizes_are_new(const struct command *command, const struct argument *arguments, uint32_t count)
-{
-    for (uint32_t i = 1; i < count && (command->flags & COMMAND_INTERNAL) == 0; i++) {
-        if (arguments[i].size > MAP_VALUE_BYTES_MAX + spare_bytes(command)) {
-            return true;
-        }
-    }
-    return command_codec_size(arguments + 1, count - 1) > REQUEST_OLD_BYTES_MAX;
-}

@@ -12,7 +12,6 @@
 enum {
     REQUEST_WHOLE_BYTES_MAX = 64 * 1024 * 1024, /* of an argument that is copied at once */
     REQUEST_OTHER_BYTES = 8 * 1024 * 1024,      /* that a request may have beside the largest argument */
-    REQUEST_OLD_BYTES_MAX = 23 * 1024 * 1024,   /* of any command in the log, under older rules */
 };
 
 extern const struct resp_limits REQUEST_LIMITS; /* for the parser, with any request-memory */
@@ -27,9 +26,6 @@ const char *request_sizes_refuse_early(uint64_t memory, uint64_t argument_bytes,
 /* For one whose arity fits. `is_inside`: a transaction or script. */
 const char *request_sizes_refuse(uint64_t memory, const struct command_call *call, bool is_inside,
                                  char buffer[COMMAND_ERROR_BYTES_MAX]);
-
-/* It needs COMMAND_RULES_VERSION_OF_LARGE_THINGS. */
-bool request_sizes_are_new(const struct command *command, const struct argument *arguments, uint32_t count);
 
 /* False: it is within all limits. */
 static inline bool request_sizes_matter(const struct command *command, const struct argument *arguments,

@@ -61,8 +61,6 @@ bool transaction_can_compare(const struct map *map, const struct byte_buffer *wa
 /* Looks at those that were absent, and notes that this holds until `moment` at least. */
 void transaction_note_puts(const struct map *map, struct byte_buffer *watched, uint64_t moment);
 uint32_t transaction_count_watched(const struct byte_buffer *watched);
-/* Some of these watched keys need COMMAND_RULES_VERSION_OF_DATABASES. */
-bool transaction_watches_databases(struct argument list);
 bool transaction_watches(const struct command *command); /* WATCH */
 
 /* The arguments of `transaction`, from `count` encoded commands that stand back to back. They point into

@@ -57,20 +57,18 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
     const struct command *command = command_by_opcode(COMMAND_OPCODE_POP);
     storage_put_u64(pop->ticket, ticket.process_id);
     storage_put_u64(pop->ticket + 8, ticket.number);
-    storage_put_u64(pop->ticket + 16, news->is_v8 ? news->left_ms : news->led_term);
-    storage_put_u64(pop->ticket + 24, news->is_v8 ? news->answered_index : news->confirmed);
+    storage_put_u64(pop->ticket + 16, news->led_term);
+    storage_put_u64(pop->ticket + 24, news->confirmed);
     pop->ticket[32] = news->puts_back;
     pop->ticket[33] = news->protocol;
     storage_put_u64(pop->ticket + 34, news->node_id);
     pop->arguments[0] = command_name_argument(command);
-    pop->arguments[1] = (struct argument){
-        .bytes = pop->ticket, .size = news->is_v8 ? POP_TICKET_V8_BYTES : write_rest(pop->ticket, news)};
-    pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND,
-                                      call == NULL ? 0 : call->database};
-    if (call != NULL && transaction_is(call->command)) {
+    pop->arguments[1] = (struct argument){.bytes = pop->ticket, .size = write_rest(pop->ticket, news)};
+    pop->call = (struct command_call){command, pop->arguments, TRANSACTION_FIRST_COMMAND, call->database};
+    if (transaction_is(call->command)) {
         pop->arguments[pop->call.count++] = call->arguments[TRANSACTION_FIRST_COMMAND];
         pop->arguments[pop->call.count++] = call->arguments[TRANSACTION_FIRST_COMMAND + 1];
-    } else if (call != NULL) {
+    } else {
         pop->arguments[pop->call.count++] =
             (struct argument){.bytes = encoded, .size = command_codec_whole_size(encoded)};
     }
@@ -79,10 +77,7 @@ void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const stru
 static struct ticket_news read_news(const uint8_t *ticket, size_t size)
 {
     struct ticket_news news = {.puts_back = ticket[32] != 0, .is_v8 = size == POP_TICKET_V8_BYTES};
-    if (news.is_v8) {
-        news.left_ms = storage_get_u64(ticket + 16);
-        news.answered_index = storage_get_u64(ticket + 24);
-    } else {
+    if (!news.is_v8) {
         news.led_term = storage_get_u64(ticket + 16);
         news.confirmed = storage_get_u64(ticket + 24);
         news.protocol = ticket[33] == 3 ? 3 : 2;

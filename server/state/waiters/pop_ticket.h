@@ -4,8 +4,9 @@
  * - from rules version 10 on: that of version 9 | u32 room | u8 polls | u8 kind of login | the user's name;
  * - under version 9: u64 process id | u64 number | u64 led_term | u64 confirmed |
  *   u8 puts_back | u8 protocol | u64 node id;
- * - under version 8: u64 process id | u64 number | u64 left_ms | u64 answered_index | u8 puts_back. Without a
- *   command, its client waits no more. With the number 0, it only settles pops of its process (doubts.h).
+ * - under version 8: 33 bytes, which are only applied. Such a pop takes what is there, and never waits. It
+ *   may
+ *   have no command.
  */
 #ifndef POP_TICKET_H
 #define POP_TICKET_H
@@ -52,9 +53,6 @@ struct ticket_news {
     uint32_t room_bytes;       /* for the replies that the table holds for its process */
     bool polls;                /* it may stay in line for later requests of its client */
     struct ticket_login login; /* only to write it: see pop_ticket_login() */
-    /* Under version 8: */
-    uint64_t left_ms;        /* that its client may still wait */
-    uint64_t answered_index; /* the replies of its process have left, up to this entry */
 };
 
 /* `call` borrows the rest, and the arguments that it was made of. It must not move. */
@@ -100,7 +98,7 @@ static inline bool pop_ticket_reply_has_items(const struct pop_content *content,
            content->pop.type != MAP_VALUE_STREAM;
 }
 
-/* `call`: one that needs a ticket, or NULL. `encoded` is the same as bytes. */
+/* `call`: one that needs a ticket. `encoded` is the same as bytes. */
 void pop_ticket_write(struct ticketed_pop *pop, struct ticket ticket, const struct ticket_news *news,
                       const struct command_call *call, const uint8_t *encoded);
 /* NULL: it has a sound command. Otherwise an error, and only the ticket is known. Either way

@@ -319,10 +319,8 @@ def test_an_archive_goes_on_through_upgrades_and_the_next_release_restores_it(tm
     directory = tmp_path / "archive"
     with Growing(3, 3) as cluster:
         for node in cluster.nodes:
-            node.binary = earlier.released(earlier.THIRD_RELEASE)
+            node.binary = earlier.released(earlier.LAST_RELEASE)
         cluster.start()
-        refused = kvcli(cluster.nodes, "archive", directory)
-        assert refused.returncode == SERVER_ERROR and "upgrade it" in refused.stderr, refused
         restart_with(cluster, cluster.node(1), kvd_binary())
         with Archive(cluster.nodes, directory) as archive:
             archive.wait_for_backups()

@@ -99,36 +99,3 @@ def test_a_member_that_was_left_out_is_cut_off_and_comes_back(open_cluster):
         wait_for_protection(cluster.nodes, "no", "yes")
         assert not [client for client in load.clients if client.refused or client.other_errors or client.unknown_replies]
     load.verify_everywhere(cluster)
-
-
-@pytest.mark.seconds(400)
-@pytest.mark.parametrize("first", [None, FIRST])
-def test_the_secret_changes_and_tls_begins_while_members_of_the_first_release_are_upgraded(first, scratch):
-    """They know one secret, or none, and no TLS. The last of them is upgraded when the others are closed to each other."""
-    released = earlier.released(earlier.FIRST_RELEASE)
-    with Cluster(start=False) as cluster:
-        files = Secrets(cluster)
-        old, new = files.path(first) if first else None, files.path(SECOND)
-        certificate, key = Authority(scratch).issue("member")
-        for node in cluster.nodes:
-            node.binary = released
-            node.settings["secret-file"] = old
-        cluster.start()
-        with WriterLoad(cluster.addresses(), clients=4).start() as load:
-            for node in cluster.nodes:
-                load.wait_for_success(time.monotonic(), wait_until)
-                node.terminate()
-                assert node.wait_exit() == EXIT_OK
-                node.binary = None
-                node.settings.update({"secret-file": new, "old-secret-file": old or "none", "tls-replication": "optional",
-                                      "tls-cert-file": certificate, "tls-key-file": key,
-                                      "tls-ca-cert-file": os.path.join(scratch, "ca.crt")})
-                node.start()
-                cluster.wait_for_leader()
-                wait_until_caught_up(cluster, node)
-            wait_for_protection(cluster.nodes, "yes", "yes")
-            for node in cluster.nodes:
-                change(node, old_secret_file="", tls_replication="yes")
-            load.wait_for_success(time.monotonic(), wait_until)
-            expect_refused(cluster, **({"secret_file": old} if old else {}))
-        load.verify_everywhere(cluster)

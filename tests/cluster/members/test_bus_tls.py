@@ -40,7 +40,7 @@ def as_flags(settings):
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("protocol", ["TLSv1.2", "TLSv1.3"])
 def test_members_that_talk_by_tls_are_upgraded_from_the_last_release(scratch, protocol):
-    released, secret = earlier.released(earlier.SECOND_RELEASE), os.path.join(scratch, "secret")
+    released, secret = earlier.released(earlier.LAST_RELEASE), os.path.join(scratch, "secret")
     with open(secret, "w") as file:
         file.write("the secret of these members\n")
     settings = {**as_flags(settings_of(Authority(scratch), "member")), "tls-replication": "yes", "tls-protocols": protocol,

@@ -70,9 +70,9 @@ def test_status_shows_the_priorities_and_that_a_transfer_overrides_them() -> Non
         assert [node["leader_priority"] for node in status["nodes"]] == [10 if node is preferred else 0 for node in cluster.nodes]
 
 
-def test_a_member_of_the_third_release_follows_the_preferred_node() -> None:
+def test_a_member_of_the_last_release_follows_the_preferred_node() -> None:
     def configure(cluster: Cluster) -> None:
-        cluster.node(3).binary = earlier.released(earlier.THIRD_RELEASE)
+        cluster.node(3).binary = earlier.released(earlier.LAST_RELEASE)
 
     with Cluster(settings=STEADY, configure=configure) as cluster:
         if cluster.wait_for_leader().id != 2:

@@ -4,7 +4,6 @@ that is too old.
 Released servers are built from the repository's history; without history these tests are skipped. kvd-newer is this tree's
 server, which pretends to be the next release (Makefile)."""
 
-import json
 import os
 import re
 import shutil
@@ -18,15 +17,12 @@ import earlier
 from catching_up import report, wait_until_caught_up
 from growing import Growing
 from kvcli import kvcli
-from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, Node, kvd_binary, wait_until
-from left_behind import SHORT_LOG, leave_behind
+from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, kvd_binary, wait_until
 from resp import ConnectionLost, ReplyTimeout
-from upgrades import end_cleanly, expect_no_way_back, let_lead, plain, pretender, restart_with, rules
+from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules
 from workload import WriterLoad, Workload, describe_times
 
-OLDER_RULES = 3  # of the first release
-UNASKED_RULES = 6  # up to these they rise with any write; later ones when they are needed
-LONG_KEY = "k" * 511
+LAST_RULES = 9  # of the last release. Older ones rise to these unasked
 
 
 # ---- rolling ----------------------------------------------------------------------------------------
@@ -106,14 +102,14 @@ def tell_gaps(capsys, what, load, moments):
 
 @pytest.mark.seconds(200)
 def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
-    """From the first release to this version, and on to the next. While they are mixed members change, and the older ones
+    """From the last release to this version, and on to the next. While they are mixed members change, and the older ones
     can read what the newer ones write; one goes back, and up again. The next version's rules wait for the command that
     they bring, which kvd-newer takes SWAPDB for. Then there is no way back."""
-    older, newer = earlier.released(earlier.FIRST_RELEASE), pretender("kvd-newer")
+    older, newer = earlier.released(earlier.LAST_RELEASE), pretender("kvd-newer")
     with Growing(4, 3, {"checkpoint-idle": "200ms"}) as cluster:
         with start_rolling(cluster, older) as load:
             load.wait_for_success(0, wait_until)
-            wait_for_rules(cluster, OLDER_RULES)
+            wait_for_rules(cluster, LAST_RULES)
             guest = cluster.node(4)
 
             def change_members(upgraded):
@@ -126,11 +122,10 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
                 else:
                     restart_with(cluster, upgraded, older)
                     restart_with(cluster, upgraded, kvd_binary())
-                assert rules(cluster) == [OLDER_RULES] * 3
+                assert rules(cluster) == [LAST_RULES] * 3
 
             moments = roll(cluster, load, kvd_binary(), change_members)
             this_rules = cluster.node(1).status()["rules_known"]
-            wait_for_rules(cluster, UNASKED_RULES)
             assert kvcli(cluster.running, "finalize").returncode == 0
             wait_for_rules(cluster, this_rules)
 
@@ -164,11 +159,10 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
 
 
 @pytest.mark.seconds(100)
-def test_scans_expiries_and_snapshots_go_over_an_upgrade():
-    """An upgraded member gets the map from an older one, and then an older one from it. A SCAN begun before goes on, page
-    by page, on members of both versions. Commands that the older ones do not know are refused until they do."""
+def test_members_that_are_too_old_are_refused_with_advice_and_their_data_opens():
+    """All are stopped, and one stays away. A SCAN that was begun before goes on."""
     older = earlier.released(earlier.FIRST_RELEASE)
-    with Growing(3, 3, SHORT_LOG) as cluster:
+    with Growing(3, 3) as cluster:
         for node in cluster.nodes:
             node.binary = older
         cluster.start()
@@ -185,24 +179,22 @@ def test_scans_expiries_and_snapshots_go_over_an_upgrade():
             cursor, more = node.read("SCAN", cursor, "MATCH", "scanned:*", "COUNT", count)
             seen.extend(more)
 
-        for node, binary in ((first, kvd_binary()), (second, older)):
-            leave_behind(cluster, node)
-            node.binary = binary
-            node.start()
-            wait_until_caught_up(cluster, node)
-            assert "event=snapshot-loaded" in node.last_log()
-            scan_on(node, 1000)
-            if cluster.leader() is not first:
-                cluster.tell("TRANSFER", first.id)
-                wait_until(lambda: cluster.leader() is first, 40, "the upgraded one leads")
-        for command in (("RENAME", "moment", "other"), ("SCRIPT", "LOAD", "return 1"), ("FUNCTION", "LOAD", "#!lua name=a"),
-                        ("SELECT", 1), ("MOVE", "moment", 1), ("SWAPDB", 0, 1)):
-            assert re.search(r"'%s'(?: with .*)? needs rules version \d+, which member [%d%d] does not know yet"
-                             % (command[0].lower(), second.id, leader.id), first.command(*command))
-        for node in (second, leader):
-            restart_with(cluster, node, kvd_binary())
-        assert cluster.leader().command("COPY", "moment", "copy") == 1  # its entry brings new rules
-        wait_for_rules(cluster, UNASKED_RULES)
+        cluster.wait_until_equal()
+        end_cleanly(first)
+        first.binary = kvd_binary()
+        first.start()
+        wait_until(lambda: all("one release at a time" in node.last_log() for node in cluster.nodes), 40, "advice at all members")
+        assert leader.command("SET", "meanwhile", "v") == "OK"
+        end_cleanly(second)
+        end_cleanly(leader)
+        second.binary = leader.binary = kvd_binary()
+        second.start()
+        wait_until(second.status, 40, "the node")
+        wait_for_rules(cluster, LAST_RULES)
+        assert cluster.leader().command("COPY", "moment", "copy") == 1 and cluster.leader().command("GET", "meanwhile") == b"v"
+        scan_on(first, 1000)
+        leader.start()
+        wait_until_caught_up(cluster, leader)
         with cluster.leader().connect() as client:
             assert client.pipeline([("SELECT", 1), ("SET", "moment", "v"), ("MOVE", "moment", 0)]) == ["OK", "OK", 0]
         while cursor != b"0":
@@ -246,41 +238,6 @@ class PlainLoad(Workload):
         self.counts[name] += 1
 
 
-@pytest.mark.seconds(300)
-def test_members_are_upgraded_from_the_second_release_and_go_back_until_something_new_is_used(capsys):
-    """Under load, at all kinds of listeners."""
-    released = earlier.released(earlier.SECOND_RELEASE)
-    with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
-        with start_rolling(cluster, released) as load, PlainLoad(cluster) as plain_load:
-            load.wait_for_success(0, wait_until)
-            before = cluster.node(1).status()["rules_known"]
-            wait_for_rules(cluster, before)  # a new cluster begins with the first rules
-            moments = []
-
-            def all_go_on(_=None):
-                plain_load.check()
-                counts = dict(plain_load.counts)
-                wait_until(lambda: all(plain_load.counts[name] > count + 3 for name, count in counts.items()), 40,
-                           "transactions and scripts at each node")
-                assert rules(cluster) == [before] * 3
-
-            for binary in (kvd_binary(), released, kvd_binary()):
-                moments += roll(cluster, load, binary, all_go_on)
-                load.wait_for_success(time.monotonic(), wait_until)
-                all_go_on()
-                for node in cluster.nodes:
-                    assert (b"kvd_build:released" in node.command("INFO", "server")) == (binary == released)
-                    durable = node.status()["applied_index"]  # the next version finds a checkpoint of this one
-                    wait_until(lambda: node.status()["map_durable_index"] >= durable, 40, "a checkpoint")
-            with plain(cluster.followers()[0]) as client:
-                assert client.pipeline([("SELECT", 1), ("SET", "k", "v")]) == ["OK", "OK"]
-            wait_for_rules(cluster, cluster.node(1).status()["rules_known"])
-            load.wait_for_success(time.monotonic(), wait_until)
-        check_all(cluster, load)
-        tell_gaps(capsys, "9 restarts", load, moments)
-        expect_no_way_back(cluster, cluster.followers()[0], released, before)
-
-
 POP_AND_PUT_BACK = """local drawn = {}
 for i = 1, 40 do
     drawn[i] = redis.call('SPOP', KEYS[1])
@@ -304,103 +261,48 @@ class DrawingLoad(PlainLoad):
         self.counts[name] += 1
 
 
-def answers_kept(node):
-    """Those that have changed since the third release. ONCE makes them a part of the data."""
-    reads = [("HSCAN", "kept", 0, "NOVALUES"), ("HSCAN", "kept", 0, "MATCH", "x" * 2000), ("LCS", "kept", "kept"), ("MEMORY", "HELP")]
-    with plain(node) as client:
-        client.pipeline([("DEL", "token"), ("HSET", "kept", "field", "value")])
-        return client.pipeline([("MULTI",), ("ONCE", "token", 1000), *reads, ("EXEC",)])[-1][1:]
-
-
 @pytest.mark.seconds(300)
-def test_members_are_upgraded_from_the_third_release_and_draw_as_it_does_until_the_new_rules_are_asked_for(capsys):
-    """SPOP leaves the way back open. Members of both versions take the same members, whichever leads."""
-    released = earlier.released(earlier.THIRD_RELEASE)
+@pytest.mark.parametrize("release, first", [(earlier.SECOND_RELEASE, "leads"), (earlier.THIRD_RELEASE, "follows")],
+                         ids=["second", "third"])
+def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_finalized(release, first, capsys):
+    """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
+    last = earlier.released(earlier.LAST_RELEASE)
     with Growing(3, 3, {"checkpoint-idle": "200ms", "checkpoint-log-bytes": "64KiB"}, plain=True) as cluster:
-        with start_rolling(cluster, released) as load:
+        with start_rolling(cluster, earlier.released(release)) as load:
             load.wait_for_success(0, wait_until)
             before = cluster.node(1).status()["rules_known"]
             wait_for_rules(cluster, before)
+            with (DrawingLoad if release == earlier.THIRD_RELEASE else PlainLoad)(cluster) as plain_load:
 
-            def count_different_draws():
-                members = [b"%600d" % number for number in range(200)]  # each has a leaf, and so a place, of its own
-                assert cluster.leader().command("SADD", "set", *members) in (0, 200)
-                return len(set(cluster.leader().command("EVAL", POP_AND_PUT_BACK, 1, "set")))
+                def all_go_on(_=None):
+                    counts = dict(plain_load.counts)
+                    wait_until(lambda: plain_load.check() or all(plain_load.counts[name] > count + 3 for name, count in counts.items()),
+                               40, "transactions and scripts at each node")
 
-            with DrawingLoad(cluster) as draws:
-                def all_go_on():
-                    counts = dict(draws.counts)
-                    wait_until(lambda: draws.check() or all(draws.counts[name] > count + 3 for name, count in counts.items()),
-                               40, "draws at each node")
-
-                def while_mixed(changed):
+                moments = roll(cluster, load, last, all_go_on)
+                assert rules(cluster) == [before] * 3
+                leader, node = cluster.leader(), cluster.followers()[0]
+                if first == "leads":  # with a member away, only a new leader can raise the rules
+                    away = cluster.followers()[1]
+                    end_cleanly(away)
+                    restart_with(cluster, node, kvd_binary())
+                    assert rules(cluster) == [before] * 2 or cluster.leader() is node
+                    let_lead(cluster, node)
+                    wait_for_rules(cluster, LAST_RULES)
+                    away.start()
+                    wait_until_caught_up(cluster, away)
+                else:
+                    restart_with(cluster, node, kvd_binary())
+                    wait_for_rules(cluster, LAST_RULES)
+                    assert cluster.leader() is leader
+                restart_with(cluster, node, last)
+                for binary in (kvd_binary(), last):
+                    moments += roll(cluster, load, binary, all_go_on)
                     all_go_on()
-                    let_lead(cluster, changed)
-                    assert changed.command("SWAPDB", 0, 0) == "OK"
-                    refused = kvcli(cluster.nodes, "finalize")
-                    assert refused.returncode == 1 and re.search("member . does not support .*: upgrade it", refused.stderr), refused
-                    kept.append(answers_kept(changed))
-                    all_go_on()
-                    assert rules(cluster) == [before] * 3
-
-                moments, kept = [], [answers_kept(cluster.leader())]
-                for binary in (kvd_binary(), released, kvd_binary()):
-                    moments += roll(cluster, load, binary, while_mixed)
-                    all_go_on()
-                    assert rules(cluster) == [before] * 3 and count_different_draws() == 1
-                known = cluster.node(1).status()["rules_known"]
-                finalize_with_a_member_down(cluster)
-                assert kvcli(cluster.followers(), "finalize").stdout == "the cluster version is %d now; it was %d\n" % (known, before)
-                wait_for_rules(cluster, known)
-                assert json.loads(kvcli(cluster.nodes, "--json", "finalize").stdout) == {
-                    "phase": "done", "message": "the cluster version is already %d" % known}
-                all_go_on()
-                assert count_different_draws() > 20 and kept == kept[:1] * 7
-                assert all(new != old for new, old in zip(answers_kept(cluster.leader()), kept[0]))
+                    assert rules(cluster) == [LAST_RULES] * 3
+            load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
-        expect_no_way_back(cluster, cluster.followers()[0], released, before)
-
-
-@pytest.mark.seconds(300)
-@pytest.mark.parametrize("write, read", [(("SETNX", LONG_KEY, 1), ("GET", LONG_KEY)), (("HSET", "h", "f", 1), ("HGET", "h", "f"))],
-                         ids=["long key", "collection"])
-def test_nothing_new_reaches_the_second_release_and_its_first_use_ends_the_way_back(write, read):
-    """It would stop, or skip a write that the others carry out."""
-    released = earlier.released(earlier.SECOND_RELEASE)
-    with Growing(3, 3, {"checkpoint-idle": "60m"}, plain=True) as cluster:
-        old, new = cluster.node(3), cluster.node(1)
-        old.binary = released
-        cluster.start()
-        assert cluster.leader().command("SET", "a", 1) == "OK"
-        for leader in (new, old):
-            let_lead(cluster, leader)
-            for commands in ([("MULTI",), ("SELECT", 1), ("SELECT", 0), ("INCR", "a"), ("EXEC",)],
-                             [("COPY", "a", "b", "DB", 1, "DB", 0)],
-                             [("MULTI",), read, ("INCR", "a"), ("EXEC",)],
-                             [("CONFIG", "SET", "notify-keyspace-events", "Ex")],
-                             [write]):
-                with plain(new) as client:
-                    assert "which member 3 does not know yet" in client.pipeline(commands)[-1], commands
-        with plain(new) as client:
-            assert client.command("CONFIG", "SET", "notify-keyspace-events", "") == "OK"
-            exec_ = [("MULTI",), ("INCR", "a"), ("EXEC",)]
-            assert "which member 3 does not know yet" in client.pipeline([("WATCH", LONG_KEY), *exec_])[-1]
-            assert client.pipeline([("WATCH", "a"), *exec_])[-1] == [2]
-        cluster.wait_until_equal()
-        restart_with(cluster, old, kvd_binary())
-        assert cluster.leader().command(*read) is None and rules(cluster) == [UNASKED_RULES] * 3
-        assert cluster.leader().command(*write) == 1
-        cluster.wait_until_equal()
-        end_cleanly(old)  # before a checkpoint: only its log has the new rules
-        old.binary = released
-        old.start()
-        wait_until(lambda: re.search(r"start it with a newer kvd|newer rules; upgrade this node", old.last_log()), 40, "a refusal")
-        old.kill9()
-        old.binary = kvd_binary()
-        old.start()
-        wait_until_caught_up(cluster, old)
-        assert old.read(*read) == b"1"
 
 
 def value_for_the_way_back(number):
@@ -409,11 +311,9 @@ def value_for_the_way_back(number):
 
 
 @pytest.mark.seconds(300)
-@pytest.mark.parametrize("release, end", [(earlier.SECOND_RELEASE, Node.kill9), (earlier.FIRST_RELEASE, end_cleanly)],
-                         ids=["second", "first"])
-def test_a_release_goes_on_with_what_this_one_has_written(release, end):
+def test_the_last_release_goes_on_with_what_this_one_has_written():
     """The way back, which one member has kept open. The log has kept files by then (storage/log/kept_files.h)."""
-    released = earlier.released(release)
+    released = earlier.released(earlier.LAST_RELEASE)
     with Growing(3, 3) as cluster:
         cluster.node(3).binary = released
         cluster.start()
@@ -427,7 +327,7 @@ def test_a_release_goes_on_with_what_this_one_has_written(release, end):
         for node in cluster.nodes[:2]:
             assert len([name for name in os.listdir(os.path.join(node.directory, "log")) if name.startswith("journal-")]) > 2
         for node in cluster.nodes:
-            end(node)
+            node.kill9()
             node.binary = released
         for node in cluster.nodes:
             node.start()
@@ -435,80 +335,3 @@ def test_a_release_goes_on_with_what_this_one_has_written(release, end):
         cluster.wait_until_equal()
         for number in range(1499, 0, -7):
             assert cluster.leader().command("GET", "way-back:%d" % number) == value_for_the_way_back(number)
-
-
-@pytest.mark.seconds(400)
-def test_there_are_users_as_soon_as_no_member_is_of_the_first_release():
-    """Until then an error names the one that has to be upgraded, and all goes on as before."""
-    released = earlier.released(earlier.FIRST_RELEASE)
-    order = ("ACL", "SETUSER", "bob", "on", ">pw", "~bob:*", "+@all")
-    with Growing(3, 3) as cluster:
-        with start_rolling(cluster, released) as load:
-
-            def expect_refused(upgraded):
-                old = [node.id for node in cluster.nodes if node.binary == released]
-                let_lead(cluster, upgraded)
-                found = re.search(r"needs rules version 6, which member (\d) does not know yet", upgraded.command(*order))
-                assert found and int(found.group(1)) in old
-
-            load.wait_for_success(0, wait_until)
-            roll(cluster, load, kvd_binary(), expect_refused)
-            wait_until(lambda: cluster.leader().command(*order) == "OK", 40, "users")
-            wait_for_rules(cluster, UNASKED_RULES)
-            for node in cluster.nodes:
-                with node.connect() as bob:
-                    assert bob.command("AUTH", "bob", "pw") == "OK"
-                    assert bob.command("READONLY") == "OK"
-                    assert bob.command("GET", "bob:k") is None and bob.command("GET", "k").code == "NOPERM"
-            load.wait_for_success(time.monotonic(), wait_until)
-        check_all(cluster, load)
-
-
-@pytest.mark.seconds(400)
-def test_large_things_begin_when_no_member_is_of_the_third_release():
-    old, large = os.urandom(3 << 20), os.urandom(20 << 20)
-    with Growing(3, 3) as cluster:
-        with start_rolling(cluster, earlier.released(earlier.THIRD_RELEASE)) as load:
-
-            def expect_old_limits(upgraded):
-                let_lead(cluster, upgraded)
-                assert "needs rules version 9" in upgraded.command("SET", "large", large)
-                assert "finalize" in upgraded.command("SETBIT", "old", 2**27, 1)
-                assert "finalize" in upgraded.command("COPY", "list", "copy")
-                assert upgraded.command("SETRANGE", "old", 0, old[:9]) == len(old)
-                assert upgraded.command("MGET", *["old"] * 23) == [old] * 23
-
-            load.wait_for_success(0, wait_until)
-            assert cluster.leader().command("SET", "old", old) == "OK"
-            assert cluster.leader().command("RPUSH", "list", old, *["x"] * 500000) == 500001
-            roll(cluster, load, kvd_binary(), expect_old_limits)
-            assert max(rules(cluster)) < 9
-            wait_until(lambda: cluster.leader().command("SET", "large", large) == "OK", 40, "a large value")
-            with cluster.leader().connect() as client:
-                assert client.pipeline([("APPEND", "old", "x"), ("COPY", "list", "copy"), ("LPOP", "copy")]) == [len(old) + 1, 1, old]
-                assert client.command("MGET", "old", "large") == [old + b"x", large]
-            load.wait_for_success(time.monotonic(), wait_until)
-        check_all(cluster, load)
-
-
-@pytest.mark.seconds(300)
-def test_eviction_begins_when_no_member_is_of_the_third_release():
-    value, names = b"v" * 1000, ["cached:%d" % number for number in range(8000)]
-    with Growing(3, 3, plain=True) as cluster:
-        with start_rolling(cluster, earlier.released(earlier.THIRD_RELEASE)) as load:
-
-            def expect_no_cache(upgraded):
-                let_lead(cluster, upgraded)
-                assert "needs rules version 9" in upgraded.command("CONFIG", "SET", "cache-databases", 1)
-
-            load.wait_for_success(0, wait_until)
-            with plain(cluster.leader()) as client:
-                assert client.pipeline([("SELECT", 1), *(("SET", name, value) for name in names)]) == ["OK"] * (len(names) + 1)
-            roll(cluster, load, kvd_binary(), expect_no_cache)
-            wait_until(lambda: cluster.leader().command("CONFIG", "SET", "cache-databases", 1) == "OK", 40, "a cache")
-            with plain(cluster.leader()) as client:
-                assert client.pipeline([("SELECT", 1), ("CONFIG", "SET", "maxmemory-policy", "allkeys-lru", "maxmemory", "6MiB")]) == ["OK"] * 2
-                wait_until(lambda: client.command("DBSIZE") < len(names) * 0.9, 40, "eviction")
-                assert client.command("CONFIG", "SET", "maxmemory", 0) == "OK"
-            load.wait_for_success(time.monotonic(), wait_until)
-        check_all(cluster, load)

@@ -118,24 +118,8 @@ def test_a_client_that_ends_its_side_gets_the_confirmation(shared_cluster):
         assert connection.read_until_closed() == b"*3\r\n$9\r\nsubscribe\r\n$1\r\nc\r\n:1\r\n"
 
 
-def test_an_older_member_is_left_out_until_it_is_upgraded():
-    older = earlier.released(earlier.SECOND_RELEASE)
-    with Cluster(settings=STEADY, configure=lambda cluster: setattr(cluster.nodes[2], "binary", older)) as cluster:
-        first, second, last = cluster.nodes
-        with subscribe(first, "c") as subscriber:
-            assert second.command("PUBLISH", "c", "before") == 1
-            assert subscriber.read_reply()[2] == b"before"
-            last.kill9()
-            last.binary = first.binary
-            last.start()
-            wait_until(last.status, SECONDS, "the node")
-            assert last.command("PUBLISH", "c", "after") == 1
-            assert subscriber.read_reply()[2] == b"after"
-
-
 def test_messages_of_scripts_arrive_once_through_an_upgrade_and_its_end():
-    """They go over the bus until the upgrade is finalized, and by the log from then on."""
-    released = earlier.released(earlier.THIRD_RELEASE)
+    released = earlier.released(earlier.LAST_RELEASE)
     script = "return redis.call('PUBLISH', 'c', redis.call('INCR', 'n'))"
     is_over, errors = threading.Event(), []
 

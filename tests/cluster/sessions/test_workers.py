@@ -15,6 +15,7 @@ from upgrades import let_lead, restart_with
 @pytest.mark.seconds(300)
 @pytest.mark.parametrize("in_doubt", ["lose", "put-back"])
 def test_a_rolling_upgrade_loses_no_job(in_doubt):
+    """From 0.4.0 at version 8, where blocked clients ask again by themselves. Their pops then meet the rise."""
     released = earlier.released(earlier.THIRD_RELEASE)
     with Growing(3, 3, {"pops-in-doubt": in_doubt, "command-timeout": "10s"}, plain=True) as cluster:
         for node in cluster.nodes:
@@ -23,10 +24,14 @@ def test_a_rolling_upgrade_loses_no_job(in_doubt):
         with Jobs(cluster) as jobs:
             for node in cluster.nodes:
                 jobs.go_on()
+                restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+            assert cluster.leader().status()["rules_version"] == 8
+            for node in cluster.nodes:
+                jobs.go_on()
                 restart_with(cluster, node, kvd_binary())
                 jobs.go_on()
                 let_lead(cluster, node)
-            assert cluster.leader().status()["rules_version"] == 8
+            assert cluster.leader().status()["rules_version"] == 9
             wait_until(lambda: kvcli(cluster.nodes, "finalize").returncode == 0, 20, "the upgrade is finalized")
             jobs.check()
 

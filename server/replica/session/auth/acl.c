@@ -63,13 +63,6 @@ void acl_run(struct command_context *context)
         .fill_random = fill_random,
         .context = replica,
     };
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const struct command_call call = command_call_of(context);
-    const char *refusal = versions_refuse_command(replica, &call, buffer);
-    if (refusal != NULL) {
-        reply_error(context->reply, refusal);
-        return;
-    }
     acl_commands_run(&commands, context->arguments, context->arguments_count, context->reply,
                      context->users.change);
     if (is_led && byte_buffer_size(context->users.change) > 0) {

@@ -21,7 +21,6 @@ struct blocked {
     bool polls;                /* see polling.h */
     uint64_t command_hash;     /* for that */
     struct own_ticket *ticket; /* NULL: it has none (tickets.h) */
-    struct turn *turn;         /* the same under rules version 8 (turns.h) */
     uint64_t index;            /* WAITS_FOR_DISKS: the entry that members are to have */
 };
 

@@ -1,7 +1,7 @@
 /* blocking.c: clients that wait for items: BLPOP and its like.
  *
  * A blocking command is a write with a ticket. If it finds nothing, its client sleeps, and tickets.h brings
- * the reply. Under rules version 8, turns.h does. XREAD is a read: see blocked_reads.h.
+ * the reply. XREAD is a read: see blocked_reads.h.
  *
  * - A blocking command begins when all before it are answered, and nothing behind it begins until it is.
  * - Its time ends only while no pop or claim is in flight.
@@ -21,7 +21,6 @@
 #include "rules.h"
 #include "snapshot.h"
 #include "tickets.h"
-#include "turns.h"
 #include "waiters.h"
 
 enum {
@@ -38,7 +37,6 @@ static void end_wait(struct replica *replica, struct replica_client *client)
     if (blocked != NULL) {
         assert(replica->sessions->blocking->count > 0);
         tickets_abandon(blocked);
-        turns_leave(blocked);
         blocked_reads_end(blocked);
         blocked_look_at(blocked, UINT64_MAX);
         client_end_wait(replica, client);
@@ -156,9 +154,7 @@ enum blocking_step blocking_begin(struct replica *replica, struct replica_client
         return BLOCKING_WAITS;
     }
     struct ticket_news news;
-    const uint64_t number = rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_WAITERS
-                                ? tickets_draw(blocked, &news)
-                                : turns_draw(blocked, &news);
+    const uint64_t number = tickets_draw(blocked, &news);
     if (rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_TICKET_USERS) {
         news.login = login;
         news.room_bytes = pop_room_bytes(replica);
@@ -196,10 +192,7 @@ static struct blocked *find_taker(struct replica *replica, struct requester requ
                                   const struct applied_pop *pop)
 {
     struct replica_client *client = requester.client;
-    if (!pop->has_command) { /* an errand */
-        client_finish_slot(replica, client, requester.number);
-        return NULL;
-    }
+    assert(pop->has_command && !pop->content.news.is_v8);
     if (blocked_is_gone(client) &&
         (!client->open || pop->reply == NULL ||
          (!has_deferred_value(replica) &&
@@ -220,19 +213,14 @@ static struct blocked *find_taker(struct replica *replica, struct requester requ
 void blocking_on_pop(struct replica *replica, struct requester requester, const struct applied_pop *pop)
 {
     struct blocked *taker = requester.client == NULL ? NULL : find_taker(replica, requester, pop);
-    if (pop->content.news.is_v8) {
-        turns_on_pop(replica, taker, pop);
-    } else {
-        if (taker != NULL && pop->reply != NULL && has_deferred_value(replica)) {
-            end_wait(replica, requester.client);
-            replica->requesters->answer_in_parts(requester.client, requester.number,
-                                                 &replica->application->reply,
-                                                 &replica->application->deferred);
-        } else if (taker != NULL) {
-            tickets_on_pop(taker, pop->reply);
-        }
-        tickets_follow(replica, pop->content.ticket);
+    if (taker != NULL && pop->reply != NULL && has_deferred_value(replica)) {
+        end_wait(replica, requester.client);
+        replica->requesters->answer_in_parts(requester.client, requester.number, &replica->application->reply,
+                                             &replica->application->deferred);
+    } else if (taker != NULL) {
+        tickets_on_pop(taker, pop->reply);
     }
+    tickets_follow(replica, pop->content.ticket);
     if (requester.client != NULL) {
         client_maybe_free(replica, requester.client);
     }

@@ -57,16 +57,9 @@ static bool can_become_link(const struct replica_client *client)
 
 static void run_attach(struct replica_client *client, struct command_context *context)
 {
-    const struct command *command = command_by_opcode(COMMAND_OPCODE_GATEWAY);
-    const struct argument name = command_name_argument(command);
     struct gateway_record record;
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *error =
-        !can_become_link(client)
-            ? "ERR a gateway needs a new connection to a node"
-
-            : versions_refuse_command(client->replica, &(struct command_call){command, &name, 1, 0}, buffer);
-    error = error != NULL ? error : read_record(client->replica, context->arguments, &record);
+    const char *error = !can_become_link(client) ? "ERR a gateway needs a new connection to a node"
+                                                 : read_record(client->replica, context->arguments, &record);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;

@@ -57,7 +57,6 @@ struct slot {
     bool needs_entry;    /* a write that changes something: see trials.c */
     bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
     bool is_uploaded;    /* its pieces are in the log: see uploads.h */
-    bool hides_reads;    /* a script whose leader may be too old for script_reads.h */
     uint8_t caching;     /* CACHING_ bits */
     uint32_t capitals;   /* in its name, as it was sent: see command_spell() */
     uint32_t judged;     /* its client's access->version when it was found to be allowed; 0: never */

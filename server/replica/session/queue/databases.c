@@ -6,11 +6,6 @@
  *
  * Any other SELECT runs while earlier writes are in flight, so that a pipeline shares entries. If one of
  * these comes back, the SELECT is undone, and runs again behind it.
- *
- * Until all members know databases, there is only number 0. Clients send much without waiting for answers,
- * and some do not look at them. After a refused SELECT, FLUSHDB would empty the wrong database, and is
- * refused too. Other commands are carried out: applications that keep to one database work so, whatever its
- * number.
  */
 #include "databases.h"
 
@@ -75,18 +70,4 @@ void databases_take_back(struct replica_client *client, uint64_t number)
             queue_select(slot);
         }
     }
-}
-
-bool databases_refuse(const struct selection *selection, const struct command_call *call)
-{
-    struct selection inside = *selection;
-    if (selection->was_refused) {
-        FOR_EACH_COMMAND (walk, call) {
-            if (inside.was_refused && walk.call.command->opcode == OPCODE_flushdb) {
-                return true;
-            }
-            (void)command_selects(&walk.call, &inside);
-        }
-    }
-    return false;
 }

@@ -19,9 +19,4 @@ void databases_choose(struct replica_client *client, struct slot *slot);
 /* This request has come back, and needs its database again. The SELECTs behind it are undone. */
 void databases_take_back(struct replica_client *client, uint64_t number);
 
-#define ERROR_WRONG_DATABASE                                                                                 \
-    "ERR nothing was deleted: SELECT was refused, so this would empty database 0. To do so, SELECT 0 first"
-/* True: the error above is the answer. */
-bool databases_refuse(const struct selection *selection, const struct command_call *call);
-
 #endif

@@ -20,6 +20,7 @@
     ROW(access)                                                                                              \
     ROW(held_logins)                                                                                         \
     ROW(old_rights)                                                                                          \
+    ROW(old_rules)                                                                                           \
     ROW(pause)                                                                                               \
     ROW(shared_settings)                                                                                     \
     ROW(shared_state)                                                                                        \
@@ -37,7 +38,6 @@
     ROW(remote_scripts)                                                                                      \
     ROW(scripting)                                                                                           \
     ROW(errands)                                                                                             \
-    ROW(doubts)                                                                                              \
     ROW(audit)                                                                                               \
     ROW(monitors)                                                                                            \
     ROW(tracking) /* before mailboxes are limited */                                                         \
@@ -46,7 +46,6 @@
     ROW(output_limits)                                                                                       \
     ROW(blocking) /* after all that end connections */                                                       \
     ROW(blocked_reads)                                                                                       \
-    ROW(turns)                                                                                               \
     ROW(lost_rights) /* before tickets follow a snapshot */                                                  \
     ROW(tickets)                                                                                             \
     ROW(polling)                                                                                             \

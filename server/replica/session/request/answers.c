@@ -82,9 +82,6 @@ static void was_run(struct replica *replica, struct requester requester, const s
     if (client->info.tracking.is_on) {
         invalidations_follow_reply(client);
         tracking_note_read(client, call, false);
-        if (client_slot(client, requester.number)->hides_reads) {
-            tracking_note_unknown_reads(client);
-        }
     }
 }
 

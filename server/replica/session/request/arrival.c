@@ -286,23 +286,12 @@ static void come_again(struct replica *replica, struct replica_client *client, c
     client_mark_parked(replica, client);
 }
 
-/* Before the rules for them are in force, the cluster's settings have their defaults. Whoever asks for
- * these needs no newer rules. */
-static bool sets_for_cluster(const struct replica *replica, const struct argument *arguments, uint32_t count)
-{
-    const uint32_t rules =
-        command_rules_needed(command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG), arguments, count);
-    bool has_only_defaults;
-    return command_config_is_for_cluster(arguments, count, &has_only_defaults) &&
-           !(has_only_defaults && replica->map != NULL && rules_in_force(replica) < rules);
-}
-
 /* The leader runs an ACL that changes users, and what is set for all nodes. A CONFIG that changes settings of
  * the cluster is a write. */
 static const struct command *find_led(const struct replica_client *client, const struct command_call *call)
 {
     const uint16_t opcode = call->command->opcode;
-    if (opcode == OPCODE_config && sets_for_cluster(client->replica, call->arguments, call->count)) {
+    if (opcode == OPCODE_config && command_config_is_for_cluster(call->arguments, call->count)) {
         return command_by_opcode(COMMAND_OPCODE_CLUSTER_CONFIG);
     }
     if (opcode == OPCODE_acl && acl_commands_changes(call->arguments, call->count)) {

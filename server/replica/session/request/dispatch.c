@@ -38,6 +38,7 @@
 #include "membership_change.h"
 #include "monitors.h"
 #include "old_rights.h"
+#include "old_rules.h"
 #include "patience.h"
 #include "pause.h"
 #include "polling.h"
@@ -45,7 +46,6 @@
 #include "redirect.h"
 #include "replica_state.h"
 #include "request_memory.h"
-#include "script_reads.h"
 #include "scripting.h"
 #include "shared_state.h"
 #include "statistics.h"
@@ -162,12 +162,6 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
         tracking_may_mislead(client, request->call.command)) {
         return await_read_index(replica, request);
     }
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal = versions_refuse_command(replica, &request->call, buffer);
-    if (refusal != NULL) {                         /* SELECT */
-        client->info.selection.was_refused = true; /* unless it runs yet */
-        return dispatch_refuse(replica, request, refusal);
-    }
     struct reply reply = {client_reply_target(client, request->number), client->info.protocol};
     struct request_memory memory;
     request_memory_init(&memory, replica_request_bytes_max(replica),
@@ -223,13 +217,6 @@ static enum begin_result redirect(struct replica *replica, const struct request 
 
 /* ---- writes and reads ---------------------------------------------------------------------------- */
 
-/* How long a transaction takes depends on the values, which earlier commands may make large. */
-static bool waits_for_values(const struct request *request)
-{
-    return transaction_is(request->call.command) && request->call.count > TRANSACTION_SHORT &&
-           request->client->proposed_count > 0;
-}
-
 static bool names_keys(const struct command_call *call)
 {
     FOR_EACH_COMMAND (walk, call) {
@@ -280,8 +267,7 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     if (replica->raft == NULL) {
         return WAIT_LEADER;
     }
-    if (client_is_fenced(replica, client) || client_output_is_full(replica, client, false) ||
-        waits_for_values(request)) {
+    if (client_is_fenced(replica, client) || client_output_is_full(replica, client, false)) {
         return WAIT_ORDER;
     }
     if ((request->call.command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0 &&
@@ -350,7 +336,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
 
 /* Behind writes of its connection, a read may take a place in the log. Not while data is cold: all writes
  * would wait for its pages. On a follower only that of a plain client, and not one that would be refused for
- * its rules, as a transaction that only publishes: alone it needs none. */
+ * its rules: alone it needs none. */
 static bool may_take_place(const struct replica *replica, const struct request *request)
 {
     return !transaction_watches(request->call.command) && !map_is_cold(replica->map) &&
@@ -426,7 +412,6 @@ static enum begin_result forward_script(struct replica *replica, const struct re
     }
     struct byte_buffer description = {0};
     client_description_write(&description, client, request->number);
-    client_slot(client, request->number)->hides_reads = !script_reads_are_known_to_leader(replica);
     arguments[request->call.count] =
         (struct argument){.bytes = byte_buffer_front(&description), .size = byte_buffer_size(&description)};
     dispatch_keep(client_slot(client, request->number), request);
@@ -485,8 +470,7 @@ static bool select_ahead(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
     struct selection *selection = &client->info.selection, chosen;
-    if (replica->has_monitors || selection->was_refused || !command_selects(&request->call, &chosen) ||
-        versions_needed(replica, &request->call) != 0) {
+    if (replica->has_monitors || !command_selects(&request->call, &chosen)) {
         return false;
     }
     struct slot *slot = client_slot(client, request->number);
@@ -526,10 +510,6 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
         uploads_hold_later(client) || !databases_are_known(client, request->number)) {
         return WAIT_ORDER;
     }
-    if (client->info.selection.was_refused && databases_refuse(&client->info.selection, &request->call)) {
-        client_answer_error(replica, client, request->number, ERROR_WRONG_DATABASE);
-        return BEGUN;
-    }
     if (command_runs_script(request->call.command)) {
         return begin_script(replica, request);
     }
@@ -559,6 +539,9 @@ static enum begin_result begin_by_kind(struct replica *replica, const struct req
 
 enum begin_result dispatch_begin(struct replica *replica, const struct request *request)
 {
+    if (old_rules_hold(request->client, &request->call)) {
+        return WAIT_LEADER;
+    }
     if (request->client->access->is_limited) {
         if (old_rights_hold(request->client, request->number, request->call.arguments, request->call.count)) {
             return WAIT_LEADER; /* who knows the newest users */

@@ -49,7 +49,7 @@ enum begin_result dispatch_forward(struct replica *replica, const struct request
         return WAIT_ROOM;
     }
     const char *refusal =
-        is_never_refused(request) ? NULL : forwarding_refuses(replica, &request->call, buffer);
+        is_never_refused(request) ? NULL : admission_refuses(replica, &request->call, buffer);
     if (refusal != NULL) {
         return dispatch_refuse(replica, request, refusal);
     }
@@ -64,9 +64,6 @@ static inline enum begin_result propose(struct replica *replica, const struct re
     struct replica_client *client = request->client;
     if (replica->caches->holds_writes && client->kind != CLIENT_INTERNAL && admission_grows(&request->call)) {
         return WAIT_ROOM;
-    }
-    if (is_never_refused(request) && versions_needed(replica, &request->call) > versions_agreed(replica)) {
-        return WAIT_LEADER; /* a member that was added meanwhile may not know this command */
     }
     if (!replica_leads(replica)) {
         return dispatch_forward(replica, request, false);
@@ -89,15 +86,12 @@ static inline enum begin_result propose(struct replica *replica, const struct re
     return BEGUN;
 }
 
-/* A request that older rules can take must not raise them. */
-static bool is_uploaded(const struct replica *replica, const struct request *request)
+static bool is_uploaded(const struct request *request)
 {
     return client_slot(request->client, request->number)->bytes >
                sizeof(struct slot) + uploads_threshold_bytes(request->client) &&
            request->client->kind == CLIENT_LOCAL && request->client->wait == NULL &&
-           request->call.command->opcode != COMMAND_OPCODE_CLUSTER_CONFIG &&
-           (command_may_be_large(replica->map) ||
-            command_call_rules(&request->call) >= COMMAND_RULES_VERSION_OF_LARGE_THINGS);
+           request->call.command->opcode != COMMAND_OPCODE_CLUSTER_CONFIG;
 }
 
 static enum begin_result begin_upload(struct replica *replica, const struct request *request)
@@ -126,5 +120,5 @@ static enum begin_result begin_upload(struct replica *replica, const struct requ
 
 enum begin_result dispatch_write(struct replica *replica, const struct request *request)
 {
-    return is_uploaded(replica, request) ? begin_upload(replica, request) : propose(replica, request);
+    return is_uploaded(request) ? begin_upload(replica, request) : propose(replica, request);
 }

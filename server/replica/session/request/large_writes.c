@@ -12,7 +12,6 @@
 #include "feeds.h"
 #include "replica_state.h"
 #include "request_sizes.h"
-#include "rules.h"
 #include "transaction_walk.h"
 
 #include <stdlib.h>
@@ -36,8 +35,7 @@ enum large_write large_writes_judge(struct replica_client *client, uint64_t numb
                                     const struct command_call *call)
 {
     const struct replica *replica = client->replica;
-    if (!(write_cost_depends_on_keys(call) || feeds_exist(replica->map)) || client->kind == CLIENT_INTERNAL ||
-        rules_in_force(replica) < command_by_opcode(COMMAND_OPCODE_LED_TRANSACTION)->rules) {
+    if (!(write_cost_depends_on_keys(call) || feeds_exist(replica->map)) || client->kind == CLIENT_INTERNAL) {
         return LARGE_WRITE_NO;
     }
     if (client->first_slot < client->large_writes->moves_end && client->large_writes->moves_end <= number) {

@@ -111,14 +111,6 @@ static bool was_counted(const struct replica *replica, const struct command *com
 
 static void run_local(struct replica_client *client, struct command_context *context)
 {
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const struct command_call call = command_call_of(context);
-    const char *refusal = versions_refuse_command(client->replica, &call, buffer);
-    if (refusal != NULL) { /* SELECT */
-        context->session.selection->was_refused = true;
-        reply_error(context->reply, refusal);
-        return;
-    }
     const uint64_t begun_ns = statistics_clock_ns(client->replica);
     context->users.are_all_known = true;
     local_command_fill(client, context);

@@ -14,17 +14,9 @@
 #include "patience.h"
 #include "pubsub.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "subscribers.h"
 #include "tracking.h"
 #include "watching.h"
-
-/* Old rules let no follower use the leader's log, and a read must not raise them. */
-static bool may_use_log(const struct replica *replica)
-{
-    return replica_leads(replica) ||
-           rules_in_force(replica) >= command_by_opcode(COMMAND_OPCODE_ORIGIN)->rules;
-}
 
 /* When a key is over. Log time moves with entries only, and stands still while nobody leads. So a key's time
  * may have ended though log time has not come so far, and such a read waits for an entry. A follower that has
@@ -38,13 +30,7 @@ static void set_time(const struct replica *replica, struct reader reader, struct
         return;
     }
     context->read.can_wait = true;
-    if (!may_use_log(replica)) {
-        /* It runs again until the leader has purged. Keys that expire meanwhile must not keep it waiting. */
-        const uint64_t waited_ms =
-            replica->now_ms - client_slot(reader.client, reader.slot)->waiting_since_ms;
-        const uint64_t ahead_ms = context->clock_ms - context->log_time_ms;
-        context->clock_ms -= waited_ms < ahead_ms ? waited_ms : ahead_ms;
-    } else if (!replica_leads(replica) && clocks_told_ms(replica) == 0) {
+    if (!replica_leads(replica) && clocks_told_ms(replica) == 0) {
         context->clock_ms = UINT64_MAX;
     }
 }
@@ -57,8 +43,7 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
 {
     const struct requester requester = {client, number};
     const bool leads = replica_leads(replica);
-    if (client_is_fenced(replica, client) || !may_use_log(replica) ||
-        (!leads && !forwarding_has_room(replica))) {
+    if (client_is_fenced(replica, client) || (!leads && !forwarding_has_room(replica))) {
         client_requeue_slot(replica, client, number, NULL);
         return;
     }

@@ -22,7 +22,6 @@
 #include "page_reads.h"
 #include "replica_state.h"
 #include "scripting.h"
-#include "turns.h"
 
 #include <stdlib.h>
 #include <string.h>
@@ -301,7 +300,6 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
     if (!command_runs_script(slot->command)) {
         return reader.slot != reader.client->first_slot ||
                (reader.cold != NULL && cold_reads_wait(replica, &reader)) ||
-               turns_go_first(replica, reader.client, slot, replica->sessions->reads->known_index) ||
                (is_slow(slot) && slow_share_is_used_up(replica));
     }
     if (!replica_leads(replica)) { /* a busy follower's log is never quiet */

@@ -11,7 +11,6 @@
 #include "arrival.h"
 #include "blocking.h"
 #include "databases.h"
-#include "doubts.h"
 #include "links.h"
 #include "local_command.h"
 #include "minimum.h"
@@ -190,7 +189,7 @@ bool sessions_have_requests(const struct replica *replica)
         }
     }
     return replica->channels->is_behind || relay_has_unsent(&replica->channels->relay) ||
-           doubts_are_unsettled(replica) || ticket_reports_are_due(replica);
+           ticket_reports_are_due(replica);
 }
 
 void sessions_check(const struct replica *replica)

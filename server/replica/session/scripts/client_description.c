@@ -2,9 +2,10 @@
  *
  * The bytes:
  * - the protocol, which shapes the reply: '2' or '3';
- * - if the client takes the database for another one (databases.c): " other database";
- * - since rules version 6, instead of that: flags (1 byte), number of the account (u64, little-endian), the
+ * - flags (1 byte), number of the account (u64, little-endian), the
  *   client's address (its size in 1 byte, then the text), name of the account.
+ *
+ * A node of 0.4.0 may send only the protocol, and then " other database", while it knows of no users.
  */
 #include "client_description.h"
 
@@ -12,7 +13,6 @@
 #include "client.h"
 #include "counted_calls.h"
 #include "replica_state.h"
-#include "rules.h"
 #include "script_reads.h"
 #include "scripting.h"
 #include "scripting_internal.h"
@@ -22,34 +22,26 @@
 #include <string.h>
 
 enum {
-    FLAG_OTHER_DATABASE = 1,
     FLAG_ADMINISTRATOR = 2,
     FLAG_LOGGED_IN = 4,
     FLAG_TRACKED = 8,    /* see script_reads.h */
     FLAG_MONITORED = 16, /* see shown_calls.c */
-    FLAG_COUNTED = 64,   /* see counted_calls.h. Not 32: that is the first byte of OTHER_DATABASE */
+    FLAG_COUNTED = 64,   /* see counted_calls.h. Not 32: that is the space before "other database" */
     ACCOUNT_AT = 2,      /* behind protocol and flags */
     ADDRESS_SIZE_AT = ACCOUNT_AT + sizeof(uint64_t),
     ADDRESS_AT,
 };
 _Static_assert(CLIENT_ADDRESS_BYTES_MAX <= UINT8_MAX, "its size is one byte");
-static const char OTHER_DATABASE[] = " other database";
 
 void client_description_write(struct byte_buffer *to, const struct replica_client *client, uint64_t request)
 {
-    const bool other_database = client->info.selection.was_refused;
     const struct user_account *account = client->access->account;
-    const bool leader_takes_wishes = script_reads_are_known_to_leader(client->replica);
-    const bool is_tracked = leader_takes_wishes && script_reads_are_wanted(client, request);
-    const bool is_monitored = leader_takes_wishes && client->replica->has_monitors;
+    const bool is_tracked = script_reads_are_wanted(client, request);
+    const bool is_monitored = client->replica->has_monitors;
     byte_buffer_append(to, client->info.protocol == 3 ? "3" : "2", 1);
-    if (rules_in_force(client->replica) < COMMAND_RULES_VERSION_OF_USERS && !leader_takes_wishes) {
-        byte_buffer_append(to, OTHER_DATABASE, other_database ? strlen(OTHER_DATABASE) : 0);
-        return;
-    }
     const bool is_administrator = access_is_administrator(client);
     const uint8_t flags =
-        (uint8_t)((other_database ? FLAG_OTHER_DATABASE : 0) | (is_administrator ? FLAG_ADMINISTRATOR : 0) |
+        (uint8_t)((is_administrator ? FLAG_ADMINISTRATOR : 0) |
                   (client->access->has_logged_in ? FLAG_LOGGED_IN : 0) | (is_tracked ? FLAG_TRACKED : 0) |
                   (is_monitored ? FLAG_MONITORED : 0) | FLAG_COUNTED);
     const uint64_t number = account == NULL ? 0 : htole64(account->number);
@@ -65,7 +57,7 @@ void client_description_write(struct byte_buffer *to, const struct replica_clien
 
 static bool tells_user(struct argument description)
 {
-    return description.size >= ADDRESS_AT && description.bytes[1] != (uint8_t)OTHER_DATABASE[0] &&
+    return description.size >= ADDRESS_AT && description.bytes[1] != ' ' &&
            description.size >= ADDRESS_AT + (size_t)description.bytes[ADDRESS_SIZE_AT];
 }
 
@@ -101,13 +93,10 @@ void client_description_take(struct argument description, struct replica_client 
 {
     const uint8_t flags = tells_user(description) ? description.bytes[1] : 0;
     client->scripting->is_monitored_elsewhere = (flags & FLAG_MONITORED) != 0;
-    client->scripting->is_counted_elsewhere =
-        (flags & FLAG_COUNTED) != 0 && script_output_takes_notes(client->replica);
+    client->scripting->is_counted_elsewhere = (flags & FLAG_COUNTED) != 0;
     client->access->log_script_denial =
         client->scripting->is_counted_elsewhere ? counted_calls_note_denial : NULL;
     client->info.protocol = description.size > 0 && description.bytes[0] == '3' ? 3 : 2;
-    client->info.selection.was_refused =
-        tells_user(description) ? (flags & FLAG_OTHER_DATABASE) != 0 : description.size > 1;
     if (tells_user(description)) {
         take_address(description, client->info.address);
     }

@@ -42,7 +42,6 @@ struct replica_client *remote_scripts_open(struct replica *replica, struct scrip
  * `first` is an enum script_busy. Its commands do not matter, but there must be one. */
 void remote_scripts_tell_of_wait(struct replica *replica)
 {
-    enum { BUS_VERSION_OF_COMMANDS = 6 };
     if (replica->raft == NULL || raft_leader(replica->raft) != replica->options.node_id) {
         return; /* an older kvd that leads would put it into its log */
     }
@@ -56,7 +55,7 @@ void remote_scripts_tell_of_wait(struct replica *replica)
                                                      .payload = payload}};
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         const struct peer *peer = &replica->peers->list[i];
-        if (!peer->is_self && peer->hello_known && peer->hello.protocol_version >= BUS_VERSION_OF_COMMANDS) {
+        if (!peer->is_self && peer->hello_known) {
             replica->io.send(replica->io.context, peer->member.node_id, &message);
         }
     }

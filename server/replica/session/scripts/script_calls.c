@@ -6,7 +6,6 @@
 #include "audit.h"
 #include "client.h"
 #include "counted_calls.h"
-#include "databases.h"
 #include "disk_space.h"
 #include "minimum.h"
 #include "monitors.h"
@@ -59,16 +58,6 @@ static const char *refuse_growth(struct scripting *scripting)
     return refusal;
 }
 
-/* By itself it needs no rules, for it is not in the log. */
-static const char *refuse_publish(const struct replica *replica, struct command_call call,
-                                  char buffer[COMMAND_ERROR_BYTES_MAX])
-{
-    struct command in_log = *call.command;
-    in_log.rules = COMMAND_RULES_VERSION_OF_MESSAGES;
-    call.command = &in_log;
-    return versions_refuse_command(replica, &call, buffer);
-}
-
 /* Why the script may not call it now; NULL: it may. */
 static const char *find_refusal(struct scripting *scripting, const struct command_call *call,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
@@ -83,14 +72,8 @@ static const char *find_refusal(struct scripting *scripting, const struct comman
     }
     const char *refusal =
         access_refuses(scripting->client, call->command, call->arguments, call->count, RIGHTS_IN_SCRIPT);
-    if (refusal == NULL && databases_refuse(&scripting->script_selection, call)) {
-        refusal = ERROR_WRONG_DATABASE;
-    }
-    if (refusal == NULL && (refusal = versions_refuse_command(replica, call, buffer)) != NULL) {
-        scripting->script_selection.was_refused |= (flags & COMMAND_LOCAL) != 0; /* SELECT */
-    }
-    if (refusal == NULL && (flags & COMMAND_PUBLISHES) != 0) {
-        refusal = refuse_publish(replica, *call, buffer);
+    if (refusal == NULL) {
+        refusal = versions_refuse_command(replica, call, buffer);
     }
     if ((flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) == 0 || refusal != NULL) {
         return refusal;
@@ -126,8 +109,6 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .write.version = {.index = map_get_meta(scripting->replica->map)->applied_index + 1,
                           .command = scripting->writes.count},
         .write.passes_import = scripting->is_step,
-        .write.brings_large_rules = !command_may_be_large(scripting->replica->map) && call->count > 0 &&
-                                    request_sizes_are_new(call->command, call->arguments, call->count),
         .write.draws = &scripting->round.draws,
         .write.events =
             (waiters_are_in_line(scripting->replica->waiters) || scripting->round.events.feeds != NULL) &&

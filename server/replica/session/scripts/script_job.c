@@ -24,7 +24,7 @@ static void propose_seed(struct replica *replica, const struct scripting *script
     const struct argument arguments[] = {command_name_argument(command),
                                          {.bytes = (const uint8_t *)&seed, .size = sizeof seed}};
     batch_add_script(replica, (struct requester){0}, (struct script_origin){0},
-                     &(struct command_call){command, arguments, 2, 0}, scripting->round.clock_ms, false);
+                     &(struct command_call){command, arguments, 2, 0}, scripting->round.clock_ms);
 }
 
 void script_job_propose(struct replica *replica, struct replica_client *client, uint64_t number,
@@ -42,8 +42,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
     }
     const struct command_call call = {command, arguments, output->count + TRANSACTION_FIRST_COMMAND,
                                       client->info.selection.database};
-    const bool has_drawn = scripting->round.draws.of_writes > 0 && !scripting->was_stopped;
-    if (has_drawn && scripting->round.draws.are_counted) {
+    if (scripting->round.draws.of_writes > 0 && !scripting->was_stopped) {
         propose_seed(replica, scripting);
     }
     if (output->count > 0 && skips_will_cover(replica, &call)) {
@@ -52,8 +51,7 @@ void script_job_propose(struct replica *replica, struct replica_client *client, 
     struct script_origin origin = client->origin;
     origin.mark = client_mark(client, number);
     origin.mark.flags |= output->count > 0 ? LANE_MARK_WAS_CHECKED : 0;
-    batch_add_script(replica, requester, origin, &call, scripting->round.clock_ms,
-                     has_drawn && !scripting->round.draws.are_counted);
+    batch_add_script(replica, requester, origin, &call, scripting->round.clock_ms);
     if (is_for_other) {
         client_finish_slot(replica, client, number);
     } else {

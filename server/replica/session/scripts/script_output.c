@@ -3,7 +3,6 @@
 #include "minimum.h"
 #include "replica_state.h"
 #include "scripting_internal.h"
-#include "versions.h"
 #include <stdio.h>
 
 enum { OUTPUT_KEEP_BYTES = 64 * 1024 };
@@ -48,12 +47,6 @@ void script_output_add_removal(struct script_output *output, const struct comman
     output->keys_count++;
 }
 
-/* Older members have no room in an entry beyond the script's limit. */
-bool script_output_takes_notes(const struct replica *replica)
-{
-    return versions_agreed(replica) >= COMMAND_RULES_VERSION_OF_LARGE_THINGS;
-}
-
 void script_output_add_note(struct scripting *scripting, const struct command *command,
                             const struct byte_buffer *note)
 {
@@ -70,15 +63,12 @@ void script_output_clear(struct script_output *output)
     output->count = output->messages_count = output->reads_count = output->keys_count = 0;
 }
 
-/* Older members take no larger entry. */
 uint64_t script_output_bytes_max(const struct replica *replica)
 {
     enum { PARTS = 8 };
     const uint64_t room =
         min_u64(replica_write_bytes_max(replica), replica->disk_space->log_map_bytes) / PARTS;
-    return versions_agreed(replica) < COMMAND_RULES_VERSION_OF_LARGE_THINGS
-               ? SCRIPT_OUTPUT_BYTES_MIN
-               : max_u64(SCRIPT_OUTPUT_BYTES_MIN, min_u64(room, SCRIPT_OUTPUT_BYTES_MAX));
+    return max_u64(SCRIPT_OUTPUT_BYTES_MIN, min_u64(room, SCRIPT_OUTPUT_BYTES_MAX));
 }
 
 const char *script_output_refuse(struct scripting *scripting, size_t bytes, const char *before,

@@ -3,20 +3,12 @@
 
 #include "command_key_use.h"
 #include "command_rows.h"
-#include "peers.h"
 #include "replica_state.h"
 #include "scripting.h"
 #include "scripting_internal.h"
 #include "tracking.h"
 
 enum { RECORDS_BYTES_MAX = 1024 * 1024 }; /* of one job */
-
-bool script_reads_are_known_to_leader(const struct replica *replica)
-{
-    const struct peer *leader = peers_find_const(replica, raft_leader(replica->raft));
-    return leader != NULL && leader->hello_known &&
-           leader->hello.rules_version >= COMMAND_RULES_VERSION_OF_SCRIPT_READS;
-}
 
 bool script_reads_are_wanted(const struct replica_client *client, uint64_t number)
 {

@@ -11,8 +11,6 @@
 #include "client.h"
 #include "command_call.h"
 
-/* At a follower. False: the leader is too old to record reads. */
-bool script_reads_are_known_to_leader(const struct replica *replica);
 /* Whether the leader has to record the reads of this request. */
 bool script_reads_are_wanted(const struct replica_client *client, uint64_t number);
 /* The script that runs has called this read. */

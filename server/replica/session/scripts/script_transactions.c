@@ -43,34 +43,24 @@ static void run_script(struct scripting *scripting, const struct transaction_wal
     byte_buffer_deinit(&answer);
 }
 
-/* What the commands of an EXEC share when they are applied. */
-struct shared {
-    struct command_items items; /* the limits of its writes */
-    struct byte_buffer replies; /* nobody gets these, but they count for its memory */
-};
-
+/* Nobody gets `replies`, but they count for the memory of the EXEC. */
 static void run_on_draft(struct scripting *scripting, const struct transaction_walk *walk,
-                         struct shared *shared)
+                         struct byte_buffer *replies)
 {
     const bool is_write = (walk->call.command->flags & COMMAND_WRITE) != 0;
-    struct reply reply = {.out = &shared->replies, .protocol = scripting->client->info.protocol};
+    struct reply reply = {.out = replies, .protocol = scripting->client->info.protocol};
     struct command_context context = script_calls_context(scripting, &walk->call, &reply);
-    context.items =
-        is_write && !scripting->is_step && !command_may_be_large(context.map) ? shared->items : context.items;
     command_run(&context);
     script_calls_check_memory(scripting, &context);
-    shared->items = is_write ? context.items : shared->items;
     scripting->has_written = scripting->has_written || is_write;
 }
 
 static const char *run_next(struct scripting *scripting, const struct transaction_walk *walk,
-                            struct shared *shared)
+                            struct byte_buffer *replies)
 {
     scripting->is_once = scripting->is_once || once_is(walk->call.command);
     monitors_tell(scripting->replica, scripting->client, &walk->call);
     scripting->job.records_reads |= walk->call.command->opcode == OPCODE_client; /* it may turn tracking on */
-    /* An older node's SELECT has selected nothing. */
-    scripting->selection.was_refused |= scripting->selection.database != walk->call.database;
     scripting->selection.database = walk->call.database;
     if (command_runs_script(walk->call.command)) {
         scripting->job.has_no_timeout = false;
@@ -82,7 +72,7 @@ static const char *run_next(struct scripting *scripting, const struct transactio
         script_output_add(&scripting->transaction, &walk->call);
         /* With ONCE all nodes make the replies of reads, whatever they take. */
         if ((walk->call.command->flags & (COMMAND_WRITE | (scripting->is_once ? COMMAND_READ : 0))) != 0) {
-            run_on_draft(scripting, walk, shared);
+            run_on_draft(scripting, walk, replies);
         }
     }
     (void)command_selects(&walk->call, &scripting->selection);
@@ -130,21 +120,18 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
     }
     script_output_clear(&scripting->transaction);
     struct transaction_walk walk = transaction_begin_walk(arguments->items, arguments->count);
-    struct shared shared = {0};
+    struct byte_buffer replies = {0};
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *error = scripting->client->kind != CLIENT_REMOTE
                             ? NULL /* it was asked when the request came */
                             : admission_refuses(scripting->replica, &call, buffer);
     monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
     while (error == NULL && transaction_walk_next(&walk)) {
-        error = run_next(scripting, &walk, &shared);
+        error = run_next(scripting, &walk, &replies);
     }
     transaction_end_walk(&walk);
-    byte_buffer_deinit(&shared.replies);
+    byte_buffer_deinit(&replies);
     monitors_tell_word(scripting->replica, scripting->client, scripting->selection.database, "exec");
-    if (error == NULL && transaction_works_too_long(context.map, arguments->items, arguments->count)) {
-        error = ERROR_TRANSACTION_WORK; /* its scripts made values large, for the reads behind them */
-    }
     if (error != NULL) {
         scripting->was_stopped = true;
         reply_error(reply, error);

@@ -236,7 +236,6 @@ void script_output_add(struct script_output *output, const struct command_call *
 void script_output_add_removal(struct script_output *output, const struct command_call *call);
 /* A note is a command behind a script's writes that only its client's node looks at. It counts for none of
  * the script's limits. */
-bool script_output_takes_notes(const struct replica *replica);
 void script_output_add_note(struct scripting *scripting, const struct command *command,
                             const struct byte_buffer *note);
 /* In the log, as arguments of one command. */

@@ -77,7 +77,7 @@ void sent_scripts_propose(struct scripting *scripting)
     const struct command *command = command_by_opcode(entry.opcode);
     const struct argument arguments[] = {command_name_argument(command), entry.bytes};
     batch_add_script(scripting->replica, (struct requester){0}, (struct script_origin){0},
-                     &(struct command_call){command, arguments, 2, 0}, scripting->round.clock_ms, false);
+                     &(struct command_call){command, arguments, 2, 0}, scripting->round.clock_ms);
     script_texts_clear(unkept);
     byte_buffer_deinit(&change);
 }

@@ -34,7 +34,7 @@ void shown_calls_note(struct scripting *scripting, const struct command_call *ca
 void shown_calls_record(struct scripting *scripting)
 {
     struct script_job *job = &scripting->job;
-    if (byte_buffer_size(&job->shown) > 0 && script_output_takes_notes(scripting->replica)) {
+    if (byte_buffer_size(&job->shown) > 0) {
         job->shown_bytes += byte_buffer_size(&job->shown);
         script_output_add_note(scripting, command_by_opcode(OPCODE_echo), &job->shown);
     }

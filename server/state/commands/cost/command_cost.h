@@ -48,21 +48,8 @@ static inline bool command_cost_takes_turns(const struct command_call *call, uin
  * range does not count: mostly that is little of a large key, and what is gone cannot be removed again. */
 uint64_t command_cost_reach(struct map *map, const struct command_call *call, uint64_t reach_max);
 
-/* ---- the time of a transaction: transaction_work.c ---- */
+/* ---- what a transaction copies: transaction_work.c ---- */
 
-enum {
-    /* Of values that one transaction copies, all together: about a seventh of a second. Reading takes half as
-     * long. */
-    TRANSACTION_WORK_BYTES_MAX = 512 * 1024 * 1024,
-    /* So many commands for one key each never take longer. */
-    TRANSACTION_SHORT = TRANSACTION_WORK_BYTES_MAX / MAP_VALUE_BYTES_MAX,
-};
-
-#define ERROR_TRANSACTION_WORK                                                                               \
-    "ERR the transaction would take too long: of large values, it may copy 512 MiB or read 1 GiB"
-
-/* With the values that the map has now. Only older rules have this limit. */
-bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count);
 /* The most that its writes copy of values, without the elements of collections. */
 uint64_t transaction_copied_bytes(struct map *map, const struct argument *arguments, uint32_t count);
 
@@ -104,8 +91,6 @@ struct large_values {
 
 uint64_t copy_weight_of_command(struct map *map, const struct large_values *coming,
                                 const struct command_call *call);
-bool copy_weight_is_too_much(struct map *map, const struct large_values *coming,
-                             const struct command_call *transaction);
 /* What the command, of this weight, brings is on its way to the map from now on; `counted` remembers it. */
 void copy_weight_note_command(struct map *map, struct large_values *coming, struct byte_buffer *counted,
                               const struct command_call *call, uint64_t weight);

@@ -92,31 +92,30 @@ static uint64_t largest_on_its_way(const struct large_values *coming, const stru
 }
 
 /* `unknown`: here and below, the size of a value that only the disk has. */
-static uint64_t present_size(struct map *map, uint8_t database, const struct argument *key, uint64_t unknown)
+static uint64_t present_size(struct map *map, uint8_t database, const struct argument *key)
 {
     uint64_t bytes = 0;
     if (map != NULL && !map_value_size(map, database, key->bytes, key->size, &bytes)) {
-        return unknown;
+        return UNKNOWN_VALUE_BYTES;
     }
     return bytes;
 }
 
 /* The largest value that one of the keys has, or may have by then. */
 static uint64_t largest_of_keys(struct map *map, const struct large_values *coming,
-                                const struct command_call *call, uint64_t unknown)
+                                const struct command_call *call)
 {
     uint64_t largest = 0;
     for (uint32_t i = 0; (i = command_next_key(call->command, call->arguments, call->count, i)) != 0;) {
         const uint64_t on_way = largest_on_its_way(coming, &call->arguments[i]);
-        const uint64_t present = present_size(map, call->database, &call->arguments[i], unknown);
+        const uint64_t present = present_size(map, call->database, &call->arguments[i]);
         const uint64_t bytes = present > on_way ? present : on_way;
         largest = bytes > largest ? bytes : largest;
     }
     return largest;
 }
 
-static uint64_t weigh_one(struct map *map, const struct large_values *coming, const struct command_call *call,
-                          uint64_t unknown)
+static uint64_t weigh_one(struct map *map, const struct large_values *coming, const struct command_call *call)
 {
     const struct command *command = call->command;
     const bool is_write = (command->flags & COMMAND_WRITE) != 0; /* a transaction has reads, too */
@@ -124,7 +123,7 @@ static uint64_t weigh_one(struct map *map, const struct large_values *coming, co
         return command->cost == COST_UPLOAD ? WEIGHT_OF_ENTRY_MAX : 0;
     }
     if ((command->flags & COMMAND_COPIES) != 0) {
-        return largest_of_keys(map, coming, call, unknown);
+        return largest_of_keys(map, coming, call);
     }
     if ((command->flags & COMMAND_COLLECTION) != 0) {
         return (uint64_t)(call->count - 2) * ARGUMENT_OF_COLLECTION_BYTES;
@@ -133,8 +132,7 @@ static uint64_t weigh_one(struct map *map, const struct large_values *coming, co
     uint64_t largest = largest_on_its_way(coming, key), bytes;
     if (command->value_bytes != NULL) {
         bytes = command->value_bytes(call->arguments, call->count);
-        largest =
-            bytes > largest && bytes > present_size(map, call->database, key, unknown) ? bytes : largest;
+        largest = bytes > largest && bytes > present_size(map, call->database, key) ? bytes : largest;
     }
     if (largest > SMALL_VALUE_BYTES && command->cost != COST_PAYLOAD) {
         largest = min_u64(largest, command_cost_copied_bytes_max(map));
@@ -143,18 +141,18 @@ static uint64_t weigh_one(struct map *map, const struct large_values *coming, co
         return largest;
     }
     if (!map_copy_cost(map, call->database, key->bytes, key->size, &bytes)) {
-        bytes = unknown;
+        bytes = UNKNOWN_VALUE_BYTES;
     }
     return bytes > largest ? bytes : largest;
 }
 
 /* A transaction weighs what its writes do to large values. It may have many commands for small ones. */
 static uint64_t weigh_transaction(struct map *map, const struct large_values *coming,
-                                  const struct command_call *call, uint64_t unknown)
+                                  const struct command_call *call)
 {
     uint64_t weight = 0, of_collections = 0;
     FOR_EACH_COMMAND (walk, call) {
-        const uint64_t of_one = weigh_one(map, coming, &walk.call, unknown);
+        const uint64_t of_one = weigh_one(map, coming, &walk.call);
         if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
             of_collections += of_one;
         } else if (of_one > SMALL_VALUE_BYTES) {
@@ -169,17 +167,9 @@ static uint64_t weigh_transaction(struct map *map, const struct large_values *co
 uint64_t copy_weight_of_command(struct map *map, const struct large_values *coming,
                                 const struct command_call *call)
 {
-    const uint64_t weight = transaction_is(call->command)
-                                ? weigh_transaction(map, coming, call, UNKNOWN_VALUE_BYTES)
-                                : weigh_one(map, coming, call, UNKNOWN_VALUE_BYTES);
+    const uint64_t weight =
+        transaction_is(call->command) ? weigh_transaction(map, coming, call) : weigh_one(map, coming, call);
     return feeds_exist(map) ? weight + feeds_added_bytes(map, call) : weight;
-}
-
-bool copy_weight_is_too_much(struct map *map, const struct large_values *coming,
-                             const struct command_call *transaction)
-{
-    return (map == NULL || !command_may_be_large(map)) &&
-           weigh_transaction(map, coming, transaction, 0) > COMMAND_SOURCES_BYTES_MAX;
 }
 
 void copy_weight_note_command(struct map *map, struct large_values *coming, struct byte_buffer *counted,
@@ -190,7 +180,7 @@ void copy_weight_note_command(struct map *map, struct large_values *coming, stru
         return;
     }
     FOR_EACH_COMMAND (walk, call) {
-        const uint64_t of_one = weigh_one(map, coming, &walk.call, UNKNOWN_VALUE_BYTES);
+        const uint64_t of_one = weigh_one(map, coming, &walk.call);
         note_one(coming, counted, &walk.call, of_one);
     }
 }

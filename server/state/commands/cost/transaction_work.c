@@ -1,9 +1,7 @@
-/* transaction_work.c: how long a transaction takes.
+/* transaction_work.c: how many bytes of values a transaction copies.
  *
- * A node does nothing else while it carries out a transaction. A command that changes a part of a value
- * copies all of it, and one that reads a part reads all of it, to check it. A thousand SETBITs or GETBITs of
- * a large value would cost the leader its role. So what is copied and read is added up before the transaction
- * goes into the log, or is read.
+ * A command that changes a part of a value copies all of it, or one piece of a large one. A thousand SETBITs
+ * of one key copy it a thousand times.
  *
  * Collections are not copied. Their commands have limits of their own while they run (item_limits.h).
  *
@@ -19,11 +17,6 @@
 #include "transaction_walk.h"
 
 #include <stdlib.h>
-
-enum {
-    LCS_PAIRS_PER_BYTE = 4, /* of two characters, which it compares while one byte is read */
-    LCS_WORK_BYTES_MAX = 64 * 1024 * 1024,
-};
 
 struct place {
     uint32_t key;  /* half of its hash: keys in which it is the same are too rare to matter */
@@ -91,23 +84,6 @@ static uint64_t work_of_write(const struct sizes *sizes, const struct command_ca
     return largest;
 }
 
-/* Half of the values that it reads. */
-static uint64_t work_of_read(const struct sizes *sizes, const struct command_call *call)
-{
-    const struct argument *arguments = call->arguments;
-    uint64_t bytes = 0, pairs = 1;
-    for (uint32_t i = 0; (i = command_next_key(call->command, arguments, call->count, i)) != 0;) {
-        const uint64_t size = size_of(sizes, call->database, &arguments[i]);
-        bytes += size;
-        pairs *= size;
-    }
-    if (call->command->cost == COST_PAIRS) {
-        pairs /= LCS_PAIRS_PER_BYTE;
-        bytes += pairs < LCS_WORK_BYTES_MAX ? pairs : LCS_WORK_BYTES_MAX;
-    }
-    return bytes / 2;
-}
-
 static uint32_t count_arguments(const struct argument *arguments, uint32_t count)
 {
     uint32_t all = 0;
@@ -118,12 +94,8 @@ static uint32_t count_arguments(const struct argument *arguments, uint32_t count
     return all;
 }
 
-struct work {
-    uint64_t of_writes, of_reads;
-};
-
-static struct work add_up(struct map *map, const struct argument *arguments, uint32_t count, uint32_t all,
-                          uint64_t unknown_bytes)
+static uint64_t add_up(struct map *map, const struct argument *arguments, uint32_t count, uint32_t all,
+                       uint64_t unknown_bytes)
 {
     struct sizes sizes = {.map = map,
                           .places = allocate_zeroed((size_t)all * 2, sizeof *sizes.places),
@@ -132,7 +104,7 @@ static struct work add_up(struct map *map, const struct argument *arguments, uin
     for (uint32_t i = 0; i < MAP_DATABASES; i++) {
         sizes.databases[i] = (uint8_t)i;
     }
-    struct work work = {0};
+    uint64_t bytes = 0;
     uint8_t pair[2];
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     while (transaction_walk_next(&walk)) {
@@ -140,27 +112,12 @@ static struct work add_up(struct map *map, const struct argument *arguments, uin
             const uint8_t first = sizes.databases[pair[0]];
             sizes.databases[pair[0]] = sizes.databases[pair[1]];
             sizes.databases[pair[1]] = first;
-        } else if ((walk.call.command->flags & COMMAND_COLLECTION) != 0) {
-            continue;
-        } else if ((walk.call.command->flags & COMMAND_WRITE) != 0) {
-            work.of_writes += work_of_write(&sizes, &walk.call);
-        } else if ((walk.call.command->flags & COMMAND_LOOKS) == 0) {
-            work.of_reads += work_of_read(&sizes, &walk.call);
+        } else if ((walk.call.command->flags & (COMMAND_COLLECTION | COMMAND_WRITE)) == COMMAND_WRITE) {
+            bytes += work_of_write(&sizes, &walk.call);
         }
     }
     free(sizes.places);
-    return work;
-}
-
-/* A value that only the disk has counts as a small one: nobody is refused on suspicion. */
-bool transaction_works_too_long(struct map *map, const struct argument *arguments, uint32_t count)
-{
-    const uint32_t all = map == NULL || command_may_be_large(map) ? 0 : count_arguments(arguments, count);
-    if (all <= TRANSACTION_SHORT) {
-        return false;
-    }
-    const struct work work = add_up(map, arguments, count, all, 0);
-    return work.of_writes + work.of_reads > TRANSACTION_WORK_BYTES_MAX;
+    return bytes;
 }
 
 uint64_t transaction_copied_bytes(struct map *map, const struct argument *arguments, uint32_t count)
@@ -168,5 +125,5 @@ uint64_t transaction_copied_bytes(struct map *map, const struct argument *argume
     const uint32_t all = count_arguments(arguments, count);
     const uint64_t large = map_large_values_bytes(map);
     const uint64_t unknown = large < MAP_VALUE_BYTES_MAX ? large : MAP_VALUE_BYTES_MAX;
-    return all == 0 ? 0 : add_up(map, arguments, count, all, unknown).of_writes;
+    return all == 0 ? 0 : add_up(map, arguments, count, all, unknown);
 }

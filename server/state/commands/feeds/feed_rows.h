@@ -3,6 +3,5 @@
 
 CONTAINER_ROW(feed, 891, COMMAND_FEED_SUBCOMMANDS,
               COMMAND_WRITE | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_ALLOW_FEED,
-              KEYS(2, 2, 1, KEY_RW | KEY_UPDATE), .rules = COMMAND_RULES_VERSION_OF_STREAMS,
-              .group = GROUP_SERVER, .since = "kvd 0.4",
+              KEYS(2, 2, 1, KEY_RW | KEY_UPDATE), .group = GROUP_SERVER, .since = "kvd 0.4",
               .summary = "Manages change feeds: streams with every change of the keys with a prefix.")

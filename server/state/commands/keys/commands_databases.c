@@ -28,21 +28,7 @@ const char *command_read_database(const struct argument *word, uint8_t *database
     return NULL;
 }
 
-uint32_t command_rules_of_database(const struct argument *word)
-{
-    uint8_t database;
-    return command_read_database(word, &database) == NULL && database != 0
-               ? COMMAND_RULES_VERSION_OF_DATABASES
-               : 0;
-}
-
 /* ---- SELECT ---- */
-
-uint32_t command_select_rules(const struct argument *arguments, uint32_t count)
-{
-    (void)count;
-    return command_rules_of_database(&arguments[1]);
-}
 
 bool command_selects(const struct command_call *call, struct selection *selection)
 {

@@ -12,8 +12,6 @@
 
 /* NULL: it names *database. Otherwise an error as Redis words it. */
 const char *command_read_database(const struct argument *word, uint8_t *database);
-/* The rules version that this database needs. */
-uint32_t command_rules_of_database(const struct argument *word);
 /* SELECT of a database that there is, which *selection is then. */
 bool command_selects(const struct command_call *call, struct selection *selection);
 /* COPY: NULL, or the error. *database is changed by DB. */

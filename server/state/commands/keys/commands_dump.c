@@ -239,19 +239,6 @@ uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count)
                               : PIECES_BYTES_MAX + 1);
 }
 
-uint32_t command_restore_rules(const struct argument *arguments, uint32_t count)
-{
-    (void)count;
-    if (!dump_payload_has_other_type(arguments[3].bytes, arguments[3].size)) {
-        return 0;
-    }
-    if (rdb_type_is_rare(arguments[3].bytes[0])) {
-        return COMMAND_RULES_VERSION_OF_IMPORT;
-    }
-    return rdb_type_is_stream(arguments[3].bytes[0]) ? COMMAND_RULES_VERSION_OF_STREAMS
-                                                     : COMMAND_RULES_VERSION_OF_COLLECTIONS;
-}
-
 static const char BAD_FORMAT[] = "ERR Bad data format";
 static const char TOO_LONG[] = "ERR Bad data format: the value is too long";
 

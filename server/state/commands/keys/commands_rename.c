@@ -50,16 +50,6 @@ void command_renamenx(struct command_context *context)
 
 /* ---- COPY ---- */
 
-/* Older members fail at the first other database, whatever follows it. */
-uint32_t command_copy_rules(const struct argument *arguments, uint32_t count)
-{
-    uint32_t rules = 0;
-    for (uint32_t i = 3; rules == 0 && i + 1 < count; i++) {
-        rules = command_word_is(&arguments[i], "db") ? command_rules_of_database(&arguments[i + 1]) : 0;
-    }
-    return rules;
-}
-
 const char *command_check_copy(const struct command *command, const struct argument *arguments,
                                uint32_t count, char *buffer, size_t buffer_bytes)
 {

@@ -13,19 +13,16 @@ COMMAND_CHECK(command_check_copy);
 COMMAND_CHECK(command_check_move);
 COMMAND_CHECK(command_check_swapdb);
 uint64_t command_restore_bytes(const struct argument *arguments, uint32_t count);
-uint32_t command_restore_rules(const struct argument *arguments, uint32_t count);
 COMMAND_CHECK(command_check_restore);
 COMMAND_CHECK(command_check_keys);
 COMMAND_CHECK(command_check_scan);
-uint32_t command_select_rules(const struct argument *arguments, uint32_t count);
-uint32_t command_copy_rules(const struct argument *arguments, uint32_t count);
 #endif
 
 COMMAND_ROW(copy, 219, command_copy,
             COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES | COMMAND_TAKES_TURNS | COMMAND_RENEWS_KEY,
             .arity = -3, KEYS(1, 2, 1, KEY_RO | KEY_ACCESS), .other_key_use = KEY_OW | KEY_UPDATE,
-            .check = command_check_copy, .rules = 5, .rules_of = command_copy_rules, .group = GROUP_GENERIC,
-            .since = "6.2.0", .complexity = "O(N) where N is the size of the value",
+            .check = command_check_copy, .group = GROUP_GENERIC, .since = "6.2.0",
+            .complexity = "O(N) where N is the size of the value",
             .summary = "Stores a key's value under another key as well.",
             .syntax = "source destination [DB destination-db] [REPLACE]")
 COMMAND_ROW(dbsize, 301, command_dbsize, COMMAND_READ | COMMAND_FAST, .arity = 1, .group = GROUP_SERVER,
@@ -72,7 +69,7 @@ COMMAND_ROW(keys, 216, command_keys, COMMAND_READ | COMMAND_DANGEROUS, .arity = 
             .summary = "Returns all keys that match a pattern.", .syntax = "pattern",
             .tips = "request_policy:all_shards nondeterministic_output_order")
 COMMAND_ROW(move, 226, command_move, COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST,
-            .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_move, .rules = 7,
+            .arity = 3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_move,
             .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(N) where N is the size of the value",
             .summary = "Moves a key to another database, if it is not there.", .syntax = "key db")
 CONTAINER_ROW(object, 221, COMMAND_OBJECT_SUBCOMMANDS, COMMAND_READ | COMMAND_LOOKS, KEYS(2, 2, 1, KEY_RO),
@@ -102,26 +99,25 @@ COMMAND_ROW(randomkey, 220, command_randomkey, COMMAND_READ, .arity = 1, .group 
             .tips = "request_policy:all_shards nondeterministic_output")
 COMMAND_ROW(rename, 217, command_rename, COMMAND_WRITE | COMMAND_COPIES, .arity = 3,
             KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_UPDATE,
-            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
+            .cost = COST_RENAME, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Gives a value another key.", .syntax = "key newkey")
 COMMAND_ROW(renamenx, 218, command_renamenx, COMMAND_WRITE | COMMAND_COPIES | COMMAND_FAST, .arity = 3,
             KEYS(1, 2, 1, KEY_RW | KEY_ACCESS | KEY_DELETE), .other_key_use = KEY_OW | KEY_INSERT,
-            .cost = COST_RENAME, .rules = 5, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
+            .cost = COST_RENAME, .group = GROUP_GENERIC, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Gives a value another key, if that is not there.", .syntax = "key newkey")
 COMMAND_ROW(restore, 225, command_restore,
             COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
                 COMMAND_CARRIES_DUMP | COMMAND_TAKES_LARGE,
             .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
-            .value_bytes = command_restore_bytes, .rules = 5, .rules_of = command_restore_rules,
-            .group = GROUP_GENERIC, .since = "2.6.0", .complexity = "O(N) where N is the size of the value",
+            .value_bytes = command_restore_bytes, .group = GROUP_GENERIC, .since = "2.6.0",
+            .complexity = "O(N) where N is the size of the value",
             .summary = "Creates a key from what DUMP returned, here or in Redis.",
             .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
 COMMAND_ROW(restore_asking, 893, command_restore,
             COMMAND_TAKES_TURNS | COMMAND_WRITE | COMMAND_GROWS | COMMAND_DANGEROUS | COMMAND_RENEWS_KEY |
                 COMMAND_CARRIES_DUMP | COMMAND_ASKING | COMMAND_TAKES_LARGE,
             .arity = -4, ONE_KEY(KEY_OW | KEY_UPDATE), .check = command_check_restore, .cost = COST_PAYLOAD,
-            .value_bytes = command_restore_bytes, .rules = COMMAND_RULES_VERSION_OF_IMPORT,
-            .rules_of = command_restore_rules, .group = GROUP_SERVER, .since = "3.0.0",
+            .value_bytes = command_restore_bytes, .group = GROUP_SERVER, .since = "3.0.0",
             .complexity = "O(N) where N is the size of the value",
             .summary = "RESTORE, as MIGRATE of a Redis Cluster sends it.",
             .syntax = "key ttl serialized-value [REPLACE] [ABSTTL] [IDLETIME seconds] [FREQ frequency]")
@@ -132,13 +128,11 @@ COMMAND_ROW(scan, 208, command_scan, COMMAND_READ, .arity = -2, .check = command
             .tips = "nondeterministic_output request_policy:special")
 COMMAND_ROW(select, 405, command_select,
             COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST | COMMAND_CONNECTION, .arity = 2,
-            .rules_of = command_select_rules, .group = GROUP_CONNECTION, .since = "1.0.0",
-            .complexity = "O(1)", .summary = "Selects the database of the connection: 0 to 255.",
-            .syntax = "index")
+            .group = GROUP_CONNECTION, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Selects the database of the connection: 0 to 255.", .syntax = "index")
 COMMAND_ROW(swapdb, 315, command_swapdb, COMMAND_WRITE | COMMAND_FAST | COMMAND_DANGEROUS, .arity = 3,
-            .check = command_check_swapdb, .rules = 7, .group = GROUP_SERVER, .since = "4.0.0",
-            .complexity = "O(1)", .summary = "Exchanges the keys of two databases.",
-            .syntax = "index1 index2")
+            .check = command_check_swapdb, .group = GROUP_SERVER, .since = "4.0.0", .complexity = "O(1)",
+            .summary = "Exchanges the keys of two databases.", .syntax = "index1 index2")
 COMMAND_ROW(touch, 215, command_exists, COMMAND_READ | COMMAND_LOOKS | COMMAND_TOUCHES | COMMAND_FAST,
             .arity = -2, KEYS(1, -1, 1, KEY_RO), .group = GROUP_GENERIC, .since = "3.2.1",
             .complexity = "O(N) where N is the number of keys",

@@ -370,10 +370,9 @@ static bool is_constant(const struct argument *name, const struct argument *valu
     return i < ANSWERS_COUNT && ANSWERS[i].value != NULL && command_word_is(value, ANSWERS[i].value);
 }
 
-bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count, bool *has_only_defaults)
+bool command_config_is_for_cluster(const struct argument *arguments, uint32_t count)
 {
     bool has_one = false;
-    *has_only_defaults = true;
     if (count % 2 != 0 || !command_word_is(&arguments[1], "set")) {
         return false;
     }
@@ -387,8 +386,6 @@ bool command_config_is_for_cluster(const struct argument *arguments, uint32_t co
             return false;
         }
         has_one = has_one || setting < CLUSTER_SETTINGS_COUNT;
-        *has_only_defaults = *has_only_defaults && (setting == CLUSTER_SETTINGS_COUNT ||
-                                                    value == CLUSTER_SETTING_FORMS[setting].preset);
     }
     return has_one;
 }

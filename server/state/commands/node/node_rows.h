@@ -39,16 +39,14 @@ COMMAND_ROW(auth, 404, command_auth,
 COMMAND_ROW(bgrewriteaof, 316, command_bgrewriteaof,
             COMMAND_LOCAL | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_NOT_WHILE_LOADING |
                 COMMAND_ALLOW_MULTI,
-            .arity = 1, .rules_inside = COMMAND_RULES_VERSION_OF_SAVING, .group = GROUP_SERVER,
-            .since = "1.0.0", .complexity = "O(1)",
+            .arity = 1, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Begins a checkpoint on this node, after which its log can be shortened.",
             .syntax = "")
 COMMAND_ROW(bgsave, 317, command_bgsave,
             COMMAND_LOCAL | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_NOT_WHILE_LOADING |
                 COMMAND_ALLOW_MULTI,
-            .arity = -1, .rules_inside = COMMAND_RULES_VERSION_OF_SAVING, .group = GROUP_SERVER,
-            .since = "1.0.0", .complexity = "O(1)", .summary = "Begins a checkpoint on this node.",
-            .syntax = "[SCHEDULE]")
+            .arity = -1, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
+            .summary = "Begins a checkpoint on this node.", .syntax = "[SCHEDULE]")
 CONTAINER_ROW(client, 406, COMMAND_CLIENT_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
               .group = GROUP_CONNECTION, .since = "2.4.0", .summary = "About the connections of this node.")
 CONTAINER_ROW(cluster, 501, COMMAND_CLUSTER_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
@@ -78,8 +76,7 @@ COMMAND_ROW(info, 304, command_info,
 COMMAND_ROW(lastsave, 318, command_lastsave,
             COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
                 COMMAND_ADMIN | COMMAND_ALLOW_MULTI,
-            .arity = 1, .rules_inside = COMMAND_RULES_VERSION_OF_SAVING, .group = GROUP_SERVER,
-            .since = "1.0.0", .complexity = "O(1)",
+            .arity = 1, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Tells the Unix time of this node's last checkpoint.", .syntax = "",
             .tips = "nondeterministic_output")
 CONTAINER_ROW(latency, 309, COMMAND_LATENCY_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
@@ -125,8 +122,8 @@ COMMAND_ROW(role, 312, command_role,
 COMMAND_ROW(save, 319, command_save,
             COMMAND_LOCAL | COMMAND_NEEDS_VIEW | COMMAND_ADMIN | COMMAND_NOSCRIPT |
                 COMMAND_NOT_WHILE_LOADING | COMMAND_NO_MULTI,
-            .arity = 1, .rules_inside = COMMAND_RULES_VERSION_OF_SAVING, .group = GROUP_SERVER,
-            .since = "1.0.0", .complexity = "O(N) where N is the number of changes since the last checkpoint",
+            .arity = 1, .group = GROUP_SERVER, .since = "1.0.0",
+            .complexity = "O(N) where N is the number of changes since the last checkpoint",
             .summary = "Writes a checkpoint on this node, and waits for it.", .syntax = "")
 CONTAINER_ROW(sentinel, 330, COMMAND_SENTINEL_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NOSCRIPT,
               .group = GROUP_SERVER, .since = "2.8.4",
@@ -141,8 +138,7 @@ COMMAND_ROW(wait, 415, command_wait, COMMAND_LOCAL | COMMAND_CONNECTION, .arity 
             .summary = "Waits until so many other nodes have this connection's writes on disk.",
             .syntax = "numreplicas timeout", .tips = "request_policy:all_shards response_policy:agg_min")
 COMMAND_ROW(waitaof, 416, command_waitaof, COMMAND_LOCAL | COMMAND_CONNECTION, .arity = 4,
-            .rules_inside = COMMAND_RULES_VERSION_OF_SAVING, .group = GROUP_GENERIC, .since = "7.2.0",
-            .complexity = "O(1)",
+            .group = GROUP_GENERIC, .since = "7.2.0", .complexity = "O(1)",
             .summary = "Waits until this node, and so many others, have this connection's writes on disk.",
             .syntax = "numlocal numreplicas timeout",
             .tips = "request_policy:all_shards response_policy:agg_min")

@@ -3,7 +3,7 @@
 #define STREAM_ROWS_H
 #include "command_row.h"
 
-#define OF_STREAMS .rules = COMMAND_RULES_VERSION_OF_STREAMS, .group = GROUP_STREAM
+#define OF_STREAMS .group = GROUP_STREAM
 #define STREAM_ROW(name, opcode, run, flags, ...)                                                            \
     COMMAND_ROW(name, opcode, run, (flags) | COMMAND_COLLECTION, OF_STREAMS, __VA_ARGS__)
 

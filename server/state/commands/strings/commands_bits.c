@@ -375,9 +375,11 @@ void command_bitop(struct command_context *context)
     struct open_string result;
     const enum bitop bitop = find_bitop(&context->arguments[1]);
     uint64_t size = 0;
-    const char *error = bitop > BITOP_NOT && !command_knows_newer_forms(context->map)
-                            ? ERROR_SYNTAX
-                            : bitop_error(bitop, context->arguments_count);
+    /* A draft becomes an entry that brings the rules for it. */
+    const char *error =
+        bitop > BITOP_NOT && !command_knows_newer_forms(context->map) && !map_draft_is_on(context->map)
+            ? ERROR_SYNTAX
+            : bitop_error(bitop, context->arguments_count);
     error = error != NULL ? error : measure_sources(context, sources, &size);
     open_string_begin_found(&result, context, &context->arguments[2], NULL);
     if (error != NULL) {

@@ -158,13 +158,11 @@ const char *command_check_set(const struct command *command, const struct argume
     return set_parse(command, arguments, count, 3, FORM_SET, 0, &options, &expiry_ms, buffer, buffer_bytes);
 }
 
-uint32_t command_set_rules(const struct argument *arguments, uint32_t count)
+static bool has_condition(const struct argument *arguments, uint32_t count)
 {
     struct set_options options;
     return count > 3 && set_parse_options(arguments, count, 3, FORM_SET, &options) &&
-                   options.condition.kind != VALUE_CONDITION_NONE
-               ? COMMAND_RULES_VERSION_OF_CONDITIONS
-               : 0;
+           options.condition.kind != VALUE_CONDITION_NONE;
 }
 
 void command_set(struct command_context *context)
@@ -359,7 +357,6 @@ void command_msetex(struct command_context *context)
 
 uint32_t command_set_key_use(const struct argument *arguments, uint32_t count)
 {
-    const bool looks =
-        command_has_word(arguments, 3, count, "get") || command_set_rules(arguments, count) != 0;
+    const bool looks = command_has_word(arguments, 3, count, "get") || has_condition(arguments, count);
     return looks ? KEY_RW | KEY_ACCESS | KEY_UPDATE : KEY_OW | KEY_UPDATE;
 }

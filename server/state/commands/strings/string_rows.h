@@ -8,7 +8,6 @@ uint64_t command_setrange_bytes(const struct argument *arguments, uint32_t count
 COMMAND_CHECK(command_check_getrange);
 COMMAND_CHECK(command_check_setrange);
 COMMAND_CHECK(command_check_delex);
-uint32_t command_set_rules(const struct argument *arguments, uint32_t count);
 COMMAND_CHECK(command_check_msetex);
 COMMAND_CHECK(command_check_set);
 COMMAND_CHECK(command_check_setex);
@@ -36,8 +35,8 @@ COMMAND_ROW(bitcount, 132, command_bitcount, COMMAND_READ, .arity = -2, ONE_KEY(
             .summary = "Counts the bits that are 1.", .syntax = "key [start end [BYTE | BIT]]")
 COMMAND_ROW(bitfield, 135, command_bitfield, COMMAND_WRITE | COMMAND_GROWS, .arity = -2,
             ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE | KEY_VARIES), .key_use_of = command_bitfield_key_use,
-            .check = command_check_bitfield, .value_bytes = command_bitfield_bytes, .rules = 5,
-            .group = GROUP_BITMAP, .since = "3.2.0", .complexity = "O(1) for each operation",
+            .check = command_check_bitfield, .value_bytes = command_bitfield_bytes, .group = GROUP_BITMAP,
+            .since = "3.2.0", .complexity = "O(1) for each operation",
             .summary = "Reads and changes integers of any width inside a value.",
             .syntax = "key [GET encoding offset | [OVERFLOW <WRAP | SAT | FAIL>] <SET encoding offset value "
                       "| INCRBY encoding offset increment> ...]")
@@ -48,7 +47,7 @@ COMMAND_ROW(bitfield_ro, 136, command_bitfield, COMMAND_READ | COMMAND_FAST, .ar
             .syntax = "key [GET encoding offset ...]")
 COMMAND_ROW(bitop, 134, command_bitop, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES, .arity = -4,
             KEYS(2, -1, 1, KEY_OW | KEY_UPDATE), .other_key_use = KEY_RO | KEY_ACCESS,
-            .check = command_check_bitop, .rules = 5, .rules_of = command_bitop_rules, .group = GROUP_BITMAP,
+            .check = command_check_bitop, .rules_of = command_bitop_rules, .group = GROUP_BITMAP,
             .since = "2.6.0", .complexity = "O(N) where N is the size of all values",
             .summary = "Stores what AND, OR, XOR, NOT, DIFF, DIFF1, ANDOR or ONE makes of values.",
             .syntax = "operation destkey key [key ...]")
@@ -64,14 +63,13 @@ COMMAND_ROW(decrby, 108, command_decrby, COMMAND_WRITE | COMMAND_GROWS | COMMAND
             .syntax = "key decrement")
 COMMAND_ROW(delex, 124, command_delex, COMMAND_WRITE | COMMAND_FAST, .arity = -2,
             ONE_KEY(KEY_RW | KEY_DELETE), .key_use_of = command_delex_key_use, .check = command_check_delex,
-            .rules = 5, .group = GROUP_STRING, .since = "8.4.0",
+            .group = GROUP_STRING, .since = "8.4.0",
             .complexity = "O(1), or O(N) with a digest, where N is the size of the value",
             .summary = "Removes a key if its value, or the value's digest, equals the given one or does not.",
             .syntax = "key [IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE ifdne-digest]")
 COMMAND_ROW(delifeq, 126, command_delifeq, COMMAND_WRITE | COMMAND_FAST, .arity = 3,
-            ONE_KEY(KEY_RM | KEY_ACCESS | KEY_DELETE), .rules = 5, .group = GROUP_STRING,
-            .since = "Valkey 9.0.0", .complexity = "O(1)", .summary = "Removes a key if it has this value.",
-            .syntax = "key value")
+            ONE_KEY(KEY_RM | KEY_ACCESS | KEY_DELETE), .group = GROUP_STRING, .since = "Valkey 9.0.0",
+            .complexity = "O(1)", .summary = "Removes a key if it has this value.", .syntax = "key value")
 COMMAND_ROW(digest, 125, command_digest, COMMAND_READ | COMMAND_FAST, .arity = 2,
             ONE_KEY(KEY_RO | KEY_ACCESS), .group = GROUP_STRING, .since = "8.4.0",
             .complexity = "O(N) where N is the size of the value",
@@ -109,7 +107,7 @@ COMMAND_ROW(incrby, 107, command_incrby, COMMAND_WRITE | COMMAND_GROWS | COMMAND
             .syntax = "key increment")
 COMMAND_ROW(incrbyfloat, 121, command_incrbyfloat,
             COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_FLOATS, .arity = 3,
-            ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_incrbyfloat, .rules = 5,
+            ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_incrbyfloat,
             .group = GROUP_STRING, .since = "2.6.0", .complexity = "O(1)",
             .summary = "Adds a number to another one, either with or without decimals.",
             .syntax = "key increment")
@@ -130,8 +128,7 @@ COMMAND_ROW(mset, 104, command_mset, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_
             .tips = "request_policy:multi_shard response_policy:all_succeeded")
 COMMAND_ROW(msetex, 123, command_msetex, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = -4,
             KEYS(2, -1, 2, KEY_OW | KEY_UPDATE), .keys_count_at = 1, .check = command_check_msetex,
-            .rules = 5, .group = GROUP_STRING, .since = "8.4.0",
-            .complexity = "O(N) where N is the number of keys",
+            .group = GROUP_STRING, .since = "8.4.0", .complexity = "O(N) where N is the number of keys",
             .summary = "Sets several values at once, with one expiry for all.",
             .syntax = "numkeys key value [key value ...] [NX | XX] [EX seconds | PX milliseconds | EXAT "
                       "unix-time-seconds | PXAT unix-time-milliseconds | KEEPTTL]",
@@ -143,8 +140,8 @@ COMMAND_ROW(msetnx, 117, command_msetnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND
             .syntax = "key value [key value ...]",
             .tips = "request_policy:multi_shard response_policy:agg_min")
 COMMAND_ROW(pfadd, 140, command_pfadd, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST, .arity = -2,
-            ONE_KEY(KEY_RW | KEY_INSERT), .cost = COST_DENSE, .rules = 5, .group = GROUP_HYPERLOGLOG,
-            .since = "2.8.9", .complexity = "O(1) for each element",
+            ONE_KEY(KEY_RW | KEY_INSERT), .cost = COST_DENSE, .group = GROUP_HYPERLOGLOG, .since = "2.8.9",
+            .complexity = "O(1) for each element",
             .summary = "Adds elements to a HyperLogLog, or creates it.",
             .syntax = "key [element [element ...]]")
 COMMAND_ROW(pfcount, 141, command_pfcount, COMMAND_READ, .arity = -2, KEYS(1, -1, 1, KEY_RW | KEY_ACCESS),
@@ -152,13 +149,13 @@ COMMAND_ROW(pfcount, 141, command_pfcount, COMMAND_READ, .arity = -2, KEYS(1, -1
             .summary = "Estimates how many different elements were added to HyperLogLogs together.",
             .syntax = "key [key ...]")
 COMMAND_ROW(pfdebug, 143, command_pfdebug, COMMAND_WRITE | COMMAND_GROWS | COMMAND_ADMIN, .arity = 3,
-            KEYS(2, 2, 1, KEY_RW | KEY_ACCESS), .cost = COST_DENSE, .rules = 5, .group = GROUP_HYPERLOGLOG,
+            KEYS(2, 2, 1, KEY_RW | KEY_ACCESS), .cost = COST_DENSE, .group = GROUP_HYPERLOGLOG,
             .since = "2.8.9", .complexity = "O(1)",
             .summary = "Shows the inside of a HyperLogLog; for tests.",
             .syntax = "<ENCODING | GETREG | TODENSE> key")
 COMMAND_ROW(pfmerge, 142, command_pfmerge, COMMAND_WRITE | COMMAND_GROWS | COMMAND_COPIES, .arity = -2,
             KEYS(1, -1, 1, KEY_RW | KEY_ACCESS | KEY_INSERT), .other_key_use = KEY_RO | KEY_ACCESS,
-            .cost = COST_DENSE, .rules = 5, .group = GROUP_HYPERLOGLOG, .since = "2.8.9",
+            .cost = COST_DENSE, .group = GROUP_HYPERLOGLOG, .since = "2.8.9",
             .complexity = "O(N) where N is the number of keys",
             .summary = "Adds HyperLogLogs to another one.", .syntax = "destkey [sourcekey [sourcekey ...]]")
 COMMAND_ROW(pfselftest, 144, command_pfselftest, COMMAND_LOCAL | COMMAND_ADMIN, .arity = 1,
@@ -171,14 +168,14 @@ COMMAND_ROW(psetex, 113, command_psetex,
             .syntax = "key milliseconds value")
 COMMAND_ROW(set, 102, command_set, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE,
             .stored_at = 2, .arity = -3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE | KEY_VARIES),
-            .key_use_of = command_set_key_use, .check = command_check_set, .rules_of = command_set_rules,
-            .group = GROUP_STRING, .since = "1.0.0", .complexity = "O(1)", .summary = "Sets a value.",
+            .key_use_of = command_set_key_use, .check = command_check_set, .group = GROUP_STRING,
+            .since = "1.0.0", .complexity = "O(1)", .summary = "Sets a value.",
             .syntax = "key value [NX | XX | IFEQ ifeq-value | IFNE ifne-value | IFDEQ ifdeq-digest | IFDNE "
                       "ifdne-digest] [GET] [EX seconds | PX milliseconds | EXAT unix-time-seconds | PXAT "
                       "unix-time-milliseconds | KEEPTTL]")
 COMMAND_ROW(setbit, 130, command_setbit, COMMAND_WRITE | COMMAND_GROWS, .arity = 4,
             ONE_KEY(KEY_RW | KEY_ACCESS | KEY_UPDATE), .check = command_check_setbit,
-            .value_bytes = command_setbit_bytes, .rules = 5, .group = GROUP_BITMAP, .since = "2.2.0",
+            .value_bytes = command_setbit_bytes, .group = GROUP_BITMAP, .since = "2.2.0",
             .complexity = "O(1)", .summary = "Sets a bit of a value and returns the old one.",
             .syntax = "key offset value")
 COMMAND_ROW(setex, 112, command_setex, COMMAND_WRITE | COMMAND_REPLACES | COMMAND_GROWS | COMMAND_TAKES_LARGE,
@@ -190,7 +187,7 @@ COMMAND_ROW(setnx, 111, command_setnx, COMMAND_WRITE | COMMAND_GROWS | COMMAND_F
             .complexity = "O(1)", .summary = "Sets a value if the key does not exist.", .syntax = "key value")
 COMMAND_ROW(setrange, 119, command_setrange, COMMAND_WRITE | COMMAND_GROWS | COMMAND_TAKES_LARGE, .arity = 4,
             ONE_KEY(KEY_RW | KEY_UPDATE), .check = command_check_setrange,
-            .value_bytes = command_setrange_bytes, .rules = 5, .group = GROUP_STRING, .since = "2.2.0",
+            .value_bytes = command_setrange_bytes, .group = GROUP_STRING, .since = "2.2.0",
             .complexity = "O(1)", .summary = "Overwrites a part of a value.", .syntax = "key offset value")
 COMMAND_ROW(strlen, 110, command_strlen, COMMAND_READ | COMMAND_LOOKS | COMMAND_TOUCHES | COMMAND_FAST,
             .arity = 2, ONE_KEY(KEY_RO), .group = GROUP_STRING, .since = "2.2.0", .complexity = "O(1)",

@@ -62,7 +62,6 @@ static const struct command EVICT = {
     .run = evict_run,
     KEYS(EVICT_FIRST_KEY, -1, 1, KEY_RM | KEY_DELETE),
     .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_EVICTION,
 };
 
 static const struct command CLOCK = {
@@ -87,7 +86,6 @@ static const struct command TRANSACTION = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
     .run = command_transaction,
     .group = GROUP_TRANSACTIONS,
-    .rules = 5,
     .rules_of = command_rules_of_transaction,
 };
 
@@ -108,7 +106,6 @@ static const struct command POP = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
     .run = command_ticketed_pop,
     .group = GROUP_TRANSACTIONS,
-    .rules = COMMAND_RULES_VERSION_OF_COLLECTIONS,
     .rules_of = command_rules_of_transaction,
 };
 
@@ -119,7 +116,6 @@ static const struct command SEED = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = item_draw_take_seed,
     .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_DRAWS,
 };
 
 /* It changes nothing: whoever applies the entry looks at it. */
@@ -135,7 +131,6 @@ static const struct command ORIGIN = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_note,
     .group = GROUP_GENERIC,
-    .rules = 5,
 };
 
 /* It names no rules: only a node that has seen them in force sends it, so they are earlier in the log. */
@@ -155,7 +150,6 @@ static const struct command GATEWAY = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_note,
     .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_GATEWAYS,
 };
 
 static const struct command SKIP = {
@@ -175,7 +169,6 @@ static const struct command PIECE = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_GROWS,
     .run = upload_add_piece,
     .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_LARGE_THINGS,
 };
 
 static const struct command UPLOADED = {
@@ -186,7 +179,6 @@ static const struct command UPLOADED = {
     .run = upload_carry_out,
     .cost = COST_UPLOAD,
     .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_LARGE_THINGS,
 };
 
 static const struct command DROP_UPLOAD = {
@@ -196,7 +188,6 @@ static const struct command DROP_UPLOAD = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = upload_drop,
     .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_LARGE_THINGS,
 };
 
 static const struct command EFFECTS = {
@@ -206,7 +197,6 @@ static const struct command EFFECTS = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
     .run = command_effects,
     .group = GROUP_SCRIPTING,
-    .rules = 5,
     .rules_of = command_rules_of_transaction,
 };
 
@@ -217,7 +207,6 @@ static const struct command ADD_SCRIPTS = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_add_scripts,
     .group = GROUP_SCRIPTING,
-    .rules = 5,
 };
 
 static const struct command REPLACE_SCRIPTS = {
@@ -227,7 +216,6 @@ static const struct command REPLACE_SCRIPTS = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_replace_scripts,
     .group = GROUP_SCRIPTING,
-    .rules = 5,
 };
 
 /* The session runs it, as it does EVAL. */
@@ -238,8 +226,7 @@ static const struct command LED_TRANSACTION = {
     .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT,
     .run = command_script_elsewhere,
     .group = GROUP_TRANSACTIONS,
-    .rules = 5,
-    .rules_of = command_rules_of_led_transaction,
+    .rules_of = command_rules_of_transaction,
 };
 
 static const struct command ADD_USERS = {
@@ -249,7 +236,6 @@ static const struct command ADD_USERS = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_add_users,
     .group = GROUP_SERVER,
-    .rules = 6,
 };
 
 static const struct command REPLACE_USERS = {
@@ -259,7 +245,6 @@ static const struct command REPLACE_USERS = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .run = command_replace_users,
     .group = GROUP_SERVER,
-    .rules = 6,
 };
 
 /* Counted and shown as ACL. */
@@ -271,7 +256,6 @@ static const struct command LED_ACL = {
     .secrets = SECRETS_OF_ACL,
     .group = GROUP_SERVER,
     .subcommands = COMMAND_ACL_SUBCOMMANDS,
-    .rules = 6,
 };
 
 /* Counted and shown as CONFIG. */
@@ -282,8 +266,6 @@ static const struct command CLUSTER_CONFIG = {
     .flags = COMMAND_WRITE | COMMAND_INTERNAL,
     .group = GROUP_SERVER,
     .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
-    .rules = 8,
-    .rules_of = cluster_settings_rules,
 };
 
 /* Counted and shown as CLIENT. */

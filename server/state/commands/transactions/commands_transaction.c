@@ -17,33 +17,16 @@
 
 /* ---- the commands inside ------------------------------------------------------------------------- */
 
-/* What of it members have to know. A SELECT inside only matters to who waits for it. But older members stop
- * reading at any command that has a database, or that they do not know. */
+/* The newest rules that a command inside needs. */
 uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t count)
 {
     uint32_t rules = 0;
     struct transaction_walk walk = transaction_begin_walk(arguments, count);
     while (transaction_walk_next(&walk)) {
-        const bool is_local = (walk.call.command->flags & COMMAND_LOCAL) != 0;
-        const uint32_t of_database = walk.call.database != 0 ? COMMAND_RULES_VERSION_OF_DATABASES : 0;
-        const uint32_t needed = (walk.call.command->flags & COMMAND_PUBSUB) != 0
-                                    ? COMMAND_RULES_VERSION_OF_MESSAGES
-                                : is_local ? of_database
-                                           : command_call_rules(&walk.call);
+        const uint32_t needed = command_rules_needed(walk.call.command, walk.call.arguments, walk.call.count);
         rules = needed > rules ? needed : rules;
-        rules = walk.call.command->rules_inside > rules ? walk.call.command->rules_inside : rules;
     }
     return rules;
-}
-
-/* On its way to the leader it has the watched keys, which the leader has to be able to look up. */
-uint32_t command_rules_of_led_transaction(const struct argument *arguments, uint32_t count)
-{
-    const uint32_t rules = command_rules_of_transaction(arguments, count);
-    return rules < COMMAND_RULES_VERSION_OF_DATABASES && count > 1 &&
-                   transaction_watches_databases(arguments[1])
-               ? COMMAND_RULES_VERSION_OF_DATABASES
-               : rules;
 }
 
 /* ---- all of it ----------------------------------------------------------------------------------- */
@@ -109,8 +92,7 @@ static void run_within(struct command_context *context, const struct transaction
 
 /* How long KEYS, INFO and their like take does not depend on keys that they name. All of them together may
  * take as long as one KEYS. Other reads are limited by their work, too. The reads that ONCE keeps
- * share the limits of one command. Under older rules so do the writes, as on a draft
- * (script_transactions.c). */
+ * share the limits of one command. Under older rules so do the writes. */
 static void run_limited(struct command_context *context, const struct transaction_walk *walk,
                         struct done *done)
 {

@@ -10,7 +10,6 @@ void command_ticketed_pop(struct command_context *context);
 void command_read_transaction(struct command_context *context);
 void command_effects(struct command_context *context);
 uint32_t command_rules_of_transaction(const struct argument *arguments, uint32_t count);
-uint32_t command_rules_of_led_transaction(const struct argument *arguments, uint32_t count);
 COMMAND_CHECK(command_check_once);
 void command_add_scripts(struct command_context *context);
 void command_replace_scripts(struct command_context *context);
@@ -23,21 +22,21 @@ COMMAND_ROW(discard, 410, command_unwatch,
             .complexity = "O(N) where N is the number of queued commands",
             .summary = "Forgets the commands since MULTI.", .syntax = "")
 COMMAND_ROW(eval, 591, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
-            .arity = -3, .variant = SCRIPT_BY_TEXT, .rules = 5, .group = GROUP_SCRIPTING, .since = "2.6.0",
+            .arity = -3, .variant = SCRIPT_BY_TEXT, .group = GROUP_SCRIPTING, .since = "2.6.0",
             .complexity = "Depends on the script", .summary = "Runs a script.",
             .syntax = "script numkeys [key [key ...]] [arg [arg ...]]")
 COMMAND_ROW(eval_ro, 592, command_script_elsewhere,
             COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
-            .variant = SCRIPT_BY_TEXT, .rules = 5, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .variant = SCRIPT_BY_TEXT, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the script", .summary = "Runs a script that writes nothing.",
             .syntax = "script numkeys [key [key ...]] [arg [arg ...]]")
 COMMAND_ROW(evalsha, 593, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
-            .arity = -3, .variant = SCRIPT_BY_SHA1, .rules = 5, .group = GROUP_SCRIPTING, .since = "2.6.0",
+            .arity = -3, .variant = SCRIPT_BY_SHA1, .group = GROUP_SCRIPTING, .since = "2.6.0",
             .complexity = "Depends on the script", .summary = "Runs a script that is known, by its SHA-1.",
             .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]")
 COMMAND_ROW(evalsha_ro, 594, command_script_elsewhere,
             COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
-            .variant = SCRIPT_BY_SHA1, .rules = 5, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .variant = SCRIPT_BY_SHA1, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the script",
             .summary = "Runs a script that is known and writes nothing, by its SHA-1.",
             .syntax = "sha1 numkeys [key [key ...]] [arg [arg ...]]")
@@ -47,19 +46,19 @@ COMMAND_ROW(exec, 411, command_exec,
             .complexity = "Depends on the commands in the transaction",
             .summary = "Carries out the commands since MULTI: all or none.", .syntax = "")
 COMMAND_ROW(fcall, 597, command_script_elsewhere, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
-            .arity = -3, .variant = SCRIPT_BY_FUNCTION, .rules = 5, .group = GROUP_SCRIPTING,
-            .since = "7.0.0", .complexity = "Depends on the function", .summary = "Calls a function.",
+            .arity = -3, .variant = SCRIPT_BY_FUNCTION, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .complexity = "Depends on the function", .summary = "Calls a function.",
             .syntax = "function numkeys [key [key ...]] [arg [arg ...]]")
 COMMAND_ROW(fcall_ro, 598, command_script_elsewhere,
             COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT | COMMAND_ONLY_READS, .arity = -3,
-            .variant = SCRIPT_BY_FUNCTION, .rules = 5, .group = GROUP_SCRIPTING, .since = "7.0.0",
+            .variant = SCRIPT_BY_FUNCTION, .group = GROUP_SCRIPTING, .since = "7.0.0",
             .complexity = "Depends on the function", .summary = "Calls a function that writes nothing.",
             .syntax = "function numkeys [key [key ...]] [arg [arg ...]]")
 CONTAINER_ROW(function, 596, COMMAND_FUNCTION_SUBCOMMANDS,
-              COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT, .rules = 5, .group = GROUP_SCRIPTING,
+              COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT, .group = GROUP_SCRIPTING,
               .since = "7.0.0", .summary = "Keeps libraries of functions.")
 CONTAINER_ROW(import, 892, COMMAND_IMPORT_SUBCOMMANDS, COMMAND_WRITE | COMMAND_ADMIN | COMMAND_NOSCRIPT,
-              .rules = COMMAND_RULES_VERSION_OF_IMPORT, .group = GROUP_SERVER, .since = "kvd 0.4",
+              .group = GROUP_SERVER, .since = "kvd 0.4",
               .summary = "Lets kvcli import apply each write of another server exactly once.")
 COMMAND_ROW(multi, 412, command_unwatch,
             COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
@@ -68,14 +67,13 @@ COMMAND_ROW(multi, 412, command_unwatch,
             .summary = "Begins a transaction: the commands that follow wait for EXEC.", .syntax = "")
 COMMAND_ROW(once, 222, command_once, COMMAND_WRITE | COMMAND_GROWS | COMMAND_NOSCRIPT | COMMAND_CARRIES_DUMP,
             .arity = -3, ONE_KEY(KEY_RW | KEY_ACCESS | KEY_INSERT), .check = command_check_once,
-            .cost = COST_ONCE, .rules = 5, .group = GROUP_GENERIC, .since = "kvd 0.1.0",
+            .cost = COST_ONCE, .group = GROUP_GENERIC, .since = "kvd 0.1.0",
             .complexity = "That of the command",
             .summary = "Carries out a write, or a transaction, unless that was done before with this token. "
                        "Answers the same each time.",
             .syntax = "token seconds [command [arg [arg ...]]]")
 CONTAINER_ROW(script, 595, COMMAND_SCRIPT_SUBCOMMANDS, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
-              .rules = 5, .group = GROUP_SCRIPTING, .since = "2.6.0",
-              .summary = "Keeps scripts, and forgets them.")
+              .group = GROUP_SCRIPTING, .since = "2.6.0", .summary = "Keeps scripts, and forgets them.")
 COMMAND_ROW(unwatch, 413, command_unwatch,
             COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
                 COMMAND_ALLOW_BUSY,

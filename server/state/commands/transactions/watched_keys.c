@@ -69,16 +69,6 @@ static bool read_watched(const struct byte_buffer *watched, size_t *at, struct w
     return read_watched_in(list, at, found);
 }
 
-bool transaction_watches_databases(struct argument list)
-{
-    struct watched_key watched;
-    bool does = false;
-    for (size_t at = 0; !does && read_watched_in(list, &at, &watched);) {
-        does = watched.database != 0 || watched.key.size > MAP_SHORT_KEY_BYTES_MAX;
-    }
-    return does;
-}
-
 static struct map_version version_now(struct command_context *context, const struct argument *key)
 {
     struct map_value value;

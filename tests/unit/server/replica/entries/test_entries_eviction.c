@@ -195,16 +195,6 @@ static void test_no_touch_holds_for_a_read_behind_a_write(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_there_is_no_cache_while_a_member_is_too_old(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create_with_rules(3, 1, COMMAND_RULES_VERSION_OF_EVICTION - 1);
-    struct cluster_node *leader = cluster_await_leader(cluster);
-    assert_non_null(strstr(cluster_ask(leader, "CONFIG SET cache-databases 0"), "needs rules version 9"));
-    assert_string_equal(cluster_ask(leader, "CONFIG SET cache-databases \"\""), "+OK\r\n");
-    cluster_destroy(cluster);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -216,7 +206,6 @@ int main(void)
         cmocka_unit_test(test_a_cache_in_use_does_not_let_other_data_outgrow_the_limit),
         cmocka_unit_test(test_the_size_of_a_new_cache_is_soon_counted_with_each_write),
         cmocka_unit_test(test_no_touch_holds_for_a_read_behind_a_write),
-        cmocka_unit_test(test_there_is_no_cache_while_a_member_is_too_old),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -393,7 +393,7 @@ static void test_until_all_members_know_durations_log_time_is_the_wall_clock(voi
     leader = cluster_await_leader(cluster);
     assert_string_equal(cluster_ask(leader, "SET j v"), "+OK\r\n");
     cluster_run(cluster, 100);
-    assert_int_equal(cluster_meta(leader)->rules_version, COMMAND_RULES_VERSION_OF_USERS);
+    assert_int_equal(cluster_meta(leader)->rules_version, COMMAND_RULES_VERSION_SERVED);
     const char *reply = cluster_ask(leader, "PTTL k");
     const int64_t left_ms = strtoll(reply + 1, NULL, 10);
     set_clocks(cluster, 0);

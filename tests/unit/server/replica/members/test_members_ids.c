@@ -387,7 +387,7 @@ static void test_a_node_without_an_id_can_only_ask_to_join(void **state)
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 10);
     const struct bus_hello good = {.protocol_version = BUS_PROTOCOL_VERSION,
-                                   .protocol_version_min = BUS_PROTOCOL_VERSION_OF_NUMBERS,
+                                   .protocol_version_min = BUS_PROTOCOL_VERSION_MIN,
                                    .rules_version = COMMAND_RULES_VERSION,
                                    .disk_id = 5,
                                    .joining = true};

@@ -236,22 +236,6 @@ static void test_pitfall_28_a_removed_id_may_come_back_with_an_empty_disk_but_no
     cluster_destroy(cluster);
 }
 
-static void test_older_nodes_have_to_be_upgraded_before_members_change(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create_partly(4, 3, 54);
-    struct cluster_node *leader = cluster_await_leader(cluster), *old = cluster_follower(cluster, 0);
-    struct bus_hello hello;
-    replica_fill_hello(old->replica, leader->id, &hello);
-    hello.protocol_version = 1;
-    replica_on_peer_hello(leader->replica, old->id, &hello);
-    cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000", "-ERR node");
-    cluster_reset_link(cluster, old->id, leader->id);
-    cluster_run(cluster, 1000); /* it says hello anew */
-    cluster_tell_leader(cluster, "RAFT ADD 4 node4:17000", "+OK");
-    cluster_destroy(cluster);
-}
-
 /* ---- what is refused ----------------------------------------------------------------------------- */
 
 static void test_changes_that_would_lose_the_quorum_are_refused(void **state)
@@ -473,7 +457,6 @@ int main(void)
         cmocka_unit_test(test_pitfall_28_an_id_in_use_with_another_disk_cannot_join),
         cmocka_unit_test(test_who_may_ask_to_join),
         cmocka_unit_test(test_pitfall_28_a_removed_id_may_come_back_with_an_empty_disk_but_not_at_once),
-        cmocka_unit_test(test_older_nodes_have_to_be_upgraded_before_members_change),
         cmocka_unit_test(test_changes_that_would_lose_the_quorum_are_refused),
         cmocka_unit_test(test_changes_that_make_no_sense_are_refused_with_the_reason),
         cmocka_unit_test(test_pitfall_8_one_change_at_a_time),

@@ -176,19 +176,6 @@ static void test_a_learner_is_preferred_only_when_it_votes(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_an_older_member_is_told_no_priority(void **state)
-{
-    (void)state;
-    struct cluster *cluster = create(3, 3, 5);
-    struct cluster_node *leader = cluster_find_leader(cluster), *high = prefer(cluster_follower(cluster, 0));
-    struct bus_hello old;
-    replica_fill_hello(leader->replica, high->id, &old);
-    old.protocol_version = BUS_PROTOCOL_VERSION_OF_PRIORITY - 1;
-    replica_on_peer_connected(high->replica, leader->id, &old);
-    expect_leader_to_stay(cluster, 2 * DELAY_MS);
-    cluster_destroy(cluster);
-}
-
 static void test_a_leader_that_has_to_go_chooses_by_priority(void **state)
 {
     (void)state;
@@ -573,7 +560,6 @@ int main(void)
         cmocka_unit_test(test_an_equal_priority_is_no_reason),
         cmocka_unit_test(test_the_next_best_leads_while_the_best_is_down),
         cmocka_unit_test(test_a_learner_is_preferred_only_when_it_votes),
-        cmocka_unit_test(test_an_older_member_is_told_no_priority),
         cmocka_unit_test(test_a_leader_that_has_to_go_chooses_by_priority),
         cmocka_unit_test(test_a_leader_that_has_to_go_does_not_wait_for_the_delay),
         cmocka_unit_test(test_requests_in_flight_are_all_answered),

@@ -199,7 +199,7 @@ static void test_pitfall_27_the_next_leader_names_it_as_well(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_reports_go_only_to_members_that_know_them(void **state)
+static void test_reports_are_repeated(void **state)
 {
     (void)state;
     struct cluster *cluster = create(3, 5);
@@ -208,12 +208,6 @@ static void test_reports_go_only_to_members_that_know_them(void **state)
     cluster_run(cluster, 1500);
     uint32_t count = cluster_count_frames(link, BUS_MESSAGE_REPORT);
     assert_true(count > 0);
-    struct bus_hello old;
-    replica_fill_hello(cluster_node(cluster, 2)->replica, 1, &old);
-    old.protocol_version = BUS_PROTOCOL_VERSION_OF_REPORTS - 1;
-    replica_on_peer_connected(cluster_node(cluster, 1)->replica, 2, &old);
-    cluster_run(cluster, 1500);
-    assert_int_equal(cluster_count_frames(link, BUS_MESSAGE_REPORT), count);
     link->held = false;
     cluster_destroy(cluster);
 }
@@ -249,7 +243,7 @@ int main(void)
         cmocka_unit_test(test_a_learner_beside_two_voters_makes_nobody_differ),
         cmocka_unit_test(test_pitfall_27_one_that_was_behind_is_judged_when_it_comes),
         cmocka_unit_test(test_pitfall_27_the_next_leader_names_it_as_well),
-        cmocka_unit_test(test_reports_go_only_to_members_that_know_them),
+        cmocka_unit_test(test_reports_are_repeated),
         cmocka_unit_test(test_a_report_that_was_lost_is_said_again),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -2,6 +2,7 @@
  * Nodes of several versions in one cluster: each start says what the node is to know. (Pitfall 30: differing
  * versions.)
  */
+#include "command_versions.h"
 #include "entry_codec.h"
 #include "replica_cluster.h"
 #include "temp_directory.h"
@@ -15,7 +16,8 @@
 
 #include <cmocka.h>
 
-enum { OLD = 1, NEW = 2, NEWEST = 3 };
+enum { OLD = COMMAND_RULES_VERSION_SERVED, NEW, NEWEST };
+_Static_assert(OLD == 9, "the texts below say so");
 
 static void start(struct cluster_node *node, uint32_t rules)
 {
@@ -39,9 +41,11 @@ static void restart(struct cluster_node *node, uint32_t rules)
     start(node, rules);
 }
 
+/* ... and asks for the newest rules that all members know. */
 static void write_one(struct cluster *cluster)
 {
     assert_int_equal(cluster_ask(cluster_await_leader(cluster), "INCR counter")[0], ':');
+    assert_string_equal(cluster_ask(cluster_await_leader(cluster), "SWAPDB 0 0"), "+OK\r\n");
 }
 
 static void expect_rules(struct cluster *cluster, uint32_t expected)
@@ -60,9 +64,9 @@ static void test_the_first_write_puts_in_force_what_all_know(void **state)
     struct cluster *cluster = start_three(1, NEW, NEW, NEW);
     write_one(cluster);
     expect_rules(cluster, NEW);
-    assert_true(cluster_has_event(cluster_node(cluster, 1), "rules-in-force version=2 before=0"));
+    assert_true(cluster_has_event(cluster_node(cluster, 1), "rules-in-force version=10 before=0"));
     assert_non_null(
-        strstr(cluster_ask(cluster_node(cluster, 1), "RAFT STATUS"), "\nrules_version:2\nrules_known:2\n"));
+        strstr(cluster_ask(cluster_node(cluster, 1), "RAFT STATUS"), "\nrules_version:10\nrules_known:10\n"));
     cluster_destroy(cluster);
 }
 
@@ -89,7 +93,7 @@ static void test_one_that_is_older_holds_them_back_until_it_is_upgraded(void **s
         write_one(cluster);
         write_one(cluster);
         expect_rules(cluster, OLD);
-        assert_non_null(strstr(cluster_ask(cluster_await_leader(cluster), "RAFT STATUS"), "goal=,rules=1,"));
+        assert_non_null(strstr(cluster_ask(cluster_await_leader(cluster), "RAFT STATUS"), "goal=,rules=9,"));
         restart(cluster_node(cluster, old), NEW);
         (void)cluster_await_leader(cluster);
         cluster_run(cluster, 2000);
@@ -210,7 +214,7 @@ static void test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_s
 {
     (void)state;
     struct cluster *cluster = start_three(51, NEW, NEW, NEW);
-    write_one(cluster);
+    cluster_tell_leader(cluster, "SET a 1", "+OK");
     cluster_assert_equal(cluster);
     struct cluster_node *node = cluster_follower(cluster, 0);
     /* Its map has not been written yet: the start knows nothing, its own log and the others do. */
@@ -218,8 +222,8 @@ static void test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_s
     for (uint64_t id = 1; id <= 3; id++) {
         if (id != node->id) {
             expect_version_refusal(cluster_node(cluster, id), node,
-                                   "knows rules up to version 1, and this cluster "
-                                   "goes by version 2: start it with a newer kvd");
+                                   "knows rules up to version 9, and this cluster "
+                                   "goes by version 10: start it with a newer kvd");
         }
     }
     cluster_run(cluster, 3000);
@@ -234,8 +238,8 @@ static void test_after_it_one_that_is_too_old_is_refused_by_all_and_by_its_own_s
     assert_false(cluster_start_node(node));
     assert_int_equal(node->start_status, STORAGE_INCOMPATIBLE);
     assert_non_null(strstr(node->start_error.text,
-                           "the data goes by rules of version 2, and this kvd knows them "
-                           "up to version 1: start this node with a newer kvd"));
+                           "the data goes by rules of version 10, and this kvd knows them "
+                           "up to version 9: start this node with a newer kvd"));
     start(node, NEW);
     write_one(cluster);
     expect_rules(cluster, NEW);
@@ -322,18 +326,18 @@ static struct cluster *start_with_stamps(const uint16_t *stamps, size_t count, u
 static void test_pitfall_30_an_older_stamp_after_a_newer_one_takes_nothing_back(void **state)
 {
     (void)state;
-    static const uint16_t stamps[] = {1, 2, 1, 1};
+    static const uint16_t stamps[] = {OLD, NEW, OLD, OLD};
     struct cluster *cluster = start_with_stamps(stamps, 4, NEW);
     (void)cluster_await_leader(cluster);
-    assert_int_equal(cluster_meta(cluster_node(cluster, 1))->rules_version, 2);
-    assert_true(cluster_has_event(cluster_node(cluster, 1), "rules-in-force version=2 before=1 index=2"));
+    assert_int_equal(cluster_meta(cluster_node(cluster, 1))->rules_version, NEW);
+    assert_true(cluster_has_event(cluster_node(cluster, 1), "rules-in-force version=10 before=9 index=2"));
     cluster_destroy(cluster);
 }
 
 static void test_pitfall_30_an_entry_of_newer_rules_is_not_applied(void **state)
 {
     (void)state;
-    static const uint16_t stamps[] = {1, 2, 1};
+    static const uint16_t stamps[] = {OLD, NEW, OLD};
     struct cluster *cluster = start_with_stamps(stamps, 3, OLD);
     cluster_run_until(cluster, cluster_has_stopped, cluster_node(cluster, 1), 5000);
     assert_non_null(strstr(cluster_node(cluster, 1)->stop_reason, "newer rules; upgrade this node"));
@@ -353,7 +357,7 @@ static void removed_node_restarts(uint32_t rules, bool has_log, bool knows)
     for (uint64_t id = 1; id <= 3; id++) {
         start(cluster_node(cluster, id), rules);
     }
-    write_one(cluster);
+    cluster_tell_leader(cluster, "INCR counter", ":1");
     cluster_assert_equal(cluster);
     struct cluster_node *node = cluster_follower(cluster, 0);
     char line[40];
@@ -387,13 +391,13 @@ static void test_a_removed_node_knows_it_for_ever(void **state)
 static void test_a_removed_node_finds_it_in_its_log(void **state)
 {
     (void)state;
-    removed_node_restarts(OLD, true, true);
+    removed_node_restarts(COMMAND_RULES_VERSION_MIN, true, true);
 }
 
 static void test_books_of_older_rules_remember_nothing(void **state)
 {
     (void)state;
-    removed_node_restarts(OLD, false, false);
+    removed_node_restarts(COMMAND_RULES_VERSION_MIN, false, false);
 }
 
 /* The one that takes its place is known as removed as well, when it goes; ids come back with other disks. */
@@ -431,7 +435,7 @@ static void test_pitfall_28_a_removed_disk_is_known_by_all_long_after(void **sta
 
 /* ---- commands that not all members know ---------------------------------------------------------- */
 
-enum { WITHOUT_RENAME = 4, WITH_RENAME = 5 };
+#define NEW_COMMAND "BITOP ONE a counter"
 
 static void expect_answer(struct cluster *cluster, const char *line, const char *answer)
 {
@@ -444,9 +448,9 @@ static void expect_answer(struct cluster *cluster, const char *line, const char 
 static void test_a_new_command_may_be_the_first_write(void **state)
 {
     (void)state;
-    struct cluster *cluster = start_three(80, WITH_RENAME, WITH_RENAME, WITH_RENAME);
-    expect_answer(cluster, "MSETEX 1 a 1", ":1");
-    expect_rules(cluster, WITH_RENAME);
+    struct cluster *cluster = start_three(80, NEW, NEW, NEW);
+    expect_answer(cluster, NEW_COMMAND, ":0");
+    expect_rules(cluster, NEW);
     cluster_destroy(cluster);
 }
 
@@ -455,73 +459,56 @@ static void test_a_command_that_a_member_does_not_know_is_refused_and_names_it(v
     (void)state;
     for (uint64_t old = 1; old <= 3; old++) {
         struct cluster *cluster =
-            start_three(81 + old, old == 1 ? WITHOUT_RENAME : WITH_RENAME,
-                        old == 2 ? WITHOUT_RENAME : WITH_RENAME, old == 3 ? WITHOUT_RENAME : WITH_RENAME);
+            start_three(81 + old, old == 1 ? OLD : NEW, old == 2 ? OLD : NEW, old == 3 ? OLD : NEW);
         char error[160];
         write_one(cluster);
-        (void)snprintf(error, sizeof error,
-                       "-ERR 'rename' needs rules version 5, which member %d does not know yet", (int)old);
-        expect_answer(cluster, "RENAME counter a", error);
         (void)snprintf(
             error, sizeof error,
-            "-ERR 'set' with these options needs rules version 5, which member %d does not know yet",
+            "-ERR 'bitop' with these options needs rules version 10, which member %d does not know yet",
             (int)old);
-        expect_answer(cluster, "SET counter 5 IFEQ 1", error);
+        expect_answer(cluster, NEW_COMMAND, error);
         expect_answer(cluster, "SET counter 5 XX", "+OK");
         expect_answer(cluster, "GETRANGE counter 0 0", "$1");
-        expect_rules(cluster, WITHOUT_RENAME);
-        restart(cluster_node(cluster, old), WITH_RENAME);
+        expect_rules(cluster, OLD);
+        restart(cluster_node(cluster, old), NEW);
         (void)cluster_await_leader(cluster);
         cluster_run(cluster, 1000);
-        expect_answer(cluster, "RENAME counter a", "+OK");
-        expect_rules(cluster, WITH_RENAME);
+        expect_answer(cluster, NEW_COMMAND, ":1");
+        expect_rules(cluster, NEW);
         cluster_destroy(cluster);
     }
-}
-
-static void test_a_node_that_cannot_ask_the_leader_yet_says_so(void **state)
-{
-    (void)state;
-    struct cluster *cluster = start_three(88, WITH_RENAME, WITHOUT_RENAME, WITH_RENAME);
-    write_one(cluster);
-    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
-    cluster_send(client, "SET k 1");
-    cluster_expect_prefix(client,
-                          "-ERR this node does not lead, and sending commands to the leader needs rules "
-                          "version 5, which member 2 does not know yet");
-    cluster_destroy(cluster);
 }
 
 static void test_a_member_that_is_away_may_not_know_it(void **state)
 {
     (void)state;
-    struct cluster *cluster = start_three(90, WITHOUT_RENAME, WITHOUT_RENAME, WITHOUT_RENAME);
+    struct cluster *cluster = start_three(90, OLD, OLD, OLD);
     write_one(cluster);
     for (uint64_t id = 1; id <= 3; id++) {
-        restart(cluster_node(cluster, id), WITH_RENAME);
+        restart(cluster_node(cluster, id), NEW);
         (void)cluster_await_leader(cluster);
     }
     cluster_run(cluster, 1000);
     struct cluster_node *away = cluster_follower(cluster, 0);
     char error[160];
     cluster_crash(away);
-    (void)snprintf(
-        error, sizeof error,
-        "-ERR 'rename' needs rules version 5, and member %d is not connected to say that it knows them",
-        (int)away->id);
+    (void)snprintf(error, sizeof error,
+                   "-ERR 'bitop' with these options needs rules version 10, and member %d is not connected "
+                   "to say that it knows them",
+                   (int)away->id);
     cluster_run(cluster, 1000);
-    expect_answer(cluster, "RENAME counter a", error);
+    expect_answer(cluster, NEW_COMMAND, error);
     struct cluster_client *client = cluster_connect(cluster_await_leader(cluster), 0);
-    cluster_send(client, "RENAME counter a");
+    cluster_send(client, NEW_COMMAND);
     cluster_run(cluster, 100);
     assert_string_equal(cluster_received(client), ""); /* it may come in a moment */
-    start(away, WITH_RENAME);
+    start(away, NEW);
     cluster_run(cluster, 1000);
-    assert_string_equal(cluster_received(client), "+OK\r\n");
+    assert_string_equal(cluster_received(client), ":1\r\n");
     /* From now on nobody can go back to older rules. */
     cluster_crash(away);
     cluster_run(cluster, 1000);
-    expect_answer(cluster, "RENAME a b", "+OK");
+    expect_answer(cluster, NEW_COMMAND, ":1");
     cluster_destroy(cluster);
 }
 
@@ -529,25 +516,24 @@ static void test_a_member_that_is_away_may_not_know_it(void **state)
 static void test_a_member_that_leaves_before_the_entry_does_is_noticed(void **state)
 {
     (void)state;
-    struct cluster *cluster = start_three(91, WITHOUT_RENAME, WITHOUT_RENAME, WITHOUT_RENAME);
+    struct cluster *cluster = start_three(91, OLD, OLD, OLD);
     write_one(cluster);
     for (uint64_t id = 1; id <= 3; id++) {
-        restart(cluster_node(cluster, id), WITH_RENAME);
+        restart(cluster_node(cluster, id), NEW);
         (void)cluster_await_leader(cluster);
     }
     cluster_run(cluster, 1000);
     struct cluster_node *leader = cluster_await_leader(cluster), *away = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(leader, 0);
     replica_client_request(leader->replica, client->client,
-                           (const struct argument[]){{(const uint8_t *)"RENAME", 6},
-                                                     {(const uint8_t *)"counter", 7},
-                                                     {(const uint8_t *)"a", 1}},
-                           3);
+                           (const struct argument[]){argument_of_text("BITOP"), argument_of_text("ONE"),
+                                                     argument_of_text("a"), argument_of_text("counter")},
+                           4);
     cluster_crash(away);
     cluster_run(cluster, 1000);
     assert_non_null(strstr(cluster_received(client), "is not connected to say that it knows them"));
     expect_answer(cluster, "GET counter", "$1");
-    expect_rules(cluster, WITHOUT_RENAME);
+    expect_rules(cluster, OLD);
     cluster_destroy(cluster);
 }
 
@@ -618,7 +604,6 @@ int main(void)
         cmocka_unit_test(test_pitfall_28_a_removed_disk_is_known_by_all_long_after),
         cmocka_unit_test(test_a_new_command_may_be_the_first_write),
         cmocka_unit_test(test_a_command_that_a_member_does_not_know_is_refused_and_names_it),
-        cmocka_unit_test(test_a_node_that_cannot_ask_the_leader_yet_says_so),
         cmocka_unit_test(test_a_member_that_is_away_may_not_know_it),
         cmocka_unit_test(test_a_member_that_leaves_before_the_entry_does_is_noticed),
         cmocka_unit_test(test_rolling_under_load),

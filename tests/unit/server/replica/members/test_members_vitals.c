@@ -92,7 +92,7 @@ static void test_what_a_silent_member_said_last_grows_old(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_members_that_are_too_old_hear_nothing(void **state)
+static void test_members_hear_once_in_each_second(void **state)
 {
     (void)state;
     struct cluster *cluster = cluster_create_led(3, 3);
@@ -101,12 +101,6 @@ static void test_members_that_are_too_old_hear_nothing(void **state)
     cluster_run(cluster, 3 * SECOND_MS);
     uint32_t count = cluster_count_frames(link, BUS_MESSAGE_VITALS);
     assert_int_equal(count, 3); /* one in each second */
-    struct bus_hello old;
-    replica_fill_hello(cluster_node(cluster, 2)->replica, 1, &old);
-    old.protocol_version = BUS_PROTOCOL_VERSION_OF_VITALS - 1;
-    replica_on_peer_connected(cluster_node(cluster, 1)->replica, 2, &old);
-    cluster_run(cluster, 3 * SECOND_MS);
-    assert_int_equal(cluster_count_frames(link, BUS_MESSAGE_VITALS), count);
     link->held = false;
     cluster_destroy(cluster);
 }
@@ -305,7 +299,7 @@ int main(void)
         cmocka_unit_test(test_each_member_knows_how_all_are),
         cmocka_unit_test(test_followers_see_that_one_of_them_is_behind),
         cmocka_unit_test(test_what_a_silent_member_said_last_grows_old),
-        cmocka_unit_test(test_members_that_are_too_old_hear_nothing),
+        cmocka_unit_test(test_members_hear_once_in_each_second),
         cmocka_unit_test(test_all_members_show_the_same_history),
         cmocka_unit_test(test_a_member_that_says_nothing_is_not_counted),
         cmocka_unit_test(test_a_few_answers_in_a_short_time_are_no_high_rate),

@@ -10,12 +10,10 @@
 
 #include <cmocka.h>
 
-enum { BEFORE = COMMAND_RULES_VERSION_OF_USERS, NEWEST = COMMAND_RULES_VERSION, LINES_MAX = 8 };
+enum { BEFORE = COMMAND_RULES_VERSION_SERVED, NEWEST = COMMAND_RULES_VERSION, LINES_MAX = 8 };
 
 #define X64      "xxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxxx"
 #define LONG_KEY X64 X64 X64 X64 X64 X64 X64 X64
-#define DUMPED_SET                                                                                           \
-    "\"\\x0b\\n\\x02\\x00\\x00\\x00\\x01\\x00\\x00\\x00\\x01\\x00\\n\\x00\\x05oa)\\x0cI\\x054\""
 
 static void restart(struct cluster_node *node, uint32_t rules)
 {
@@ -67,9 +65,9 @@ static void test_what_was_there_before_leaves_the_way_back_open(void **state)
         {"ONCE token 60 INCR a", "EVAL \"redis.call('SELECT', 1) return redis.call('GET', 'a')\" 0"},
         {"SELECT 1", "GET a", "DBSIZE", "SELECT 0", "SET a 1", "GET " LONG_KEY},
         {"WATCH " LONG_KEY, "MULTI", "INCR a", "EXEC"},
+        {"HSET h f v", "XADD x * f v", "RPUSH q 1", "BLPOP q 1", "MOVE h 1", "BITOP OR b a"},
     };
     struct cluster *cluster = create_upgraded(COMMAND_RULES_VERSION_OF_DURATIONS - 1);
-    cluster_tell_leader(cluster, "COPY a b", ":1"); /* it needs newer rules, but not the newest */
     for (size_t i = 0; i < sizeof uses / sizeof uses[0]; i++) {
         assert_false(answers(cluster_find_leader(cluster), uses[i], "-E"));
         assert_false(answers(cluster_follower(cluster, 0), uses[i], "-E"));
@@ -83,22 +81,11 @@ static void test_what_was_there_before_leaves_the_way_back_open(void **state)
 }
 
 static const char *const NEW_USES[][LINES_MAX] = {
-    {"SWAPDB 0 0"},
-    {"MOVE a 1"},
-    {"COPY a b DB 1"},
-    {"COPY a b DB 1 DB 0"},
-    {"MSET b 1 " LONG_KEY " 1"},
-    {"ONCE " LONG_KEY " 60 INCR a"},
-    {"ONCE token 60 SET " LONG_KEY " 1"},
-    {"MULTI", "SELECT 1", "SET a 1", "EXEC"},
-    {"MULTI", "SELECT 1", "SELECT 0", "INCR a", "EXEC"},
-    {"MULTI", "GET " LONG_KEY, "INCR a", "EXEC"},
-    {"EVAL \"redis.call('SELECT', 1) redis.call('SET', 'a', 1)\" 0"},
-    {"MULTI", "EVAL \"redis.call('DEL', 'b') redis.call('DEL', ARGV[1])\" 0 " LONG_KEY, "EXEC"},
-    {"HSET h f v"},
-    {"MULTI", "HGET h f", "INCR a", "EXEC"},
-    {"RESTORE s 0 " DUMPED_SET},
-    {"EVAL \"return redis.call('RESTORE', 's', 0, ARGV[1])\" 0 " DUMPED_SET},
+    {"BITOP ONE b a"},
+    {"ONCE token 60 BITOP ONE b a"},
+    {"MULTI", "BITOP ONE b a", "EXEC"},
+    {"EVAL \"return redis.call('BITOP', 'ONE', 'b', 'a')\" 0"},
+    {"MULTI", "EVAL \"return 1\" 0", "BITOP ONE b a", "EXEC"},
 };
 enum { NEW_USES_COUNT = sizeof NEW_USES / sizeof NEW_USES[0] };
 
@@ -118,11 +105,9 @@ static void test_the_first_use_of_something_new_brings_the_newest_rules(void **s
 static void test_nothing_new_is_taken_while_a_member_has_gone_back(void **state)
 {
     (void)state;
-    static const char *const watches[] = {"WATCH " LONG_KEY, "MULTI", "INCR a", "EXEC", NULL};
     struct cluster *cluster = create_upgraded(BEFORE);
     restart(cluster_follower(cluster, 1), BEFORE);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
-    assert_true(answers(follower, watches, "needs rules version 7")); /* the leader might be the older one */
     for (size_t i = 0; i < NEW_USES_COUNT; i++) {
         if (!answers(leader, NEW_USES[i], "needs rules version") ||
             !answers(follower, NEW_USES[i], "needs rules version")) {
@@ -142,7 +127,8 @@ static void test_the_first_use_needs_all_members(void **state)
     struct cluster_node *leader = cluster_find_leader(cluster), *away = cluster_follower(cluster, 0);
     cluster_crash(away);
     cluster_run(cluster, 1000);
-    assert_non_null(strstr(cluster_ask(leader, "SWAPDB 0 0"), "is not connected to say that it knows them"));
+    assert_non_null(
+        strstr(cluster_ask(leader, "BITOP ONE b a"), "is not connected to say that it knows them"));
     for (uint64_t id = 1; id <= 3; id++) {
         cluster_node(cluster, id)->room = CLUSTER_DISK_LOW;
     }
@@ -152,36 +138,34 @@ static void test_the_first_use_needs_all_members(void **state)
     cluster_destroy(cluster);
 }
 
-/* Also if its first write came before all were there. */
 static void test_a_new_cluster_can_use_everything_while_a_member_is_dead(void **state)
 {
     (void)state;
-    for (uint32_t first = 0; first < 2; first++) {
-        struct cluster *cluster =
-            first == 0 ? cluster_create_led(3, 31) : create_upgraded(COMMAND_RULES_VERSION_MIN);
-        cluster_run(cluster, 1000);
-        cluster_tell_leader(cluster, "SET a 1", "+OK");
-        cluster_crash(cluster_follower(cluster, 0));
-        cluster_run(cluster, 1000);
-        cluster_tell_leader(cluster, "MOVE a 1", ":1");
-        cluster_destroy(cluster);
-    }
+    struct cluster *cluster = cluster_create_led(3, 31);
+    cluster_tell_leader(cluster, "SET a 1", "+OK");
+    cluster_crash(cluster_follower(cluster, 0));
+    cluster_run(cluster, 1000);
+    cluster_tell_leader(cluster, "BITOP ONE b a", ":1");
+    cluster_destroy(cluster);
 }
 
-/* In between, the client could read another database's key. */
-static void test_a_watch_from_before_the_rules_sees_databases_change_places(void **state)
+static void test_the_first_write_waits_for_a_member_that_the_leader_has_not_met_yet(void **state)
 {
     (void)state;
-    for (int i = 0; i < 2; i++) {
-        struct cluster *cluster = create_upgraded(BEFORE);
-        struct cluster_node *node = i == 0 ? cluster_find_leader(cluster) : cluster_follower(cluster, 0);
-        struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
-        cluster_send(client, "WATCH a");
+    for (uint32_t comes = 0; comes < 2; comes++) {
+        struct cluster *cluster = cluster_create_led(3, 32);
+        for (uint64_t id = 1; id <= 3; id++) {
+            cluster_crash(cluster_node(cluster, id));
+        }
+        assert_true(cluster_start_node(cluster_node(cluster, 1)));
+        assert_true(cluster_start_node(cluster_node(cluster, 2)));
+        struct cluster_client *client =
+            cluster_connect(cluster_await_leader(cluster), CLUSTER_PLAIN_LISTENER);
+        cluster_send(client, "SET a 1");
+        cluster_expect_nothing(client, 100);
+        assert_true(!comes || cluster_start_node(cluster_node(cluster, 3)));
         cluster_expect(client, "+OK\r\n");
-        cluster_tell_leader(cluster, "SWAPDB 0 1", "+OK");
-        cluster_tell_leader(cluster, "SWAPDB 0 1", "+OK");
-        cluster_send_lines(client, (const char *const[]){"WATCH b", "MULTI", "INCR a", "EXEC", NULL});
-        cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*-1\r\n");
+        assert_int_equal(rules_of(cluster), comes ? NEWEST : BEFORE);
         cluster_destroy(cluster);
     }
 }
@@ -194,7 +178,7 @@ int main(void)
         cmocka_unit_test(test_nothing_new_is_taken_while_a_member_has_gone_back),
         cmocka_unit_test(test_the_first_use_needs_all_members),
         cmocka_unit_test(test_a_new_cluster_can_use_everything_while_a_member_is_dead),
-        cmocka_unit_test(test_a_watch_from_before_the_rules_sees_databases_change_places),
+        cmocka_unit_test(test_the_first_write_waits_for_a_member_that_the_leader_has_not_met_yet),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

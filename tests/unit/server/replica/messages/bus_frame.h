@@ -19,7 +19,8 @@ static inline struct bus_message bus_frame_hello(void)
 
     *hello = (struct bus_hello){
         .protocol_version = BUS_PROTOCOL_VERSION,
-        .protocol_version_min = BUS_PROTOCOL_VERSION_MIN,
+        .protocol_version_min =
+            1, /* hellos of older nodes are read, so that these can be refused with a reason */
         .rules_version = 3,
         .from = 1,
         .to = 2,

@@ -87,7 +87,7 @@ static void a_function_alone_may_name_all_keys(void **state)
     assert_true(command_has_keys(&ONLY_ODD));
 }
 
-static void sizes_and_rules_are_for_keys_at_both_places(void **state)
+static void sizes_are_for_keys_at_both_places(void **state)
 {
     (void)state;
     char buffer[COMMAND_ERROR_BYTES_MAX];
@@ -98,9 +98,6 @@ static void sizes_and_rules_are_for_keys_at_both_places(void **state)
         struct argument words[5] = {[2] = {(const uint8_t *)"1", 1}};
         words[place].size = COMMAND_KEY_BYTES_MAX + 1;
         assert_int_equal(command_validate(command, words, 5, buffer, sizeof buffer) != NULL, place != 4);
-        words[place].size = MAP_SHORT_KEY_BYTES_MAX + 1;
-        assert_int_equal(command_rules_needed(command, words, 5),
-                         place != 4 ? COMMAND_RULES_VERSION_OF_DATABASES : 0);
     }
 }
 
@@ -129,7 +126,7 @@ int main(void)
         cmocka_unit_test(a_destination_stands_behind_a_word),
         cmocka_unit_test(a_function_alone_may_name_all_keys),
         cmocka_unit_test(a_write_weighs_what_is_on_its_way_to_its_odd_key),
-        cmocka_unit_test(sizes_and_rules_are_for_keys_at_both_places),
+        cmocka_unit_test(sizes_are_for_keys_at_both_places),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

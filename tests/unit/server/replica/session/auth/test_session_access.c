@@ -586,27 +586,6 @@ static void test_nobody_can_lock_the_administrator_out(void **state)
     cluster_destroy(cluster);
 }
 
-static void test_there_are_no_users_before_all_members_know_them(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create(3, 15);
-    cluster->defaults.rules_version_max = 5;
-    assert_true(cluster_start_node(cluster_node(cluster, 1)));
-    cluster->defaults.rules_version_max = 0;
-    assert_true(cluster_start_node(cluster_node(cluster, 2)));
-    assert_true(cluster_start_node(cluster_node(cluster, 3)));
-    (void)cluster_await_leader(cluster);
-    cluster_run(cluster, 1000);
-    for (uint64_t id = 1; id <= 3; id++) {
-        struct cluster_client *client = cluster_connect(cluster_node(cluster, id), CLUSTER_PLAIN_LISTENER);
-        cluster_send(client, "ACL SETUSER bob on");
-        cluster_expect_prefix(client, "-ERR 'acl' needs rules version 6, which member 1 does not know yet");
-        cluster_send(client, "ACL USERS");
-        cluster_expect(client, "*1\r\n$7\r\ndefault\r\n");
-    }
-    cluster_destroy(cluster);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -628,7 +607,6 @@ int main(void)
         cmocka_unit_test(test_a_follower_that_hears_nothing_stops_to_answer),
         cmocka_unit_test(test_stale_reads_stay_quick),
         cmocka_unit_test(test_nobody_can_lock_the_administrator_out),
-        cmocka_unit_test(test_there_are_no_users_before_all_members_know_them),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

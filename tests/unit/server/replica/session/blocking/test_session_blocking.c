@@ -1,5 +1,4 @@
-/* test_session_blocking.c: clients that wait for items, at all nodes and through failures. Each test runs
- * under the newest rules and under version 8. */
+/* test_session_blocking.c: clients that wait for items, at all nodes and through failures. Each test runs. */
 #include "blocked_clients.h"
 
 #include <setjmp.h>
@@ -10,16 +9,10 @@
 
 #include <cmocka.h>
 
-static int use_old_rules(void **state)
-{
-    static uint32_t rules = 8;
-    *state = &rules;
-    return 0;
-}
-
 static struct cluster *create(void **state, uint32_t nodes_count, uint64_t seed)
 {
-    return create_with_rules(nodes_count, seed, *state == NULL ? 0 : *(const uint32_t *)*state);
+    (void)state;
+    return create_with_rules(nodes_count, seed, 0);
 }
 
 static const char *ask_leader(struct cluster *cluster, const char *line)
@@ -555,6 +548,5 @@ int main(void)
         cmocka_unit_test(client_unblock_ends_the_waiting),
         cmocka_unit_test(wait_waits_for_more_than_a_majority),
     };
-    return cmocka_run_group_tests(tests, NULL, NULL) +
-           cmocka_run_group_tests_name("rules 8", tests, use_old_rules, NULL);
+    return cmocka_run_group_tests(tests, NULL, NULL);
 }

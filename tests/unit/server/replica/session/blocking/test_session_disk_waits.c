@@ -107,11 +107,10 @@ static long last_save(struct cluster_node *node)
     return strtol(cluster_ask(node, "LASTSAVE") + 1, NULL, 10);
 }
 
-static struct cluster *create_without_checkpoints(uint32_t rules)
+static struct cluster *create_without_checkpoints(void)
 {
     struct cluster *cluster = cluster_create(3, 53);
     cluster->defaults.checkpoint_idle_ms = 3600 * 1000;
-    cluster->defaults.rules_version_max = rules;
     cluster_start_all(cluster);
     (void)cluster_await_leader(cluster);
     cluster_run(cluster, 1000);
@@ -127,7 +126,7 @@ static void test_save_waits_for_a_checkpoint_and_bgsave_begins_one(void **state)
 {
     (void)state;
     for (int i = 0; i < 2; i++) {
-        struct cluster *cluster = create_without_checkpoints(0);
+        struct cluster *cluster = create_without_checkpoints();
         struct cluster_node *node = pick(cluster, i);
         struct cluster_client *client = connect_writer(node);
         const long at_start = last_save(node);
@@ -158,28 +157,11 @@ static void test_save_waits_for_a_checkpoint_and_bgsave_begins_one(void **state)
 static void test_save_is_an_error_on_a_full_disk(void **state)
 {
     (void)state;
-    struct cluster *cluster = create_without_checkpoints(0);
+    struct cluster *cluster = create_without_checkpoints();
     struct cluster_client *client = connect_writer(cluster_follower(cluster, 0));
     client->node->room = CLUSTER_DISK_FULL;
     cluster_send(client, "SAVE");
     cluster_expect_prefix(client, "-ERR this node's disk has no room");
-    cluster_destroy(cluster);
-}
-
-/* An older member would stop reading the transaction there. */
-static void test_the_new_commands_need_no_rules_but_in_the_log(void **state)
-{
-    (void)state;
-    struct cluster *cluster = create_without_checkpoints(COMMAND_RULES_VERSION_OF_SAVING - 1);
-    for (int i = 0; i < 2; i++) {
-        struct cluster_client *client = connect_writer(pick(cluster, i));
-        ask(client, "WAITAOF 1 2 0", COPIES(1, 2));
-        ask(client, "SAVE", "+OK\r\n");
-        cluster_send_lines(client, (const char *const[]){"MULTI", "WAITAOF 1 0 0", "INCR n", NULL});
-        cluster_expect(client, "+OK\r\n+QUEUED\r\n+QUEUED\r\n");
-        cluster_send(client, "EXEC");
-        cluster_expect_prefix(client, "-ERR 'exec' with these options needs rules version 9");
-    }
     cluster_destroy(cluster);
 }
 
@@ -208,7 +190,6 @@ int main(void)
         cmocka_unit_test(test_client_unblock_ends_the_waiting),
         cmocka_unit_test(test_save_waits_for_a_checkpoint_and_bgsave_begins_one),
         cmocka_unit_test(test_save_is_an_error_on_a_full_disk),
-        cmocka_unit_test(test_the_new_commands_need_no_rules_but_in_the_log),
         cmocka_unit_test(test_memory_tells_of_its_node_without_a_majority_and_is_not_kept),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

@@ -87,51 +87,6 @@ static void a_transaction_that_runs_again_publishes_once(void **state)
     cluster_destroy(cluster);
 }
 
-static void know_rules_before_messages(struct cluster_node *node, struct replica_options *options)
-{
-    (void)node;
-    options->rules_version_max = COMMAND_RULES_VERSION_OF_MESSAGES - 1;
-}
-
-/* It would stop reading the transaction there, and miss the writes behind. */
-static void publish_gets_into_no_entry_that_an_older_member_reads(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create(3, 4);
-    cluster_node(cluster, 3)->adjust = know_rules_before_messages;
-    cluster_start_all(cluster);
-    struct cluster_client *client = plain_client(cluster_await_leader(cluster));
-    cluster_run(cluster, 1000);
-    ask(client, "PUBLISH c m", ":0\r\n");
-    cluster_send_lines(client, LINES("MULTI", "PUBLISH c m", "SET k v", "EXEC"));
-    cluster_run(cluster, 3000);
-    assert_non_null(strstr(cluster_received(client), "needs rules version 8"));
-    cluster_forget_received(client);
-    cluster_send(client, "EVAL \"return redis.call('PUBLISH', 'c', 'm')\" 0");
-    cluster_expect_prefix(client, "-ERR 'publish' needs rules version 8");
-    ask(client, "GET k", "$-1\r\n");
-    cluster_destroy(cluster);
-}
-
-static void a_transaction_without_writes_publishes_beside_an_older_member(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create(3, 4);
-    cluster_node(cluster, 3)->adjust = know_rules_before_messages;
-    cluster_start_all(cluster);
-    (void)cluster_await_leader(cluster);
-    cluster_run(cluster, 1000);
-    for (uint64_t id = 1; id <= 2; id++) { /* one of them follows */
-        struct cluster_client *client = plain_client(cluster_node(cluster, id));
-        cluster_send_lines(client, LINES("SET k v", "MULTI", "PUBLISH c m", "EXEC"));
-        cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
-        client = plain_client(cluster_node(cluster, id));
-        cluster_send_lines(client, LINES("SET k v", "MULTI", "PUBSUB NUMPAT", "EXEC"));
-        cluster_expect(client, "+OK\r\n+OK\r\n+QUEUED\r\n*1\r\n:0\r\n");
-    }
-    cluster_destroy(cluster);
-}
-
 static void the_script_of_a_subscriber_is_none_itself(void **state)
 {
     (void)state;
@@ -371,8 +326,6 @@ int main(void)
         cmocka_unit_test(a_message_leaves_once_and_after_the_writes_before_it),
         cmocka_unit_test(what_is_not_carried_out_publishes_nothing),
         cmocka_unit_test(a_transaction_that_runs_again_publishes_once),
-        cmocka_unit_test(publish_gets_into_no_entry_that_an_older_member_reads),
-        cmocka_unit_test(a_transaction_without_writes_publishes_beside_an_older_member),
         cmocka_unit_test(the_script_of_a_subscriber_is_none_itself),
         cmocka_unit_test(requests_behind_subscribe_are_judged_by_it),
         cmocka_unit_test(own_messages_stand_between_whole_replies),

@@ -245,123 +245,7 @@ static void test_a_watched_key_changes_with_the_swap_of_a_script_just_before(voi
 
 /* ---- while not all members know databases -------------------------------------------------------- */
 
-static struct cluster *create_old(void)
-{
-    struct cluster *cluster = cluster_create(3, 6);
-    assert_true(cluster_start_node(cluster_node(cluster, 1)));
-    assert_true(cluster_start_node(cluster_node(cluster, 2)));
-    cluster->defaults.rules_version_max = COMMAND_RULES_VERSION_OF_DATABASES - 1;
-    assert_true(cluster_start_node(cluster_node(cluster, 3)));
-    (void)cluster_await_leader(cluster);
-    cluster_run(cluster, 1000);
-    return cluster;
-}
-
-static const char REFUSED[] =
-    "-ERR 'select' with another database than 0 or a key over 510 bytes needs rules version 7, which "
-    "member 3 does not know yet: upgrade it\r\n";
-
-/* redis-cli -n 1 and others go on after the error. */
-static void test_without_databases_flushdb_leaves_database_0_alone(void **state)
-{
-    (void)state;
-    struct cluster *cluster = create_old();
-    struct cluster_client *client = cluster_connect(cluster_node(cluster, 1), CLUSTER_PLAIN_LISTENER);
-    static const char *const refused = "-ERR nothing was deleted: SELECT was refused";
-    cluster_send(client, "SET a 1");
-    cluster_expect(client, "+OK\r\n");
-    cluster_send(client, "SELECT 1");
-    cluster_expect(client, REFUSED);
-    cluster_send(client, "FLUSHDB");
-    cluster_expect_prefix(client, refused);
-    cluster_send(client, "flushdb async");
-    cluster_expect_prefix(client, refused);
-    cluster_send(client, "ONCE token 60 FLUSHDB");
-    cluster_expect_prefix(client, refused);
-    cluster_send(client, "SET b 1"); /* who keeps to one database is served, whatever its number */
-    cluster_send(client, "DBSIZE");
-    cluster_expect(client, "+OK\r\n:2\r\n");
-    cluster_send_lines(client, (const char *const[]){"SELECT 0", "FLUSHDB", "DBSIZE", NULL});
-    cluster_expect(client, "+OK\r\n+OK\r\n:0\r\n");
-    cluster_send(client, "SELECT 1");
-    cluster_expect(client, REFUSED);
-    cluster_send_lines(client, (const char *const[]){"FLUSHALL", "RESET", "FLUSHDB", NULL});
-    cluster_expect(client, "+OK\r\n+RESET\r\n+OK\r\n");
-    cluster_destroy(cluster);
-}
-
-/* A member went back to the kvd before: its database is of no use to the client, but it can leave it. */
-static void test_a_client_leaves_a_database_that_a_member_knows_no_more(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create(3, 6);
-    cluster_start_all(cluster);
-    struct cluster_node *leader = cluster_await_leader(cluster);
-    struct cluster_node *other = cluster_node(cluster, leader->id == 3 ? 2 : 3);
-    struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
-    cluster_run(cluster, 1000);
-    cluster_send(client, "SELECT 1");
-    cluster_expect(client, "+OK\r\n");
-    cluster_crash(other);
-    cluster->defaults.rules_version_max = COMMAND_RULES_VERSION_OF_DATABASES - 1;
-    assert_true(cluster_start_node(other));
-    cluster_run(cluster, 1000);
-    cluster_send(client, "SET a 1");
-    cluster_expect_prefix(client, "-ERR 'set' with another database than 0 or a key over 510 bytes needs");
-    cluster_send_lines(client, (const char *const[]){"PING", "SELECT 0", "SET a 1", NULL});
-    cluster_expect(client, "+PONG\r\n+OK\r\n+OK\r\n");
-    cluster_destroy(cluster);
-}
-
 #define FLUSHES "EVAL \"redis.call('FLUSHDB')\" 0"
-
-/* On the leader and elsewhere. A script begins where its connection is, and changes nothing there. */
-static void test_without_databases_a_script_takes_database_0_for_no_other_one(void **state)
-{
-    (void)state;
-    static const char *const refused[][6] = {
-        {"EVAL \"redis.pcall('SELECT', 1) redis.call('FLUSHDB')\" 0"},
-        {"FCALL flush 0"},
-        {"SELECT 1", FLUSHES, "SELECT 0"},
-        {"MULTI", "SELECT 1", FLUSHES, "SELECT 0", "EXEC"},
-        {"SELECT 1", "MULTI", FLUSHES, "SELECT 0", "EXEC"},
-        {"SELECT 1", "ONCE token 60 " FLUSHES, "SELECT 0"},
-        {"MULTI", "SELECT 1", "SET b 1", "FLUSHDB", "EXEC"},
-    };
-    static const char *const carried_out[][6] = {
-        {"EVAL \"redis.pcall('SELECT', 1) redis.call('SELECT', 0) redis.call('FLUSHDB')\" 0"},
-        {"EVAL \"redis.pcall('SELECT', 1)\" 0", FLUSHES},
-        {"SELECT 1", "SELECT 0", FLUSHES, "SELECT 1"},
-        {"MULTI", FLUSHES, "SELECT 1", "EXEC"},
-    };
-    struct cluster *cluster = create_old();
-    struct cluster_node *leader = cluster_find_leader(cluster);
-    struct cluster_node *nodes[] = {leader, cluster_node(cluster, leader->id == 1 ? 2 : 1)};
-    (void)cluster_ask(leader, "FUNCTION LOAD \"#!lua name=l\\nredis.register_function('flush', function() "
-                              "redis.pcall('SELECT', 1) return redis.call('FLUSHDB') end)\"");
-    for (int i = 0; i < 2; i++) {
-        for (size_t j = 0; j < sizeof refused / sizeof refused[0]; j++) {
-            struct cluster_client *client = cluster_connect(nodes[i], CLUSTER_PLAIN_LISTENER);
-            cluster_tell_leader(cluster, "SET a 1", "+OK");
-            cluster_send_lines(client, refused[j]);
-            cluster_run(cluster, 100);
-            const char *received = cluster_received(client);
-            assert_true(strstr(received, "nothing was deleted") != NULL ||
-                        strstr(received, "needs rules version 7") != NULL);
-            assert_string_equal(cluster_ask(leader, "EXISTS a"), ":1\r\n");
-            cluster_disconnect(client);
-        }
-        for (size_t j = 0; j < sizeof carried_out / sizeof carried_out[0]; j++) {
-            struct cluster_client *client = cluster_connect(nodes[i], CLUSTER_PLAIN_LISTENER);
-            cluster_tell_leader(cluster, "SET a 1", "+OK");
-            cluster_send_lines(client, carried_out[j]);
-            cluster_run(cluster, 100);
-            assert_string_equal(cluster_ask(leader, "EXISTS a"), ":0\r\n");
-            cluster_disconnect(client);
-        }
-    }
-    cluster_destroy(cluster);
-}
 
 /* A new cluster has not written anything, so its rules are not in force yet. */
 static void test_a_new_cluster_has_databases_at_once(void **state)
@@ -421,9 +305,6 @@ int main(void)
         cmocka_unit_test(test_commands_that_come_back_keep_their_database),
         cmocka_unit_test(test_a_pipeline_with_select_shares_entries_and_survives_their_loss),
         cmocka_unit_test(test_a_watched_key_changes_with_the_swap_of_a_script_just_before),
-        cmocka_unit_test(test_without_databases_flushdb_leaves_database_0_alone),
-        cmocka_unit_test(test_a_client_leaves_a_database_that_a_member_knows_no_more),
-        cmocka_unit_test(test_without_databases_a_script_takes_database_0_for_no_other_one),
         cmocka_unit_test(test_a_new_cluster_has_databases_at_once),
         cmocka_unit_test(test_a_blocking_command_follows_the_select_in_front_of_it),
         cmocka_unit_test(test_an_item_goes_back_into_its_database),

@@ -327,110 +327,6 @@ static void test_exec_carries_out_nothing_if_any_command_was_refused(void **stat
     cluster_destroy(cluster);
 }
 
-/* Each of these would keep all nodes busy for a second. */
-static void test_a_transaction_that_copies_too_much_is_refused(void **state)
-{
-    (void)state;
-    static const char *const before[][2] = {
-        {"PING", "SETBIT a 67108863 1"}, /* it becomes large within the transaction */
-        {"SETBIT a 67108863 1", "PING"}, /* ... was large before */
-    };
-    struct cluster *cluster = cluster_create_with_rules(1, 11, 8);
-    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
-    for (int i = 0; i < 2; i++) {
-        cluster_send_lines(client, (const char *const[]){"CLIENT REPLY OFF", "FLUSHALL", before[i][0],
-                                                         "MULTI", before[i][1], NULL});
-        for (int j = 0; j < 100; j++) {
-            cluster_send(client, "SETBIT a 7 1");
-        }
-        cluster_send_lines(client, (const char *const[]){"EXEC", "CLIENT REPLY ON", "GETBIT a 7", NULL});
-        cluster_expect(client, "+OK\r\n:0\r\n");
-    }
-    cluster_destroy(cluster);
-}
-
-static bool was_refused(struct cluster_client *client)
-{
-    return strstr(cluster_received(client), "-ERR the transaction would take too long") != NULL;
-}
-
-static bool has_reply_to_exec(struct cluster *cluster, void *client)
-{
-    (void)cluster;
-    return was_refused(client) || strstr(cluster_received(client), "\r\n*") != NULL;
-}
-
-/* `first`, then `times` the same command, in one transaction. True: it was carried out. */
-static bool carries_out(struct cluster_client *client, const char *first, int times, const char *command)
-{
-    cluster_forget_received(client);
-    cluster_send_lines(client, (const char *const[]){"MULTI", first, NULL});
-    for (int i = 0; i < times; i++) {
-        cluster_send(client, command);
-    }
-    cluster_send(client, "EXEC");
-    cluster_run_until(client->node->cluster, has_reply_to_exec, client, 10000);
-    return !was_refused(client);
-}
-
-/* Beside a write, under older rules: on the leader and elsewhere, and also if the value has only just become
- * large. */
-static void test_a_transaction_that_reads_too_much_is_refused(void **state)
-{
-    (void)state;
-    static const char *const first[] = {"DEL b", "SET b 1",
-                                        "EVAL \"redis.call('SETBIT', 'a', 67108863, 1)\" 0"};
-    struct cluster *cluster = cluster_create_with_rules(3, 13, 8);
-    struct cluster_node *nodes[] = {cluster_find_leader(cluster), cluster_follower(cluster, 0)};
-    for (int i = 0; i < 6; i++) {
-        struct cluster_client *client = cluster_connect(nodes[i % 2], CLUSTER_PLAIN_LISTENER);
-        cluster_send_lines(client, (const char *const[]){"FLUSHALL", "SETBIT small 80000 1",
-                                                         i < 4 ? "SETBIT a 67108863 1" : "PING", NULL});
-        assert_false(carries_out(client, first[i / 2], 200, "BITCOUNT a"));
-        assert_false(carries_out(client, first[i / 2], 200, "GETBIT a 7"));
-        assert_true(carries_out(client, first[i / 2], 100, "BITCOUNT a"));
-        assert_true(carries_out(client, first[i / 2], 1000, "STRLEN a"));
-        assert_true(carries_out(client, first[i / 2], 1000, "GET small"));
-        cluster_disconnect(client);
-    }
-    cluster_destroy(cluster);
-}
-
-static void test_a_large_value_is_known_in_another_database_too(void **state)
-{
-    (void)state;
-    static const char *const first[] = {"COPY a a DB 1", "MOVE a 1", "SWAPDB 0 1"};
-    struct cluster *cluster = cluster_create_with_rules(1, 18, 8);
-    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
-    cluster_send(client, "SETBIT a 67108863 1");
-    for (int i = 0; i < 3; i++) {
-        cluster_send_lines(client, (const char *const[]){"MULTI", first[i], "SELECT 1", NULL});
-        for (int j = 0; j < 100; j++) {
-            cluster_send(client, "SETBIT a 7 1");
-        }
-        cluster_forget_received(client);
-        cluster_send(client, "EXEC");
-        cluster_run(cluster, 200);
-        assert_non_null(strstr(cluster_received(client), "-ERR the transaction would take too long"));
-    }
-    cluster_destroy(cluster);
-}
-
-/* Whatever the keys are called. */
-static void test_a_small_value_is_never_taken_for_a_large_one(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create_led(1, 17);
-    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), CLUSTER_PLAIN_LISTENER);
-    cluster_send(client, "SETBIT a 67108863 1");
-    for (int i = 0; i < 1000; i++) {
-        char command[32];
-        (void)snprintf(command, sizeof command, "INCR visits:%d", i);
-        assert_true(carries_out(client, "GETBIT a 7", 70, command));
-    }
-    cluster_destroy(cluster);
-}
-
 /* Few keys with a pattern that is much work stand for many keys. */
 static void test_a_transaction_searches_no_longer_than_one_command_may(void **state)
 {
@@ -506,26 +402,23 @@ static void test_a_change_ahead_of_the_transaction_counts(void **state)
     cluster_destroy(cluster);
 }
 
-/* The node that was asked does not know yet how large the value is. */
+/* The node that was asked does not know yet that the leader has no room. */
 static void test_a_transaction_that_only_the_leader_refuses_is_answered(void **state)
 {
     (void)state;
-    struct cluster *cluster = cluster_create_with_rules(3, 15, 8);
+    struct cluster *cluster = cluster_create_led(3, 15);
     struct cluster_node *leader = cluster_find_leader(cluster), *follower = cluster_follower(cluster, 0);
     struct cluster_client *client = cluster_connect(follower, CLUSTER_PLAIN_LISTENER);
     cluster_send(client, "WATCH b");
     cluster_expect(client, "+OK\r\n");
     cluster_hold_links_to(cluster, follower->id);
     assert_string_equal(cluster_ask(leader, "SETBIT a 67108863 1"), ":0\r\n");
-    cluster_send(client, "MULTI");
-    for (int i = 0; i < 100; i++) {
-        cluster_send(client, "SETBIT a 7 1");
-    }
-    cluster_send(client, "EXEC");
+    replica_options(leader->replica)->data_bytes_max = 1;
+    cluster_send_lines(client, (const char *const[]){"MULTI", "SETBIT a 7 1", "EXEC", NULL});
     cluster_run(cluster, 50);
     cluster_heal(cluster);
     cluster_run(cluster, 200);
-    assert_non_null(strstr(cluster_received(client), "-ERR the transaction "));
+    assert_non_null(strstr(cluster_received(client), "OOM command not allowed"));
     cluster_destroy(cluster);
 }
 
@@ -571,10 +464,6 @@ int main(void)
         cmocka_unit_test(test_a_watched_key_that_came_and_went_counts_as_changed),
         cmocka_unit_test(test_many_commands_for_small_values_are_one_transaction),
         cmocka_unit_test(test_exec_carries_out_nothing_if_any_command_was_refused),
-        cmocka_unit_test(test_a_transaction_that_copies_too_much_is_refused),
-        cmocka_unit_test(test_a_transaction_that_reads_too_much_is_refused),
-        cmocka_unit_test(test_a_large_value_is_known_in_another_database_too),
-        cmocka_unit_test(test_a_small_value_is_never_taken_for_a_large_one),
         cmocka_unit_test(test_a_transaction_searches_no_longer_than_one_command_may),
         cmocka_unit_test(test_a_transaction_tells_of_its_node_for_a_short_time_only),
         cmocka_unit_test(test_what_was_absent_all_the_time_has_not_changed),

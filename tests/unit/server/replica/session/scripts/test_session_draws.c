@@ -11,7 +11,7 @@
 
 #include <cmocka.h>
 
-enum { BEFORE = COMMAND_RULES_VERSION_OF_DRAWS - 1, NEWEST = COMMAND_RULES_VERSION };
+enum { BEFORE = COMMAND_RULES_VERSION_SERVED, NEWEST = COMMAND_RULES_VERSION };
 enum { DRAWS = 100, BY_CHANCE_MIN = 22, MEMBERS = 30, IN_LEAF_MAX = 6 }; /* chance leaves one member out */
 
 /* They are so long that the set is a tree. There a member that is put back stays in its leaf. */
@@ -175,29 +175,10 @@ static int drawn_by_script(struct cluster *cluster)
         cluster_ask(cluster_await_leader(cluster), "EVAL \"" ALL_MEMBERS DRAW_OFTEN "\" 0"));
 }
 
-static void test_the_old_draws_stay_until_all_know_the_new_ones_and_these_are_asked_for(void **state)
-{
-    (void)state;
-    struct cluster *cluster = create_upgraded(BEFORE, 2);
-    cluster_tell_leader(cluster, "SWAPDB 0 0", "+OK");
-    assert_in_range(drawn_by_script(cluster), 1, IN_LEAF_MAX);
-    restart(cluster_node(cluster, 3), NEWEST);
-    cluster_tell_leader(cluster, "SWAPDB 1 2", "+OK");
-    assert_in_range(drawn_by_script(cluster), 1, IN_LEAF_MAX);
-    assert_int_equal(cluster_meta(cluster_find_leader(cluster))->rules_version, BEFORE);
-    assert_string_equal(cluster_ask(cluster_find_leader(cluster), "SCARD s"), ":30\r\n");
-    struct cluster_client *client = cluster_connect(cluster_follower(cluster, 0), CLUSTER_PLAIN_LISTENER);
-    cluster_send(client, "SWAPDB 0 0");
-    cluster_expect(client, "+OK\r\n");
-    assert_in_range(drawn_by_script(cluster), BY_CHANCE_MIN, MEMBERS);
-    cluster_assert_equal(cluster);
-    cluster_destroy(cluster);
-}
-
 static void test_the_script_that_brings_the_first_set_draws_as_its_entry_does(void **state)
 {
     (void)state;
-    struct cluster *cluster = create_upgraded(COMMAND_RULES_VERSION_OF_USERS, 3);
+    struct cluster *cluster = create_upgraded(COMMAND_RULES_VERSION_MIN, 3);
     cluster_tell_leader(cluster, "EVAL \"" ALL_MEMBERS "for i = 1, 15 do " POP_AND_NOTE " end return 1\" 0",
                         ":1");
     expect_each_member_once(cluster, ":15\r");
@@ -211,11 +192,12 @@ static void test_the_script_that_brings_the_first_set_draws_as_its_entry_does(vo
     "EVAL \"for i = 1, 9 do redis.call('XADD', 'x', '*', 'f', string.rep('v', 5000)) end "                   \
     "return redis.call('XTRIM', 'x', 'MAXLEN', '~', 2)\" 0"
 
-static void test_the_script_that_raises_the_rules_trims_as_its_entry_does(void **state)
+static void test_a_script_trims_by_the_rules_in_force(void **state)
 {
     (void)state;
     struct cluster *cluster = create_upgraded(BEFORE, 3);
     cluster_tell_leader(cluster, ADD_AND_TRIM, ":0\r");
+    cluster_tell_leader(cluster, "SWAPDB 0 0", "+OK");
     assert_int_equal(cluster_meta(cluster_find_leader(cluster))->rules_version, NEWEST);
     cluster_tell_leader(cluster, "XLEN x", ":9\r");
     cluster_tell_leader(cluster, ADD_AND_TRIM, ":16\r");
@@ -236,46 +218,15 @@ static void test_a_script_that_has_drawn_trims_as_its_entry_does(void **state)
     cluster_destroy(cluster);
 }
 
-static bool is_heard_again(struct cluster *cluster, void *follower)
-{
-    const uint64_t id = ((const struct cluster_node *)follower)->id;
-    return cluster_link(cluster, cluster_find_leader(cluster)->id, id)->connected;
-}
-
-/* It has begun by the old rules, and its entry would get the new ones. */
-static void test_a_script_runs_again_if_the_last_member_comes_while_it_runs(void **state)
-{
-    (void)state;
-    struct cluster *cluster = create_upgraded(COMMAND_RULES_VERSION_OF_USERS, 3);
-    struct cluster_node *leader = cluster_find_leader(cluster), *away = cluster_follower(cluster, 0);
-    struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
-    cluster_crash(away);
-    cluster_run(cluster, 10);
-    leader->clock_step_ns = 1000 * 1000;
-    cluster_send(
-        client,
-        "EVAL \"local waited = 0 while redis.pcall('SADD', 'other', 1) ~= 1 do waited = 1 end " ALL_MEMBERS
-        "for i = 1, 15 do " POP_AND_NOTE " end return waited\" 0");
-    cluster_expect_nothing(client, 2);
-    assert_true(cluster_start_node(away));
-    cluster_run_until(cluster, is_heard_again, away, 1000);
-    leader->clock_step_ns = 0;
-    cluster_expect(client, ":0\r\n");
-    expect_each_member_once(cluster, ":15\r");
-    cluster_destroy(cluster);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_a_member_that_is_put_back_is_not_drawn_more_often),
         cmocka_unit_test(test_scripts_that_share_an_entry_are_told_what_it_takes),
         cmocka_unit_test(test_a_long_script_is_told_what_its_entry_takes_although_another_one_comes_before),
-        cmocka_unit_test(test_the_old_draws_stay_until_all_know_the_new_ones_and_these_are_asked_for),
         cmocka_unit_test(test_the_script_that_brings_the_first_set_draws_as_its_entry_does),
-        cmocka_unit_test(test_the_script_that_raises_the_rules_trims_as_its_entry_does),
+        cmocka_unit_test(test_a_script_trims_by_the_rules_in_force),
         cmocka_unit_test(test_a_script_that_has_drawn_trims_as_its_entry_does),
-        cmocka_unit_test(test_a_script_runs_again_if_the_last_member_comes_while_it_runs),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

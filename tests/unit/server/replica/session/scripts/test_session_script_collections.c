@@ -19,41 +19,6 @@ static void fill(struct cluster *cluster, const char *name, const char *key, con
     cluster_tell_leader(cluster, line, ":1");
 }
 
-static void send_all(struct cluster_client *client, const char *line, int count)
-{
-    for (int i = 0; i < count; i++) {
-        cluster_send(client, line);
-    }
-}
-
-/* The writes of a transaction share their limits, also when they are tried before the log. */
-static void test_a_script_sees_that_a_write_before_it_is_beyond_the_limits(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create_with_rules(1, 1, 8);
-    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
-    cluster_tell_leader(cluster, "EVAL \"return redis.call('RPUSH', 'l', string.rep('x', 8000000))\" 0",
-                        ":1");
-    for (int is_once = 0; is_once < 2; is_once++) {
-        cluster_send(client, "MULTI");
-        send_all(client, "ONCE token 10", is_once);
-        send_all(client, "LPOS l y", 8 * is_once); /* reads do not count for writes */
-        send_all(client, "LREM l 0 y", 8);
-        cluster_send_lines(client, (const char *const[]){"COPY l copy", "SET a 1", NULL});
-        cluster_send(client, "EVAL \"return redis.call('SET', 'seen', redis.call('LLEN', 'copy'))\" 0");
-        cluster_send(client, "EXEC");
-        cluster_run(cluster, 1000);
-        assert_string_equal(cluster_ask(client->node, "MGET a seen"), "*2\r\n$1\r\n1\r\n$1\r\n0\r\n");
-        cluster_tell_leader(cluster, "DEL a seen copy", ":2");
-    }
-    cluster_send_lines(client, (const char *const[]){"MULTI", "ONCE other 10", NULL});
-    send_all(client, "LPOS l y", 8);
-    cluster_send_lines(client, (const char *const[]){"COPY l copy", "EVAL \"return 1\" 0", "EXEC", NULL});
-    cluster_run(cluster, 1000);
-    assert_string_equal(cluster_ask(client->node, "LLEN copy"), ":1\r\n");
-    cluster_destroy(cluster);
-}
-
 #define COPIES(count) "EVAL \"for i = 1, " #count " do redis.pcall('COPY', 'l', i) end return 1\" 0"
 
 static void test_a_loop_of_copies_ends_before_it_takes_the_memory(void **state)
@@ -161,7 +126,6 @@ static void test_a_watched_hash_has_changed_when_a_field_expires(void **state)
 int main(void)
 {
     const struct CMUnitTest tests[] = {
-        cmocka_unit_test(test_a_script_sees_that_a_write_before_it_is_beyond_the_limits),
         cmocka_unit_test(test_a_loop_of_copies_ends_before_it_takes_the_memory),
         cmocka_unit_test(test_others_go_on_while_one_command_of_a_script_takes_long),
         cmocka_unit_test(test_a_leader_may_be_replaced_in_the_middle_of_a_command_of_a_script),

@@ -258,15 +258,6 @@ static void a_full_table_invalidates_what_was_read_longest_ago(void **state)
     cluster_destroy(cluster);
 }
 
-static void a_script_at_an_older_leader_invalidates_all(void **state)
-{
-    (void)state;
-    struct cluster *cluster = cluster_create(3, 4);
-    cluster->defaults.rules_version_max = 8;
-    ask(start_and_track(cluster), "EVAL \"return redis.call('get', 'a')\" 0", NIL ALL_INVALID);
-    cluster_destroy(cluster);
-}
-
 static void a_client_that_does_not_read_is_closed(void **state)
 {
     (void)state;
@@ -343,7 +334,6 @@ int main(void)
         AT_BOTH(closed_clients_do_not_pile_up),
         cmocka_unit_test(a_failover_keeps_caches),
         cmocka_unit_test(a_full_table_invalidates_what_was_read_longest_ago),
-        cmocka_unit_test(a_script_at_an_older_leader_invalidates_all),
         cmocka_unit_test(a_client_that_does_not_read_is_closed),
         cmocka_unit_test(invalidations_behind_an_unread_reply_have_a_limit),
     };

@@ -71,9 +71,6 @@ static const char *restore(struct commands_testing *testing, struct byte_buffer 
     dump_payload_seal(&value, 0, DUMP_PAYLOAD_VERSION_OF_REDIS_7);
     const struct argument words[] = {word("RESTORE"),          word("k"),       word(ttl),
                                      {value.bytes, value.end}, word("REPLACE"), word("ABSTTL")};
-    assert_int_equal(command_rules_needed(command_find(words[0].bytes, words[0].size), words, 6),
-                     rdb_type_is_stream(value.bytes[0]) ? COMMAND_RULES_VERSION_OF_STREAMS
-                                                        : COMMAND_RULES_VERSION_OF_COLLECTIONS);
     const char *reply = commands_run_arguments(testing, words, 6);
     byte_buffer_deinit(&value);
     return reply;

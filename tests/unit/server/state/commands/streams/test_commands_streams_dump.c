@@ -37,8 +37,6 @@ static const char *restore(struct commands_testing *testing, const void *value, 
                                      argument_of_text("0"),
                                      {payload.bytes, payload.end},
                                      argument_of_text("REPLACE")};
-    assert_int_equal(command_find(words[0].bytes, words[0].size)->rules_of(words, 5),
-                     COMMAND_RULES_VERSION_OF_STREAMS);
     const char *reply = commands_run_arguments(testing, words, 5);
     byte_buffer_deinit(&payload);
     return reply;

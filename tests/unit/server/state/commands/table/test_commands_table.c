@@ -483,15 +483,13 @@ static void keys_may_be_counted_by_an_argument(void **state)
 static void commands_and_options_name_the_rules_that_they_need(void **state)
 {
     (void)state;
-    const struct argument set[] = {{(const uint8_t *)"SET", 3},
-                                   {(const uint8_t *)"k", 1},
-                                   {(const uint8_t *)"v", 1},
-                                   {(const uint8_t *)"IFEQ", 4},
-                                   {(const uint8_t *)"w", 1}};
-    assert_int_equal(command_rules_needed(find("set"), set, 3), 0);
-    assert_int_equal(command_rules_needed(find("set"), set, 5), 5);
-    assert_int_equal(command_rules_needed(find("incr"), set, 2), 0);
-    assert_int_equal(command_rules_needed(find("rename"), set, 3), 5);
+    struct argument words[] = {argument_of_text("BITOP"), argument_of_text("OR"), argument_of_text("to"),
+                               argument_of_text("from")};
+    assert_int_equal(command_rules_needed(find("bitop"), words, 4), 0);
+    words[1] = argument_of_text("ONE");
+    assert_int_equal(command_rules_needed(find("bitop"), words, 4), COMMAND_RULES_VERSION_OF_NEWER_SERVERS);
+    assert_int_equal(command_rules_needed(command_by_opcode(COMMAND_OPCODE_LED_CONFIG), words, 4),
+                     COMMAND_RULES_VERSION_OF_SHARED_STATE);
 }
 
 /* ---- determinism ---- */

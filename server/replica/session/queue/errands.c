@@ -2,10 +2,8 @@
 #include "errands.h"
 
 #include "client.h"
-#include "put_back.h"
 #include "replica.h"
 #include "replica_state.h"
-#include "statistics.h"
 
 struct errands {
     struct replica_client *client; /* NULL: there are none */
@@ -70,15 +68,3 @@ static void on_close(struct replica *replica, struct replica_client *client)
 
 const struct feature errands_feature = {
     .node_bytes = sizeof(struct errands), .close = on_close, .end_turn = end_turn};
-
-static void add_push(void *replica, const struct command_call *call)
-{
-    errands_add(replica, call);
-}
-
-void errands_put_back(struct replica *replica, uint8_t database, const struct blocking_pop *pop,
-                      const struct byte_buffer *reply)
-{
-    replica->statistics->counts.items_put_back_total +=
-        put_back_by_commands(database, pop, reply, add_push, replica);
-}

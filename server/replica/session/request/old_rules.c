@@ -1,0 +1,81 @@
+/* old_rules.c: see old_rules.h.
+ *
+ * A node finds such rules in the data of an older release, in a restored backup, or in a cluster of 0.4.0
+ * that was never finalized. It has them raised at once, with a write that needs the served rules and changes
+ * nothing. Meanwhile it applies the log, and answers only commands that need no data.
+ *
+ * A leader raises the rules even if a member is away. A leader of 0.4.0 cannot, and would give up its role
+ * over such a write. So a follower sends it only when all members have announced the served rules.
+ */
+#include "old_rules.h"
+
+#include "errands.h"
+#include "peers.h"
+#include "replica_state.h"
+#include "rules.h"
+#include "upload.h"
+#include "versions.h"
+
+#include <inttypes.h>
+
+enum { WARNING_AFTER_MS = 5000 };
+
+struct old_rules {
+    uint64_t raise_end; /* the write that raises them is done when so many errands are */
+    uint64_t since_ms;  /* a leader is known, and clients have to wait; 0: they do not */
+    bool has_warned;
+};
+
+/* A new cluster gets its rules with its first write. But a node that has just joined looks like a new
+ * cluster, and a leader of 0.4.0 may still go by older rules. */
+static bool are_in_force(const struct replica *replica)
+{
+    const uint32_t in_force = rules_in_force(replica);
+    if (in_force >= rules_served(replica) || replica->raft == NULL) {
+        return false;
+    }
+    const struct peer *leader = peers_find_const(replica, raft_leader(replica->raft));
+    return in_force != COMMAND_RULES_VERSION_MIN ||
+           (leader != NULL && leader->hello_known && !leader->is_self &&
+            leader->hello.protocol_version == BUS_PROTOCOL_VERSION_MIN);
+}
+
+bool old_rules_hold(const struct replica_client *client, const struct command_call *call)
+{
+    return are_in_force(client->replica) && client->kind != CLIENT_INTERNAL &&
+           !command_is_local(call->command, call->arguments, call->count);
+}
+
+/* Drops an upload that cannot exist: they came with the served rules, and none has the id 0. */
+static uint64_t send_raise(struct replica *replica)
+{
+    const struct command *command = command_by_opcode(COMMAND_OPCODE_DROP_UPLOAD);
+    const struct upload_label label = {0};
+    const struct argument arguments[] = {
+        command_name_argument(command), {(const uint8_t *)&label, sizeof label}, {0}};
+    return errands_add(replica, &(struct command_call){command, arguments, 3, 0});
+}
+
+static void tick(struct replica *replica)
+{
+    struct old_rules *old = replica->sessions->old_rules;
+    if (!are_in_force(replica) || raft_leader(replica->raft) == RAFT_NODE_NONE || replica->shutting_down) {
+        if (old->since_ms != 0) {
+            old->since_ms = 0;
+            replica_wake(replica);
+        }
+        return;
+    }
+    old->since_ms = old->since_ms == 0 ? replica->now_ms : old->since_ms;
+    if (replica_leads(replica) || versions_announced(replica) >= rules_served(replica)) {
+        old->raise_end = errands_done_count(replica) < old->raise_end ? old->raise_end : send_raise(replica);
+    } else if (!old->has_warned && replica->now_ms - old->since_ms >= WARNING_AFTER_MS) {
+        old->has_warned = true;
+        replica_log(replica, REPLICA_LOG_WARNING, "rules-too-old",
+                    "version=%" PRIu32 " reason=\"clients of this node wait for cluster version %" PRIu32
+                    ". Start all members with kvd 0.4.0 or later, or let this node lead\"",
+                    rules_in_force(replica), rules_served(replica));
+    }
+}
+
+const struct feature old_rules_feature = {.node_bytes = sizeof(struct old_rules), .tick = tick};
