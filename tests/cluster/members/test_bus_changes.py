@@ -6,12 +6,9 @@ import time
 
 import pytest
 
-import earlier
-from certificates import Authority
 from changes import (Load, change, change_on_the_spot, change_one_by_one, expect_steady, forget_logs, protection,
                      wait_for_protection)
-from catching_up import wait_until_caught_up
-from kvd_cluster import EXIT_OK, EXIT_REFUSED, STEADY, Cluster, free_ports, release_ports, run_kvd, wait_until
+from kvd_cluster import EXIT_REFUSED, STEADY, Cluster, free_ports, release_ports, run_kvd, wait_until
 from workload import WriterLoad
 
 pytestmark = pytest.mark.without_tls
