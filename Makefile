@@ -181,7 +181,7 @@ $(call folder,server/replica/session/request,raft storage/format storage/map pro
 	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
 $(call folder,server/replica/turn,storage/format storage/map commands/cost waiters shared members channels disk entries \
 	session/queue session/auth session/scripts session/request)
-$(call folder,server/runtime/http,protocol view commands/metrics shared members)
+$(call folder,server/runtime/http,protocol view commands commands/metrics shared members)
 $(call folder,server/runtime/system,view messages shared)
 $(call folder,server/runtime/bus,storage/format storage/map storage tls view messages shared system)
 $(call folder,server/runtime/clients,storage protocol collections rdb tls commands shared system)

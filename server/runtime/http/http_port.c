@@ -8,10 +8,12 @@
 #include "allocate.h"
 #include "byte_buffer.h"
 #include "clocks.h"
+#include "command_versions.h"
 #include "http_host.h"
 #include "http_login.h"
 #include "http_page.h"
 #include "metrics.h"
+#include "rules.h"
 #include "status_json.h"
 
 #include <assert.h>
@@ -134,6 +136,10 @@ static const char *find_obstacle(struct http_port *port)
 {
     uint64_t lag;
     const char *obstacle = port->is_closing ? "this node is being stopped" : judgement_obstacle(&port->view);
+    if (obstacle == NULL && port->view.rules_version != COMMAND_RULES_VERSION_MIN &&
+        port->view.rules_version < rules_served(port->world.replica)) {
+        return "the cluster version is too old for this node's clients";
+    }
     if (obstacle != NULL || port->has_caught_up || !judgement_find_lag(&port->view, &lag)) {
         return obstacle;
     }

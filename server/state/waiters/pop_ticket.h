@@ -5,8 +5,7 @@
  * - under version 9: u64 process id | u64 number | u64 led_term | u64 confirmed |
  *   u8 puts_back | u8 protocol | u64 node id;
  * - under version 8: 33 bytes, which are only applied. Such a pop takes what is there, and never waits. It
- *   may
- *   have no command.
+ *   may have no command.
  */
 #ifndef POP_TICKET_H
 #define POP_TICKET_H

@@ -10,14 +10,17 @@ import shutil
 import socket
 import threading
 import time
+import urllib.error
+import urllib.request
 
 import pytest
 
 import earlier
 from catching_up import report, wait_until_caught_up
+from gateways import Gateway
 from growing import Growing
 from kvcli import kvcli
-from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, kvd_binary, wait_until
+from kvd_cluster import EXIT_OK, EXIT_REFUSED, EXIT_START, STEADY, free_ports, kvd_binary, wait_until
 from resp import ConnectionLost, ReplyTimeout
 from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rules
 from workload import WriterLoad, Workload, describe_times
@@ -303,6 +306,35 @@ def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_fin
             load.wait_for_success(time.monotonic(), wait_until)
         check_all(cluster, load)
         tell_gaps(capsys, "9 restarts", load, moments)
+
+
+@pytest.mark.seconds(200)
+def test_a_new_follower_says_why_it_cannot_serve_and_leaves_a_leader_of_the_last_release_alone():
+    """That leader cannot raise the rules while a member is away. It would hand over at each command that needs them."""
+    with Growing(5, 5, STEADY, plain=True) as cluster:
+        for node in cluster.nodes:
+            node.binary = earlier.released(earlier.THIRD_RELEASE)
+        cluster.start()
+        wait_until(lambda: cluster.leader().command("SADD", "set", 1) in (0, 1) and rules(cluster) == [8] * 5, 40, "rules 8")
+        for node in cluster.nodes:
+            restart_with(cluster, node, earlier.released(earlier.LAST_RELEASE))
+        leader, (away, new, *_) = cluster.leader(), cluster.followers()
+        term = leader.status()["term"]
+        end_cleanly(away)
+        (http_port,) = free_ports(1)
+        new.settings["http-listen"] = "127.0.0.1:%d" % http_port
+        restart_with(cluster, new, kvd_binary())
+        with Gateway(cluster, waits=False, nodes=new.address):
+            with plain(new) as client:
+                assert "below cluster version 9" in client.command("GET", "k")
+            with pytest.raises(urllib.error.HTTPError, match="503"):
+                urllib.request.build_opener(urllib.request.ProxyHandler({})).open("http://127.0.0.1:%d/ready" % http_port, timeout=10)
+            assert leader.status()["term"] == term and rules(cluster) == [8] * 4
+            away.start()
+            wait_until(away.status, 40, "the node")
+            wait_for_rules(cluster, LAST_RULES)
+            with plain(new) as client:
+                assert client.command("SCARD", "set") == 1
 
 
 def value_for_the_way_back(number):

@@ -4,8 +4,8 @@
 #include "command_text.h"
 #include "links.h"
 #include "number_parse.h"
+#include "old_rules.h"
 #include "replica_state.h"
-#include "versions.h"
 
 #include <sodium.h>
 #include <string.h>
@@ -59,7 +59,9 @@ static void run_attach(struct replica_client *client, struct command_context *co
 {
     struct gateway_record record;
     const char *error = !can_become_link(client) ? "ERR a gateway needs a new connection to a node"
-                                                 : read_record(client->replica, context->arguments, &record);
+                        : old_rules_are_in_force(client->replica)
+                            ? OLD_RULES_ERROR
+                            : read_record(client->replica, context->arguments, &record);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;

@@ -2,6 +2,7 @@
 #include "redirect.h"
 
 #include "client.h"
+#include "old_rules.h"
 #include "peers.h"
 #include "replica_state.h"
 
@@ -55,6 +56,9 @@ const char *redirect_explain_down(const struct replica_client *client, char text
     const struct replica *replica = client->replica;
     const uint64_t leader = replica->raft == NULL ? RAFT_NODE_NONE : raft_leader(replica->raft);
     const struct peer *peer = peers_find_const(replica, leader);
+    if (leader != RAFT_NODE_NONE && old_rules_are_in_force(replica)) {
+        return OLD_RULES_ERROR;
+    }
     if (leader == RAFT_NODE_NONE || !replica_has_fresh_leader(replica) || peer == NULL ||
         !peer->hello_known || client->info.listener >= replica->options.listeners_count ||
         peers_client_address(replica, leader, client->info.listener) != NULL) {

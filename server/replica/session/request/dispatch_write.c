@@ -7,6 +7,7 @@
 #include "client.h"
 #include "disk_space.h"
 #include "forwarding.h"
+#include "old_rules.h"
 #include "patience.h"
 #include "put_back.h"
 #include "replica_state.h"
@@ -42,7 +43,7 @@ enum begin_result dispatch_forward(struct replica *replica, const struct request
 {
     struct replica_client *client = request->client;
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (!replica_has_fresh_leader(replica)) {
+    if (!replica_has_fresh_leader(replica) || !old_rules_allow_forwarding(replica)) {
         return WAIT_LEADER;
     }
     if (!forwarding_has_room(replica)) {

@@ -176,6 +176,7 @@ bool script_rounds_enter(struct replica *replica)
         scripting->round.index_before = raft_last_index(replica->raft);
         replica->batches->has_only_scripts = true;
         scripting->round.draws = versions_begin_draws(replica, versions_agreed(replica));
+        scripting->round.draws.are_counted = true; /* whatever is in force: a seed comes before its draws */
         scripting->round.waiters = (struct hand_over_draft){.number = scripting->round.number};
         scripting->round.events = (struct key_events){.note_change = note_change, .listener = replica};
         feeding_follow(&scripting->round.events, replica->map);

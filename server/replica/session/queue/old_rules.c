@@ -5,7 +5,9 @@
  * nothing. Meanwhile it applies the log, and answers only commands that need no data.
  *
  * A leader raises the rules even if a member is away. A leader of 0.4.0 cannot, and would give up its role
- * over such a write. So a follower sends it only when all members have announced the served rules.
+ * over such a write. So a follower sends it nothing until all members have announced the served rules. That
+ * leader may still miss a member that the follower sees. So after a change of the leader, the follower
+ * pauses.
  */
 #include "old_rules.h"
 
@@ -18,31 +20,42 @@
 
 #include <inttypes.h>
 
-enum { WARNING_AFTER_MS = 5000 };
+enum { WARNING_AFTER_MS = 5000, PAUSE_MS = 10 * 1000 };
 
 struct old_rules {
     uint64_t raise_end; /* the write that raises them is done when so many errands are */
     uint64_t since_ms;  /* a leader is known, and clients have to wait; 0: they do not */
-    bool has_warned;
+    uint64_t term;      /* in which this node may forward to a leader of the last release */
+    uint64_t pause_ms;  /* when it may do so in a later term */
+    bool has_warned, may_forward;
 };
+
+static bool last_release_leads(const struct replica *replica)
+{
+    const struct peer *leader = peers_find_const(replica, raft_leader(replica->raft));
+    return leader != NULL && !leader->is_self && leader->hello_known &&
+           leader->hello.protocol_version == BUS_PROTOCOL_VERSION_MIN;
+}
 
 /* A new cluster gets its rules with its first write. But a node that has just joined looks like a new
  * cluster, and a leader of 0.4.0 may still go by older rules. */
-static bool are_in_force(const struct replica *replica)
+bool old_rules_are_in_force(const struct replica *replica)
 {
     const uint32_t in_force = rules_in_force(replica);
-    if (in_force >= rules_served(replica) || replica->raft == NULL) {
-        return false;
-    }
-    const struct peer *leader = peers_find_const(replica, raft_leader(replica->raft));
-    return in_force != COMMAND_RULES_VERSION_MIN ||
-           (leader != NULL && leader->hello_known && !leader->is_self &&
-            leader->hello.protocol_version == BUS_PROTOCOL_VERSION_MIN);
+    return in_force < rules_served(replica) && replica->raft != NULL &&
+           (in_force != COMMAND_RULES_VERSION_MIN || last_release_leads(replica));
+}
+
+bool old_rules_allow_forwarding(const struct replica *replica)
+{
+    return !old_rules_are_in_force(replica) || !last_release_leads(replica) ||
+           (versions_announced(replica) >= rules_served(replica) &&
+            replica->sessions->old_rules->term == raft_get_term(replica->raft));
 }
 
 bool old_rules_hold(const struct replica_client *client, const struct command_call *call)
 {
-    return are_in_force(client->replica) && client->kind != CLIENT_INTERNAL &&
+    return old_rules_are_in_force(client->replica) && client->kind != CLIENT_INTERNAL &&
            !command_is_local(call->command, call->arguments, call->count);
 }
 
@@ -56,10 +69,24 @@ static uint64_t send_raise(struct replica *replica)
     return errands_add(replica, &(struct command_call){command, arguments, 3, 0});
 }
 
+static void follow_leader(struct replica *replica, struct old_rules *old)
+{
+    if (old->term != raft_get_term(replica->raft) && replica->now_ms >= old->pause_ms &&
+        versions_announced(replica) >= rules_served(replica)) {
+        old->term = raft_get_term(replica->raft);
+        old->pause_ms = replica->now_ms + PAUSE_MS;
+    }
+    if (old->may_forward != old_rules_allow_forwarding(replica)) {
+        old->may_forward = !old->may_forward;
+        replica_wake(replica);
+    }
+}
+
 static void tick(struct replica *replica)
 {
     struct old_rules *old = replica->sessions->old_rules;
-    if (!are_in_force(replica) || raft_leader(replica->raft) == RAFT_NODE_NONE || replica->shutting_down) {
+    if (!old_rules_are_in_force(replica) || raft_leader(replica->raft) == RAFT_NODE_NONE ||
+        replica->shutting_down) {
         if (old->since_ms != 0) {
             old->since_ms = 0;
             replica_wake(replica);
@@ -67,12 +94,14 @@ static void tick(struct replica *replica)
         return;
     }
     old->since_ms = old->since_ms == 0 ? replica->now_ms : old->since_ms;
+    follow_leader(replica, old);
     if (replica_leads(replica) || versions_announced(replica) >= rules_served(replica)) {
         old->raise_end = errands_done_count(replica) < old->raise_end ? old->raise_end : send_raise(replica);
-    } else if (!old->has_warned && replica->now_ms - old->since_ms >= WARNING_AFTER_MS) {
+    } else if (!old->has_warned && rules_in_force(replica) != COMMAND_RULES_VERSION_MIN &&
+               replica->now_ms - old->since_ms >= WARNING_AFTER_MS) {
         old->has_warned = true;
         replica_log(replica, REPLICA_LOG_WARNING, "rules-too-old",
-                    "version=%" PRIu32 " reason=\"clients of this node wait for cluster version %" PRIu32
+                    "version=%" PRIu32 " reason=\"this node serves no clients below cluster version %" PRIu32
                     ". Start all members with kvd 0.4.0 or later, or let this node lead\"",
                     rules_in_force(replica), rules_served(replica));
     }

@@ -62,6 +62,25 @@ static void the_first_requests_wait_for_the_rise(void **state)
     cluster_destroy(cluster);
 }
 
+/* The map is empty when the script comes. The log then brings the old rules, and the script runs before they
+ * rise. */
+static void a_script_that_overtakes_the_rise_pops_what_its_entry_pops(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_with_rules(1, 8, OLD);
+    struct cluster_node *node = cluster_node(cluster, 1);
+    cluster_tell_leader(cluster, "EVAL \"for i = 1000, 1199 do redis.call('SADD', 's', i) end return 1\" 0",
+                        ":1");
+    cluster->defaults.rules_version_max = 0;
+    restart(node);
+    struct cluster_client *client = cluster_connect(node, CLUSTER_PLAIN_LISTENER);
+    cluster_send(client, "EVAL \"return redis.call('SET', 'popped', redis.call('SPOP', 's'))\" 0");
+    cluster_expect(client, "+OK\r\n");
+    cluster_tell_leader(cluster,
+                        "EVAL \"return redis.call('SISMEMBER', 's', redis.call('GET', 'popped'))\" 0", ":0");
+    cluster_destroy(cluster);
+}
+
 static void a_follower_that_cannot_have_them_raised_says_so_and_leaves_the_leader_alone(void **state)
 {
     (void)state;
@@ -88,6 +107,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(old_data_rises_unasked_and_no_further_even_if_a_member_is_away),
         cmocka_unit_test(the_first_requests_wait_for_the_rise),
+        cmocka_unit_test(a_script_that_overtakes_the_rise_pops_what_its_entry_pops),
         cmocka_unit_test(a_follower_that_cannot_have_them_raised_says_so_and_leaves_the_leader_alone),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
