@@ -26,7 +26,7 @@ HISTORY_SECONDS = 300
 
 
 def page() -> bytes:
-    return subprocess.run([TREE / "server" / "http" / "page" / "join"], check=True, stdout=subprocess.PIPE).stdout
+    return subprocess.run([TREE / "server" / "runtime" / "http" / "page" / "join"], check=True, stdout=subprocess.PIPE).stdout
 
 
 # ---- clusters -------------------------------------------------------------------------------------

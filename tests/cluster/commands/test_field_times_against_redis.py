@@ -26,6 +26,15 @@ TELLERS = {"HTTL": 1, "HPTTL": 1000, "HEXPIRETIME": 1, "HPEXPIRETIME": 1000}  # 
 SETTERS = {"EX": "HEXPIRE", "PX": "HPEXPIRE", "EXAT": "HEXPIREAT", "PXAT": "HPEXPIREAT"}
 
 
+def has_option_behind_fields(words):
+    """kvd reads these as Redis 8.4 does. Redis 8.0, with which it is compared here, takes them for further fields."""
+    words = [word.upper() for word in words]
+    options = {*SETTERS, "NX", "XX", "GT", "LT", "FNX", "FXX", "PERSIST", "KEEPTTL"}
+    step = 2 if words[0] == "HSETEX" else 1
+    return any(word == "FIELDS" and count.isascii() and count.isdigit() and options & set(words[at + 2 + step * int(count):][:1])
+               for at, (word, count) in enumerate(zip(words, words[1:])))
+
+
 class WithTimes(TwoServers):
     def compare(self, request, mine, reference):
         if request[0] in TELLERS and mine.kind == "*" and outline(mine) == outline(reference):
@@ -86,7 +95,7 @@ class TimeCommands(Commands):
             words = [word.decode("latin-1") if isinstance(word, bytes) else str(word) for word in request]
             durations = [words[i + 1] for i, word in enumerate(words[:-1]) if word in ("EX", "PX")]
             durations += words[2:3] if request[0] in ("HEXPIRE", "HPEXPIRE") else []
-            if not any(word.isdigit() and 0 < int(word) < 10 * SLACK_S for word in durations):
+            if not any(word.isdigit() and 0 < int(word) < 10 * SLACK_S for word in durations) and not has_option_behind_fields(words):
                 return request
 
     def mixed(self):
