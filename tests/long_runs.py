@@ -101,6 +101,12 @@ def migration() -> None:
     pytest("-vs", MIGRATION, KVD_TEST_NEWER_REDIS=newer_redis())
 
 
+def upgrades() -> None:
+    """upgrades from every release, the two oldest too"""
+    prepare("test", "programs", "build/kvd-newer")
+    pytest("-v", "tests/cluster/members/test_upgrade.py", "tests/cluster/members/test_last_upgrade.py", KVD_TEST_LONG="1")
+
+
 def move_versions() -> None:
     """the tests of migration with six servers as the source, and then random commands and failures"""
     prepare("test", "programs")
@@ -149,7 +155,8 @@ def chart() -> None:
 
 LONG_RUNS: dict[str, Callable[[], None]] = {
     "applications-all": applications, "queues": queues, "stream-suites": stream_suites, "proofs": proofs, "large": large,
-    "migration": migration, "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
+    "upgrades": upgrades, "migration": migration,
+    "move-versions": move_versions, "newer-redis": with_newer_redis, "soak-redis": soak_redis,
     "monitoring": monitoring, "test-package": package, "test-chart": chart}
 
 

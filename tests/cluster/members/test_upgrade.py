@@ -26,6 +26,8 @@ from upgrades import end_cleanly, let_lead, plain, pretender, restart_with, rule
 from workload import WriterLoad, Workload, describe_times
 
 LAST_RULES = 9  # of the last release. Older ones rise to these unasked
+# Each release takes half a minute to build. So only `make upgrades` runs the two oldest.
+FIRST, SECOND = (earlier.FIRST_RELEASE, earlier.SECOND_RELEASE) if os.environ.get("KVD_TEST_LONG") else (earlier.THIRD_RELEASE,) * 2
 
 
 # ---- rolling ----------------------------------------------------------------------------------------
@@ -164,7 +166,7 @@ def test_pitfall_30_members_are_upgraded_one_by_one_twice(capsys):
 @pytest.mark.seconds(100)
 def test_members_that_are_too_old_are_refused_with_advice_and_their_data_opens():
     """All are stopped, and one stays away. A SCAN that was begun before goes on."""
-    older = earlier.released(earlier.FIRST_RELEASE)
+    older = earlier.released(FIRST)
     with Growing(3, 3) as cluster:
         for node in cluster.nodes:
             node.binary = older
@@ -265,8 +267,7 @@ class DrawingLoad(PlainLoad):
 
 
 @pytest.mark.seconds(300)
-@pytest.mark.parametrize("release, first", [(earlier.SECOND_RELEASE, "leads"), (earlier.THIRD_RELEASE, "follows")],
-                         ids=["second", "third"])
+@pytest.mark.parametrize("release, first", [(SECOND, "leads"), (earlier.THIRD_RELEASE, "follows")])
 def test_an_older_release_is_upgraded_by_way_of_the_last_one_which_was_never_finalized(release, first, capsys):
     """Under load, at all kinds of listeners. The first new node has the rules raised, and the way back stays open."""
     last = earlier.released(earlier.LAST_RELEASE)
