@@ -47,7 +47,12 @@ static void greet(struct sim_connection *connection, const struct sim_wishes *wi
         connection->greetings_count++;
     }
     if (connection->drops_invalidations) {
-        command_text_append(&text, "CLIENT TRACKING ON%s\r\n", percent(dialer, 25) ? " BCAST" : "");
+        /* The invalidation of one long key may exceed a small output limit, and then rightly ends the
+         * connection. */
+        const bool takes_any_key =
+            sim->knobs.long_keys == 0 || sim->knobs.client_pending_bytes >= COMMAND_KEY_BYTES_MAX;
+        command_text_append(&text, "CLIENT TRACKING ON%s\r\n",
+                            percent(dialer, 25) && takes_any_key ? " BCAST" : "");
         connection->greetings_count++;
     }
     if (wishes->database != 0) {
