@@ -39,8 +39,8 @@ uint32_t versions_needed(const struct replica *replica, const struct command_cal
  * error names the member; it lives in `buffer`. */
 const char *versions_refuse_command(const struct replica *replica, const struct command_call *call,
                                     char buffer[COMMAND_ERROR_BYTES_MAX]);
-/* Members may agree in a moment on the rules that this command needs: one
- * that has just joined has not said yet what it knows, or the members are changing. So it may wait. */
+/* Members may agree in a moment on the rules that this command needs, so it may wait. Either one has just
+ * joined and has not said yet what it knows, or the members are changing. */
 bool versions_are_awaited(const struct replica *replica, const struct command_call *call);
 void versions_fill_hello(const struct replica *replica, struct bus_hello *hello);
 bool versions_check_bus(const struct bus_hello *hello, struct bus_message *refused);

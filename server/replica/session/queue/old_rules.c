@@ -4,10 +4,10 @@
  * that was never finalized. It has them raised at once, with a write that needs the served rules and changes
  * nothing. Meanwhile it applies the log, and answers only commands that need no data.
  *
- * A leader raises the rules even if a member is away. A leader of 0.4.0 cannot, and would give up its role
- * over such a write. So a follower sends it nothing until all members have announced the served rules. That
- * leader may still miss a member that the follower sees. So after a change of the leader, the follower
- * pauses.
+ * A leader of this release raises the rules even if a member is away. A leader of 0.4.0 cannot: it hands over
+ * when it gets such a write. So a follower forwards nothing to it until all members have announced the served
+ * rules. The leader may still be cut off from a member that the follower hears. So the follower waits
+ * PAUSE_MS before it tries the next leader.
  */
 #include "old_rules.h"
 

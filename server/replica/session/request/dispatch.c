@@ -335,8 +335,8 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
 }
 
 /* Behind writes of its connection, a read may take a place in the log. Not while data is cold: all writes
- * would wait for its pages. On a follower only that of a plain client, and not one that would be refused for
- * its rules: alone it needs none. */
+ * would wait for its pages. On a follower only that of a plain client, and only if it needs no newer rules
+ * there. */
 static bool may_take_place(const struct replica *replica, const struct request *request)
 {
     return !transaction_watches(request->call.command) && !map_is_cold(replica->map) &&

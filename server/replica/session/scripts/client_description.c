@@ -2,8 +2,8 @@
  *
  * The bytes:
  * - the protocol, which shapes the reply: '2' or '3';
- * - flags (1 byte), number of the account (u64, little-endian), the
- *   client's address (its size in 1 byte, then the text), name of the account.
+ * - flags (1 byte), number of the account (u64, little-endian);
+ * - the client's address (its size in 1 byte, then the text), name of the account.
  *
  * A node of 0.4.0 may send only the protocol, and then " other database", while it knows of no users.
  */
