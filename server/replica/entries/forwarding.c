@@ -308,7 +308,7 @@ void forwarding_destroy(struct replica *replica)
 
 /* ---- the leader ---------------------------------------------------------------------------------- */
 
-/* False: it is none that travels, or none that all members know, as far as this node can tell by now. */
+/* False: it is no command that a node may forward. */
 static bool take(struct replica *replica, struct script_origin origin, const struct command_call *call)
 {
     if (command_runs_script(call->command) && call->count > 2) {
