@@ -126,7 +126,7 @@ $(call folder,storage/log,storage/format storage/lmdb)
 $(call folder,storage/map,storage/format storage/buffer storage/lmdb)
 $(call folder,storage,storage/format storage/lmdb storage/log storage/map)
 $(call folder,storage/compaction,storage/format storage/lmdb storage/map)
-$(call folder,server/common/protocol,)
+$(call folder,server/common/protocol,storage/format)
 $(call folder,server/common/collections,storage/format protocol)
 $(call folder,server/common/streams,protocol collections)
 $(call folder,server/common/rdb,storage/format protocol collections streams)
@@ -137,11 +137,11 @@ $(call folder,server/state/commands/metrics,protocol view commands)
 $(call folder,server/state/commands/strings,storage/format storage/map protocol commands)
 $(call folder,server/state/commands/types,storage/format storage/map protocol collections streams view commands)
 $(call folder,server/state/commands/keys,storage/format storage/map protocol collections rdb view commands commands/types)
-$(call folder,server/state/commands/node,storage/format protocol view commands commands/metrics commands/types)
+$(call folder,server/state/commands/node,storage/format protocol collections view commands commands/metrics commands/types)
 $(call folder,server/state/commands/streams,storage/format storage/map collections streams commands commands/types)
-$(call folder,server/state/commands/feeds,storage/format collections streams commands commands/keys commands/streams)
-$(call folder,server/state/commands/cost,storage/format storage/map rdb commands commands/types commands/keys commands/feeds)
-$(call folder,server/state/commands/transactions,protocol commands commands/feeds commands/cost)
+$(call folder,server/state/commands/feeds,storage/format storage/map collections streams commands commands/keys commands/streams)
+$(call folder,server/state/commands/cost,storage/map rdb commands commands/types commands/keys commands/feeds)
+$(call folder,server/state/commands/transactions,storage/format storage/map protocol commands commands/feeds)
 $(call folder,server/state/commands/table,commands commands/strings commands/types commands/keys commands/node commands/streams \
 	commands/feeds commands/transactions)
 $(call folder,server/state/gateways,storage/format storage/map protocol)
@@ -150,7 +150,7 @@ $(call folder,server/state/rights,storage/format protocol commands commands/type
 $(call folder,server/state/scripts/store,storage/format protocol rdb commands)
 $(call folder,server/state/scripts/lua,storage/format protocol commands scripts/store)
 $(call folder,server/state/scripts,protocol commands commands/transactions scripts/store scripts/lua)
-$(call folder,server/state/waiters,storage/format protocol collections commands commands/types commands/streams commands/feeds \
+$(call folder,server/state/waiters,storage/format storage/map protocol collections commands commands/types commands/streams commands/feeds \
 	commands/transactions gateways)
 $(call folder,server/replica/messages,raft protocol)
 $(call folder,server/replica/shared,raft storage/format storage/lmdb storage/log storage/map storage storage/compaction protocol \
@@ -180,7 +180,7 @@ $(call folder,server/replica/session/scripts,storage/format storage/map protocol
 $(call folder,server/replica/session/request,raft storage/format storage/map protocol streams rdb view commands commands/keys \
 	commands/node commands/feeds commands/cost commands/transactions commands/table rights waiters shared members channels disk entries \
 	session/queue session/pubsub session/blocking session/sentinel session/auth session/tracking session/lanes session/scripts)
-$(call folder,server/replica/turn,storage/format storage/map commands/cost waiters shared members channels disk entries \
+$(call folder,server/replica/turn,storage/format storage/map waiters shared members channels disk entries \
 	session/queue session/auth session/scripts session/request)
 $(call folder,server/runtime/http,protocol view commands commands/metrics shared members)
 $(call folder,server/runtime/system,view messages shared)

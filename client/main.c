@@ -14,11 +14,11 @@
 #include "own_commands.h"
 #include "runner.h"
 #include "secret_words.h"
+#include "standard_files.h"
 #include "status_command.h"
 #include "text.h"
 
 #include <errno.h>
-#include <fcntl.h>
 #include <langinfo.h>
 #include <locale.h>
 #include <stdio.h>
@@ -159,18 +159,6 @@ static int check_output(int exit_code)
     return exit_code > EXIT_CODE_USAGE ? exit_code : EXIT_CODE_USAGE;
 }
 
-/* Started with standard input, output or error closed, the connection with a node would get its number, and
- * answers would be sent to the node as if they were commands. What is missing is opened in the wrong
- * direction: to use it fails, as before. */
-static void fill_standard_files(void)
-{
-    for (int file = STDIN_FILENO; file <= STDERR_FILENO; file++) {
-        if (fcntl(file, F_GETFD) < 0) {
-            (void)open("/dev/null", file == STDIN_FILENO ? O_WRONLY : O_RDONLY);
-        }
-    }
-}
-
 static int print_text(void (*append)(struct byte_buffer *text))
 {
     struct byte_buffer text = {0};
@@ -217,7 +205,7 @@ int main(int argc, char **argv)
     struct node_access access = {0};
     struct options options;
     char error[256];
-    fill_standard_files();
+    standard_files_fill();
     setlocale(LC_CTYPE, "");
     if (strcmp(nl_langinfo(CODESET), "UTF-8") != 0) {
         setlocale(LC_CTYPE, "C.UTF-8");

@@ -51,6 +51,7 @@ struct raft_payload {
 /* A new payload with one reference, size 0 and room for `capacity` bytes. Aborts when out of
  * memory. The creator fills `bytes`, sets `size`, then shares it. */
 struct raft_payload *raft_payload_create(uint32_t capacity);
+struct raft_payload *raft_payload_copy(const void *bytes, uint32_t size);
 /* Makes room for `capacity` bytes in a payload that is not shared yet (references == 1); returns
  * the payload, perhaps at another place. */
 struct raft_payload *raft_payload_grow(struct raft_payload *payload, uint32_t capacity);
@@ -474,7 +475,6 @@ struct raft_status {
      * ever; a log that is about to be full may have to be cut all the same: that costs another snapshot,
      * never more. */
     uint64_t needed_from;
-    uint64_t unstable_bytes; /* proposed or received, not yet durable here */
 
     struct raft_membership membership; /* in effect */
     struct raft_entry_id membership_id;

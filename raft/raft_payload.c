@@ -3,6 +3,7 @@
  * Invariant: 1 <= references; size <= capacity. Bytes do not change once references > 1.
  */
 #include <stdlib.h>
+#include <string.h>
 
 #include "allocate.h"
 #include "raft.h"
@@ -14,6 +15,16 @@ struct raft_payload *raft_payload_create(uint32_t capacity)
     payload->references = 1;
     payload->size = 0;
     payload->capacity = capacity;
+    return payload;
+}
+
+struct raft_payload *raft_payload_copy(const void *bytes, uint32_t size)
+{
+    struct raft_payload *payload = raft_payload_create(size);
+    if (size > 0) {
+        memcpy(payload->bytes, bytes, size);
+    }
+    payload->size = size;
     return payload;
 }
 

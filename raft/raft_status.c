@@ -66,7 +66,6 @@ void raft_get_status(const struct raft *raft, struct raft_status *status)
         .applied = raft_log_base_is_durable(log) ? log->applied : log->applied_before_install,
         .held_by_all = raft->held_by_all.index,
         .needed_from = raft_snapshot_needed_from(raft),
-        .unstable_bytes = raft_log_bytes_after(log, log->durable),
         .membership = configuration->membership,
         .membership_id = configuration->id,
         .membership_committed = raft_configuration_is_committed(raft),

@@ -6,26 +6,14 @@
 #include "runtime.h"
 #include "secret_flags.h"
 #include "service_manager.h"
+#include "standard_files.h"
 #include "subcommands.h"
 
 #include <event2/event.h>
 
-#include <fcntl.h>
 #include <stdio.h>
 #include <stdlib.h>
 #include <unistd.h>
-
-/* Started with standard input, output or error closed, the next file that is opened would get its number, and
- * our messages would be written into the data. What is missing is opened in the wrong direction: to use it
- * fails, as before. */
-static void fill_standard_files(void)
-{
-    for (int file = STDIN_FILENO; file <= STDERR_FILENO; file++) {
-        if (fcntl(file, F_GETFD) < 0) {
-            (void)open("/dev/null", file == STDIN_FILENO ? O_WRONLY : O_RDONLY);
-        }
-    }
-}
 
 static void log_warning(void *context, const char *event, const char *reason)
 {
@@ -107,7 +95,7 @@ static int run_program(int arguments_count, char **arguments)
     enum config_request request;
     int code;
 
-    fill_standard_files();
+    standard_files_fill();
     fatal_signals_explain();
     const struct subcommand *subcommand = arguments_count > 1 ? subcommands_find(arguments[1]) : NULL;
 

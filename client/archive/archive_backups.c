@@ -2,6 +2,7 @@
 #include "archive_backups.h"
 
 #include "backup_command.h"
+#include "clock.h"
 #include "deadline.h"
 #include "minimum.h"
 
@@ -61,13 +62,6 @@ static void remove_old_files(const struct archive_backups *backups, const struct
 
 /* ---- making -------------------------------------------------------------------------------------- */
 
-static uint64_t wall_clock_ms(void)
-{
-    struct timespec now = {0};
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 static void *make_backup(void *context)
 {
     struct archive_backups *backups = context;
@@ -94,7 +88,7 @@ static void forget_order(struct archive_backups *backups)
 
 static void begin_backup(struct archive_backups *backups, const struct endpoint *node)
 {
-    backups->begun_ms = wall_clock_ms();
+    backups->begun_ms = clock_read_ms(CLOCK_REALTIME);
     backups->path = archive_backup_path(backups->options->arguments[0], backups->begun_ms);
     backups->serves_count = backups->wanted_count;
     backups->order = *backups->options;
@@ -178,7 +172,8 @@ bool archive_backups_know(const struct archive_backups *backups, const struct ar
 /* A clock that was set back makes one due, too. */
 static bool is_due(const struct archive_backups *backups)
 {
-    const uint64_t given_ms = backups->options->archive.backup_every_ms, now_ms = wall_clock_ms();
+    const uint64_t given_ms = backups->options->archive.backup_every_ms,
+                   now_ms = clock_read_ms(CLOCK_REALTIME);
     return deadline_clock_ms() >= backups->retry_ms &&
            (!archive_backups_suffice(backups) || now_ms < backups->made_ms ||
             now_ms >= backups->made_ms + (given_ms != 0 ? given_ms : DAY_MS));

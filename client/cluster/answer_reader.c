@@ -2,6 +2,7 @@
 #include "answer_reader.h"
 
 #include "allocate.h"
+#include "number_parse.h"
 
 #include <assert.h>
 #include <stdarg.h>
@@ -89,26 +90,14 @@ static enum answer_reader_result answer_reader_line(struct answer_reader *reader
 /* A decimal 64-bit number, nothing else in the line. */
 static bool line_parse_integer(const struct line *line, int64_t *value)
 {
-    size_t i = 0;
-    bool negative = line->size > 0 && line->text[0] == '-';
-    if (line->size > 0 && (line->text[0] == '-' || line->text[0] == '+')) {
-        i = 1;
-    }
-    if (i == line->size) {
+    const bool is_negative = line->size > 0 && line->text[0] == '-';
+    const size_t sign = is_negative || (line->size > 0 && line->text[0] == '+') ? 1 : 0;
+    uint64_t number = 0;
+    if (!number_parse_uint64((const uint8_t *)line->text + sign, line->size - sign, &number) ||
+        number > (uint64_t)INT64_MAX + is_negative) {
         return false;
     }
-    int64_t result = 0;
-    for (; i < line->size; i++) {
-        int digit = line->text[i] - '0';
-        if (digit < 0 || digit > 9 || __builtin_mul_overflow(result, (int64_t)10, &result) ||
-            __builtin_sub_overflow(result, (int64_t)digit, &result)) {
-            return false;
-        }
-    }
-    if (!negative && result == INT64_MIN) {
-        return false;
-    }
-    *value = negative ? result : -result;
+    *value = (int64_t)(is_negative ? 0 - number : number);
     return true;
 }
 

@@ -1,19 +1,17 @@
 /* deadline.c: waiting with an end. */
 #include "deadline.h"
 
+#include "clock.h"
+
 #include <assert.h>
 #include <errno.h>
 #include <limits.h>
 #include <poll.h>
 #include <stddef.h>
-#include <time.h>
 
 uint64_t deadline_clock_ms(void)
 {
-    struct timespec now;
-    int failed = clock_gettime(CLOCK_MONOTONIC, &now);
-    assert(failed == 0);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    return clock_read_ms(CLOCK_MONOTONIC);
 }
 
 struct deadline deadline_in(uint64_t milliseconds, int cancel_fd)

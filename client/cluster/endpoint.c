@@ -1,29 +1,12 @@
 /* endpoint.c: hosts and ports as text. */
 #include "endpoint.h"
 
+#include "number_parse.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
 #include <strings.h>
-
-static bool endpoint_parse_port(const char *text, size_t size, uint16_t *port)
-{
-    uint32_t value = 0;
-    if (size == 0 || size > 5) {
-        return false;
-    }
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] < '0' || text[i] > '9') {
-            return false;
-        }
-        value = value * 10 + (uint32_t)(text[i] - '0');
-    }
-    if (value == 0 || value > UINT16_MAX) {
-        return false;
-    }
-    *port = (uint16_t)value;
-    return true;
-}
 
 /* Characters that cannot be in a host; they would also spoil messages that show it, or make it a socket. */
 static bool endpoint_host_valid(const char *host, size_t size)
@@ -55,14 +38,15 @@ bool endpoint_parse(const char *text, size_t size, uint16_t default_port, struct
         host = text + 1;
         host_size = (size_t)(end - host);
         size_t rest = size - host_size - 2;
-        if (rest > 0 && (end[1] != ':' || !endpoint_parse_port(end + 2, rest - 1, &endpoint->port))) {
+        if (rest > 0 &&
+            (end[1] != ':' || !number_parse_port((const uint8_t *)end + 2, rest - 1, &endpoint->port))) {
             return false;
         }
     } else {
         const char *colon = memrchr(text, ':', size);
         if (colon != NULL) {
             host_size = (size_t)(colon - text);
-            if (!endpoint_parse_port(colon + 1, size - host_size - 1, &endpoint->port)) {
+            if (!number_parse_port((const uint8_t *)colon + 1, size - host_size - 1, &endpoint->port)) {
                 return false;
             }
         }

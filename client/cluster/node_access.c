@@ -38,15 +38,10 @@ static bool answer_has_code(const struct answer *answer, const char *code)
            memcmp(answer->text, code, size) == 0;
 }
 
-static bool answer_begins(const struct answer *answer, const char *beginning)
-{
-    return answer->type == ANSWER_ERROR && strncmp(answer->text, beginning, strlen(beginning)) == 0;
-}
-
 bool node_access_is_denied(const struct answer *answer)
 {
     return answer_has_code(answer, "NOAUTH") || answer_has_code(answer, "WRONGPASS") ||
-           answer_has_code(answer, "DENIED") || answer_begins(answer, "ERR this port speaks TLS");
+           answer_has_code(answer, "DENIED") || server_error_begins(answer, "ERR this port speaks TLS");
 }
 
 bool node_access_is_refused(const struct answer *answer)
@@ -57,9 +52,9 @@ bool node_access_is_refused(const struct answer *answer)
 /* Servers without passwords say so in these ways; older ones do not know the command. */
 static bool wants_no_password(const struct answer *answer)
 {
-    return answer_begins(answer, "ERR AUTH <password> called without any password configured") ||
-           answer_begins(answer, "ERR Client sent AUTH, but no password is set") ||
-           answer_begins(answer, "ERR unknown command");
+    return server_error_begins(answer, "ERR AUTH <password> called without any password configured") ||
+           server_error_begins(answer, "ERR Client sent AUTH, but no password is set") ||
+           server_error_begins(answer, "ERR unknown command");
 }
 
 /* ---- logging in ------------------------------------------------------------------------------ */

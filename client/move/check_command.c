@@ -1,6 +1,7 @@
 /* check_command.c: kvcli import --check. It changes nothing, neither in Redis nor in kvd. */
 #include "allocate.h"
 #include "change_listener.h"
+#include "clock.h"
 #include "cluster_status.h"
 #include "file_passes.h"
 #include "key_reader.h"
@@ -124,7 +125,7 @@ static void check_setup(struct check *check)
 static int64_t ahead_ms(const struct answer *time)
 {
     return (int64_t)(answer_number(answer_at(time, 0)) * 1000 + answer_number(answer_at(time, 1)) / 1000 -
-                     move_wall_clock_ms());
+                     clock_read_ms(CLOCK_REALTIME));
 }
 
 static void check_kind(struct check *check, const struct answer *info)

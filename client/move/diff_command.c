@@ -1,6 +1,7 @@
 /* diff_command.c: kvcli diff. It looks each key of the other side up in kvd, and keeps a hash of its name.
  * Then it scans kvd for the rest. Against a server, a key that differs is a *suspect*, and is read again. */
 #include "allocate.h"
+#include "clock.h"
 #include "file_passes.h"
 #include "key_digest.h"
 #include "key_reader.h"
@@ -99,7 +100,7 @@ static void settle_suspects(struct diff *diff, const struct key_batch *batch)
     struct key_digest *ours[LOOKS] = {0}, *theirs[LOOKS] = {0};
     bool *was_equal = allocate_zeroed(batch->count, sizeof *was_equal);
     for (size_t look = 0, left = batch->count; look < LOOKS && left > 0; look++) {
-        const uint64_t now_ms = move_wall_clock_ms();
+        const uint64_t now_ms = clock_read_ms(CLOCK_REALTIME);
         theirs[look] = read_digests(diff, &diff->primary, batch, now_ms);
         await_import(diff);
         ours[look] = read_digests(diff, diff->kvd, batch, now_ms);
@@ -126,7 +127,7 @@ static void settle_with_file(struct diff *diff, const struct key_batch *batch)
 {
     struct key_digest *ours = read_digests(diff, diff->kvd, batch, diff->of_file.now_ms),
                       *theirs = diff->of_file.results;
-    diff->of_file.now_ms = move_wall_clock_ms();
+    diff->of_file.now_ms = clock_read_ms(CLOCK_REALTIME);
     for (size_t i = 0; i < batch->count; i++) {
         const char *how = key_digest_compare(&ours[i], &theirs[i], diff->slack_ms);
         const bool has_expired = ours[i].type == 0 && theirs[i].expiry_ms != 0 &&
@@ -162,7 +163,7 @@ static void add_waiting(struct diff *diff, uint64_t database, struct argument na
 static bool on_their_keys(void *context, const struct key_batch *batch)
 {
     struct diff *diff = context;
-    const uint64_t now_ms = move_wall_clock_ms();
+    const uint64_t now_ms = clock_read_ms(CLOCK_REALTIME);
     struct key_digest *theirs = read_digests(diff, &diff->primary, batch, now_ms);
     struct key_digest *ours = read_digests(diff, diff->kvd, batch, now_ms);
     note_seen(diff, batch);
@@ -260,7 +261,7 @@ static void compare_with_file(struct diff *diff)
                   diff->move->argument);
     }
     diff->of_file = (struct key_digests){.results = allocate_zeroed(BATCH_KEYS, sizeof(struct key_digest)),
-                                         .now_ms = move_wall_clock_ms()};
+                                         .now_ms = clock_read_ms(CLOCK_REALTIME)};
     sink.begin = on_key_of_file;
     rdb_pass_read(&(struct rdb_pass){.move = diff->move, .file = &files.items[0]}, &sink, NULL);
     settle(diff);

@@ -44,7 +44,7 @@ static void pile_add(struct move *move, struct pile *pile, const void *bytes, si
     byte_buffer_append(&pile->last, bytes, size);
     pile->all.size += size;
     if (byte_buffer_size(&pile->last) > 1 << 20) {
-        scratch_file_append(move, pile->fd, bytes_of(&pile->last));
+        scratch_file_append(move, pile->fd, argument_of_buffer(&pile->last));
         bytes_clear(&pile->last);
         move_show(move, "exporting", "Reading large collections: %s", SIZE_TEXT(pile->all.size));
     }
@@ -52,7 +52,7 @@ static void pile_add(struct move *move, struct pile *pile, const void *bytes, si
 
 static void pile_map(struct move *move, struct pile *pile)
 {
-    scratch_file_append(move, pile->fd, bytes_of(&pile->last));
+    scratch_file_append(move, pile->fd, argument_of_buffer(&pile->last));
     pile->all = scratch_file_map(move, pile->fd);
 }
 

@@ -1,5 +1,6 @@
 /* pull_command.c: kvcli pull. It copies keys from another cluster, such as a restored one, while this one
  * serves. Each key appears whole, in one command: a small one by RESTORE, and a large one by a rename. */
+#include "clock.h"
 #include "key_pieces.h"
 #include "key_reader.h"
 #include "move_tasks.h"
@@ -109,7 +110,7 @@ static void on_end(void *context)
     steps_finish(&pull->steps);
     const bool is_whole =
         length_of(pull, pull->reader.wire, &key->name) == length_of(pull, wire, &pull->draft.name);
-    if (key->expiry_ms == 0 || key->expiry_ms > move_wall_clock_ms()) {
+    if (key->expiry_ms == 0 || key->expiry_ms > clock_read_ms(CLOCK_REALTIME)) {
         if (is_whole) {
             wire_add(wire, "%s %s %p", pull->replaces ? "RENAME" : "RENAMENX", pull->draft_name, &key->name);
             take_outcome(pull, wire, key->name);

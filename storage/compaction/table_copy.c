@@ -1,6 +1,7 @@
 /* table_copy.c: see table_copy.h. */
 #include "table_copy.h"
 
+#include "lmdb_environment.h"
 #include "storage_bytes.h"
 
 #include <assert.h>
@@ -137,9 +138,7 @@ static int compare_counts(const struct table_copy *copy, unsigned table)
 
 static void close_cursor(MDB_cursor *cursor)
 {
-    if (cursor != NULL) {
-        mdb_cursor_close(cursor);
-    }
+    lmdb_close_cursor(&cursor);
 }
 
 static int copy_table(struct table_copy *copy)

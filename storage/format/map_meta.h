@@ -4,6 +4,8 @@
 #ifndef MAP_META_H
 #define MAP_META_H
 
+#include "storage_bytes.h"
+
 #include <stdbool.h>
 #include <stddef.h>
 #include <stdint.h>
@@ -29,6 +31,14 @@ struct map_version {
     uint64_t index;
     uint32_t command;
 };
+
+enum { MAP_VERSION_BYTES = 12 }; /* u64 index | u32 command, little-endian */
+
+static inline void map_version_write(uint8_t bytes[MAP_VERSION_BYTES], struct map_version version)
+{
+    storage_put_u64(bytes, version.index);
+    storage_put_u32(bytes + sizeof version.index, version.command);
+}
 
 /* On-disk numbers. A new type comes last, and has a row in server/common/collections/value_types.h. It needs
  * a rules version (server/replica/members/rules.h), for older members would not understand it. */

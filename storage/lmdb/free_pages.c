@@ -3,6 +3,7 @@
 #include "free_pages.h"
 
 #include "allocate.h"
+#include "lmdb_environment.h"
 
 #include <assert.h>
 #include <stdbool.h>
@@ -182,9 +183,7 @@ int free_pages_bytes(MDB_txn *read_transaction, size_t since, uint64_t *bytes)
         *bytes += (uint64_t)count * statistics.ms_psize;
         step = MDB_NEXT;
     }
-    if (cursor != NULL) {
-        mdb_cursor_close(cursor);
-    }
+    lmdb_close_cursor(&cursor);
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 

@@ -206,3 +206,11 @@ void lmdb_environment_get_usage(MDB_env *environment, uint64_t *file_bytes, uint
     *file_bytes = ((uint64_t)information.me_last_pgno + 1) * statistics.ms_psize;
     *map_bytes = information.me_mapsize;
 }
+
+void lmdb_close_cursor(MDB_cursor **cursor)
+{
+    if (*cursor != NULL) {
+        mdb_cursor_close(*cursor);
+        *cursor = NULL;
+    }
+}

@@ -7,6 +7,8 @@
  * So any error of a slice is the failure of the whole sync. */
 #include "paced_sync.h"
 
+#include "clock.h"
+
 #include <fcntl.h>
 #include <stdbool.h>
 #include <stddef.h>
@@ -44,13 +46,6 @@ void paced_sync_end(void)
     current = NULL;
 }
 
-static uint64_t now_us(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 static uint32_t part_due(const struct paced_sync *sync)
 {
     return atomic_load_explicit(&sync->part_due, memory_order_relaxed);
@@ -72,12 +67,12 @@ static bool is_urgent(const struct paced_sync *sync, const struct progress *prog
 
 static void pause_until(struct paced_sync *sync, uint64_t end_us, const struct progress *progress)
 {
-    uint64_t begin_us = now_us(), now = begin_us;
+    uint64_t begin_us = clock_read_us(CLOCK_MONOTONIC), now = begin_us;
     while (now < end_us && !is_urgent(sync, progress)) {
         uint64_t nap_us = end_us - now < NAP_US_MAX ? end_us - now : NAP_US_MAX;
         const struct timespec nap = {.tv_nsec = (long)nap_us * 1000};
         (void)nanosleep(&nap, NULL);
-        now = now_us();
+        now = clock_read_us(CLOCK_MONOTONIC);
     }
     atomic_fetch_add_explicit(&sync->paused_us, now - begin_us, memory_order_relaxed);
 }
@@ -98,13 +93,13 @@ static bool write_out(struct paced_sync *sync, int file)
     struct progress progress = {.slices = (uint64_t)status.st_size / SLICE_BYTES + 1,
                                 .part_before = part_due(sync)};
     for (off_t at = 0; at < status.st_size; at += SLICE_BYTES) {
-        uint64_t begin_us = now_us();
+        uint64_t begin_us = clock_read_us(CLOCK_MONOTONIC);
         if (sync_file_range(file, at, SLICE_BYTES,
                             SYNC_FILE_RANGE_WAIT_BEFORE | SYNC_FILE_RANGE_WRITE |
                                 SYNC_FILE_RANGE_WAIT_AFTER) != 0) {
             return false;
         }
-        uint64_t end_us = now_us(), taken_us = end_us - begin_us;
+        uint64_t end_us = clock_read_us(CLOCK_MONOTONIC), taken_us = end_us - begin_us;
         progress.passed++;
         if (taken_us > NOTHING_US_MAX) {
             progress.written++;

@@ -23,8 +23,7 @@ enum {
 
 char *journal_file_path(const char *directory, uint32_t number)
 {
-    return number == 0 ? allocate_format("%s/journal", directory)
-                       : allocate_format("%s/journal-%u", directory, number);
+    return allocate_format("%s/journal-%u", directory, number);
 }
 
 uint8_t *journal_file_make_blocks(size_t bytes, uint8_t **memory)
@@ -191,7 +190,7 @@ enum storage_status journal_file_measure(const char *directory, uint32_t number,
     }
     if (status == STORAGE_OK) {
         *bytes = (size_t)storage_get_u64(head + 8);
-        const size_t all = JOURNAL_BLOCK_BYTES + (number == 0 ? 2 : 1) * *bytes;
+        const size_t all = JOURNAL_BLOCK_BYTES + *bytes;
         if ((size_t)information.st_size < all) {
             status = storage_fail(error, STORAGE_CORRUPT,
                                   "%s was cut short: it has %zu bytes of %zu, and may have held what was "
@@ -204,16 +203,15 @@ enum storage_status journal_file_measure(const char *directory, uint32_t number,
     return status;
 }
 
-enum storage_status journal_file_read(const char *directory, uint32_t number, size_t part, uint8_t *records,
-                                      size_t bytes, struct storage_error *error)
+enum storage_status journal_file_read(const char *directory, uint32_t number, uint8_t *records, size_t bytes,
+                                      struct storage_error *error)
 {
-    assert(part == 0 || number == 0);
     char *path = journal_file_path(directory, number);
     struct stat information;
     int descriptor = -1;
     enum storage_status status = open_again(path, &descriptor, &information, error);
     if (status == STORAGE_OK) {
-        status = storage_read_at(descriptor, records, bytes, JOURNAL_BLOCK_BYTES + part * bytes, path, error);
+        status = storage_read_at(descriptor, records, bytes, JOURNAL_BLOCK_BYTES, path, error);
     }
     storage_close_file(descriptor);
     free(path);

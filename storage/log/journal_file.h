@@ -6,9 +6,6 @@
  *
  * A file gets its whole length, in blocks that are written once, before it is used. So a record never finds
  * the disk full, a sync need not write changes of the filesystem too, and a file that is shorter was cut.
- *
- * Number 0 is the file `journal` of an earlier kvd. It has room for two parts, one behind the other. It is
- * only read, after a crash of that kvd.
  */
 #ifndef JOURNAL_FILE_H
 #define JOURNAL_FILE_H
@@ -45,8 +42,8 @@ void journal_file_close(struct journal_file *file); /* all zero is allowed, and 
  * journal. */
 enum storage_status journal_file_measure(const char *directory, uint32_t number, uint64_t salt, size_t *bytes,
                                          struct storage_error *error) STORAGE_MUST_CHECK;
-/* After a crash: reads this room. `part` is 0, or 1 for the second part of number 0. */
-enum storage_status journal_file_read(const char *directory, uint32_t number, size_t part, uint8_t *records,
-                                      size_t bytes, struct storage_error *error) STORAGE_MUST_CHECK;
+/* After a crash: reads this room. */
+enum storage_status journal_file_read(const char *directory, uint32_t number, uint8_t *records, size_t bytes,
+                                      struct storage_error *error) STORAGE_MUST_CHECK;
 
 #endif

@@ -292,8 +292,7 @@ enum storage_status log_journal_recover(const char *directory, const struct log_
     }
     struct log_journal *opened = make_journal(directory, mark->salt, bytes[0]);
     for (size_t i = 0; i < 2 && status == STORAGE_OK; i++) {
-        status = journal_file_read(directory, mark->files[i], mark->files[i] == 0 ? i : 0,
-                                   opened->parts[i].image, bytes[i], error);
+        status = journal_file_read(directory, mark->files[i], opened->parts[i].image, bytes[i], error);
     }
     if (status == STORAGE_OK) {
         opened->number = mark->number;

@@ -44,7 +44,7 @@ struct log_journal;
 struct log_journal_mark {
     uint64_t salt;
     uint64_t number;   /* of the last record that LMDB has */
-    uint32_t files[2]; /* with the later ones; {0, 0}: the one file of an earlier kvd */
+    uint32_t files[2]; /* with the later ones */
 };
 
 /* Begins an empty journal in the files of the mark. STORAGE_FULL: the disk has no room for them. */

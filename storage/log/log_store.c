@@ -18,11 +18,6 @@
 
 enum { TABLES_MAX = 8 };
 
-MDB_env *log_store_environment(const struct log_store *store)
-{
-    return store->environment;
-}
-
 int log_store_measure(const struct log_store *store, MDB_txn *transaction, uint64_t *entries_bytes)
 {
     MDB_stat statistics;
@@ -110,16 +105,6 @@ static int log_store_create_state(struct log_store *store, MDB_txn *transaction)
     return result;
 }
 
-/* From format 1. It had no membership entries, so their table begins empty. */
-static int log_store_upgrade(struct log_store *store, MDB_txn *transaction)
-{
-    const uint64_t none = 0;
-    const uint8_t format[4] = {LOG_FORMAT};
-    int result = log_store_put_numbers(store, transaction, LOG_STATE_LEFT_OVER, &none, 1);
-    return result != 0 ? result
-                       : log_store_put_state(store, transaction, LOG_STATE_FORMAT, format, sizeof format);
-}
-
 static int log_store_create_tables(struct log_store *store, MDB_txn *transaction)
 {
     int result = mdb_dbi_open(transaction, "entries", MDB_CREATE | MDB_INTEGERKEY, &store->entries);
@@ -170,9 +155,7 @@ static enum storage_status log_store_open_tables(struct log_store *store, struct
         } else if (result == 0) {
             result = log_store_create_state(store, transaction);
         }
-    } else if (status == STORAGE_OK && number == 1) {
-        result = log_store_upgrade(store, transaction);
-    } else if (status == STORAGE_OK && (number == 0 || number > LOG_FORMAT_WITH_JOURNAL)) {
+    } else if (status == STORAGE_OK && number != LOG_FORMAT && number != LOG_FORMAT_WITH_JOURNAL) {
         status = storage_fail(error, STORAGE_INCOMPATIBLE,
                               "%s: a log of a format that this kvd does not know", store->directory);
     }

@@ -84,7 +84,7 @@ struct log_store_options {
     /* While nobody waits for it, a move of the journal writes its pages bit by bit (paced_sync.h). */
     bool paces_moves;
     /* The node that the log must belong to; 0: any. The log of another node can be read, and every write to
-     * it fails. Opening may still enlarge its file, and upgrade format 1. */
+     * it fails. Opening may still enlarge its file. */
     uint64_t node_id;
 };
 

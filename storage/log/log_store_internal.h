@@ -26,10 +26,7 @@
 #define LOG_STATE_IDENTITY       "identity"
 
 enum {
-    /* Format 1 had neither the table `memberships` nor the record `left_over`. Opening upgrades it. */
     LOG_FORMAT = 2,
-    /* Beside a journal in one file. An earlier kvd left it when it was killed. */
-    LOG_FORMAT_WITH_ONE_FILE = 3,
     /* Beside a journal that may hold what the tables lack, or beside kept files. */
     LOG_FORMAT_WITH_JOURNAL = 4,
     LOG_STATE_FORM = 1,
@@ -77,9 +74,6 @@ struct log_store {
     uint64_t file_bytes, map_bytes;   /* of LMDB, which has them on a page that may not be in memory */
     uint64_t map_generation;
 };
-
-/* For tests. */
-MDB_env *log_store_environment(const struct log_store *store);
 
 /* Functions that return an int return an LMDB result. */
 

@@ -238,8 +238,7 @@ static enum storage_status read_mark(struct log_store *store, struct log_journal
                                      struct storage_error *error)
 {
     uint64_t numbers[4] = {0};
-    enum storage_status status = log_store_read_numbers(
-        store, LOG_STATE_JOURNAL, numbers, store->format == LOG_FORMAT_WITH_ONE_FILE ? 2 : 4, error);
+    enum storage_status status = log_store_read_numbers(store, LOG_STATE_JOURNAL, numbers, 4, error);
     *mark = (struct log_journal_mark){
         .salt = numbers[0],
         .number = numbers[1],

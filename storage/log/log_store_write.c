@@ -235,10 +235,7 @@ static int log_store_append_all(struct log_store *store, MDB_txn *transaction, s
     for (size_t i = 0; i < write->entries_count && result == 0; i++) {
         if (write->entries[i].id.index <= state->last.index) {
             /* Deletions by key move what an open cursor points to. */
-            if (cursor != NULL) {
-                mdb_cursor_close(cursor);
-                cursor = NULL;
-            }
+            lmdb_close_cursor(&cursor);
             result = log_store_truncate(store, transaction, state, write->entries[i].id.index);
         }
         if (result == 0 && cursor == NULL) {
@@ -248,9 +245,7 @@ static int log_store_append_all(struct log_store *store, MDB_txn *transaction, s
             result = log_store_append(store, transaction, cursor, state, &write->entries[i]);
         }
     }
-    if (cursor != NULL) {
-        mdb_cursor_close(cursor);
-    }
+    lmdb_close_cursor(&cursor);
     return result;
 }
 

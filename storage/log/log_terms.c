@@ -58,12 +58,13 @@ int log_terms_find(MDB_txn *transaction, MDB_dbi terms, uint64_t index, uint64_t
     return result;
 }
 
-int log_terms_truncate(MDB_txn *transaction, MDB_dbi terms, uint64_t from)
+/* The terms that begin at these indexes, or between them. */
+static int remove_range(MDB_txn *transaction, MDB_dbi terms, uint64_t from, uint64_t to)
 {
     for (;;) {
         uint64_t first_index = 0;
         uint64_t term = 0;
-        int result = log_terms_find(transaction, terms, UINT64_MAX, &first_index, &term);
+        int result = log_terms_find(transaction, terms, to, &first_index, &term);
         if (result == MDB_NOTFOUND || (result == 0 && first_index < from)) {
             return MDB_SUCCESS;
         }
@@ -77,23 +78,14 @@ int log_terms_truncate(MDB_txn *transaction, MDB_dbi terms, uint64_t from)
     }
 }
 
+int log_terms_truncate(MDB_txn *transaction, MDB_dbi terms, uint64_t from)
+{
+    return remove_range(transaction, terms, from, UINT64_MAX);
+}
+
 int log_terms_drop(MDB_txn *transaction, MDB_dbi terms, uint64_t to)
 {
-    for (;;) {
-        uint64_t first_index = 0;
-        uint64_t term = 0;
-        int result = log_terms_find(transaction, terms, to, &first_index, &term);
-        if (result == MDB_NOTFOUND) {
-            return MDB_SUCCESS;
-        }
-        MDB_val key = {sizeof first_index, &first_index};
-        if (result == 0) {
-            result = mdb_del(transaction, terms, &key, NULL);
-        }
-        if (result != 0) {
-            return result;
-        }
-    }
+    return remove_range(transaction, terms, 0, to);
 }
 
 int log_terms_compact(MDB_txn *transaction, MDB_dbi terms, uint64_t base, uint64_t last)

@@ -106,11 +106,6 @@ void key_sorter_destroy(struct key_sorter *sorter)
     free(sorter);
 }
 
-uint64_t key_sorter_count(const struct key_sorter *sorter)
-{
-    return sorter->in_count;
-}
-
 static uint64_t key_sorter_hash(const struct key_sorter_pair *pair)
 {
     return storage_hash_chain(pair->number + pair->part, pair->name, pair->name_size);

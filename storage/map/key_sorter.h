@@ -40,7 +40,4 @@ enum storage_status key_sorter_sort(struct key_sorter *sorter,
 enum storage_status key_sorter_next(struct key_sorter *sorter, struct key_sorter_pair *pair, bool *found,
                                     struct storage_error *error) STORAGE_MUST_CHECK;
 
-/* Pairs that were added. */
-uint64_t key_sorter_count(const struct key_sorter *sorter);
-
 #endif

@@ -88,7 +88,7 @@ enum storage_status map_open(const struct map_options *options, struct map **map
     opened->paces_syncs = options->paces_syncs;
     opened->node_bytes = options->node_bytes;
     opened->generation = MAP_GENERATION_LIVE;
-    opened->pace = page_checks_make_pace(&opened->store->checks, options->node_bytes);
+    page_checks_init_pace(&opened->store->checks, options->node_bytes, 0);
     *map = opened;
     return STORAGE_OK;
 }
@@ -245,17 +245,17 @@ bool map_find(struct map *map, const struct map_part *part, const struct map_nam
 
 uint64_t map_work_bytes(const struct map *map)
 {
-    return map->work_bytes;
+    return map->store->checks.work;
 }
 
 void map_add_work(struct map *map, uint64_t bytes)
 {
-    map->work_bytes += bytes;
+    map->store->checks.work += bytes;
 }
 
 static void count_work(struct map *map, size_t key_size, size_t value_size)
 {
-    map->work_bytes += KEY_WORK_BYTES + key_size + value_size;
+    map->store->checks.work += KEY_WORK_BYTES + key_size + value_size;
 }
 
 static bool look_up(struct map *map, unsigned database, const uint8_t *key, size_t key_size,
@@ -277,7 +277,7 @@ static bool look_up(struct map *map, unsigned database, const uint8_t *key, size
 bool map_get(struct map *map, unsigned database, const uint8_t *key, size_t key_size, struct map_value *value)
 {
     const bool is_there = look_up(map, database, key, key_size, MAP_STORE_CHECK_ALL, value);
-    map->work_bytes += is_there ? value->size : 0;
+    map->store->checks.work += is_there ? value->size : 0;
     return is_there;
 }
 

@@ -306,9 +306,7 @@ enum storage_status map_count_some(struct map *map, uint64_t pages,
  * long work in slices. It differs between nodes. */
 uint64_t map_work_bytes(const struct map *map);
 enum { MAP_WORK_BYTES_PER_US = 400 }; /* about */
-/* For long work on the map: it pauses as a lookup does that waits for pages (map_pages.h). */
-const struct pace *map_pace(const struct map *map);
-/* Counts what a command did beside the map. */
+/* Counts work at a place where nothing may pause. */
 void map_add_work(struct map *map, uint64_t bytes);
 /* For callers that know the next keys: these have the processor fetch what a lookup will touch in memory,
  * first the place in the hash table, and when that has come the entry. */

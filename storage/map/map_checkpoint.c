@@ -8,6 +8,7 @@
 #include "minimum.h"
 #include "node_checkpoint.h"
 
+#include <malloc.h>
 #include <pthread.h>
 #include <string.h>
 #include <time.h>
@@ -17,10 +18,11 @@ enum {
     THAW_KEYS_MAX = 20000,
     PACED_BYTES_MIN = 4 * 1024 * 1024, /* a checkpoint of less disturbs nobody */
     /* A byte of log counts for no more bytes of the table, else a few copies of large values
-     * (map_copy_cost.h) would make the next ones look just as large. */
+     * (map_sizes.h) would make the next ones look just as large. */
     TABLE_BYTES_MAX = 16,
     NODE_TABLE_BYTES_MAX = 64, /* the same for nodes: one small item changes a whole leaf or more */
     RELEASE_BYTES = 4 * 1024 * 1024,
+    HURRIED_RELEASE_BYTES = 32 * 1024 * 1024,
     RETIRED_BYTES_MIN = 1024 * 1024,       /* smaller tables are freed at once */
     RETIRED_BYTES_MORE = 20 * 1024 * 1024, /* than two full tables: beyond that, so are all */
     /* How long a restart takes to apply a change again, on one processor: of a key that the table does not
@@ -141,9 +143,14 @@ bool map_is_full(const struct map *map)
     return map->checkpoint.is_begun && map_is_freeze_due(map);
 }
 
+static bool is_oversized(const struct map *map, uint64_t bytes)
+{
+    return bytes > 2 * (uint64_t)map->buffer_bytes_max + RETIRED_BYTES_MORE;
+}
+
 bool map_frozen_is_oversized(const struct map *map)
 {
-    return size_of_frozen(map).bytes > 2 * (uint64_t)map->buffer_bytes_max + RETIRED_BYTES_MORE;
+    return is_oversized(map, size_of_frozen(map).bytes);
 }
 
 static struct space_need frozen_need(const struct map *map)
@@ -377,8 +384,8 @@ void map_replace_store(struct map *map, struct map_store *store)
 {
     assert(!map->in_entry && atomic_load(&map->store->snapshots_count) == 0);
     assert(store->reading.applied_index == map->durable_index && map->store->next.transaction == NULL);
+    page_checks_init_pace(&store->checks, map->node_bytes, map_work_bytes(map));
     map->store = map->checkpoint.store = store;
-    map->pace = page_checks_make_pace(&store->checks, map->node_bytes);
     if (map->checkpoint.is_begun) {
         map->checkpoint.need = frozen_need(map);
     }
@@ -405,8 +412,7 @@ void map_retire_buffer(struct map *map, struct write_buffer *buffer)
         map->views.retired_bytes += write_buffer_bytes(buffer);
         return;
     }
-    if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN ||
-        retired_bytes(map) > 2 * (uint64_t)map->buffer_bytes_max + RETIRED_BYTES_MORE) {
+    if (write_buffer_bytes(buffer) < RETIRED_BYTES_MIN || is_oversized(map, retired_bytes(map))) {
         write_buffer_destroy(buffer);
         return;
     }
@@ -421,12 +427,17 @@ bool map_has_retired_memory(const struct map *map)
 
 void map_free_retired_memory(struct map *map)
 {
-    size_t released = 0;
+    const uint64_t left = retired_bytes(map); /* if it is very much, the next request may need it */
+    const bool hurries = left / 2 > HURRIED_RELEASE_BYTES && is_oversized(map, left);
+    const size_t bytes = hurries ? HURRIED_RELEASE_BYTES : RELEASE_BYTES;
     hash_cache_release_some(&map->hash_cache);
-    while (map->retired != NULL && released < RELEASE_BYTES) {
+    for (size_t released = 0; map->retired != NULL && released < bytes;) {
         struct write_buffer *next = map->retired->next_retired;
-        released += write_buffer_destroy_some(&map->retired, RELEASE_BYTES - released);
+        released += write_buffer_destroy_some(&map->retired, bytes - released);
         map->retired = map->retired == NULL ? next : map->retired;
+    }
+    if (hurries) {
+        (void)malloc_trim(0); /* a large block cannot use what is free inside the heap */
     }
 }
 

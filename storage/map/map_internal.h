@@ -73,8 +73,6 @@ struct map {
     bool paces_syncs;
     bool counts_changes;
     struct key_uses *uses;
-    uint64_t work_bytes;
-    struct pace pace;
     uint64_t generation; /* of a view (write_buffer.h); else MAP_GENERATION_LIVE */
     struct {
         uint64_t generation;    /* of the last one that was opened */
@@ -182,7 +180,7 @@ uint64_t map_moment_after(uint64_t index);
 /* A lookup may have found nothing although the key is there. */
 static inline bool map_has_failed(const struct map *map)
 {
-    return map_error(map) != NULL || page_checks_have_missed(&map->store->checks);
+    return map_error(map) != NULL || page_checks_are_stopped(&map->store->checks);
 }
 
 /* Breaks the map, because this index does not agree with the keys. */

@@ -64,14 +64,6 @@ static enum storage_status map_loader_fail(const struct map_loader *loader, int 
 
 /* ---- transactions ---- */
 
-static void map_loader_close_cursor(struct map_loader *loader)
-{
-    if (loader->cursor != NULL) {
-        mdb_cursor_close(loader->cursor);
-        loader->cursor = NULL;
-    }
-}
-
 /* The next items go to the end of this table. */
 static enum storage_status map_loader_begin(struct map_loader *loader, MDB_dbi table,
                                             struct storage_error *error)
@@ -82,7 +74,7 @@ static enum storage_status map_loader_begin(struct map_loader *loader, MDB_dbi t
         loader->batch_bytes = BRANCHES_BYTES;
     }
     if (result == 0 && (loader->cursor == NULL || loader->table != table)) {
-        map_loader_close_cursor(loader);
+        lmdb_close_cursor(&loader->cursor);
         loader->has_pair = loader->has_pair && loader->table == table;
         loader->table = table;
         result = mdb_cursor_open(loader->transaction, table, &loader->cursor);
@@ -104,7 +96,7 @@ static enum storage_status map_loader_commit(struct map_loader *loader, struct s
     if (loader->transaction == NULL) {
         return STORAGE_OK;
     }
-    map_loader_close_cursor(loader);
+    lmdb_close_cursor(&loader->cursor);
     enum storage_status status = map_loader_reserve(loader, error);
     if (status != STORAGE_OK) {
         mdb_txn_abort(loader->transaction);
@@ -277,7 +269,7 @@ enum storage_status map_loader_create(const struct map_loader_options *options, 
 
 static void map_loader_close_environment(struct map_loader *loader)
 {
-    map_loader_close_cursor(loader);
+    lmdb_close_cursor(&loader->cursor);
     if (loader->transaction != NULL) {
         mdb_txn_abort(loader->transaction);
         loader->transaction = NULL;

@@ -33,7 +33,7 @@ static void read_keys(struct map *map, const struct map_part *part, const uint8_
                       struct page_keys *keys)
 {
     keys->count = map_store_get_neighbours(map->store, place, keys->list);
-    map->work_bytes += keys->count * NEIGHBOUR_WORK_BYTES;
+    map->store->checks.work += keys->count * NEIGHBOUR_WORK_BYTES;
     for (size_t i = 0; i < keys->count; i++) {
         keys->hashes[i] = map_name_hash(map->meta.hash_seed, keys->list[i].name, keys->list[i].name_size);
         map_prefetch_place(map, part->is.number, keys->hashes[i]);

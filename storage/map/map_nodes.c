@@ -134,7 +134,8 @@ static struct map_tree new_tree(struct map *map)
 
 static void count_work(struct map *map, size_t size)
 {
-    map->work_bytes += NODE_WORK_BYTES + (size <= SMALL_NODE_BYTES ? size / SMALL_NODE_BYTES_PER_WORK : size);
+    map->store->checks.work +=
+        NODE_WORK_BYTES + (size <= SMALL_NODE_BYTES ? size / SMALL_NODE_BYTES_PER_WORK : size);
 }
 
 static bool find_stored(struct map *map, const struct node_name *name, struct map_node *node)
@@ -144,7 +145,7 @@ static bool find_stored(struct map *map, const struct node_name *name, struct ma
     if (was_checked) {
         count_work(map, node->size < SMALL_NODE_BYTES ? node->size : SMALL_NODE_BYTES);
     } else {
-        map->work_bytes += STORED_NODE_WORK_BYTES + (is_there ? node->size : 0);
+        map->store->checks.work += STORED_NODE_WORK_BYTES + (is_there ? node->size : 0);
     }
     return is_there;
 }

@@ -3,34 +3,15 @@
 
 #include "map_internal.h"
 
-struct page_waiter *map_set_waiter(struct map *map, struct page_waiter *waiter)
-{
-    struct page_waiter *before = map->store->checks.waiter;
-    map->store->checks.waiter = waiter;
-    return before;
-}
-
-void map_make_waiter_quick(struct map *map)
-{
-    if (map->store->checks.waiter != NULL) {
-        map->store->checks.waiter->is_quick = true;
-    }
-}
-
 bool map_is_cold(const struct map *map)
 {
     return page_checks_are_cold(&map->store->checks);
 }
 
-bool map_has_missed(const struct map *map)
-{
-    return page_checks_have_missed(&map->store->checks);
-}
-
 bool map_gathers_pages(const struct map *map)
 {
     const struct page_checks *checks = &map->store->checks;
-    return page_checks_have_missed(checks) && page_checks_may_ask(checks);
+    return page_checks_are_stopped(checks) && page_checks_may_ask(checks);
 }
 
 /* Replacing it looks at no page. */
@@ -62,10 +43,18 @@ bool map_preload(struct map *map, unsigned database, const uint8_t *key, size_t 
     return true;
 }
 
+bool map_need_again(struct map *map, const uint8_t *bytes, size_t size)
+{
+    struct page_checks *checks = &map->store->checks;
+    const bool is_in_file = (uintptr_t)bytes - (uintptr_t)checks->cache.begin < map->store->shown->file_bytes;
+    return size == 0 || !is_in_file || !page_checks_begin(checks) ||
+           page_checks_need_bytes(checks, bytes, size);
+}
+
 bool map_await_pages(struct map *map)
 {
     struct page_checks *checks = &map->store->checks;
-    return checks->waiter != NULL && checks->waiter->missing.count > 0 && page_checks_wait(checks);
+    return checks->task != NULL && checks->task->missing.count > 0 && page_checks_wait(checks);
 }
 
 int map_file(const struct map *map)
@@ -76,9 +65,4 @@ int map_file(const struct map *map)
 void map_note_read(struct map *map, const struct page_list *pages)
 {
     page_cache_note_read(&map->store->checks.cache, pages);
-}
-
-const struct pace *map_pace(const struct map *map)
-{
-    return &map->pace;
 }

@@ -71,7 +71,7 @@ enum { CLEAR_WORK_BYTES = 256 }; /* in map_work_bytes() */
 
 static void clear_part(struct map *map, struct map_part *part)
 {
-    map->work_bytes += CLEAR_WORK_BYTES;
+    map->store->checks.work += CLEAR_WORK_BYTES;
     forget_part(map, part);
     map_retire_buffer(map, part->active);
     map_use_part(map, part);

@@ -139,17 +139,17 @@ uint64_t map_scan(struct map *map, unsigned database, uint64_t cursor, size_t ke
     size_t steps_max = keys_min > (SIZE_MAX - STEPS_EXTRA_MAX) / STEPS_PER_KEY_MAX
                            ? SIZE_MAX
                            : keys_min * STEPS_PER_KEY_MAX + STEPS_EXTRA_MAX;
-    const uint64_t work_begin = map->work_bytes;
+    const uint64_t work_begin = map->store->checks.work;
     uint64_t hash = 0, next = 0, group = map_scan_group(cursor);
     while (map_scan_lowest_hash(&walk, &hash)) {
         if (map_scan_group(hash) != group && (walk.visited >= keys_min || walk.steps >= steps_max ||
-                                              map->work_bytes - work_begin >= work_max)) {
+                                              map->store->checks.work - work_begin >= work_max)) {
             assert(map_scan_group(hash) > cursor);
             next = map_scan_group(hash);
             break;
         }
         group = map_scan_group(hash);
-        map->work_bytes += STEP_WORK_BYTES;
+        map->store->checks.work += STEP_WORK_BYTES;
         for (size_t i = 0; i < walk.tables_count; i++) {
             map_scan_table(&walk, i, hash);
         }

@@ -2,6 +2,7 @@
 #include "map_scrub.h"
 
 #include "allocate.h"
+#include "lmdb_environment.h"
 #include "map_internal.h"
 #include "map_subtrees.h"
 #include "storage_bytes.h"
@@ -226,9 +227,7 @@ static bool is_key_altered(struct walk *walk, const uint8_t *name, size_t name_s
     MDB_val value = map_store_borrow(name, name_size);
     bool is_there = mdb_cursor_open(walk->transaction, part_of(walk)->scan, &cursor) == 0 &&
                     mdb_cursor_get(cursor, &key, &value, MDB_GET_BOTH) == 0;
-    if (cursor != NULL) {
-        mdb_cursor_close(cursor);
-    }
+    lmdb_close_cursor(&cursor);
     return !is_there;
 }
 
@@ -502,12 +501,8 @@ enum storage_status map_scrub_run(struct map *map, uint64_t work_bytes_max, stru
     if (status == STORAGE_OK) {
         status = run(&walk, error);
     }
-    if (walk.cursor != NULL) {
-        mdb_cursor_close(walk.cursor);
-    }
-    if (walk.finder != NULL) {
-        mdb_cursor_close(walk.finder);
-    }
+    lmdb_close_cursor(&walk.cursor);
+    lmdb_close_cursor(&walk.finder);
     mdb_txn_abort(walk.transaction);
     free(walk.meta);
     free(walk.databases);

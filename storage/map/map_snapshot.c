@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "free_pages.h"
+#include "lmdb_environment.h"
 #include "map_internal.h"
 #include "storage_bytes.h"
 #include "storage_hash.h"
@@ -87,23 +88,13 @@ enum storage_status map_snapshot_open(struct map *map, struct map_snapshot **sna
     return STORAGE_OK;
 }
 
-static void map_snapshot_close_cursor(struct map_snapshot *snapshot)
-{
-    if (snapshot->cursor != NULL) {
-        mdb_cursor_close(snapshot->cursor);
-        snapshot->cursor = NULL;
-    }
-}
-
 void map_snapshot_close(struct map_snapshot *snapshot)
 {
     if (snapshot == NULL) {
         return;
     }
-    map_snapshot_close_cursor(snapshot);
-    if (snapshot->nodes.cursor != NULL) {
-        mdb_cursor_close(snapshot->nodes.cursor);
-    }
+    lmdb_close_cursor(&snapshot->cursor);
+    lmdb_close_cursor(&snapshot->nodes.cursor);
     if (snapshot->transaction != NULL) {
         mdb_txn_abort(snapshot->transaction);
     }
@@ -155,7 +146,7 @@ static enum storage_status map_snapshot_end_part(struct map_snapshot *snapshot, 
     if (snapshot->part_keys != is->keys || snapshot->part_digest != is->digest) {
         return map_snapshot_refuse(snapshot, error);
     }
-    map_snapshot_close_cursor(snapshot);
+    lmdb_close_cursor(&snapshot->cursor);
     snapshot->keys_count += snapshot->part_keys;
     snapshot->digest += snapshot->part_digest;
     snapshot->part_keys = snapshot->part_digest = 0;

@@ -418,9 +418,7 @@ void map_store_close(struct map_store *store)
         return;
     }
     assert(atomic_load(&store->snapshots_count) == 0);
-    if (store->last_node.cursor != NULL) {
-        mdb_cursor_close(store->last_node.cursor);
-    }
+    lmdb_close_cursor(&store->last_node.cursor);
     end_reading(store);
     end_transaction(&store->next);
     mdb_env_close(store->environment);

@@ -202,7 +202,7 @@ map_store_find_known_node(struct map_store *store, const struct map_node_key *ke
                : NULL;
 }
 
-/* These two only add what is missing to the waiter, if page_checks_may_ask(). False: something is. */
+/* These two only add what is missing to the task, if page_checks_may_ask(). False: something is. */
 bool map_store_ask(struct map_store *store, unsigned part, const uint8_t *name, size_t name_size,
                    enum map_store_check check);
 bool map_store_ask_for_node(struct map_store *store, const struct map_node_key *key);

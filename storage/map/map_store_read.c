@@ -132,7 +132,7 @@ bool map_store_find(struct map_store *store, unsigned part, const uint8_t *name,
     }
     if (result == 0) {
         return need_bytes(store, is_checked, value.mv_data, bytes_needed(name, &value, check)) &&
-               !page_checks_have_missed(&store->checks) &&
+               !page_checks_are_stopped(&store->checks) &&
                decode(store, name, name_size, &value, check, record);
     }
     if (result != MDB_NOTFOUND) {
@@ -261,9 +261,7 @@ static const struct map_store_place NO_PLACE = {0};
 
 void map_store_close_cursor(struct map_store_cursor *cursor)
 {
-    if (cursor->lmdb != NULL) {
-        mdb_cursor_close(cursor->lmdb);
-    }
+    lmdb_close_cursor(&cursor->lmdb);
     *cursor = (struct map_store_cursor){0};
 }
 
@@ -411,8 +409,6 @@ bool map_store_walk_names(struct map_store *store, unsigned part, MDB_val begin,
     if (result != 0 && result != MDB_NOTFOUND) {
         map_store_break_lmdb(store, result, "walking the map");
     }
-    if (cursor != NULL) {
-        mdb_cursor_close(cursor);
-    }
+    lmdb_close_cursor(&cursor);
     return goes_on;
 }

@@ -223,10 +223,7 @@ static int checkpoint_write_entries(struct checkpoint_writer *writer)
     if (result == 0) {
         result = page_tail_put_back(&writer->tail, writer->data);
     }
-    if (writer->data != NULL) {
-        mdb_cursor_close(writer->data);
-        writer->data = NULL;
-    }
+    lmdb_close_cursor(&writer->data);
     page_tail_deinit(&writer->tail);
     return result;
 }

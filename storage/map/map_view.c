@@ -47,7 +47,6 @@ struct map_view *map_view_open(struct map *map)
     map->views.count++;
     shown->generation = ++map->views.generation;
     shown->store = map->store;
-    shown->pace = map->pace;
     shown->uses = map->uses;
     shown->meta = map->meta;
     shown->nothing = map->nothing;

@@ -2,6 +2,7 @@
 #include "map_walk.h"
 
 #include "map_internal.h"
+#include "map_pace.h"
 #include "prefetch.h"
 
 #include <string.h>
@@ -9,7 +10,6 @@
 enum {
     BUFFER_STEP_WORK_BYTES = 24, /* a key that is passed: 0.04 to 0.07 microseconds (measured) */
     STORE_STEP_WORK_BYTES = 64,  /* 0.06 to 0.17 */
-    PACE_PER_WORK = 2,
     PREFETCH_SLOTS = 8,
 };
 
@@ -19,18 +19,7 @@ struct map_walk_state {
     const struct map_part *part;
     const struct write_buffer *tables[MAP_TABLES_MAX];
     size_t tables_count;
-    uint64_t work_seen; /* of the map, at the last step */
 };
-
-/* One more key. False: the walk is given up. */
-static bool map_walk_step(struct map_walk_state *state, uint64_t work_bytes)
-{
-    struct map *map = state->map;
-    map->work_bytes += work_bytes;
-    const bool goes_on = pace_note(&map->pace, PACE_PER_WORK * (map->work_bytes - state->work_seen));
-    state->work_seen = map->work_bytes;
-    return goes_on;
-}
 
 /* `stored` becomes the value that users know. */
 static bool map_walk_wants(const struct map_walk *walk, const struct map_name *name, struct map_value *stored,
@@ -69,7 +58,7 @@ static bool map_walk_table(struct map_walk_state *state, size_t table)
             if (slot.entry == NULL) {
                 continue;
             }
-            if (!map_walk_step(state, BUFFER_STEP_WORK_BYTES)) {
+            if (!pace_note(map_pace(state->map), BUFFER_STEP_WORK_BYTES)) {
                 return false;
             }
             map_walk_slot(state, table, slot);
@@ -88,7 +77,7 @@ static bool map_walk_stored(void *context, const uint8_t *name, size_t name_size
     struct map *map = state->map;
     struct map_record record;
     struct map_key key;
-    if (!map_walk_step(state, STORE_STEP_WORK_BYTES)) {
+    if (!pace_note(map_pace(state->map), STORE_STEP_WORK_BYTES)) {
         return false;
     }
     /* A short key is in its name, so its value is read only if it is wanted. */
@@ -125,7 +114,6 @@ bool map_walk_keys(struct map *map, const struct map_walk *walk)
         .map = map,
         .walk = walk,
         .part = map_part_of(map, walk->database),
-        .work_seen = map->work_bytes,
     };
     state.tables_count = map_get_tables(map, state.part, state.tables);
     for (size_t i = 0; i < state.tables_count; i++) {

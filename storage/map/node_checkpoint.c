@@ -4,6 +4,7 @@
  */
 #include "node_checkpoint.h"
 
+#include "lmdb_environment.h"
 #include "minimum.h"
 #include "page_fill.h"
 #include "page_tail.h"
@@ -362,12 +363,8 @@ static int sweep(struct node_checkpoint *checkpoint, struct node_work work)
             result = mdb_cursor_del(dead, 0);
         }
     }
-    if (nodes != NULL) {
-        mdb_cursor_close(nodes);
-    }
-    if (dead != NULL) {
-        mdb_cursor_close(dead);
-    }
+    lmdb_close_cursor(&nodes);
+    lmdb_close_cursor(&dead);
     return result == MDB_NOTFOUND ? MDB_SUCCESS : result;
 }
 

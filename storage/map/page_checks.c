@@ -1,9 +1,10 @@
 /* page_checks.c: see page_checks.h. */
 #include "page_checks.h"
 
+#include "clock.h"
+
 #include <assert.h>
 #include <sys/resource.h>
-#include <time.h>
 
 enum {
     COLD_MS = 200,             /* after a page was missing */
@@ -11,21 +12,16 @@ enum {
     CHECKED_MS_MAX = 120 * 1000,
     HITS_IN_ROW_MAX = 16384, /* so many needless checks take longer than a wait for the disk */
     KNOWN_MS = 100,          /* a page that was in memory is taken to stay there for so long */
-    CHECKS_PER_PAUSE = 8192, /* some milliseconds */
+    CHECK_WORK = 2 * PACE_LOOKUP,
     SIMULATED_COLD_LOOKUPS = 8,
-    PAUSE_WORK_PER_TEST_BYTE = 8,
+    PAUSE_WORK_PER_TEST_BYTE = 24,
     WAITS_PER_WAY_MAX = 12, /* then memory is so short that pages leave as others come: the lookup blocks */
 };
 
 /* Where the kernel is left out, lookups are counted in place of milliseconds. */
 static uint64_t now_ms(const struct page_checks *checks)
 {
-    struct timespec now = {0};
-    if (checks->mode == PAGE_CHECKS_SIMULATED) {
-        return checks->sampled_ms;
-    }
-    (void)clock_gettime(CLOCK_MONOTONIC_COARSE, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    return checks->mode == PAGE_CHECKS_SIMULATED ? checks->sampled_ms : clock_read_ms(CLOCK_MONOTONIC_COARSE);
 }
 
 bool page_checks_are_cold(const struct page_checks *checks)
@@ -84,7 +80,7 @@ static bool take_sample(struct page_checks *checks)
 
 bool page_checks_begin(struct page_checks *checks)
 {
-    if (checks->waiter == NULL || checks->mode == PAGE_CHECKS_NEVER) {
+    if (checks->task == NULL || checks->mode == PAGE_CHECKS_NEVER) {
         return false;
     }
     if (checks->mode == PAGE_CHECKS_SIMULATED) {
@@ -92,30 +88,29 @@ bool page_checks_begin(struct page_checks *checks)
         return true;
     }
     const bool is_sample = take_sample(checks);
-    if (checks->waiter->checks_all) { /* or the kernel would be asked for the root with each lookup */
+    if (checks->task->checks_all) { /* or the kernel would be asked for the root with each lookup */
         checks->cache.is_contended = true;
     }
-    checks->waiter->checks_count++; /* a long command pauses even if no page is checked */
     return is_sample || page_checks_want_pause(checks) || checks->sampled_ms < checks->checked_until_ms ||
-           checks->waiter->checks_all || checks->waiter->has_missed;
+           checks->task->checks_all || page_checks_are_stopped(checks);
 }
 
-static bool is_full(const struct page_waiter *waiter)
+static bool is_full(const struct map_task *task)
 {
-    return waiter->missing.bytes >= waiter->bytes_max;
+    return task->missing.bytes >= task->bytes_max;
 }
 
 bool page_checks_may_ask(const struct page_checks *checks)
 {
-    const struct page_waiter *waiter = checks->waiter;
-    return waiter != NULL && checks->mode != PAGE_CHECKS_NEVER && !is_full(waiter) &&
-           (waiter->wait == NULL || !waiter->has_missed) &&
-           (waiter->checks_all || waiter->has_missed || page_checks_are_cold(checks));
+    const struct map_task *task = checks->task;
+    return task != NULL && checks->mode != PAGE_CHECKS_NEVER && !is_full(task) &&
+           (task->pause == NULL || task->stop == TASK_GOES_ON) &&
+           (task->checks_all || task->stop != TASK_GOES_ON || page_checks_are_cold(checks));
 }
 
 static bool has_bytes(struct page_checks *checks, const void *bytes, size_t size, struct page_list *missing)
 {
-    checks->waiter->checks_count++;
+    checks->work += CHECK_WORK;
     (void)take_sample(checks); /* what was in memory before a long wait may have left */
     if (page_cache_has(&checks->cache, bytes, size, missing)) {
         return true;
@@ -126,7 +121,7 @@ static bool has_bytes(struct page_checks *checks, const void *bytes, size_t size
 
 bool page_checks_ask_bytes(struct page_checks *checks, const void *bytes, size_t size)
 {
-    return has_bytes(checks, bytes, size, is_full(checks->waiter) ? NULL : &checks->waiter->missing);
+    return has_bytes(checks, bytes, size, is_full(checks->task) ? NULL : &checks->task->missing);
 }
 
 static bool ask_page(void *checks, const uint8_t *page, size_t size)
@@ -140,49 +135,56 @@ bool page_checks_ask_way(struct page_checks *checks, const struct lmdb_tree *tre
     return lmdb_tree_has_way(tree, target, ask_page, checks);
 }
 
-static bool can_wait(const struct page_waiter *waiter)
+static bool can_pause(const struct map_task *task)
 {
-    return waiter != NULL && waiter->wait != NULL && !waiter->has_missed;
+    return task != NULL && task->pause != NULL && task->stop == TASK_GOES_ON;
 }
 
 bool page_checks_want_pause(const struct page_checks *checks)
 {
-    const struct page_waiter *waiter = checks->waiter;
-    return can_wait(waiter) && (is_full(waiter) || waiter->checks_count >= CHECKS_PER_PAUSE);
+    const struct map_task *task = checks->task;
+    return can_pause(task) && (is_full(task) || checks->work - task->work_begin >= checks->pause_work);
+}
+
+void page_checks_pause(struct page_checks *checks, bool holds_bytes)
+{
+    struct map_task *task = checks->task;
+    task->earlier_work += checks->work - task->work_begin;
+    checks->task = NULL; /* others use the map meanwhile */
+    task->pause(task, holds_bytes);
+    assert(checks->task == NULL);
+    checks->task = task;
+    task->pauses_count++;
+    task->work_begin = checks->work;
 }
 
 bool page_checks_wait(struct page_checks *checks)
 {
-    struct page_waiter *waiter = checks->waiter;
-    const bool has_missing = waiter->missing.count > 0;
-    if (can_wait(waiter)) {
-        checks->waiter = NULL; /* others use the map meanwhile */
-        waiter->has_missed = !waiter->wait(waiter->context);
-        assert(checks->waiter == NULL);
-        checks->waiter = waiter;
-        waiter->waits_count++;
-        waiter->checks_count = 0;
-    } else {
-        waiter->has_missed = true;
+    struct map_task *task = checks->task;
+    const bool has_missing = task->missing.count > 0;
+    if (can_pause(task)) {
+        page_checks_pause(checks, true);
+    } else if (task->stop == TASK_GOES_ON) {
+        task->stop = TASK_MISSED_PAGE;
     }
     if (has_missing) {
         turn_cold(checks); /* however long the disk took */
     }
-    return !waiter->has_missed;
+    return task->stop == TASK_GOES_ON;
 }
 
-/* A waiter that has missed, and takes no more pages, needs no more lookups. */
+/* A task that has missed, and takes no more pages, needs no more lookups. */
 static bool may_go_on(struct page_checks *checks)
 {
     if (page_checks_want_pause(checks)) {
         (void)page_checks_wait(checks);
     }
-    return !checks->waiter->has_missed || page_checks_may_ask(checks);
+    return !page_checks_are_stopped(checks) || page_checks_may_ask(checks);
 }
 
 bool page_checks_need_bytes(struct page_checks *checks, const void *bytes, size_t size)
 {
-    return checks->waiter == NULL || checks->mode == PAGE_CHECKS_NEVER ||
+    return checks->task == NULL || checks->mode == PAGE_CHECKS_NEVER ||
            (may_go_on(checks) && (page_checks_ask_bytes(checks, bytes, size) || page_checks_wait(checks)));
 }
 
@@ -200,24 +202,34 @@ bool page_checks_need_way(struct page_checks *checks, const struct lmdb_tree *tr
     return true;
 }
 
+/* A report may announce work that is never done, so it counts for one turn at most. */
 static bool note_work(void *context, uint64_t work)
 {
     struct page_checks *checks = context;
-    struct page_waiter *waiter = checks->waiter;
-    if (waiter == NULL || (waiter->work += work) < checks->pause_work) {
+    struct map_task *task = checks->task;
+    checks->work += work < PACE_TURN ? work : PACE_TURN;
+    if (task == NULL) {
         return true;
     }
-    if (waiter->is_quick) {
-        waiter->was_long = waiter->was_long || !waiter->has_missed;
-        waiter->has_missed = true;
-    } else if (can_wait(waiter) && page_checks_wait(checks)) {
-        waiter->work = 0;
+    if (checks->work - task->work_begin + (task->is_quick ? task->earlier_work : 0) < checks->pause_work) {
+        return task->stop <= TASK_MISSED_PAGE;
     }
-    return !waiter->has_missed;
+    if (task->is_quick && task->stop == TASK_GOES_ON) {
+        task->stop = TASK_TOO_LONG;
+    } else if (can_pause(task)) {
+        (void)page_checks_wait(checks);
+    }
+    return task->stop == TASK_GOES_ON;
 }
 
-struct pace page_checks_make_pace(struct page_checks *checks, uint32_t test_bytes)
+static bool is_stopped(const void *checks)
+{
+    return page_checks_are_stopped(checks);
+}
+
+void page_checks_init_pace(struct page_checks *checks, uint32_t test_bytes, uint64_t work)
 {
     checks->pause_work = test_bytes == 0 ? PACE_TURN : (uint64_t)test_bytes * PAUSE_WORK_PER_TEST_BYTE;
-    return (struct pace){note_work, checks};
+    checks->pace = (struct pace){note_work, is_stopped, checks};
+    checks->work = work;
 }

@@ -30,7 +30,9 @@ static void check(const uint8_t *bytes, size_t size)
         break;
     }
     struct byte_buffer again = {0};
-    bool newer = message.type == BUS_MESSAGE_HELLO && message.hello.protocol_version > BUS_PROTOCOL_VERSION;
+    bool is_read_in_part =
+        message.type == BUS_MESSAGE_HELLO && (message.hello.protocol_version > BUS_PROTOCOL_VERSION ||
+                                              message.hello.protocol_version < BUS_PROTOCOL_VERSION_MIN);
     bool may_go_on = message.type == BUS_MESSAGE_VITALS;
 
     if (consumed > size) {
@@ -43,7 +45,7 @@ static void check(const uint8_t *bytes, size_t size)
                             bytes + BUS_FRAME_HEADER_BYTES, known - BUS_FRAME_HEADER_BYTES) != 0) {
         abort();
     }
-    if (!newer && !may_go_on &&
+    if (!is_read_in_part && !may_go_on &&
         (said != consumed || memcmp(byte_buffer_front(&again), bytes, consumed) != 0)) {
         abort();
     }

@@ -80,6 +80,20 @@ def test_no_request_ends_a_node():
         assert status["term"] == term
 
 
+def test_bitop_of_more_keys_than_memory_holds_lets_others_be_served():
+    keys = ["k%d" % n for n in range(300000)]  # the request is below pending-bytes, so the node goes on reading from others
+    with Limits() as limits, Cluster(1, {"command-timeout": "300s", "script-timeout": "300s"}) as cluster:
+        connection = cluster.wait_for_leader().connect(120)
+        for at in range(0, len(keys), 1000):
+            assert connection.command("MSET", *(word for key in keys[at:at + 1000] for word in (key, "v" * 1000))) == "OK"
+        limits.reboot(cluster, 256)
+        pings = Pings(cluster.nodes)
+        assert cluster.node(1).connect(300).command("BITOP", "OR", "result", *keys) == 1000
+        pings.end()
+        print("a PING waited %d ms at most" % pings.longest_ms)
+        assert pings.longest_ms < 500
+
+
 def test_a_large_script_does_not_run_beside_the_changes_of_the_last_one():
     with Limits() as limits, Cluster(1, {"command-timeout": "60s"}) as cluster:
         limits.reboot(cluster, 512)
@@ -90,6 +104,20 @@ def test_a_large_script_does_not_run_beside_the_changes_of_the_last_one():
             large_requests.remove_made_keys(connection)
         watch.is_over.set()
         assert watch.take_mib() < 420
+
+
+def test_a_large_reply_finds_the_memory_that_large_scripts_have_left():
+    with Limits() as limits, Cluster(1, {"command-timeout": "60s"}) as cluster:
+        limits.reboot(cluster, 512)
+        node = cluster.wait_for_leader()
+        connection = node.connect(120)
+        for _ in range(3):
+            assert connection.command("EVAL", "for i = 1, 100000 do redis.call('SETRANGE', 't:' .. i, 2000, 'x') end", 0) is None
+            large_requests.remove_made_keys(connection)
+        for _ in range(100):  # a node that is idle would give its memory back anyway
+            assert connection.command("INCR", "n") and connection.command("SAVE") == "OK"
+        assert node.anonymous_bytes() >> 20 < 150
+        assert "request-memory" in connection.command("COMMAND", "INFO", *["set"] * 1000000)
 
 
 def refusals(binary, names=None):
@@ -115,13 +143,16 @@ def refusals(binary, names=None):
     settings = {"command-timeout": "60s", **(SHORT_SCRIPTS if binary is None else {})}
     with Limits() as limits, Cluster(1, settings, plain=True, configure=configure) as cluster:
         node = cluster.wait_for_leader()
-        large_requests.fill(node.connect(120))
+        large_requests.fill(node.connect(120), streams=binary is None)
         limits.reboot(cluster, 512)
         connection = connect()
         special = large_requests.special_words(connection, cluster.directory)
         for name, data, replies_count, keys in all_requests(special):
             if names is not None and name not in names:
                 continue
+            if name.startswith("LATENCY"):  # its reply grows with the times that SET has taken, and the node may have just started again
+                for bits in list(range(23)) * 5:
+                    assert connection.command("SET", "t:1", "v" * 2 ** bits) == "OK"
             try:
                 reply = ask(connection, data, replies_count)
                 errors = [part for part in (reply if isinstance(reply, list) else [reply]) if isinstance(part, ErrorReply)]
@@ -147,7 +178,7 @@ def refusals(binary, names=None):
 
 @pytest.mark.seconds(3 * 3600)
 def test_512_mib_take_what_an_earlier_release_took():
-    refused = dict(refusals(None))
+    refused = {name: error for name, error in refusals(None) if not re.search(r"^X|stream", name)}  # the earlier release has no streams
     refused_before = dict(refusals(earlier.released(earlier.THIRD_RELEASE), refused))
     print("%d requests are refused; the earlier release refused %d of them" % (len(refused), len(refused_before)))
     assert {name: error for name, error in refused.items() if name not in refused_before} == {}

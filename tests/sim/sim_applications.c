@@ -1,8 +1,10 @@
 /* sim_applications.c: see sim_applications.h. */
 #include "sim_applications.h"
 
+#include "command_versions.h"
 #include "sim_caller.h"
 #include "sim_client.h"
+#include "sim_node.h"
 #include "sim_workload.h"
 
 #include <inttypes.h>
@@ -147,7 +149,8 @@ static void plan_next(struct application *it, struct sim *sim)
     if (all->phase == WORKING && polls(it)) {
         plan(it, JOB, it->key % 2 == 0 ? "BLPOP qjobs 0.02" : "BLMOVE qjobs qtaken LEFT LEFT 0.05");
     } else if (all->phase == WORKING && it->key % 3 == 0 && it->user == 0 &&
-               !sim_workload_may_lack_room(sim)) {
+               !sim_workload_may_lack_room(sim) &&
+               sim_has_rules(sim, COMMAND_RULES_VERSION_OF_GATEWAY_KEYS)) {
         plan_login(it);
     } else if (all->phase == WORKING) {
         if (it->user != 0) {

@@ -509,6 +509,11 @@ static void plan_next(struct sim_node *node, bool left)
     } else if (left) {
         node->busy_turns = 0;
     }
+    const struct map *map = replica_map(node->replica);
+    if (map != NULL && map_get_meta(map)->applied_index != node->busy_index) { /* it is catching up */
+        node->busy_index = map_get_meta(map)->applied_index;
+        node->busy_turns = 0;
+    }
     if (++node->busy_turns > BUSY_TURNS_MAX) {
         sim_fail(sim, SIM_LIVENESS, "node %" PRIu64 " asks for turn after turn", node->id);
     }
@@ -614,4 +619,16 @@ struct sim_node *sim_find_leader(struct sim *sim)
         }
     }
     return leader;
+}
+
+bool sim_has_rules(const struct sim *sim, uint32_t version)
+{
+    for (uint32_t i = 0; i < sim->nodes_count; i++) {
+        const struct replica *replica = sim->nodes[i]->replica;
+        if (replica != NULL && replica_map(replica) != NULL &&
+            map_get_meta(replica_map(replica))->rules_version >= version) {
+            return true;
+        }
+    }
+    return false;
 }

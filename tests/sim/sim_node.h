@@ -52,6 +52,7 @@ struct sim_node {
     uint64_t wake_us;                 /* of the next turn; UINT64_MAX: none is planned */
     uint64_t wake_number;
     uint64_t busy_turns;   /* in a row, in which time was not waited for */
+    uint64_t busy_index;   /* the applied entry in these turns */
     bool runs;             /* it is to be started whenever it is down */
     bool joins;            /* it was started with --join; else it is one of those that form the cluster */
     bool is_wiped;         /* an empty disk is in the place of a member's: it is refused under its old id */
@@ -134,5 +135,8 @@ void sim_node_address(const struct sim_node *node, struct replica_member *addres
 const struct raft *sim_node_raft(const struct sim_node *node);
 /* The one that leads, of the highest term; NULL: none. */
 struct sim_node *sim_find_leader(struct sim *sim);
+/* A node has applied this version. A new cluster begins with that of the last release if a member is silent
+ * for too long. */
+bool sim_has_rules(const struct sim *sim, uint32_t version);
 
 #endif

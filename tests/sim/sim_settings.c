@@ -1,7 +1,9 @@
 /* sim_settings.c: see sim_settings.h. */
 #include "sim_settings.h"
 
+#include "command_versions.h"
 #include "sim_client.h"
+#include "sim_node.h"
 #include "sim_routine.h"
 
 #include <inttypes.h>
@@ -80,7 +82,7 @@ static void on_answer(void *owner, uint32_t asked, const struct answer *answer)
         sim_routine_leave(&setter->routine);
         return;
     }
-    if (asked == SET) {
+    if (asked == SET && sim_has_rules(setter->routine.caller.sim, COMMAND_RULES_VERSION_OF_SHARED_STATE)) {
         setter->acknowledged = setter->sent;
         setter->is_unanswered[setter->sent] = false;
     } else if (asked == GET) {
@@ -95,7 +97,6 @@ static void on_answer(void *owner, uint32_t asked, const struct answer *answer)
     }
 }
 
-/* Older nodes keep what they are told to themselves. */
 void sim_settings_start(struct sim *sim)
 {
     static const struct sim_routine_functions functions = {step, on_answer, NULL};

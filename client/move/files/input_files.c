@@ -140,14 +140,9 @@ static void add_manifest(struct input_files *files, struct move *move, const cha
     }
 }
 
-static bool ends_with(const char *text, const char *end)
-{
-    return strlen(text) >= strlen(end) && strcmp(text + strlen(text) - strlen(end), end) == 0;
-}
-
 static int is_manifest(const struct dirent *entry)
 {
-    return ends_with(entry->d_name, ".manifest") && entry->d_name[0] != '.' &&
+    return typed_text_ends_with(entry->d_name, ".manifest") && entry->d_name[0] != '.' &&
            strncmp(entry->d_name, "temp-", 5) != 0;
 }
 
@@ -166,13 +161,14 @@ void input_files_open(struct input_files *files, struct move *move)
     } else if (count >= 0) {
         MOVE_FAIL(move, "the directory %s has %d manifests. Name a file, or Redis' appendonlydir.", path,
                   count);
-    } else if (ends_with(path, ".manifest")) {
+    } else if (typed_text_ends_with(path, ".manifest")) {
         add_manifest(files, move, path);
-    } else if (ends_with(path, ".incr.aof")) {
+    } else if (typed_text_ends_with(path, ".incr.aof")) {
         MOVE_FAIL(move, "%s has only the latest writes. Name its directory.", path);
     } else {
         add_file(files, move, path);
-        files->items[0].is_base = ends_with(path, ".base.rdb") || ends_with(path, ".base.aof");
+        files->items[0].is_base =
+            typed_text_ends_with(path, ".base.rdb") || typed_text_ends_with(path, ".base.aof");
         if (files->items[0].bytes.size == 0) {
             MOVE_FAIL(move, "%s is empty", path);
         }

@@ -72,7 +72,7 @@ void rdb_output_open(struct rdb_output *output, struct move *move)
 
 static void drain(struct rdb_output *output, size_t bytes_min)
 {
-    const struct argument bytes = bytes_of(&output->bytes);
+    const struct argument bytes = argument_of_buffer(&output->bytes);
     if (bytes.size >= bytes_min) {
         require(output, fwrite(bytes.bytes, 1, bytes.size, output->file) == bytes.size);
         output->checksum = rdb_checksum_add(output->checksum, bytes.bytes, bytes.size);

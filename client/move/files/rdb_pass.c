@@ -1,6 +1,7 @@
 /* rdb_pass.c: see rdb_pass.h. */
 #include "rdb_pass.h"
 
+#include "clock.h"
 #include "minimum.h"
 #include "rdb_file.h"
 #include "rdb_string.h"
@@ -66,8 +67,8 @@ static bool read_key(struct walk *walk, bool is_begun)
 
 static bool begin_walk(struct walk *walk, struct rdb_pass *pass, const struct key_sink *sink)
 {
-    *walk =
-        (struct walk){.pass = pass, .sink = sink, .now_ms = pass->keeps_expired ? 0 : move_wall_clock_ms()};
+    *walk = (struct walk){
+        .pass = pass, .sink = sink, .now_ms = pass->keeps_expired ? 0 : clock_read_ms(CLOCK_REALTIME)};
     pass->keys_count = 0;
     return rdb_file_open(&walk->file, pass->file->bytes);
 }

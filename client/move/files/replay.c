@@ -2,6 +2,7 @@
 #include "replay.h"
 
 #include "allocate.h"
+#include "clock.h"
 #include "key_pieces.h"
 #include "key_removal.h"
 #include "minimum.h"
@@ -219,7 +220,7 @@ static void restore(struct replay *replay, const struct write *write)
     for (uint32_t i = 4; i < write->count; i++) {
         is_moment |= is(write, i, "absttl");
     }
-    key.expiry_ms += is_moment ? 0 : move_wall_clock_ms();
+    key.expiry_ms += is_moment ? 0 : clock_read_ms(CLOCK_REALTIME);
     if (rdb_value_read_payload(write->words[3], NULL, NULL) != RDB_VALUE_OK) {
         (void)refuse(replay, key.name,
                      "is restored from a payload that is damaged, of a module, or in an unknown format");

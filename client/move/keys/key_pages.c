@@ -1,6 +1,7 @@
 /* key_pages.c: see key_pages.h. */
 #include "key_pages.h"
 
+#include "clock.h"
 #include "double_text.h"
 #include "minimum.h"
 #include "rdb_string.h"
@@ -166,7 +167,7 @@ static void read_entries(struct pages *pages)
                                                          answer_bytes(answer_at(words, k + 1))});
             }
             next = id_of(answer_at(&page->elements[i], 0));
-            pages->parts.entry = (struct stream_entry){next, bytes_of(&fields)};
+            pages->parts.entry = (struct stream_entry){next, argument_of_buffer(&fields)};
             pages->parts.head.length++;
             pages->bytes += byte_buffer_size(&fields);
             tell_part(pages, RDB_STREAM_ENTRY);
@@ -186,7 +187,7 @@ static void read_pendings(struct pages *pages)
         const struct argument from = stream_id_write(next, room);
         page = checked(pages, wire_ask(pages->wire, "XPENDING %p %p %p + 1000", &pages->name,
                                        &parts->group.name, &from));
-        const uint64_t now_ms = move_wall_clock_ms();
+        const uint64_t now_ms = clock_read_ms(CLOCK_REALTIME);
         for (size_t i = 0; i < page->count; i++) {
             const struct answer *row = &page->elements[i];
             const uint64_t idle_ms = (uint64_t)answer_at(row, 2)->integer; /* -1 without a consumer */

@@ -2,6 +2,7 @@
 #include "key_reader.h"
 
 #include "allocate.h"
+#include "clock.h"
 #include "key_pages.h"
 #include "keyspace.h"
 #include "minimum.h"
@@ -141,7 +142,7 @@ static void take_dump(struct key_reader *reader, struct wanted_key *one, uint64_
 static struct wanted_key *read_dumps(struct key_reader *reader, struct wanted_key *keys,
                                      const struct wanted_key *end)
 {
-    const uint64_t asked_ms = move_wall_clock_ms();
+    const uint64_t asked_ms = clock_read_ms(CLOCK_REALTIME);
     struct wanted_key *next = keys;
     for (uint64_t bytes = 0; next < end && bytes < ROUND_BYTES; next++) {
         if (next->state == NEEDS_DUMP) {
@@ -161,7 +162,7 @@ static struct wanted_key *read_dumps(struct key_reader *reader, struct wanted_ke
 static void read_pages(struct key_reader *reader, struct wanted_key *one)
 {
     wire_add(reader->wire, "%s %p", reader->expiry_command, &one->key.name);
-    if (take_expiry(reader, one, move_wall_clock_ms())) {
+    if (take_expiry(reader, one, clock_read_ms(CLOCK_REALTIME))) {
         reader->sink.begin(reader->sink.context, &one->key);
         key_pages_read(reader->wire, one->key.name, one->type, &reader->sink);
         reader->sink.end(reader->sink.context);

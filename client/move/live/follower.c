@@ -65,14 +65,14 @@ static void replay_all(struct replay *replay, struct resp_parser *parser, struct
 {
     struct steps *steps = replay->steps;
     enum aof_result result;
-    for (size_t size; (result = aof_reader_next(parser, bytes_of(input), &size)) == AOF_COMMAND;) {
+    for (size_t size; (result = aof_reader_next(parser, argument_of_buffer(input), &size)) == AOF_COMMAND;) {
         replay_command(replay, parser->arguments, parser->arguments_count);
         byte_buffer_consume(input, size);
         steps_mark(steps, PHASE_COMMANDS, steps->position.place.offset + size, replay->database);
     }
     if (result == AOF_MALFORMED) {
         MOVE_FAIL(steps->wire.move, "the source has sent something that is no command: %s. Use --by-scan.",
-                  QUOTED(bytes_of(input)));
+                  QUOTED(argument_of_buffer(input)));
     }
 }
 

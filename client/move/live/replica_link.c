@@ -145,7 +145,7 @@ static bool receive_copy(struct replica_link *link, int fd)
         wire_break(wire, line);
     }
     for (link->copy_bytes = 0; !wire->is_broken; await_bytes(wire)) {
-        struct argument part = bytes_of(input);
+        struct argument part = argument_of_buffer(input);
         const uint8_t *end =
             mark != NULL && part.size > 0 ? memmem(part.bytes, part.size, mark, ID_SIZE) : NULL;
         part.size = mark == NULL  ? min_u64(part.size, size - link->copy_bytes)
@@ -189,7 +189,7 @@ static void receive_commands(struct replica_link *link)
     bool is_stopping = false;
     for (uint64_t heard_ms = deadline_clock_ms(), acked_ms = 0, watched_ms = 0; !wire->is_broken;
          (void)wire_read(wire, ACK_MS)) {
-        const struct argument bytes = bytes_of(input);
+        const struct argument bytes = argument_of_buffer(input);
         const uint64_t now_ms = deadline_clock_ms();
         const bool is_asked = bytes.size > 0 && memmem(bytes.bytes, bytes.size, "GETACK", 6) != NULL;
         scratch_file_append(wire->move, link->spool, bytes);

@@ -96,13 +96,6 @@ const char *move_quote(struct argument bytes, char room[MOVE_QUOTED_BYTES])
     return room;
 }
 
-uint64_t move_wall_clock_ms(void)
-{
-    struct timespec now;
-    clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 void move_sleep(uint64_t milliseconds)
 {
     (void)poll(NULL, 0, (int)milliseconds);

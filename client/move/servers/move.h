@@ -55,15 +55,10 @@ const char *move_quote(struct argument bytes, char room[MOVE_QUOTED_BYTES]);
 #define QUOTED(bytes)    move_quote(bytes, (char[MOVE_QUOTED_BYTES]){0})
 #define SIZE_TEXT(bytes) progress_format_size(bytes, (char[PROGRESS_SIZE_BYTES_MAX]){0})
 
-uint64_t move_wall_clock_ms(void);
 void move_sleep(uint64_t milliseconds);
 uint64_t move_random(void);
 pthread_t move_start_thread(struct move *move, void *(*run)(void *context), void *context);
 
-static inline struct argument bytes_of(const struct byte_buffer *buffer)
-{
-    return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
-}
 static inline void bytes_clear(struct byte_buffer *buffer)
 {
     byte_buffer_consume(buffer, byte_buffer_size(buffer));

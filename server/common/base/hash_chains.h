@@ -16,9 +16,14 @@ struct hash_chains {
     size_t capacity, count; /* capacity: 0, or a power of two */
 };
 
+/* The first one with this hash; NULL: there is none. Others may follow it, with any hash. */
 static inline struct hash_link *hash_chains_first(const struct hash_chains *table, uint64_t hash)
 {
-    return table->capacity == 0 ? NULL : table->chains[hash & (table->capacity - 1)];
+    struct hash_link *link = table->capacity == 0 ? NULL : table->chains[hash & (table->capacity - 1)];
+    while (link != NULL && link->hash != hash) {
+        link = link->next;
+    }
+    return link;
 }
 
 /* The thing of this type whose field is the link that was found. */

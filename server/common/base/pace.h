@@ -1,8 +1,8 @@
 /* pace.h: how long work lets others have their turn.
  *
- * Code that may take long reports its work as it goes. The owner of the pace may pause it there, or tell it
- * to give up. All that it has borrowed stays valid. Work is counted in bytes that could be copied meanwhile.
- * A pace may be NULL: then nothing pauses.
+ * Code that may take long reports its work as it goes. Its task (map_task.h) may pause there, or stop. All
+ * that the code has borrowed stays valid. Work is counted in bytes that could be copied in the same time.
+ * A pace may be NULL: then nothing pauses or stops.
  */
 #ifndef PACE_H
 #define PACE_H
@@ -12,16 +12,23 @@
 #include <stdint.h>
 
 enum {
-    PACE_STEP = 64,          /* the work of passing one element */
-    PACE_LOOKUP = 512,       /* ... and of finding one anywhere in memory */
+    PACE_STEP = 32,          /* the work of passing one element */
+    PACE_LOOKUP = 256,       /* ... and of finding one anywhere in memory */
     PACE_SLICE = 256 * 1024, /* bytes that are worked on between two reports */
     PACE_TURN = 4 << 20,     /* the work between two pauses: a few milliseconds */
 };
 
 struct pace {
     bool (*note)(void *context, uint64_t work);
+    bool (*is_stopped)(const void *context);
     void *context;
 };
+
+/* Lookups may find nothing although it is there. */
+static inline bool pace_is_stopped(const struct pace *pace)
+{
+    return pace != NULL && pace->is_stopped(pace->context);
+}
 
 /* False: nobody wants the result any more, so it may be incomplete. The same holds for the calls below. */
 static inline bool pace_note(const struct pace *pace, uint64_t work)

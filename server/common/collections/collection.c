@@ -99,10 +99,10 @@ void collection_open(struct collection *it, const struct tree_home *home, enum c
     if (value->has_nodes) {
         if (!read_root(it, value->bytes, value->size)) {
             collection_reset(it);
-            it->nodes.is_damaged = true;
+            it->nodes.state = TREE_DAMAGED;
         }
     } else if (value->size < NODE_HEAD_BYTES || value->bytes[0] != 0 || node_entries(value->bytes) == 0) {
-        it->nodes.is_damaged = true;
+        it->nodes.state = TREE_DAMAGED;
     } else {
         it->nodes.small = (struct argument){value->bytes, value->size};
         it->items.count = node_entries(value->bytes);

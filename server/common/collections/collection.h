@@ -12,7 +12,7 @@
  *
  * A list element or a hash value that is read may be a link: see large_items.h.
  *
- * Damage: once collection_is_damaged(), reads find nothing and changes do nothing. The caller has to ask
+ * Unless collection_is_usable(), reads find nothing and changes do nothing. The caller has to ask
  * before it stores or answers anything.
  *
  * Limit: 2^32 - 1 items, 4 GiB for a part of an item. The caller sees to it.
@@ -70,9 +70,14 @@ void collection_open(struct collection *it, const struct tree_home *home, enum c
 struct collection_value collection_value(struct collection *it);
 void collection_close(struct collection *it);
 
+static inline bool collection_is_usable(const struct collection *it)
+{
+    return it->nodes.state == TREE_USABLE;
+}
+
 static inline bool collection_is_damaged(const struct collection *it)
 {
-    return it->nodes.is_damaged;
+    return it->nodes.state == TREE_DAMAGED;
 }
 static inline uint64_t collection_count(const struct collection *it)
 {

@@ -34,7 +34,7 @@ static bool copy_below(struct tree_nodes *to, const struct tree *from, uint64_t 
         return false;
     }
     tree_nodes_put(to, number, 0, node.bytes, node.size);
-    if (to->is_damaged) {
+    if (to->state != TREE_USABLE) {
         return false;
     }
     if (level == 0) {
@@ -43,7 +43,10 @@ static bool copy_below(struct tree_nodes *to, const struct tree *from, uint64_t 
     }
     ask_for_children(from->nodes, &node);
     for (uint32_t i = 0; i < node_entries(node.bytes); i++) {
-        if (!node_find_child(&node, i, &child) || !copy_below(to, from, child.number, level - 1)) {
+        if (!node_find_child(&node, i, &child)) {
+            return tree_nodes_damaged(from->nodes);
+        }
+        if (!copy_below(to, from, child.number, level - 1)) {
             return false;
         }
     }
@@ -56,7 +59,7 @@ static void copy_order(struct tree *to, const struct tree *from)
     *to = *from;
     to->nodes = nodes;
     if (from->levels > 0 && !copy_below(nodes, from, from->top, from->levels - 1)) {
-        (void)tree_nodes_damaged(nodes);
+        (void)tree_nodes_stop(nodes);
     }
 }
 

@@ -99,7 +99,7 @@ static void put_many_scored(struct collection *it, const struct item *items, siz
             item_list_add(&all, &items[i]);
         }
     }
-    if (!is_large && !it->nodes.is_damaged) { /* a small one is made anew */
+    if (!is_large && it->nodes.state == TREE_USABLE) { /* a small one is made anew */
         collection_reset(it);
     }
     size_t kept = all.count;
@@ -139,7 +139,7 @@ uint64_t collection_put_many(struct collection *it, const struct item *items, si
     } else {
         merge(&it->items, items, count);
     }
-    return it->nodes.is_damaged ? 0 : collection_count(it) - before;
+    return it->nodes.state != TREE_USABLE ? 0 : collection_count(it) - before;
 }
 
 /* ---- lists ---- */
@@ -258,7 +258,7 @@ static void ask_for_members(struct collection *it, uint64_t first, uint64_t coun
 static void build_without(struct collection *it, uint64_t first, uint64_t count)
 {
     struct item_list rest = copy_without(it, first, count);
-    if (!it->nodes.is_damaged) {
+    if (it->nodes.state == TREE_USABLE) {
         collection_reset(it);
         if (it->type == COLLECTION_LIST) {
             collection_insert(it, 0, item_list_finish(&rest), rest.count);
@@ -277,7 +277,7 @@ void collection_remove_range(struct collection *it, uint64_t first, uint64_t cou
         build_without(it, first, count);
         return;
     }
-    while (count > 0 && !it->nodes.is_damaged) {
+    while (count > 0 && it->nodes.state == TREE_USABLE) {
         if (tree_reads_ahead(&it->members)) {
             ask_for_members(it, first, count);
         }

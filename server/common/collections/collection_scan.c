@@ -96,7 +96,7 @@ uint64_t collection_scan(struct collection *it, uint64_t cursor, size_t count,
         if (next <= cursor && !path.is_last) {
             (void)tree_nodes_damaged(&it->nodes);
         }
-        cursor = it->nodes.is_damaged ? 0 : next;
+        cursor = it->nodes.state != TREE_USABLE ? 0 : next;
     } while (cursor != 0 && visited.count < count);
     return cursor;
 }

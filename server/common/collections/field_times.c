@@ -112,7 +112,7 @@ void field_times_set(struct collection *it, struct argument field, uint64_t due_
     uint8_t time[TIME_BYTES];
     assert(it->type == COLLECTION_HASH && (due_ms == 0 || due_ms > it->nodes.home->now_ms));
     field_times_clear(it, field);
-    if (due_ms == 0 || it->nodes.is_damaged) {
+    if (due_ms == 0 || it->nodes.state != TREE_USABLE) {
         return;
     }
     if (!collection_has_times(it)) {

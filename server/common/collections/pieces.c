@@ -92,7 +92,7 @@ bool pieces_walk_next(struct pieces_walk *walk)
     walk->part = within < node.size ? (struct argument){node.bytes + within, node.size - within}
                                     : (struct argument){ZEROS, pieces->piece_bytes - within};
     walk->part.size = min_u64(walk->part.size, end - walk->at);
-    return pace_note(pieces->home->pace, pieces->piece_bytes);
+    return pace_note(pieces->home->pace, pieces->piece_bytes - node.size); /* the map has counted the rest */
 }
 
 void pieces_read(const struct pieces *pieces, uint64_t at, uint8_t *to, size_t size)
@@ -162,7 +162,7 @@ static void write_piece(struct pieces *pieces, uint64_t index, size_t within, st
 void pieces_write(struct pieces *pieces, uint64_t at, struct argument bytes)
 {
     assert(pieces->piece_bytes > 0 && pieces->piece_bytes <= MAP_NODE_PIECE_BYTES);
-    for (size_t done = 0; done < bytes.size && pace_note(pieces->home->pace, pieces->piece_bytes);) {
+    for (size_t done = 0; done < bytes.size && pace_note(pieces->home->pace, PACE_LOOKUP);) {
         const size_t within = (at + done) % pieces->piece_bytes;
         const size_t size = min_u64(bytes.size - done, pieces->piece_bytes - within);
         write_piece(pieces, (at + done) / pieces->piece_bytes, within,

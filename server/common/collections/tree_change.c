@@ -228,7 +228,7 @@ void tree_replace_leaf(struct tree *tree, struct tree_path *path)
         tree->uncounted = 0;
     }
     tree->bytes += tree_run_size(&nodes->run) - path->leaf.size;
-    for (unsigned level = 0; !nodes->is_damaged; level++) {
+    for (unsigned level = 0; nodes->state == TREE_USABLE; level++) {
         const bool is_top = level + 1 == tree->levels;
         const uint32_t gone = is_top ? 1 : join_neighbour(tree, path, level);
         if (gone == 1 && tree_maybe_store_whole(tree, level, &path->steps[level])) {

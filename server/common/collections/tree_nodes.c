@@ -23,25 +23,31 @@ void tree_nodes_deinit(struct tree_nodes *nodes)
 
 bool tree_nodes_damaged(struct tree_nodes *nodes)
 {
-    nodes->is_damaged = true;
+    nodes->state = nodes->state == TREE_USABLE ? TREE_DAMAGED : nodes->state;
+    return false;
+}
+
+bool tree_nodes_stop(struct tree_nodes *nodes)
+{
+    nodes->state = nodes->state == TREE_USABLE ? TREE_STOPPED : nodes->state;
     return false;
 }
 
 bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, struct map_node *node)
 {
     const struct tree_home *home = nodes->home;
-    if (nodes->is_damaged) {
+    if (nodes->state != TREE_USABLE) {
         return false;
     }
     if (number == 0) {
         *node = (struct map_node){.bytes = nodes->small.bytes, .size = nodes->small.size};
     } else if (!nodes->has_id || !home->calls->get(home->map, home->database, nodes->id, number, node)) {
-        return tree_nodes_damaged(nodes);
+        return pace_is_stopped(home->pace) ? tree_nodes_stop(nodes) : tree_nodes_damaged(nodes);
     }
     if (node->size > TREE_LARGE_NODE_BYTES && home->large_node_bytes != NULL) {
         *home->large_node_bytes += node->size;
-        if (!pace_note(home->pace, node->size)) {
-            return tree_nodes_damaged(nodes);
+        if (!pace_note(home->pace, 0)) { /* the map has counted its bytes */
+            return tree_nodes_stop(nodes);
         }
     }
     return (node_hide_places(node, level) && (number == 0 || node_entries(node->bytes) > 0)) ||

@@ -2,8 +2,8 @@
  *
  * Node 0 is the leaf of a small collection: it is in the key's record. All others are with the map.
  *
- * A node that is missing or damaged makes the collection *damaged* for good. Whoever reads then finds
- * nothing, whoever writes changes nothing more.
+ * A collection stops being usable when it is found damaged, or when it is stopped. Whoever reads then finds
+ * nothing, and whoever writes changes nothing more.
  */
 #ifndef TREE_NODES_H
 #define TREE_NODES_H
@@ -29,7 +29,7 @@ struct tree_home {
     uint64_t hash_seed;
     struct tree_sizes sizes;
     uint64_t now_ms;   /* for fields that expire: field_times.h */
-    bool is_read_only; /* the first change makes a collection damaged, and is not made */
+    bool is_read_only; /* the first change stops a collection, and is not made */
     /* Is increased by the size of each node that is read, if that has more than TREE_LARGE_NODE_BYTES. May be
      * NULL. */
     uint64_t *large_node_bytes;
@@ -54,6 +54,12 @@ struct tree_run {
     bool is_sorted; /* by hash */
 };
 
+enum tree_state {
+    TREE_USABLE,
+    TREE_STOPPED, /* by its task, by its command, or at a change in a read-only home */
+    TREE_DAMAGED, /* a node is missing or has a wrong form: the disk is corrupt */
+};
+
 struct tree_nodes {
     const struct tree_home *home;
     bool has_id; /* otherwise there is no node but 0 */
@@ -64,15 +70,16 @@ struct tree_nodes {
     struct byte_buffer small_bytes;        /* where it is, once it has changed */
     struct tree_run run, parent, children; /* of the change that is being made */
     struct byte_buffer with_places;
-    bool has_large_items; /* or it has had some */
-    bool is_damaged;
+    bool has_large_items;  /* or it has had some */
+    enum tree_state state; /* the first cause stays */
 };
 
 /* No nodes, and an empty leaf. */
 void tree_nodes_reset(struct tree_nodes *nodes);
 void tree_nodes_deinit(struct tree_nodes *nodes);
 
-/* These two hide the places of an inner node: they do not count in its size. False: it is damaged. */
+/* These two hide the places of an inner node: they do not count in its size. False: the collection is not
+ * usable. */
 bool tree_nodes_get(struct tree_nodes *nodes, uint64_t number, unsigned level, struct map_node *node);
 /* `old_hash`: of the node that had this number; 0: there was none. */
 void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash, const uint8_t *bytes,
@@ -81,15 +88,16 @@ void tree_nodes_put(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash
 void tree_nodes_overwrite(struct tree_nodes *nodes, uint64_t number, size_t at, const uint8_t *bytes,
                           size_t size);
 void tree_nodes_remove(struct tree_nodes *nodes, uint64_t number, uint64_t old_hash);
-/* False: nothing may be changed, and the collection is damaged. */
+
+/* Both return false, for a caller that has to say so, too. */
+bool tree_nodes_damaged(struct tree_nodes *nodes);
+bool tree_nodes_stop(struct tree_nodes *nodes);
+
 static inline bool tree_nodes_may_change(struct tree_nodes *nodes)
 {
-    nodes->is_damaged = nodes->is_damaged || nodes->home->is_read_only;
-    return !nodes->is_damaged;
+    return nodes->home->is_read_only || pace_is_stopped(nodes->home->pace) ? tree_nodes_stop(nodes)
+                                                                           : nodes->state == TREE_USABLE;
 }
-
-/* Returns false, for whoever has to say so, too. */
-bool tree_nodes_damaged(struct tree_nodes *nodes);
 
 /* An empty run. Returns where it has room for so many bytes of entries. */
 uint8_t *tree_run_begin_with_room(struct tree_run *run, size_t bytes);

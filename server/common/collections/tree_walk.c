@@ -85,7 +85,7 @@ static bool note_places(struct tree_walk *walk)
 bool tree_walk_next(struct tree_walk *walk, struct item *item)
 {
     struct node_item read;
-    if (walk->position >= walk->tree->count || walk->tree->nodes->is_damaged) {
+    if (walk->position >= walk->tree->count || walk->tree->nodes->state != TREE_USABLE) {
         return false;
     }
     if ((walk->position < walk->first || walk->position >= walk->end) && !enter_leaf(walk)) {

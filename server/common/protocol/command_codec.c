@@ -4,25 +4,13 @@
 #include "command_codec.h"
 
 #include "allocate.h"
+#include "storage_bytes.h"
 
 #include <assert.h>
 #include <stdlib.h>
 #include <string.h>
 
 enum { ARGUMENT_HEADER_BYTES = 4, LENGTH_BYTES = 4, DATABASE_AT = 6, MARK_SIZE_AT = 7 };
-
-static uint32_t load_u32(const uint8_t *from)
-{
-    return (uint32_t)from[0] | (uint32_t)from[1] << 8 | (uint32_t)from[2] << 16 | (uint32_t)from[3] << 24;
-}
-
-static void store_u32(uint8_t *to, uint32_t value)
-{
-    to[0] = (uint8_t)value;
-    to[1] = (uint8_t)(value >> 8);
-    to[2] = (uint8_t)(value >> 16);
-    to[3] = (uint8_t)(value >> 24);
-}
 
 size_t command_codec_size(const struct argument *arguments, uint32_t count)
 {
@@ -39,7 +27,7 @@ void command_codec_write(uint8_t *to, uint16_t opcode, const struct argument *ar
     for (uint32_t i = 0; i < count; i++) {
         size_t size = arguments[i].size;
         assert(size <= UINT32_MAX);
-        store_u32(at, (uint32_t)size);
+        storage_put_u32(at, (uint32_t)size);
         if (size > 0 && at + ARGUMENT_HEADER_BYTES != arguments[i].bytes) {
             memmove(at + ARGUMENT_HEADER_BYTES, arguments[i].bytes, size);
         }
@@ -47,12 +35,11 @@ void command_codec_write(uint8_t *to, uint16_t opcode, const struct argument *ar
     }
     size_t following = (size_t)(at - to) - LENGTH_BYTES;
     assert(following <= UINT32_MAX);
-    store_u32(to, (uint32_t)following);
-    to[4] = (uint8_t)opcode;
-    to[5] = (uint8_t)(opcode >> 8);
+    storage_put_u32(to, (uint32_t)following);
+    storage_put_u16(to + 4, opcode);
     to[DATABASE_AT] = 0;
     to[MARK_SIZE_AT] = 0;
-    store_u32(to + 8, count);
+    storage_put_u32(to + 8, count);
 }
 
 void command_codec_set_database(uint8_t *encoded, uint8_t database)
@@ -75,10 +62,10 @@ void command_codec_add_argument(uint8_t *encoded, const struct argument *argumen
     const size_t size = command_codec_whole_size(encoded);
     uint8_t *at = encoded + size;
     assert(argument->size <= UINT32_MAX - size);
-    store_u32(at, (uint32_t)argument->size);
+    storage_put_u32(at, (uint32_t)argument->size);
     memcpy(at + ARGUMENT_HEADER_BYTES, argument->bytes, argument->size);
-    store_u32(encoded, (uint32_t)(size + ARGUMENT_HEADER_BYTES + argument->size - LENGTH_BYTES));
-    store_u32(encoded + 8, load_u32(encoded + 8) + 1);
+    storage_put_u32(encoded, (uint32_t)(size + ARGUMENT_HEADER_BYTES + argument->size - LENGTH_BYTES));
+    storage_put_u32(encoded + 8, storage_get_u32(encoded + 8) + 1);
 }
 
 void argument_list_deinit(struct argument_list *list)
@@ -107,7 +94,7 @@ static bool read_arguments(const uint8_t *body, size_t body_bytes, struct argume
         if (body_bytes - at < ARGUMENT_HEADER_BYTES) {
             return false;
         }
-        const size_t size = load_u32(body + at);
+        const size_t size = storage_get_u32(body + at);
         at += ARGUMENT_HEADER_BYTES;
         if (body_bytes - at < size) {
             return false;
@@ -126,7 +113,7 @@ size_t command_codec_read(const uint8_t *bytes, size_t size, uint16_t *opcode,
         return 0;
     }
     const size_t whole_size = command_codec_whole_size(bytes);
-    const uint32_t count = load_u32(bytes + 8);
+    const uint32_t count = storage_get_u32(bytes + 8);
     const size_t frame_size = (size_t)COMMAND_CODEC_HEADER_BYTES + bytes[MARK_SIZE_AT];
     if (whole_size < frame_size || whole_size > size ||
         count > (whole_size - frame_size) / ARGUMENT_HEADER_BYTES) {
@@ -138,20 +125,43 @@ size_t command_codec_read(const uint8_t *bytes, size_t size, uint16_t *opcode,
         arguments->count -= count + 1;
         return 0;
     }
-    *opcode = (uint16_t)(bytes[4] | bytes[5] << 8);
+    *opcode = storage_get_u16(bytes + 4);
     return whole_size;
+}
+
+void command_codec_append(struct byte_buffer *to, uint16_t opcode, const struct argument *arguments,
+                          uint32_t count)
+{
+    const size_t size = command_codec_size(arguments, count);
+    command_codec_write(byte_buffer_reserve(to, size), opcode, arguments, count);
+    byte_buffer_commit(to, size);
+}
+
+bool command_codec_visit_all(const uint8_t *bytes, size_t size, command_codec_visit *visit, void *context)
+{
+    struct argument_list arguments = {0};
+    bool is_well = true;
+    for (size_t at = 0, whole_size; at < size && is_well; at += whole_size) {
+        uint16_t opcode;
+        arguments.count = 0;
+        whole_size = command_codec_read(bytes + at, size - at, &opcode, &arguments);
+        is_well = whole_size > 0 && visit(context, opcode, arguments.items + 1, arguments.count - 1);
+    }
+    argument_list_deinit(&arguments);
+    return is_well;
 }
 
 size_t command_codec_whole_size(const uint8_t *encoded)
 {
-    return (size_t)load_u32(encoded) + LENGTH_BYTES;
+    return (size_t)storage_get_u32(encoded) + LENGTH_BYTES;
 }
 
 struct argument command_codec_first_argument(const uint8_t *encoded)
 {
     const uint8_t *first = encoded + COMMAND_CODEC_HEADER_BYTES;
-    return load_u32(encoded + 8) == 0 ? (struct argument){first, 0}
-                                      : (struct argument){first + ARGUMENT_HEADER_BYTES, load_u32(first)};
+    return storage_get_u32(encoded + 8) == 0
+               ? (struct argument){first, 0}
+               : (struct argument){first + ARGUMENT_HEADER_BYTES, storage_get_u32(first)};
 }
 
 void command_codec_add_mark(uint8_t *encoded, const struct lane_mark *mark)
@@ -159,7 +169,7 @@ void command_codec_add_mark(uint8_t *encoded, const struct lane_mark *mark)
     if (command_codec_mark_size(mark) > 0) {
         assert(encoded[MARK_SIZE_AT] == 0);
         memcpy(encoded + command_codec_whole_size(encoded), mark, sizeof *mark);
-        store_u32(encoded, load_u32(encoded) + (uint32_t)sizeof *mark);
+        storage_put_u32(encoded, storage_get_u32(encoded) + (uint32_t)sizeof *mark);
         encoded[MARK_SIZE_AT] = sizeof *mark;
     }
 }

@@ -61,4 +61,12 @@ static inline size_t command_codec_mark_size(const struct lane_mark *mark)
     return mark == NULL || mark->gateway == 0 ? 0 : sizeof *mark;
 }
 
+/* For several, back to back. The arguments are without the place for a name. */
+void command_codec_append(struct byte_buffer *to, uint16_t opcode, const struct argument *arguments,
+                          uint32_t count);
+typedef bool command_codec_visit(void *context, uint16_t opcode, const struct argument *arguments,
+                                 uint32_t count);
+/* False: one is malformed, or `visit` has returned false. */
+bool command_codec_visit_all(const uint8_t *bytes, size_t size, command_codec_visit *visit, void *context);
+
 #endif

@@ -68,3 +68,12 @@ size_t number_write_int64(char *to, int64_t value)
     to[0] = '-';
     return 1 + number_write_uint64(to + 1, 0 - (uint64_t)value);
 }
+
+bool number_parse_port(const uint8_t *bytes, size_t size, uint16_t *port)
+{
+    uint64_t number = 0;
+    const bool is_port =
+        size <= 5 && number_parse_uint64(bytes, size, &number) && number >= 1 && number <= UINT16_MAX;
+    *port = is_port ? (uint16_t)number : *port;
+    return is_port;
+}

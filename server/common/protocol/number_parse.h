@@ -16,6 +16,8 @@ enum { NUMBER_TEXT_BYTES_MAX = 20 }; /* "-9223372036854775808", "184467440737095
 bool number_parse_int64(const uint8_t *bytes, size_t size, int64_t *value);
 /* Digits only, 1 to 20 of them. */
 bool number_parse_uint64(const uint8_t *bytes, size_t size, uint64_t *value);
+/* 1 to 65535, in at most five digits. */
+bool number_parse_port(const uint8_t *bytes, size_t size, uint16_t *port);
 /* Writes at most NUMBER_TEXT_BYTES_MAX bytes, no terminator; returns how many. */
 size_t number_write_int64(char *to, int64_t value);
 size_t number_write_uint64(char *to, uint64_t value);

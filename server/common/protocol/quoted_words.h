@@ -1,5 +1,5 @@
-/* quoted_words.h: the words of a line, with quotes as in redis-cli: inline commands, and selectors of ACL
- * SETUSER. Pure.
+/* quoted_words.h: the words of a line, with quotes as in redis-cli: inline commands, selectors of ACL
+ * SETUSER, and what is typed into kvcli. Pure.
  */
 #ifndef QUOTED_WORDS_H
 #define QUOTED_WORDS_H

@@ -39,7 +39,7 @@ static void reply_number(struct reply *reply, char mark, int64_t value)
     byte_buffer_commit(reply->out, (size_t)(reply_put_number(start, mark, value) - start));
 }
 
-static void reply_bytes(struct reply *reply, const char *bytes, size_t size)
+void reply_bytes(struct reply *reply, const void *bytes, size_t size)
 {
     if (reply->out != NULL) {
         byte_buffer_append(reply->out, bytes, size);
@@ -392,4 +392,16 @@ void reply_bulks(struct reply *reply, const struct argument *words, size_t count
     for (size_t i = 0; i < count; i++) {
         reply_bulk(reply, words[i].bytes, words[i].size);
     }
+}
+
+void reply_field_text(struct reply *reply, const char *name, const char *text)
+{
+    reply_bulk_text(reply, name);
+    reply_bulk_text(reply, text);
+}
+
+void reply_field_integer(struct reply *reply, const char *name, int64_t value)
+{
+    reply_bulk_text(reply, name);
+    reply_integer(reply, value);
 }

@@ -77,4 +77,9 @@ void reply_move_back(struct reply *reply, size_t mark, size_t to);
 void reply_insert(struct reply *reply, size_t mark, void (*write)(struct reply *reply, size_t count),
                   size_t count);
 
+void reply_bytes(struct reply *reply, const void *bytes, size_t size); /* in the protocol's form already */
+/* A name and its value, in a map. */
+void reply_field_text(struct reply *reply, const char *name, const char *text);
+void reply_field_integer(struct reply *reply, const char *name, int64_t value);
+
 #endif

@@ -479,3 +479,11 @@ size_t resp_parser_memory_bytes(const struct resp_parser *parser)
 {
     return parser->arguments_capacity * (sizeof *parser->arguments + sizeof *parser->offsets);
 }
+
+void resp_parser_wipe(const struct resp_parser *parser, const uint8_t *bytes, size_t size)
+{
+    for (uint32_t i = 0; i < parser->arguments_count; i++) {
+        argument_wipe(parser->arguments[i]);
+    }
+    argument_wipe((struct argument){bytes, size});
+}

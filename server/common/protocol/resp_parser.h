@@ -43,6 +43,14 @@ static inline struct argument argument_of_buffer(const struct byte_buffer *buffe
     return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
 }
 
+/* For bytes that are the caller's own, and only lent as const. */
+static inline void argument_wipe(struct argument secret)
+{
+    if (secret.size > 0) {
+        explicit_bzero((void *)(uintptr_t)secret.bytes, secret.size);
+    }
+}
+
 enum { RESP_STRANGER_ARGUMENTS_MAX = 10, RESP_STRANGER_BULK_BYTES_MAX = 16 * 1024 };
 
 struct resp_limits {
@@ -99,6 +107,9 @@ enum resp_parser_result resp_parser_feed(struct resp_parser *parser, const uint8
 /* Throws the present, unfinished request away: its memory now, and the rest as it arrives. Then it is one
  * without arguments. */
 void resp_parser_skip(struct resp_parser *parser);
+
+/* Overwrites a request that had a secret: its bytes, and the copy that an inline request has. */
+void resp_parser_wipe(const struct resp_parser *parser, const uint8_t *bytes, size_t size);
 
 /* How many bytes the present, unfinished request will have at least, as far as the argument that is arriving:
  * for reading large bulks in one go. At most limits.bulk_bytes_max + limits.bulk_bytes_spare + 2

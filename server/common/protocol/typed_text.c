@@ -2,6 +2,7 @@
 #include "typed_text.h"
 
 #include "allocate.h"
+#include "minimum.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -160,7 +161,7 @@ static const struct quotes quotes[] = {
 
 enum { QUOTES_COUNT = sizeof quotes / sizeof *quotes };
 
-static bool ends_with(const char *text, const char *end)
+bool typed_text_ends_with(const char *text, const char *end)
 {
     size_t text_size = strlen(text), end_size = strlen(end);
 
@@ -176,8 +177,8 @@ char *typed_text_clean(char *value, bool may_have_comment)
     for (size_t i = 0; i < QUOTES_COUNT; i++) {
         size_t opening = strlen(quotes[i].opening), closing = strlen(quotes[i].closing);
 
-        if (strncmp(value, quotes[i].opening, opening) == 0 && ends_with(value, quotes[i].closing) &&
-            strlen(value) >= opening + closing) {
+        if (strncmp(value, quotes[i].opening, opening) == 0 &&
+            typed_text_ends_with(value, quotes[i].closing) && strlen(value) >= opening + closing) {
             value[strlen(value) - closing] = '\0';
             return typed_text_trim(value + opening);
         }
@@ -231,7 +232,7 @@ const char *typed_text_doubt(const char *value)
     }
     for (size_t i = 0; i < QUOTES_COUNT; i++) {
         if (strncmp(value, quotes[i].opening, strlen(quotes[i].opening)) == 0 ||
-            ends_with(value, quotes[i].closing)) {
+            typed_text_ends_with(value, quotes[i].closing)) {
             return "has a quote at one end only";
         }
     }
@@ -251,4 +252,36 @@ bool typed_text_has_short_unit(const char *size)
 {
     const char *unit = size + strspn(size, "0123456789");
     return unit > size && strlen(unit) == 1 && strchr("kmgKMG", unit[0]) != NULL;
+}
+
+enum { NAME_BYTES_MAX = 40 };
+
+static bool is_alike(char typed, char right)
+{
+    return tolower((unsigned char)typed) == right || (typed == '_' && right == '-');
+}
+
+size_t typed_text_slips(const char *typed, size_t size, const char *name)
+{
+    const size_t name_size = strlen(name);
+    size_t slips[NAME_BYTES_MAX + 1][NAME_BYTES_MAX + 1]; /* between the beginnings of both */
+
+    if (size > NAME_BYTES_MAX || name_size > NAME_BYTES_MAX) {
+        return SIZE_MAX;
+    }
+    for (size_t i = 0; i <= size; i++) {
+        for (size_t j = 0; j <= name_size; j++) {
+            if (i == 0 || j == 0) {
+                slips[i][j] = i + j;
+                continue;
+            }
+            slips[i][j] = min_u64(slips[i - 1][j - 1] + (is_alike(typed[i - 1], name[j - 1]) ? 0 : 1),
+                                  min_u64(slips[i - 1][j], slips[i][j - 1]) + 1);
+            if (i > 1 && j > 1 && is_alike(typed[i - 1], name[j - 2]) &&
+                is_alike(typed[i - 2], name[j - 1])) {
+                slips[i][j] = min_u64(slips[i][j], slips[i - 2][j - 2] + 1);
+            }
+        }
+    }
+    return slips[size][name_size];
 }

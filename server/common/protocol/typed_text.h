@@ -31,7 +31,12 @@ bool typed_text_has_placeholder(const char *value);
  * */
 const char *typed_text_doubt(const char *value);
 
+bool typed_text_ends_with(const char *text, const char *end);
 /* It is a size such as 1g, which Redis counts in thousands. */
 bool typed_text_has_short_unit(const char *size);
+
+/* Counts the typos in `typed`: an extra, missing or wrong letter, or two that are swapped. Capitals and _ for
+ * - do not count. SIZE_MAX: one of them is too long for a name. */
+size_t typed_text_slips(const char *typed, size_t size, const char *name);
 
 #endif

@@ -152,11 +152,6 @@ static bool is_well(struct reading *reading, bool holds)
     return require(reading, holds, RDB_COLLECTION_MALFORMED);
 }
 
-static struct argument view(const struct byte_buffer *buffer)
-{
-    return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
-}
-
 /* Hands the last item over, once it is complete. */
 static void maybe_visit(struct reading *reading)
 {
@@ -190,7 +185,7 @@ static void add_score(struct reading *reading, double score)
     uint8_t bytes[SCORE_BYTES];
     if (is_well(reading, !isnan(score))) {
         score_write(bytes, score);
-        add_item(reading, view(&reading->name), (struct argument){bytes, sizeof bytes});
+        add_item(reading, argument_of_buffer(&reading->name), (struct argument){bytes, sizeof bytes});
     }
 }
 
@@ -224,7 +219,7 @@ static void add_string(struct reading *reading, struct argument string)
         byte_buffer_append(&reading->name, string.bytes, string.size);
         reading->has_name = true;
     } else if (type == COLLECTION_HASH) {
-        add_item(reading, view(&reading->name), string);
+        add_item(reading, argument_of_buffer(&reading->name), string);
         reading->lacks_moment = reading->form->number == FORM_TIMED_PACKED_HASH ||
                                 reading->form->number == FORM_EARLY_TIMED_PACKED_HASH;
     } else {
@@ -250,7 +245,7 @@ static bool read_string(struct reading *reading)
 static void read_plain(struct reading *reading)
 {
     if (read_string(reading)) {
-        add_string(reading, view(&reading->string));
+        add_string(reading, argument_of_buffer(&reading->string));
     }
 }
 
@@ -261,7 +256,7 @@ static void read_packed(struct reading *reading)
     if (!read_string(reading)) {
         return;
     }
-    rdb_packed_begin(&packed, reading->form->packing, view(&reading->string));
+    rdb_packed_begin(&packed, reading->form->packing, argument_of_buffer(&reading->string));
     while (reading->result == RDB_COLLECTION_OK && rdb_packed_next(&packed, &entry)) {
         add_string(reading, entry);
         maybe_visit(reading);

@@ -7,7 +7,7 @@ enum { NODE_ENTRIES_MAX = 100, NODE_BYTES_MAX = 4096 }; /* Redis' defaults */
 
 static bool may_go_on(const struct rdb_stream_writing *out, uint64_t bytes)
 {
-    return !collection_is_damaged(out->stream->items) && out->may_go_on(out->context, bytes);
+    return collection_is_usable(out->stream->items) && out->may_go_on(out->context, bytes);
 }
 
 static void write_id(struct byte_buffer *to, struct stream_id id)

@@ -19,7 +19,7 @@ void stream_open(struct stream *stream, struct collection *items)
         (void)stream_item_at(stream, 0, &item);
         memcpy(&stream->head, item.value, sizeof stream->head);
     }
-    if (collection_is_damaged(items) ||
+    if (!collection_is_usable(items) ||
         (stream->has_head && stream->head.length >= collection_count(items))) {
         stream->head = (struct stream_head){0};
         (void)tree_nodes_damaged(&items->nodes);

@@ -190,7 +190,7 @@ void stream_items_sift(struct stream *stream, enum stream_item_kind kind, struct
                        const struct stream_sieve *sieve)
 {
     struct sifting sifting = {stream, {.kind = kind}, range.count, sieve};
-    for (uint64_t at = range.first; sifting.left > 0 && !collection_is_damaged(stream->items);) {
+    for (uint64_t at = range.first; sifting.left > 0 && collection_is_usable(stream->items);) {
         at = collection_sift(stream->items, COLLECTION_ITEMS, at, goes, &sifting);
         sieve->pause.maybe(sieve->pause.context);
     }

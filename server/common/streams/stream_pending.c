@@ -121,7 +121,7 @@ void stream_sift_pendings(struct stream *stream, const struct stream_group *grou
     const struct stream_sieve sieve = {is_owned, &owned, pause};
     struct stream_item item = {.kind = ITEM_PENDING_BY_OWNER};
     struct collection_walk walk;
-    while (owned.count < range.count && !collection_is_damaged(stream->items)) {
+    while (owned.count < range.count && collection_is_usable(stream->items)) {
         if (owned.count % WALK_STEP == 0) {
             pause.maybe(pause.context);
             collection_walk_begin(&walk, stream->items, range.first + owned.count, false);

@@ -18,16 +18,6 @@ static bool is_kind(const struct node_view_member *member, const char *kind)
     return strcmp(member->kind, kind) == 0;
 }
 
-static const struct node_view_member *find_leader(const struct node_view *view)
-{
-    for (uint32_t i = 0; i < view->members_count; i++) {
-        if (view->leader_id != 0 && view->members[i].node_id == view->leader_id) {
-            return &view->members[i];
-        }
-    }
-    return NULL;
-}
-
 /* A majority answers, or at least follows a leader, as far as is known. */
 static bool has_majority(const struct node_view *view)
 {
@@ -433,7 +423,7 @@ const char *judgement_state_name(enum judgement_state state)
 
 const char *judgement_obstacle(const struct node_view *view)
 {
-    const struct node_view_member *leader = find_leader(view);
+    const struct node_view_member *leader = node_view_leader(view);
     if (!view->formed) {
         return "the cluster is not formed yet, or has not taken this node in";
     }
@@ -445,7 +435,7 @@ const char *judgement_obstacle(const struct node_view *view)
 
 bool judgement_find_lag(const struct node_view *view, uint64_t *entries)
 {
-    const struct node_view_member *leader = find_leader(view);
+    const struct node_view_member *leader = node_view_leader(view);
     if (leader == NULL || !leader->vitals.known) {
         return false;
     }

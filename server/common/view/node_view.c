@@ -12,3 +12,13 @@ const struct node_view_member *node_view_next_member(const struct node_view *vie
     }
     return next;
 }
+
+const struct node_view_member *node_view_leader(const struct node_view *view)
+{
+    for (uint32_t i = 0; i < view->members_count; i++) {
+        if (view->leader_id != 0 && view->members[i].node_id == view->leader_id) {
+            return &view->members[i];
+        }
+    }
+    return NULL;
+}

@@ -352,4 +352,6 @@ static inline uint64_t node_view_known_index(const struct node_view_member *memb
 /* Members by their ids: the first one behind `before`; NULL: there is none. */
 const struct node_view_member *node_view_next_member(const struct node_view *view, uint64_t before);
 
+const struct node_view_member *node_view_leader(const struct node_view *view); /* NULL: none is known */
+
 #endif

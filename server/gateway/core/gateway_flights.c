@@ -129,9 +129,7 @@ static void gather(struct gateway_lane *lane)
         if ((request.traits & REQUESTS_THAT_END_A_FLIGHT) != 0) {
             return;
         }
-        /* Reads before the first write are a flight of their own, which needs no commit. */
-        takes_writes = takes_writes && ((request.traits & REQUEST_PREPARES) != 0 ||
-                                        ((request.traits & REQUEST_MAY_BE_LOGGED) != 0 && flight->has_write));
+        takes_writes = takes_writes && (request.traits & (REQUEST_PREPARES | REQUEST_MAY_BE_LOGGED)) != 0;
     }
 }
 

@@ -40,42 +40,24 @@ static bool is_client(const struct command_call *call, const char *subcommand)
            command_word_is(&call->arguments[1], subcommand);
 }
 
-static bool only_asks(const struct command_call *call)
+static uint64_t subcommand_flags(const struct command_call *call)
 {
-    static const char *const SUBCOMMANDS[] = {"get", "getname", "getredir", "getuser",      "id",   "info",
-                                              "len", "list",    "status",   "trackinginfo", "users"};
-    for (size_t i = 0; call->count > 1 && i < sizeof SUBCOMMANDS / sizeof *SUBCOMMANDS; i++) {
-        if (command_word_is(&call->arguments[1], SUBCOMMANDS[i])) {
-            return true;
-        }
-    }
-    return false;
+    const struct command_subcommand *subcommand =
+        call->count > 1 ? command_find_subcommand(call->command, &call->arguments[1]) : NULL;
+    return subcommand == NULL ? 0 : subcommand->flags;
 }
 
 static bool changes_state(const struct command_call *call)
 {
-    const struct command *command = call->command;
-    switch (command->opcode) {
-    case OPCODE_client:
-        return !only_asks(call);
-    case OPCODE_discard:
-    case OPCODE_monitor:
-    case OPCODE_select:
-    case OPCODE_unwatch:
-    case OPCODE_watch:
-        return true;
-    default:
-        return (command->flags & (COMMAND_NO_AUTH | COMMAND_SUBSCRIBES)) != 0;
-    }
+    return (call->command->flags & (COMMAND_SETS_CONNECTION | COMMAND_NO_AUTH | COMMAND_SUBSCRIBES)) != 0 &&
+           (subcommand_flags(call) & COMMAND_ONLY_ASKS) == 0;
 }
 
 static bool is_not_repeated(const struct command_call *call)
 {
-    const struct command_subcommand *subcommand =
-        call->count > 1 ? command_find_subcommand(call->command, &call->arguments[1]) : NULL;
-
-    return ((call->command->flags | (subcommand == NULL ? 0 : subcommand->flags)) & COMMAND_ADMIN) != 0 &&
-           !only_asks(call) && !is_client(call, "no-evict");
+    const uint64_t own = subcommand_flags(call);
+    return ((call->command->flags | own) & COMMAND_ADMIN) != 0 &&
+           (own & (COMMAND_ONLY_ASKS | COMMAND_SETS_CONNECTION)) == 0;
 }
 
 static unsigned traits_alone(const struct command_call *call)

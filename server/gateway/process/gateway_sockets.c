@@ -98,20 +98,9 @@ static void free_socket(void *context, void *connection)
 
 static void log_handshake(struct gateway_socket *socket, const char *problem)
 {
-    struct gateway_sockets *sockets = socket->owner;
     char address[STRANGER_ADDRESS_BYTES_MAX + 1];
-    struct log_fields fields = {0};
-    uint64_t left_out = 0;
     socket_format_peer(socket->transport.file, address, sizeof address);
-    if (strangers_take(&sockets->strangers, RAFT_NODE_NONE, address, problem, sockets->loop.now_ms,
-                       &left_out)) {
-        log_fields_add_text(&fields, "client", address);
-        log_fields_add_text(&fields, "reason", problem);
-        if (left_out > 0) {
-            log_fields_add_number(&fields, "more", left_out);
-        }
-        log_event(sockets->loop.log, REPLICA_LOG_WARNING, "tls-handshake-failed", fields.text);
-    }
+    strangers_log_handshake(&socket->owner->strangers, &socket->owner->loop, address, problem);
 }
 
 static void fail(struct gateway_socket *socket, const char *problem)

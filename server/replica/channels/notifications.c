@@ -18,8 +18,9 @@ void notifications_start(struct replica *replica, struct raft_entry_id last)
     replica->notifications->last_at_start = last;
 }
 
-void notifications_deinit(struct notifications *notifications)
+void notifications_deinit(struct replica *replica)
 {
+    struct notifications *notifications = replica->notifications;
     byte_buffer_deinit(&notifications->channel);
 }
 

@@ -22,7 +22,7 @@ struct notifications {
 
 /* `last`: of the log. */
 void notifications_start(struct replica *replica, struct raft_entry_id last);
-void notifications_deinit(struct notifications *notifications);
+void notifications_deinit(struct replica *replica);
 /* Says in the record which ones are wanted of this entry. */
 void notifications_begin_entry(struct replica *replica, struct raft_entry_id id, struct key_events *events,
                                const struct lane_mark *mark);

@@ -423,7 +423,7 @@ static void send_frames(struct replica *replica, struct relay_link *link, bool i
 {
     struct relay_stream *stream = &link->now.stream;
     struct bus_channels frame = {.process_id = replica->process_id, .session = link->session};
-    if (!peers_find_const(replica, link->node_id)->dialled) {
+    if (!peers_find(replica, link->node_id)->dialled) {
         stream->answer_ms = 0; /* our OPEN is still here, and takes the answer along */
         return;
     }

@@ -116,7 +116,7 @@ static void follow_members(const struct replica *replica, struct relay *relay)
 {
     for (uint32_t i = 0; i < relay->links_end; i++) {
         struct relay_link *link = &relay->links[i];
-        if (link->node_id != 0 && peers_find_const(replica, link->node_id) == NULL) {
+        if (link->node_id != 0 && peers_find(replica, link->node_id) == NULL) {
             give_up(replica, relay, link);
             link->node_id = 0;
         }
@@ -131,7 +131,7 @@ static void follow_members(const struct replica *replica, struct relay *relay)
 
 static void follow_peer(const struct replica *replica, struct relay *relay, struct relay_link *link)
 {
-    const struct peer *peer = peers_find_const(replica, link->node_id);
+    const struct peer *peer = peers_find(replica, link->node_id);
     const uint64_t process_id = peer->hello_known ? peer->hello.process_id : link->process_id;
     if (peer->breaks != link->breaks || (link->process_id != 0 && process_id != link->process_id)) {
         give_up(replica, relay, link);
@@ -161,7 +161,7 @@ void relay_follow_peers(struct replica *replica, struct relay *relay)
 /* A member that does not hear us confirms subscriptions without us, and we cannot tell that it does. */
 static bool is_known(const struct replica *replica, const struct relay_link *link)
 {
-    const struct peer *peer = link->node_id == 0 ? NULL : peers_find_const(replica, link->node_id);
+    const struct peer *peer = link->node_id == 0 ? NULL : peers_find(replica, link->node_id);
     return peer == NULL || (link->now.is_known && replica->now_ms - peer->heard_ms <
                                                       SILENCE_MS + replica->options.election_timeout_ms);
 }
@@ -191,7 +191,7 @@ bool relay_knows_all(const struct replica *replica, const struct relay *relay)
  * counts from its last sign of life. */
 static void allow_for_slow_link(const struct replica *replica, struct relay_link *link)
 {
-    const struct peer *peer = peers_find_const(replica, link->node_id);
+    const struct peer *peer = peers_find(replica, link->node_id);
     if (peer == NULL || replica->now_ms - link->asked_ms > SLOW_LINK_MS_MAX) {
         return;
     }

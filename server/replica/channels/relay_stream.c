@@ -60,11 +60,7 @@ bool relay_stream_next_frame(struct relay_stream *stream, bool is_handed, uint64
     frame->position = stream->sent;
     frame->acknowledged = stream->told_received;
     frame->handed = stream->told_handed;
-    frame->payload = raft_payload_create(size);
-    if (size > 0) {
-        memcpy(frame->payload->bytes, byte_buffer_front(&stream->out), size);
-        frame->payload->size = size;
-    }
+    frame->payload = raft_payload_copy(byte_buffer_front(&stream->out), size);
     stream->sent += size;
     byte_buffer_consume(&stream->out, size);
     byte_buffer_trim(&stream->out, KEEP_BYTES);

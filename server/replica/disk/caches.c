@@ -174,9 +174,8 @@ void caches_tick(struct replica *replica)
         return;
     }
     const uint32_t size = (uint32_t)byte_buffer_size(news);
-    struct bus_message message = {.type = BUS_MESSAGE_USES, .bytes = raft_payload_create(size)};
-    memcpy(message.bytes->bytes, byte_buffer_front(news), size);
-    message.bytes->size = size;
+    struct bus_message message = {.type = BUS_MESSAGE_USES,
+                                  .bytes = raft_payload_copy(byte_buffer_front(news), size)};
     for (uint32_t i = 0; i < replica->peers->count && !replica->stopping; i++) {
         const struct peer *peer = &replica->peers->list[i];
         if (!peer->is_self && peer->hello_known) {

@@ -186,7 +186,7 @@ static uint64_t data_bytes(const struct replica *replica)
 static bool leader_has_room(const struct replica *replica)
 {
     const struct peer *leader =
-        replica->raft == NULL ? NULL : peers_find_const(replica, raft_leader(replica->raft));
+        replica->raft == NULL ? NULL : peers_find(replica, raft_leader(replica->raft));
     return leader != NULL && !leader->is_self &&
            map_get_meta(replica->map)->rules_version >= COMMAND_RULES_VERSION_OF_SHARED_STATE &&
            leader->vitals.maxmemory.settings == shared_row_changes(replica->map) + 1 &&
@@ -246,7 +246,7 @@ void disk_space_fill_view(const struct replica *replica, struct node_view *view)
 
 static bool is_low(const struct replica *replica, raft_node_id id)
 {
-    const struct peer *peer = peers_find_const(replica, id);
+    const struct peer *peer = peers_find(replica, id);
     return id == replica->options.node_id ? replica->is_low_on_space : peer != NULL && peer->report.low_space;
 }
 

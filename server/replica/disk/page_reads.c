@@ -1,7 +1,6 @@
 /* page_reads.c: see page_reads.h. */
 #include "page_reads.h"
 
-#include "fiber.h"
 #include "replica_state.h"
 
 #include <fcntl.h>
@@ -27,9 +26,12 @@ void page_reads_destroy(struct replica *replica)
 
 /* ---- waits ---- */
 
-void page_wait_begin(struct replica *replica, struct page_wait *wait)
+void page_wait_begin(struct replica *replica, struct page_wait *wait, struct page_list *missing)
 {
-    if (!wait->is_queued && wait->waiter.missing.count > 0) {
+    assert(!wait->is_queued);
+    if (missing->count > 0) {
+        wait->missing = *missing;
+        *missing = (struct page_list){0};
         wait->is_queued = true;
         TAILQ_INSERT_TAIL(&replica->page_reads->queue, wait, link);
     }
@@ -45,47 +47,9 @@ void page_wait_deinit(struct replica *replica, struct page_wait *wait)
     if (wait->is_queued) {
         TAILQ_REMOVE(&replica->page_reads->queue, wait, link);
     }
-    page_list_deinit(&wait->waiter.missing);
+    page_list_deinit(&wait->missing);
     wait->is_queued = false;
     wait->taken = wait->job = 0;
-}
-
-static bool pause_in_lookup(void *context)
-{
-    struct page_wait *wait = context;
-    struct replica *replica = wait->replica;
-    if (!wait->gives_up) {
-        page_wait_begin(replica, wait);
-        wait->locks_map = wait->viewed == NULL;
-        replica->page_reads->locks_count += wait->locks_map;
-        fiber_pause(wait->fiber);
-        replica->page_reads->locks_count -= wait->locks_map;
-        wait->locks_map = false;
-    }
-    page_wait_deinit(replica, wait);
-    return !wait->gives_up;
-}
-
-void page_wait_init(struct replica *replica, struct page_wait *wait, struct fiber *fiber)
-{
-    page_wait_deinit(replica, wait);
-    *wait = (struct page_wait){
-        .waiter = {.bytes_max = PAGE_WAIT_BYTES, .wait = pause_in_lookup, .context = wait},
-        .replica = replica,
-        .fiber = fiber,
-    };
-}
-
-static struct map *map_of(const struct page_wait *wait)
-{
-    return wait->viewed != NULL ? wait->viewed : wait->replica->map;
-}
-
-void page_wait_pause(struct page_wait *wait)
-{
-    struct page_waiter *waiter = map_set_waiter(map_of(wait), NULL);
-    fiber_pause(wait->fiber);
-    (void)map_set_waiter(map_of(wait), waiter);
 }
 
 /* ---- jobs ---- */
@@ -94,8 +58,8 @@ static void take_run(struct replica *replica, struct disk_job *job)
 {
     struct page_reads *reads = replica->page_reads;
     struct page_wait *wait = TAILQ_FIRST(&reads->queue);
-    page_list_add(&job->pages, wait->waiter.missing.runs[wait->taken++]);
-    if (wait->taken == wait->waiter.missing.count) {
+    page_list_add(&job->pages, wait->missing.runs[wait->taken++]);
+    if (wait->taken == wait->missing.count) {
         page_wait_deinit(replica, wait);
     } else {
         TAILQ_REMOVE(&reads->queue, wait, link);

@@ -1,9 +1,6 @@
 /* page_reads.h: has the disk read the pages that commands have missed (map_pages.h), while the loop goes on.
  *
  * One job is out at a time. It takes pages from all waits in turn, so a small read passes a large one.
- *
- * A wait with a fiber pauses in the middle of a lookup. Meanwhile the map is *locked*: nobody else applies
- * entries, no checkpoint ends, and no snapshot replaces it. Reads go on, unless it is a write that waits.
  */
 #ifndef PAGE_READS_H
 #define PAGE_READS_H
@@ -13,23 +10,16 @@
 #include <sys/queue.h>
 
 struct disk_job;
-struct fiber;
 struct replica;
 
 enum { PAGE_WAIT_BYTES = 256 * 1024 }; /* that one wait asks for at a time, at first */
 
 struct page_wait {
-    struct page_waiter waiter; /* for the map */
-    size_t taken;              /* of its missing pages, by jobs */
-    uint64_t job;              /* the number of the last one of these */
-    bool is_queued;            /* some are not taken yet */
+    struct page_list missing;
+    size_t taken;   /* of these, by jobs */
+    uint64_t job;   /* the number of the last one of these */
+    bool is_queued; /* some are not taken yet */
     TAILQ_ENTRY(page_wait) link;
-    /* With a fiber: */
-    struct replica *replica;
-    struct fiber *fiber;
-    struct map *viewed; /* the fiber reads a view of this map, and so never locks; or NULL */
-    bool locks_map;     /* it has paused in a lookup */
-    bool gives_up;      /* its owner sets this before the fiber goes on: then lookups find nothing */
 };
 
 struct page_reads {
@@ -37,8 +27,8 @@ struct page_reads {
     uint64_t jobs_begun, jobs_done; /* they differ by one at most */
     uint64_t begun_ms;              /* of the last job */
     uint64_t hand_over_ms;          /* not before this: see page_reads_tick() */
-    uint32_t locks_count;
-    uint64_t held_up_ms; /* when page_reads_hold_up_writes() was last true */
+    uint32_t locks_count;           /* see task.h */
+    uint64_t held_up_ms;            /* when page_reads_hold_up_writes() was last true */
     uint64_t checkpoint_progress;
     uint64_t checkpoint_moved_ms;
     struct page_wait of_expiry;   /* of the leader, which looks for keys that are due */
@@ -57,14 +47,10 @@ bool page_reads_hang(const struct replica *replica);
  * and its checkpoint gets ahead. That time does not count for those who wait. */
 bool page_reads_hold_up_writes(const struct replica *replica);
 
-/* Has its missing pages read. It must stay where it is until they are, or until page_wait_deinit(). */
-void page_wait_begin(struct replica *replica, struct page_wait *wait);
+/* Takes these pages, and has them read. The wait must stay where it is until they are, or until
+ * page_wait_deinit(). */
+void page_wait_begin(struct replica *replica, struct page_wait *wait, struct page_list *missing);
 bool page_wait_is_over(const struct replica *replica, const struct page_wait *wait);
 void page_wait_deinit(struct replica *replica, struct page_wait *wait); /* leaves an empty one */
-
-/* For work on this fiber: lookups with its waiter pause until page_wait_is_over(). */
-void page_wait_init(struct replica *replica, struct page_wait *wait, struct fiber *fiber);
-/* Pauses the fiber where it holds nothing of the map, which is not locked. */
-void page_wait_pause(struct page_wait *wait);
 
 #endif

@@ -45,7 +45,7 @@ static struct outgoing_snapshot *find_outgoing(struct replica *replica, uint64_t
 static const char *begin_sending(struct replica *replica, uint64_t peer_id)
 {
     struct snapshots *snapshots = replica->snapshots;
-    const struct peer *peer = peers_find_const(replica, peer_id);
+    const struct peer *peer = peers_find(replica, peer_id);
     struct snapshot_order order = {.peer = peer_id, .map = replica->map};
     if (replica->io.send_snapshot == NULL) {
         return "this node cannot send any";

@@ -28,14 +28,14 @@ uint64_t successor_find(const struct replica *replica)
     struct raft_status status;
     raft_get_status(replica->raft, &status);
     const uint64_t preferred = priorities_find_successor(replica);
-    if (match_of(&status, preferred) > 0 && has_sound_disk(peers_find_const(replica, preferred))) {
+    if (match_of(&status, preferred) > 0 && has_sound_disk(peers_find(replica, preferred))) {
         return preferred;
     }
     uint64_t best = RAFT_NODE_NONE;
     uint64_t best_match = 0;
     for (uint32_t i = 0; i < members->voters_count; i++) {
         uint64_t match = match_of(&status, members->voters[i]); /* 0 for this node itself */
-        if (match > best_match && has_sound_disk(peers_find_const(replica, members->voters[i]))) {
+        if (match > best_match && has_sound_disk(peers_find(replica, members->voters[i]))) {
             best = members->voters[i];
             best_match = match;
         }

@@ -4,15 +4,14 @@
 
 #include "entry_commands.h"
 #include "key_events.h"
-#include "page_reads.h"
 #include "raft.h"
 #include "requester.h"
+#include "task.h"
 
 #include <stdbool.h>
 #include <stdint.h>
 
 struct batch;
-struct fiber;
 struct replica;
 
 enum {
@@ -42,12 +41,8 @@ struct application {
     } own;
     struct argument_list read_arguments; /* of a read that rides in the entry */
     bool is_left;                        /* more can be applied, in the next turn */
-    /* Entries are applied on a fiber, so that a command can pause. */
-    struct fiber *fiber;
-    struct page_wait wait;
-    bool is_paused;
-    uint64_t parts_count;        /* how often it has begun or gone on */
-    bool has_applied;            /* a whole entry, since the fiber went on */
+    struct task task;
+    bool has_applied;            /* a whole entry, in this part of the task */
     uint64_t work_end;           /* in map_work_bytes(): then the turn's work is used up */
     struct byte_buffer deferred; /* values of `reply`: large_replies.h */
     struct byte_buffer reply;    /* of the command that runs: its client's buffer may change during a pause */

@@ -14,10 +14,10 @@
 #include "command_preload.h"
 #include "disk_space.h"
 #include "feeding.h"
-#include "fiber.h"
 #include "forwarding.h"
 #include "gateway_table.h"
 #include "membership.h"
+#include "minimum.h"
 #include "notifications.h"
 #include "replica_state.h"
 #include "report.h"
@@ -51,16 +51,6 @@ static uint64_t find_work_end(const struct replica *replica)
            (is_awaited && work > APPLY_WORK_PER_ANSWERS ? APPLY_WORK_PER_ANSWERS : work);
 }
 
-/* A read that this node runs at a place of the entry. Valid until the next call. */
-static struct command_call decode_read(struct application *application, const uint8_t *encoded)
-{
-    struct command_call call;
-    const size_t size =
-        command_call_read(encoded, command_codec_whole_size(encoded), &application->read_arguments, &call);
-    assert(size > 0); /* this node wrote it */
-    return call;
-}
-
 static const uint8_t *riding_read(const struct application *application, uint32_t waiter)
 {
     const struct batch *batch = application->batch;
@@ -69,7 +59,7 @@ static const uint8_t *riding_read(const struct application *application, uint32_
 
 static void run_read(struct replica *replica, struct requester requester, const uint8_t *encoded)
 {
-    const struct command_call call = decode_read(replica->application, encoded);
+    const struct command_call call = command_call_read_own(encoded, &replica->application->read_arguments);
     apply_command(replica, &call, requester, 0, true);
 }
 
@@ -82,7 +72,7 @@ static void maybe_preload(struct replica *replica)
     if (first % COMMAND_PRELOAD_STEP != 0 || !map_is_cold(replica->map)) {
         return;
     }
-    (void)map_set_waiter(replica->map, &application->wait.waiter);
+    (void)map_set_task(replica->map, &application->task.map);
     bool has_waited = true;
     for (int round = 0; round < PRELOAD_ROUNDS && has_waited; round++) {
         for (uint32_t i = first; i < commands->count && i < first + COMMAND_PRELOAD_STEP; i++) {
@@ -91,7 +81,7 @@ static void maybe_preload(struct replica *replica)
         }
         has_waited = map_await_pages(replica->map);
     }
-    (void)map_set_waiter(replica->map, NULL);
+    (void)map_set_task(replica->map, NULL);
 }
 
 /* Takes the client that waits at the next place of the entry. It gets its answer now. */
@@ -336,7 +326,7 @@ static bool awaits_checkpoint(struct replica *replica)
 static bool continue_entry(struct replica *replica)
 {
     struct application *application = replica->application;
-    while (!application->wait.gives_up && send_events(replica) && run_riding_reads(replica)) {
+    while (!task_is_stopped(&application->task) && send_events(replica) && run_riding_reads(replica)) {
         if (application->next_command == application->commands.count) {
             end_commands(replica);
             return true;
@@ -430,28 +420,31 @@ static void apply_entries(void *context)
     }
 }
 
+/* Short commands never pause, because reads would have to wait for them. */
+static bool is_turn_over(void *context)
+{
+    const struct replica *replica = context;
+    const uint64_t own_work = map_work_bytes(replica->map) - replica->application->task.map.work_begin;
+    return !apply_has_time(replica) && own_work >= min_u64(apply_turn_work(replica), APPLY_WORK_PER_ANSWERS);
+}
+
 bool apply_committed(struct replica *replica)
 {
     struct application *application = replica->application;
-    struct page_wait *wait = &application->wait;
+    struct task *task = &application->task;
     application->is_left = application->has_applied = false;
-    if (!apply_is_due(replica) || !page_wait_is_over(replica, wait) ||
-        replica->page_reads->locks_count > (wait->locks_map ? 1 : 0)) {
+    if (!apply_is_due(replica) || !task_can_go_on(task) ||
+        replica->page_reads->locks_count > (task->locks_map ? 1 : 0)) {
         return false;
     }
-    if (application->fiber == NULL) {
-        application->fiber = fiber_create();
-        page_wait_init(replica, wait, application->fiber);
+    if (task->function == NULL) { /* apply_offline() leaves it without pauses */
+        task_init(task, replica, apply_entries, is_turn_over, replica);
     }
     application->work_end = find_work_end(replica);
-    application->parts_count++;
     note_running(replica, application->running);
-    application->is_paused = application->is_paused
-                                 ? !fiber_go_on(application->fiber)
-                                 : !fiber_begin(application->fiber, apply_entries, replica);
-    if (application->is_paused) {
+    if (!task_run(task)) {
         note_running(replica, NULL);
-        application->is_left = page_wait_is_over(replica, wait);
+        application->is_left = task_can_go_on(task);
     }
     return application->has_applied;
 }
@@ -477,14 +470,11 @@ bool apply_offline(struct replica *replica, const struct raft_entry *entry)
 void apply_destroy(struct replica *replica)
 {
     struct application *application = replica->application;
-    application->wait.gives_up = true; /* the command comes to some end in memory, where nobody will see it */
-    if (application->is_paused) {
-        application->work_end = UINT64_MAX;
-        application->parts_count++;
-        (void)fiber_go_on(application->fiber);
+    if (application->task.is_paused) { /* the command comes to some end in memory, where nobody will see it */
+        task_abandon(&application->task);
+        (void)task_run(&application->task);
     }
-    fiber_destroy(application->fiber);
-    page_wait_deinit(replica, &application->wait);
+    task_deinit(&application->task);
     byte_buffer_deinit(&application->reply);
     byte_buffer_deinit(&application->deferred);
     byte_buffer_deinit(&application->events.waiting);

@@ -4,7 +4,6 @@
 #include "apply_marked.h"
 #include "apply_waiters.h"
 #include "batch.h"
-#include "command_cost.h"
 #include "replica_state.h"
 #include "request_memory.h"
 #include "skips.h"
@@ -13,24 +12,6 @@
 #include "waiters.h"
 
 enum { REPLY_KEEP_BYTES = 64 * 1024 };
-
-static void maybe_pause(void *context)
-{
-    const struct replica *replica = context;
-    if (!apply_has_time(replica)) {
-        page_wait_pause(&replica->application->wait);
-    }
-}
-
-/* Few commands may be much work, too: each may make or copy a large value. */
-static void maybe_pause_late(void *context)
-{
-    const struct replica *replica = context;
-    const uint64_t done = map_work_bytes(replica->map), end = replica->application->work_end;
-    if (done > end && done - end > APPLY_WORK_PER_TURN) {
-        page_wait_pause(&replica->application->wait);
-    }
-}
 
 /* `out`: where its reply belongs. */
 static void end_request(struct replica *replica, struct requester requester,
@@ -41,7 +22,7 @@ static void end_request(struct replica *replica, struct requester requester,
     if (out != NULL && !is_large) {
         byte_buffer_move(out, &replica->application->reply);
     }
-    if (context->write.runs_again) {
+    if (context->outcome == COMMAND_GOES_BACK) {
         replica->requesters->give_back(replica, requester, NULL);
         return;
     }
@@ -74,47 +55,39 @@ static void run_counted(struct replica *replica, struct command_context *context
     }
 }
 
-/* After a wait for the disk the turn's work ends with this command. So reads get their turn between two. */
 static void run_on_map(struct replica *replica, struct command_context *context,
                        const struct client_info *info, bool is_counted, struct applied_pop *pop)
 {
     struct application *application = replica->application;
-    const uint32_t waits_count = application->wait.waiter.waits_count;
-    application->wait.waiter.checks_count = 0; /* short commands need no pause within them */
-    application->wait.waiter.work = 0;
     replica->is_within_command = true;
-    (void)map_set_waiter(replica->map, &application->wait.waiter);
+    (void)map_set_task(replica->map, &application->task.map);
     application->events.fed.has_first_ids = 0;
     application->events.note_change =
         replica->key_listeners_count > 0 || replica->waiters->bytes > 0 ? apply_waiters_note_change : NULL;
     if (pop == NULL || apply_waiters_begin_pop(replica, context, pop)) {
         run_counted(replica, context, info, is_counted);
     }
-    context->pause.maybe = maybe_pause_late;
     if (!application->is_skipped || pop != NULL) { /* a skipped pop still has a ticket to settle */
         apply_waiters_end_command(replica, context, pop, application->entry.id.term);
     }
     if (application->mark.gateway != 0) {
         apply_marked_keep(replica, context, pop);
     }
-    (void)map_set_waiter(replica->map, NULL);
+    (void)map_set_task(replica->map, NULL);
     replica->is_within_command = false;
-    if (application->wait.waiter.waits_count != waits_count) {
-        application->work_end = 0;
-    }
 }
 
 /* Tells its client, if it has one here. `out`: where the reply belongs. */
 static void end_command(struct replica *replica, struct command_context *context, struct requester requester,
                         struct byte_buffer *out)
 {
-    struct page_waiter *waiter = &replica->application->wait.waiter;
-    if (waiter->was_long) {
-        waiter->was_long = waiter->has_missed = false;
+    struct map_task *task = &replica->application->task.map;
+    if (task->stop == TASK_TOO_LONG) {
+        task->stop = TASK_GOES_ON;
         if (requester.client != NULL) {
             replica->requesters->read_later(requester.client, requester.number, context);
         }
-    } else if (context->write.blocks) {
+    } else if (context->outcome == COMMAND_MUST_BLOCK) {
         replica->requesters->block_read(replica, requester, context->reply, 0);
     } else if (requester.client != NULL) {
         end_request(replica, requester, context, out);
@@ -137,7 +110,7 @@ static bool is_counted_here(const struct application *application, const struct 
 {
     const uint16_t opcode = call->command->opcode;
     const bool has_client = answer->info != NULL;
-    return !answer->replies_alone && !command_is_errand(call->command) &&
+    return !answer->replies_alone && !command_is_internal_write(call->command) &&
            (application->batch == NULL || opcode != COMMAND_OPCODE_EFFECTS) &&
            (has_client || application->mark.gateway == 0) &&
            (opcode != COMMAND_OPCODE_POP || (has_client && call->count > TRANSACTION_FIRST_COMMAND + 1));
@@ -152,7 +125,7 @@ void apply_command(struct replica *replica, const struct command_call *call, str
                            : is_marked              ? apply_marked_answer(replica)
                                                     : (struct answer){.reply.protocol = 2};
     struct byte_buffer *out = answer.reply.out;
-    const uint64_t parts_count = application->parts_count;
+    const uint64_t pauses_count = application->task.map.pauses_count;
     const bool is_pop = call->command->opcode == COMMAND_OPCODE_POP; /* its reply may have to be undone */
     answer.reply.out = is_pop || is_marked || out != NULL ? &application->reply : NULL;
     struct request_memory memory;
@@ -189,22 +162,22 @@ void apply_command(struct replica *replica, const struct command_call *call, str
         .session.handle = answer.client,
         .session.uploaded = answer.uploaded,
         .encodings = replica->options.encodings,
-        .pause.maybe = command_cost_takes_turns(call, apply_turn_work(replica)) ? maybe_pause
-                       : transaction_is(call->command) && !is_pop               ? maybe_pause_late
-                                                                                : NULL,
-        .pause.context = replica,
     };
 
-    application->wait.waiter.is_quick = is_read && !answer.may_block && !transaction_has_local_command(call);
+    application->task.map.is_quick = is_read && !answer.may_block && !transaction_has_local_command(call);
     struct applied_pop pop;
     run_on_map(replica, &context, answer.info, is_counted_here(application, call, &answer),
                is_pop ? &pop : NULL);
+    const bool has_paused = application->task.map.pauses_count != pauses_count;
+    if (has_paused) {
+        application->work_end = 0; /* reads get their turn before the next command */
+    }
     if (is_pop) {
-        pop.reply = application->wait.gives_up ? NULL : pop.reply;
+        pop.reply = task_is_stopped(&application->task) ? NULL : pop.reply;
         replica->requesters->end_pop(replica, requester, &pop);
         pop_ticket_end(&pop.content);
     } else { /* after a pause the reply may belong elsewhere */
-        const bool has_moved = application->parts_count != parts_count && requester.client != NULL;
+        const bool has_moved = has_paused && requester.client != NULL;
         end_command(replica, &context, requester,
                     has_moved ? replica->requesters->begin_answer(replica, requester).reply.out : out);
     }

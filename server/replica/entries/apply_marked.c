@@ -67,8 +67,8 @@ void apply_marked_keep(struct replica *replica, const struct command_context *co
 {
     const struct application *application = replica->application;
     const struct byte_buffer *reply = pop != NULL ? pop->reply : &application->reply;
-    const bool is_whole = application->deferred.end == 0 && !application->wait.waiter.was_long;
-    if (reply != NULL && !context->write.runs_again) {
+    const bool is_whole = application->deferred.end == 0 && !task_is_stopped(&application->task);
+    if (reply != NULL && context->outcome != COMMAND_GOES_BACK) {
         gateway_table_keep(replica->gateways, &application->mark,
                            is_whole ? argument_of_buffer(reply) : (struct argument){0});
     }

@@ -75,7 +75,7 @@ static void maybe_add_probes(struct map *map, const struct map_next_key *key, co
 
 static void prefetch_members(struct map *map, const struct guesses *guesses)
 {
-    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(map, &nobody_waits);
+    struct map_task nobody_waits = {0}, *before = map_set_task(map, &nobody_waits);
     struct tree_prefetch prefetch;
     prefetch.count = 0;
     map_prefetch_keys(map, guesses->keys, guesses->count);
@@ -83,7 +83,7 @@ static void prefetch_members(struct map *map, const struct guesses *guesses)
         maybe_add_probes(map, &guesses->keys[i], &guesses->list[i], &prefetch);
     }
     tree_prefetch_run(&prefetch, &MAP_NODE_CALLS, map);
-    (void)map_set_waiter(map, before);
+    (void)map_set_task(map, before);
 }
 
 void apply_prefetch(struct map *map, const struct entry_commands *commands, uint32_t number)

@@ -55,8 +55,9 @@ void apply_waiters_end_command(struct replica *replica, const struct command_con
     if (pop != NULL && pop->runs && !pop->content.news.is_v8) {
         pop->reply = hand_over_keep(waiters, context, &pop->content);
     } else if (pop != NULL) {
-        pop->reply =
-            context->write.blocks || byte_buffer_size(context->reply->out) == 0 ? NULL : context->reply->out;
+        pop->reply = context->outcome == COMMAND_MUST_BLOCK || byte_buffer_size(context->reply->out) == 0
+                         ? NULL
+                         : context->reply->out;
     } else if (context->command->opcode == COMMAND_OPCODE_SETTLE) {
         const uint64_t put_back_count = settlement_apply(waiters, context, term);
         replica->statistics->counts.items_put_back_total += replica_leads(replica) ? put_back_count : 0;

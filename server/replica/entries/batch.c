@@ -23,11 +23,12 @@
 #include "batch.h"
 
 #include "allocate.h"
-#include "command_cost.h"
 #include "entry_codec.h"
+#include "minimum.h"
 #include "proposal_pace.h"
 #include "replica_state.h"
 #include "versions.h"
+#include "write_cost.h"
 
 #include <endian.h>
 #include <stdlib.h>
@@ -100,14 +101,13 @@ void batch_release(struct replica *replica, struct batch *batch)
     batch->payload = NULL;
     batch->waiters_count = 0;
     batch->commands_count = batch->clients_writes = 0;
-    batch->weight = batch->clients_bytes = 0;
+    batch->copied = batch->largest = batch->clients_bytes = 0;
     batch->evicts.keys = batch->evicts.bytes = 0;
     batch->rules = (struct entry_rules){0};
     batch->script_clock_ms = 0;
     replica->batches->users_changes -= batch->changes_users;
     batch->changes_users = batch->may_fill = batch->was_overtaken = false;
     memset(&batch->origin, 0, sizeof batch->origin);
-    copy_weight_forget(replica->large_values, &batch->large_values);
     batch->id = (struct raft_entry_id){0, 0};
     byte_buffer_consume(&batch->reads, byte_buffer_size(&batch->reads));
     byte_buffer_trim(&batch->reads, READS_KEEP_BYTES);
@@ -125,13 +125,36 @@ void batch_release(struct replica *replica, struct batch *batch)
 
 /* ---- filling ------------------------------------------------------------------------------------- */
 
+static uint64_t list_largest(const struct batch_list *list)
+{
+    uint64_t largest = 0;
+    for (const struct batch *batch = list->first; batch != NULL; batch = batch->next) {
+        largest = max_u64(largest, batch->largest);
+    }
+    return largest;
+}
+
+/* A command that copies a key may find any value that is not applied yet, and may pass it on. That counts
+ * half, or a steady stream of such commands would never get lighter. */
+static struct write_cost guess_cost(const struct replica *replica, const struct command_call *call)
+{
+    struct write_cost cost = write_cost_guess(replica->map, call, NULL);
+    if (cost.copies_count > 0) {
+        const uint64_t pending =
+            max_u64(list_largest(&replica->batches->unsealed), list_largest(&replica->batches->in_flight));
+        cost.copied = max_u64(cost.copied, cost.copies_count * pending);
+        cost.largest = max_u64(cost.largest, pending / 2);
+    }
+    return cost;
+}
+
 /* The batch for the next command, which has `bytes` bytes. */
-static struct batch *open_batch(struct replica *replica, size_t bytes, uint64_t weight)
+static struct batch *open_batch(struct replica *replica, size_t bytes, uint64_t copied)
 {
     struct batch *batch = replica->batches->unsealed.last;
     if (batch == NULL || batch->script_clock_ms != 0 ||
         (batch->waiters_count > 0 && (batch->payload->size + bytes > replica->options.entry_bytes_max ||
-                                      batch->weight + weight > WEIGHT_OF_ENTRY_MAX))) {
+                                      batch->copied + copied > ENTRY_COPIED_BYTES_MAX))) {
         batch = batch_create(replica);
         list_append(&replica->batches->unsealed, batch);
     }
@@ -150,7 +173,8 @@ static void add_waiter(const struct replica *replica, struct batch *batch, struc
 }
 
 static void add_command(struct replica *replica, struct batch *batch, struct requester requester,
-                        const struct command_call *call, const struct lane_mark *mark, uint64_t weight)
+                        const struct command_call *call, const struct lane_mark *mark,
+                        const struct write_cost *cost)
 {
     size_t needed = batch->payload->size + command_call_size(call) + command_codec_mark_size(mark);
     assert(needed <= UINT32_MAX / 2);
@@ -163,11 +187,12 @@ static void add_command(struct replica *replica, struct batch *batch, struct req
     command_codec_add_mark(batch->payload->bytes + offset, mark);
     batch->payload->size = (uint32_t)needed;
     batch->commands_count++;
-    batch->weight += weight;
+    batch->copied += cost->copied;
+    batch->largest =
+        max_u64(batch->largest, min_u64(max_u64(cost->largest, needed - offset), ENTRY_COPIED_BYTES_MAX));
     batch->may_fill |= (call->command->flags & (COMMAND_COLLECTION | COMMAND_TRANSACTION)) != 0 ||
                        call->command->opcode == COMMAND_OPCODE_SETTLE ||
                        call->command->opcode == COMMAND_OPCODE_UPLOADED;
-    copy_weight_note_command(replica->map, replica->large_values, &batch->large_values, call, weight);
     batch->clients_writes += requester.client != NULL ? 1 : 0;
     versions_note_command(replica, &batch->rules, call);
     add_waiter(replica, batch, (struct waiter){.requester = requester, .offset = offset});
@@ -190,10 +215,10 @@ bool batch_has_room(const struct replica *replica)
 void batch_add_write(struct replica *replica, struct requester requester, const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
-    const uint64_t weight = copy_weight_of_command(replica->map, replica->large_values, call);
-    struct batch *batch = open_batch(replica, bytes, weight);
+    const struct write_cost cost = guess_cost(replica, call);
+    struct batch *batch = open_batch(replica, bytes, cost.copied);
     const struct lane_mark mark = replica->requesters->mark(requester);
-    add_command(replica, batch, requester, call, &mark, weight);
+    add_command(replica, batch, requester, call, &mark, &cost);
     batch->clients_bytes += bytes;
 }
 
@@ -206,7 +231,7 @@ static void begin_origin(struct replica *replica, struct batch *batch, uint64_t 
     const struct argument arguments[] = {command_name_argument(command),
                                          {.bytes = bytes, .size = sizeof bytes}};
     add_command(replica, batch, (struct requester){0}, &(struct command_call){command, arguments, 2, 0}, NULL,
-                0);
+                &(struct write_cost){0});
     batch->origin.process_id = process_id;
     batch->origin.next = number;
     batch->origin.end = batch->payload->size;
@@ -251,8 +276,8 @@ void batch_add_script(struct replica *replica, struct requester requester, struc
     if (origin.process_id != 0) {
         begin_origin(replica, list->first, origin.process_id, origin.number);
     }
-    add_command(replica, list->first, requester, call, &origin.mark,
-                copy_weight_of_command(replica->map, replica->large_values, call));
+    const struct write_cost cost = guess_cost(replica, call);
+    add_command(replica, list->first, requester, call, &origin.mark, &cost);
     if (origin.process_id != 0) {
         add_to_origin(list->first);
     }
@@ -270,24 +295,22 @@ void batch_add_forwarded(struct replica *replica, struct script_origin origin,
                          const struct command_call *call)
 {
     const size_t bytes = command_call_size(call);
-    const uint64_t weight = copy_weight_of_command(replica->map, replica->large_values, call);
-    struct batch *batch = open_batch(replica, bytes, weight);
+    const struct write_cost cost = guess_cost(replica, call);
+    struct batch *batch = open_batch(replica, bytes, cost.copied);
     if (batch->origin.end == 0 || batch->origin.end != batch->payload->size ||
         batch->origin.process_id != origin.process_id || batch->origin.next != origin.number) {
         begin_origin(replica, batch, origin.process_id, origin.number);
     }
-    add_command(replica, batch, (struct requester){0}, call, &origin.mark, weight);
+    add_command(replica, batch, (struct requester){0}, call, &origin.mark, &cost);
     add_to_origin(batch);
 }
 
 void batch_add_read(struct replica *replica, struct requester requester, const struct command_call *call)
 {
     struct batch *batch = open_batch(replica, 0, 0);
-    size_t bytes = command_call_size(call);
     size_t offset = byte_buffer_size(&batch->reads);
-    assert(offset + bytes <= UINT32_MAX);
-    command_call_write(byte_buffer_reserve(&batch->reads, bytes), call);
-    byte_buffer_commit(&batch->reads, bytes);
+    assert(offset <= UINT32_MAX);
+    command_call_append(&batch->reads, call);
     add_waiter(replica, batch,
                (struct waiter){.requester = requester, .offset = (uint32_t)offset, .is_read = true});
 }
@@ -352,8 +375,7 @@ void batch_judge_anew(struct replica *replica)
 
 void batch_return_unsealed(struct replica *replica)
 {
-    if (replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER &&
-        batch_has_forwarded(&replica->batches->unsealed)) {
+    if (replica_is_leader(replica) && batch_has_forwarded(&replica->batches->unsealed)) {
         return; /* it is handing over, and may yet go on */
     }
     batch_judge_anew(replica);

@@ -28,8 +28,8 @@ struct batch {
     struct waiter *waiters;   /* in order: one for each command, and the riding reads between them */
     uint32_t waiters_count, waiters_capacity;
     uint32_t commands_count;
-    uint64_t weight;        /* of its commands, see command_cost.h */
-    uint64_t clients_bytes; /* of those of this node's clients */
+    uint64_t copied, largest; /* of its commands: see write_cost.h */
+    uint64_t clients_bytes;   /* of those of this node's clients */
     /* The last kvd.origin in it: where its count stands, and what would continue it. */
     struct {
         uint64_t process_id, next;
@@ -44,10 +44,9 @@ struct batch {
     bool was_overtaken;       /* scripts went first once; the next ones wait for it */
     bool may_fill;            /* a key for which clients of other nodes wait */
     struct entry_rules rules;
-    struct byte_buffer large_values; /* that it brings: what copy_weight.c has counted of them */
-    uint32_t clients_writes;         /* of its commands: not the purge, which nobody waits for */
-    struct raft_entry_id id;         /* once proposed */
-    uint64_t look_ms;                /* when somebody in it may have waited too long: no sooner */
+    uint32_t clients_writes; /* of its commands: not the purge, which nobody waits for */
+    struct raft_entry_id id; /* once proposed */
+    uint64_t look_ms;        /* when somebody in it may have waited too long: no sooner */
 };
 
 struct batch_list {

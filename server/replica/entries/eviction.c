@@ -19,6 +19,7 @@
 #include "evict.h"
 #include "feeds.h"
 #include "key_access.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "page_reads.h"
 #include "replica_state.h"
@@ -193,7 +194,7 @@ static void take_sample(struct sample *sample, uint64_t bytes)
         }
         const uint64_t next = map_scan(replica->map, sample->database, *cursor, (size_t)steps * STEP_KEYS,
                                        UINT64_MAX, consider, sample);
-        if (map_has_missed(replica->map)) {
+        if (map_task_is_stopped(replica->map)) {
             gather_missing_pages(sample, next);
             sample->count = count;
             return;
@@ -228,19 +229,19 @@ static void propose(const struct sample *sample, uint32_t count, uint8_t databas
     struct replica *replica = sample->replica;
     const struct command *command = command_by_opcode(COMMAND_OPCODE_EVICT);
     struct argument *arguments = allocate((EVICT_FIRST_KEY + count) * sizeof *arguments);
-    uint8_t *versions = allocate((size_t)count * EVICT_VERSION_BYTES);
+    uint8_t *versions = allocate((size_t)count * MAP_VERSION_BYTES);
     uint64_t bytes = 0;
     size_t keys = 0;
     for (const struct candidate *one = sample->list; one < sample->list + count; one++) {
         if (one->database == database) {
-            evict_write_version(versions + keys * EVICT_VERSION_BYTES, one->version);
+            map_version_write(versions + keys * MAP_VERSION_BYTES, one->version);
             arguments[EVICT_FIRST_KEY + keys++] =
                 (struct argument){byte_buffer_front(&sample->names) + one->name_at, one->name_size};
             bytes += one->bytes;
         }
     }
     arguments[0] = command_name_argument(command);
-    arguments[1] = (struct argument){versions, keys * EVICT_VERSION_BYTES};
+    arguments[1] = (struct argument){versions, keys * MAP_VERSION_BYTES};
     batch_add_write(replica, (struct requester){0},
                     &(struct command_call){command, arguments, (uint32_t)(EVICT_FIRST_KEY + keys), database});
     struct batch *batch = replica->batches->unsealed.last;
@@ -297,21 +298,20 @@ void eviction_propose(struct replica *replica)
     if (wanted == 0 || replica->now_ms < replica->caches->search_ms) {
         return;
     }
-    struct page_wait *wait = &replica->page_reads->of_eviction;
     struct sample sample = {.replica = replica, .choices_on_way = find_on_way(replica).choices};
     if (replica->caches->marks == NULL) {
         replica->caches->marks = allocate_zeroed(MARKS, sizeof *replica->caches->marks);
     }
-    wait->waiter = (struct page_waiter){.bytes_max = PAGE_WAIT_BYTES};
-    struct page_waiter *before = map_set_waiter(replica->map, &wait->waiter);
+    struct map_task task = {.bytes_max = PAGE_WAIT_BYTES};
+    struct map_task *before = map_set_task(replica->map, &task);
     take_sample(&sample, wanted);
-    (void)map_set_waiter(replica->map, before);
+    (void)map_set_task(replica->map, before);
     if (sample.count > 0) {
         choose(&sample, wanted);
-    } else if (!wait->waiter.has_missed) {
+    } else if (task.stop == TASK_GOES_ON) {
         replica->caches->search_ms = replica->now_ms + FRUITLESS_PAUSE_MS;
     }
-    page_wait_begin(replica, wait);
+    page_wait_begin(replica, &replica->page_reads->of_eviction, &task.missing);
     free(sample.list);
     byte_buffer_deinit(&sample.names);
 }

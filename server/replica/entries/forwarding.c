@@ -76,6 +76,7 @@ void forwarding_add(struct replica *replica, struct requester requester, const s
 {
     struct forwarding *forwarding = replica->forwarding;
     const uint64_t term = raft_get_term(replica->raft);
+    assert(replica_has_fresh_leader(replica)); /* or this node's own entries might overtake it */
     if (forwarding->end - forwarding->first == forwarding->capacity) {
         grow(forwarding);
     }

@@ -49,7 +49,7 @@ static struct signs watch_process(const struct replica *replica, struct pop_proc
 {
     struct process_watch *watch = &process->watch;
     const struct pop_waiter *offered = TAILQ_FIRST(&process->offers);
-    const struct peer *peer = peers_find_const(replica, process->node_id);
+    const struct peer *peer = peers_find(replica, process->node_id);
     const bool is_same =
         peer != NULL && !peer->is_self && peer->hello_known && peer->hello.process_id == process->id;
     const bool node_is_there = peer != NULL && (peer->is_self || peer->dialled || peer->accepted);

@@ -9,6 +9,7 @@
 #include "batch.h"
 #include "clocks.h"
 #include "import_row.h"
+#include "map_pace.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -46,19 +47,19 @@ void leader_commands_store_memory(struct replica *replica)
 }
 
 /* False also if the disk has to be read first: then the replica has another turn when that is done. */
-static bool find_next_expiry(const struct replica *replica, struct page_waiter *waiter, uint64_t *expiry_ms,
+static bool find_next_expiry(const struct replica *replica, struct map_task *task, uint64_t *expiry_ms,
                              bool *is_by_wall_clock)
 {
     if (!replica_leads(replica) || replica->batches->purge_in_flight || replica->batches->is_paused ||
         import_row_follows(replica->map)) {
         return false;
     }
-    (void)map_set_waiter(replica->map, waiter);
+    (void)map_set_task(replica->map, task);
     const bool is_found = map_next_expiry(replica->map, expiry_ms);
     if (is_by_wall_clock != NULL) {
         *is_by_wall_clock = is_found && map_has_wall_clock_expiry(replica->map);
     }
-    (void)map_set_waiter(replica->map, NULL);
+    (void)map_set_task(replica->map, NULL);
     return is_found;
 }
 
@@ -69,9 +70,10 @@ void leader_commands_purge(struct replica *replica)
     if (!page_wait_is_over(replica, wait)) {
         return;
     }
-    wait->waiter = (struct page_waiter){.bytes_max = PAGE_WAIT_BYTES};
-    const bool is_found = find_next_expiry(replica, &wait->waiter, &expiry_ms, NULL);
-    page_wait_begin(replica, wait); /* also if it has found one: a missing page may have an earlier one */
+    struct map_task task = {.bytes_max = PAGE_WAIT_BYTES};
+    const bool is_found = find_next_expiry(replica, &task, &expiry_ms, NULL);
+    /* Also if it has found one: a missing page may have an earlier one. */
+    page_wait_begin(replica, wait, &task.missing);
     if (!is_found) {
         return;
     }
@@ -84,14 +86,14 @@ void leader_commands_purge(struct replica *replica)
 
 uint64_t leader_commands_deadline_ms(const struct replica *replica)
 {
-    struct page_waiter nobody = {0};
+    struct map_task nobody = {0};
     uint64_t expiry_ms;
     bool is_by_wall_clock;
     if (!page_wait_is_over(replica, &replica->page_reads->of_expiry)) {
         return UINT64_MAX;
     }
     if (!find_next_expiry(replica, &nobody, &expiry_ms, &is_by_wall_clock)) {
-        return nobody.has_missed ? replica->now_ms + 1 : UINT64_MAX;
+        return nobody.stop != TASK_GOES_ON ? replica->now_ms + 1 : UINT64_MAX;
     }
     const uint64_t clock_ms = clocks_stamp_ms(replica);
     uint64_t wait_ms = expiry_ms > clock_ms ? expiry_ms - clock_ms : 0;

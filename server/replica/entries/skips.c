@@ -389,8 +389,9 @@ bool skips_will_cover(const struct replica *replica, const struct command_call *
     return skip_rule_list_covers(rules_of_row(replica), next, call);
 }
 
-void skips_deinit(struct skips *skips)
+void skips_deinit(struct replica *replica)
 {
+    struct skips *skips = replica->skips;
     byte_buffer_deinit(&skips->decided);
     entry_commands_deinit(&skips->commands);
 }

@@ -51,6 +51,6 @@ bool skips_cover(struct replica *replica, struct skip_place place, const struct 
 /* At the leader. True: it would be skipped in the next entry. */
 bool skips_will_cover(const struct replica *replica, const struct command_call *call);
 
-void skips_deinit(struct skips *skips);
+void skips_deinit(struct replica *replica);
 
 #endif

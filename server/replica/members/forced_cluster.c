@@ -4,26 +4,13 @@
 #include "membership.h"
 
 #include "storage_bytes.h"
+#include "storage_error.h"
 
 #include <inttypes.h>
-#include <stdarg.h>
 #include <stdio.h>
 #include <string.h>
 
 enum { READ_BYTES = 4 << 20 };
-
-static enum storage_status refuse(struct storage_error *error, enum storage_status status, const char *format,
-                                  ...) __attribute__((format(printf, 3, 4)));
-
-static enum storage_status refuse(struct storage_error *error, enum storage_status status, const char *format,
-                                  ...)
-{
-    va_list arguments;
-    va_start(arguments, format);
-    (void)vsnprintf(error->text, sizeof error->text, format, arguments);
-    va_end(arguments);
-    return status;
-}
 
 /* ---- what is there ------------------------------------------------------------------------------- */
 
@@ -76,9 +63,9 @@ static enum storage_status find_membership(struct log_store *log, const struct m
     }
     return newest.readable
                ? STORAGE_OK
-               : refuse(error, STORAGE_INCOMPATIBLE,
-                        "it holds a membership of a form that this kvd does not know: use a newer "
-                        "kvd");
+               : storage_fail(error, STORAGE_INCOMPATIBLE,
+                              "it holds a membership of a form that this kvd does not know: use a newer "
+                              "kvd");
 }
 
 static void count_entry(void *context, const struct log_entry *entry)
@@ -95,7 +82,7 @@ static enum storage_status check_entries(struct log_store *log, uint64_t applied
         uint64_t before = read;
         status = log_store_read(log, read + 1, last, READ_BYTES, count_entry, &read, error);
         if (status == STORAGE_OK && read == before) {
-            status = refuse(error, STORAGE_CORRUPT, "log entry %" PRIu64 " is missing", read + 1);
+            status = storage_fail(error, STORAGE_CORRUPT, "log entry %" PRIu64 " is missing", read + 1);
         }
     }
     return status;
@@ -106,7 +93,7 @@ static enum storage_status check_formation(const struct forced_cluster *found, s
     switch (found->identity.formation) {
     case LOG_FORMATION_NONE:
     case LOG_FORMATION_PREPARED:
-        return refuse(
+        return storage_fail(
             error, STORAGE_INCOMPATIBLE,
             "the cluster was never formed: nothing was ever written that could be lost. Start anew with "
             "an empty directory");
@@ -120,19 +107,19 @@ static enum storage_status check_membership(const struct forced_cluster *found, 
 {
     const struct raft_membership *membership = &found->membership;
     if (membership->voters_count == 0) {
-        return refuse(
+        return storage_fail(
             error, STORAGE_INCOMPATIBLE,
             "this node was added to a cluster, but nothing of its data has come: there is nothing to "
             "save here");
     }
     if (membership->voters_count == 1 && membership->outgoing_count == 0 &&
         membership->voters[0] == found->identity.node_id) {
-        return refuse(error, STORAGE_INCOMPATIBLE,
-                      "node %" PRIu64
-                      " is the only voter of its cluster%s: it needs nobody else. Start it as "
-                      "it is",
-                      found->identity.node_id,
-                      found->members.forced_count > 0 ? ", which it was made by this command before" : "");
+        return storage_fail(
+            error, STORAGE_INCOMPATIBLE,
+            "node %" PRIu64 " is the only voter of its cluster%s: it needs nobody else. Start it as "
+            "it is",
+            found->identity.node_id,
+            found->members.forced_count > 0 ? ", which it was made by this command before" : "");
     }
     return STORAGE_OK;
 }
@@ -158,10 +145,10 @@ enum storage_status forced_cluster_examine(struct log_store *log, const struct m
     found->applied = meta->applied_index;
     found->key_count = meta->key_count;
     if (meta->applied_index > state.last.index || meta->applied_index < state.base.index) {
-        return refuse(error, STORAGE_CORRUPT,
-                      "the map has applied entry %" PRIu64 ", and the log holds those from %" PRIu64
-                      " to %" PRIu64 ": one of them was replaced or damaged",
-                      meta->applied_index, state.base.index + 1, state.last.index);
+        return storage_fail(error, STORAGE_CORRUPT,
+                            "the map has applied entry %" PRIu64 ", and the log holds those from %" PRIu64
+                            " to %" PRIu64 ": one of them was replaced or damaged",
+                            meta->applied_index, state.base.index + 1, state.last.index);
     }
     status = find_membership(log, meta, found, error);
     if (status == STORAGE_OK) {

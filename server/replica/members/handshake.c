@@ -222,7 +222,7 @@ static bool check_against_formed(struct replica *replica, const struct bus_hello
         !check_process(replica, hello, refused)) {
         return false;
     }
-    const struct peer *peer = peers_find_const(replica, hello->from);
+    const struct peer *peer = peers_find(replica, hello->from);
     if (hello->formation == BUS_FORMATION_FORMED && hello->membership_index > membership_index(replica)) {
         return true; /* it may be a member there, with this disk */
     }
@@ -262,7 +262,7 @@ static bool check_joining(struct replica *replica, const struct bus_hello *hello
     }
     /* Only the leader checks the disk. Another node may be behind, and know the id with the disk of a former
      * member. It sends the joining node to the leader. */
-    const struct peer *peer = peers_find_const(replica, hello->from);
+    const struct peer *peer = peers_find(replica, hello->from);
     return check_cluster(replica, hello, refused) &&
            (peer == NULL || peer->standing != PEER_MEMBER || peer->member.disk_id == 0 ||
             !replica_leads(replica) || check_disk(&peer->member, hello, refused));
@@ -278,7 +278,7 @@ static bool refuse_until_joined(struct bus_message *refused)
 static bool check_forming(const struct replica *replica, const struct bus_hello *hello,
                           struct bus_message *refused)
 {
-    const struct peer *peer = peers_find_const(replica, hello->from);
+    const struct peer *peer = peers_find(replica, hello->from);
     if (replica->options.joins_count > 0) {
         return refuse_until_joined(refused);
     }
@@ -313,7 +313,7 @@ static bool is_out_of_date(const struct replica *replica, const struct bus_hello
     const struct log_identity *identity = &replica->identity;
     return identity->formation == LOG_FORMATION_FORMED && hello->formation == BUS_FORMATION_FORMED &&
            bus_same_cluster(hello->cluster_id, identity->cluster_id) && replica->raft != NULL &&
-           peers_find_const(replica, hello->from) == NULL && peers_find_const(replica, hello->to) == NULL &&
+           peers_find(replica, hello->from) == NULL && peers_find(replica, hello->to) == NULL &&
            is_removed(replica, hello);
 }
 

@@ -268,7 +268,7 @@ static void wait_because(struct bus_join_answer *answer, const char *reason)
 static void send_on(struct replica *replica, struct bus_join_answer *answer)
 {
     const struct peer *leader =
-        replica->raft == NULL ? NULL : peers_find_const(replica, raft_leader(replica->raft));
+        replica->raft == NULL ? NULL : peers_find(replica, raft_leader(replica->raft));
     struct replica_member address;
     if (leader == NULL || leader->is_self || !peers_address(leader, &address)) {
         wait_because(answer, "no leader is known");

@@ -43,7 +43,7 @@ static void tell_changes(struct replica *replica, const struct raft_membership *
 static bool has_caught_up(const struct replica *replica)
 {
     raft_node_id leader = raft_leader(replica->raft);
-    const struct peer *peer = peers_find_const(replica, leader);
+    const struct peer *peer = peers_find(replica, leader);
     if (leader == replica->options.node_id || peer == NULL) {
         return leader != RAFT_NODE_NONE;
     }

@@ -17,6 +17,7 @@
 
 #include "allocate.h"
 #include "command.h"
+#include "storage_bytes.h"
 
 #include <inttypes.h>
 #include <stdio.h>
@@ -103,16 +104,10 @@ struct raft_payload *membership_of_meta(const struct map_meta *meta, struct raft
                                 &membership, &offset)) {
         return NULL;
     }
-    uint64_t numbers[2] = {0};
-    for (size_t i = 0; i < META_HEAD_BYTES; i++) {
-        numbers[i / 8] |= (uint64_t)meta->membership[i] << (8 * (i % 8));
-    }
-    *id = (struct raft_entry_id){.term = numbers[0], .index = numbers[1]};
+    *id = (struct raft_entry_id){.term = storage_get_u64(meta->membership),
+                                 .index = storage_get_u64(meta->membership + 8)};
     uint32_t size = meta->membership_size - META_HEAD_BYTES;
-    struct raft_payload *payload = raft_payload_create(size);
-    memcpy(payload->bytes, meta->membership + META_HEAD_BYTES, size);
-    payload->size = size;
-    return payload;
+    return raft_payload_copy(meta->membership + META_HEAD_BYTES, size);
 }
 
 /* The membership that the map has. If no entry has set one: that of the formation, with the id {0, 0}. A node
@@ -161,9 +156,7 @@ static void collect(void *context, const struct log_entry *read)
         return;
     }
     list->entries = allocate_reserve(list->entries, &list->capacity, list->count + 1, sizeof *list->entries);
-    struct raft_payload *payload = raft_payload_create(read->size);
-    memcpy(payload->bytes, read->bytes, read->size);
-    payload->size = read->size;
+    struct raft_payload *payload = raft_payload_copy(read->bytes, read->size);
     list->entries[list->count++] =
         (struct raft_membership_entry){.id = {read->id.term, read->id.index}, .payload = payload};
 }
@@ -214,10 +207,8 @@ bool membership_apply(struct replica *replica, const struct raft_entry *entry)
         !members_decode(payload->bytes + offset, payload->size - offset, &members)) {
         return false;
     }
-    const uint64_t numbers[2] = {entry->id.term, entry->id.index};
-    for (size_t i = 0; i < META_HEAD_BYTES; i++) {
-        meta[i] = (uint8_t)(numbers[i / 8] >> (8 * (i % 8)));
-    }
+    storage_put_u64(meta, entry->id.term);
+    storage_put_u64(meta + 8, entry->id.index);
     memcpy(meta + META_HEAD_BYTES, payload->bytes, payload->size);
     /* This counts even if the node was removed again meanwhile: after a restart it would find the same in the
      * log. */
@@ -450,7 +441,7 @@ bool membership_is_in_touch(const struct replica *replica)
     const struct raft_membership *membership = raft_get_membership(replica->raft);
     uint32_t heard = 0;
     for (uint32_t i = 0; i < membership->voters_count; i++) {
-        const struct peer *peer = peers_find_const(replica, membership->voters[i]);
+        const struct peer *peer = peers_find(replica, membership->voters[i]);
         heard += peer != NULL && (peer->is_self || replica->now_ms - peer->heard_ms < IN_TOUCH_MS) ? 1 : 0;
     }
     return heard > membership->voters_count / 2;
@@ -484,7 +475,7 @@ void membership_remember_removed(const struct replica *replica, struct members *
  * (membership_change.c). True: it is back all the same. Then nothing happens to it. */
 static bool is_replaced_one_back(const struct replica *replica, const struct replica_member *learner)
 {
-    const struct peer *peer = peers_find_const(replica, learner->replaces);
+    const struct peer *peer = peers_find(replica, learner->replaces);
     return peer != NULL && peer->member.bus_port == learner->bus_port && learner->bus_port != 0 &&
            strcmp(peer->member.bus_host, learner->bus_host) == 0 && !peers_has_failed(replica, peer);
 }

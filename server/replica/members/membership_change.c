@@ -6,6 +6,7 @@
  */
 #include "membership_change.h"
 
+#include "command_local.h"
 #include "membership.h"
 #include "peers.h"
 #include "priorities.h"
@@ -73,7 +74,7 @@ static bool check_address(const struct replica *replica, struct plan *plan, uint
  * only. While that is still remembered, its id cannot be used with another disk. */
 static bool check_id(const struct replica *replica, struct plan *plan, uint64_t node_id, uint64_t disk_id)
 {
-    const struct peer *peer = peers_find_const(replica, node_id);
+    const struct peer *peer = peers_find(replica, node_id);
     if (peer != NULL && peer->standing == PEER_LEAVING && peer->member.disk_id != disk_id) {
         return fail(
             plan, "TRYAGAIN node %" PRIu64 " was removed a moment ago: try again soon, or choose another id",
@@ -393,7 +394,7 @@ void membership_change_run(struct replica *replica, const struct command_change 
 static bool take_place(const struct replica *replica, struct plan *plan, const struct replica_member *gone,
                        struct replica_member *member)
 {
-    const struct peer *peer = peers_find_const(replica, gone->node_id);
+    const struct peer *peer = peers_find(replica, gone->node_id);
     if (peer == NULL || !peers_has_failed(replica, peer)) {
         return fail(plan, "ERR node %" PRIu64 " has the address %s:%u, and was heard of a moment ago",
                     gone->node_id, gone->bus_host, (unsigned)gone->bus_port);

@@ -6,6 +6,7 @@
 
 #include "bus_message.h"
 #include "command.h"
+#include "command_local.h"
 
 #include <stdbool.h>
 #include <stdint.h>

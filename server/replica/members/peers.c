@@ -17,17 +17,7 @@
 /* This is the year 10889. Anything beyond is no clock, and must not cause an overflow. */
 #define CLOCK_MS_MAX (UINT64_C(1) << 48)
 
-struct peer *peers_find(struct replica *replica, uint64_t node_id)
-{
-    for (uint32_t i = 0; i < replica->peers->count; i++) {
-        if (replica->peers->list[i].member.node_id == node_id) {
-            return &replica->peers->list[i];
-        }
-    }
-    return NULL;
-}
-
-const struct peer *peers_find_const(const struct replica *replica, uint64_t node_id)
+struct peer *peers_find(const struct replica *replica, uint64_t node_id)
 {
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         if (replica->peers->list[i].member.node_id == node_id) {
@@ -58,7 +48,7 @@ const struct bus_listener_address *peers_client_address(const struct replica *re
     if (node_id == replica->options.node_id) {
         return own;
     }
-    const struct peer *peer = peers_find_const(replica, node_id);
+    const struct peer *peer = peers_find(replica, node_id);
     if (peer == NULL || !peer->hello_known) {
         return NULL;
     }

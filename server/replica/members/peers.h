@@ -81,8 +81,7 @@ struct peers {
     struct bus_listener_address listeners[BUS_LISTENERS_MAX]; /* of this node, for clients */
 };
 
-struct peer *peers_find(struct replica *replica, uint64_t node_id);
-const struct peer *peers_find_const(const struct replica *replica, uint64_t node_id);
+struct peer *peers_find(const struct replica *replica, uint64_t node_id);
 /* These are the members from now on. */
 void peers_set_members(struct replica *replica, const struct members *members);
 /* Adds a node that knows a newer membership. False: there is no room. */

@@ -78,7 +78,7 @@ uint32_t versions_announced(const struct replica *replica)
     }
     for (uint32_t i = 0; i < replica->membership->members.count; i++) {
         uint64_t id = replica->membership->members.list[i].node_id;
-        const struct peer *peer = peers_find_const(replica, id);
+        const struct peer *peer = peers_find(replica, id);
         if (id == replica->options.node_id) {
             continue;
         }
@@ -139,7 +139,7 @@ static void tell_obstacle(const struct replica *replica, uint32_t rules, char *b
     }
     for (uint32_t i = 0; i < replica->membership->members.count; i++) {
         const uint64_t id = replica->membership->members.list[i].node_id;
-        const struct peer *peer = peers_find_const(replica, id);
+        const struct peer *peer = peers_find(replica, id);
         if (id == replica->options.node_id ||
             (has_announced(replica, peer) && peer->hello.rules_version >= rules)) {
             continue;
@@ -193,7 +193,7 @@ bool versions_are_awaited(const struct replica *replica, const struct command_ca
     }
     for (uint32_t i = 0; i < replica->membership->members.count; i++) {
         const uint64_t id = replica->membership->members.list[i].node_id;
-        const struct peer *peer = peers_find_const(replica, id);
+        const struct peer *peer = peers_find(replica, id);
         if (id == replica->options.node_id) {
             continue;
         }

@@ -1,7 +1,7 @@
 /* vitals.c: how each member is: its version, its room on disk, its clients, and what it answered.
  *
- * At the end of each second, each member tells all others. Members with a bus version before 8 get nothing,
- * and say nothing. All this is for people, except for request-memory and what priorities.c adds.
+ * At the end of each second, each member tells all others. All this is for people, except for request-memory
+ * and what priorities.c adds.
  *
  * All remember when the last backup of any of them was begun, and what an archive has said last. So a node
  * that was restarted hears of these again.

@@ -229,13 +229,6 @@ static void encode_body(struct byte_buffer *out, const struct bus_message *messa
     abort();
 }
 
-static void store_number(uint8_t *to, uint64_t value, size_t bytes)
-{
-    for (size_t i = 0; i < bytes; i++) {
-        to[i] = (uint8_t)(value >> (8 * i));
-    }
-}
-
 void bus_codec_encode(struct byte_buffer *out, const struct bus_message *message)
 {
     size_t before = byte_buffer_size(out);
@@ -252,11 +245,11 @@ void bus_codec_encode(struct byte_buffer *out, const struct bus_message *message
     size_t body_bytes = byte_buffer_size(out) - before - BUS_FRAME_HEADER_BYTES;
 
     assert(body_bytes <= BUS_FRAME_BYTES_MAX);
-    store_number(frame + 4, body_bytes, 4);
-    store_number(frame + 8,
-                 XXH3_64bits(frame + FRAME_CHECKSUMMED_FROM,
-                             BUS_FRAME_HEADER_BYTES - FRAME_CHECKSUMMED_FROM + body_bytes),
-                 8);
+    (void)store_number(frame + 4, body_bytes, 4);
+    (void)store_number(frame + 8,
+                       XXH3_64bits(frame + FRAME_CHECKSUMMED_FROM,
+                                   BUS_FRAME_HEADER_BYTES - FRAME_CHECKSUMMED_FROM + body_bytes),
+                       8);
 }
 
 /* ---- reading --------------------------------------------------------------------------------- */
@@ -324,9 +317,7 @@ static bool decode_snapshot_begin(struct cursor *cursor, struct bus_snapshot_beg
         return false;
     }
     if (size > 0) {
-        begin->membership = raft_payload_create(size);
-        memcpy(begin->membership->bytes, bytes, size);
-        begin->membership->size = size;
+        begin->membership = raft_payload_copy(bytes, size);
     }
     return true;
 }
@@ -349,9 +340,7 @@ static bool decode_commands(struct cursor *cursor, uint64_t type, struct bus_com
         are_judged(commands) != (type == FRAME_JUDGED_COMMANDS)) {
         return false;
     }
-    commands->payload = raft_payload_create(size);
-    memcpy(commands->payload->bytes, bytes, size);
-    commands->payload->size = size;
+    commands->payload = raft_payload_copy(bytes, size);
     return true;
 }
 
@@ -405,9 +394,7 @@ static bool decode_entry(struct cursor *cursor, struct raft_entry *entry)
     if (entry->type == RAFT_ENTRY_NOOP) {
         return size == 0;
     }
-    entry->payload = raft_payload_create(size);
-    memcpy(entry->payload->bytes, bytes, size);
-    entry->payload->size = size;
+    entry->payload = raft_payload_copy(bytes, size);
     return true;
 }
 
@@ -532,7 +519,7 @@ static bool magic_can_be(const uint8_t *bytes, size_t size)
 {
     uint8_t magic[4];
 
-    store_number(magic, FRAME_MAGIC, sizeof magic);
+    (void)store_number(magic, FRAME_MAGIC, sizeof magic);
     return size == 0 || memcmp(bytes, magic, size < sizeof magic ? size : sizeof magic) == 0;
 }
 

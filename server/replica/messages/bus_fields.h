@@ -21,9 +21,7 @@ static inline void put_number(struct byte_buffer *out, uint64_t value, size_t by
     uint8_t little[8];
 
     assert(bytes <= sizeof little);
-    for (size_t i = 0; i < bytes; i++) {
-        little[i] = (uint8_t)(value >> (8 * i));
-    }
+    (void)store_number(little, value, bytes);
     byte_buffer_append(out, little, bytes);
 }
 
@@ -82,9 +80,7 @@ static inline void take_state(struct cursor *cursor, struct bus_state *state)
 static inline bool take_rest(struct cursor *cursor, struct raft_payload **payload)
 {
     const uint32_t size = (uint32_t)cursor->left;
-    *payload = raft_payload_create(size);
-    memcpy((*payload)->bytes, take_bytes(cursor, size), size);
-    (*payload)->size = size;
+    *payload = raft_payload_copy(take_bytes(cursor, size), size);
     return true;
 }
 

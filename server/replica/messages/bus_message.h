@@ -135,18 +135,16 @@ struct bus_hello {
     struct bus_listener_address listeners[BUS_LISTENERS_MAX];
     uint8_t nonce[BUS_NONCE_BYTES]; /* filled and checked by the transport */
     uint8_t proof[BUS_PROOF_BYTES];
-    /* since version 2; 0 and "" from an older node */
     uint64_t membership_index; /* of the entry that set the members that it goes by; 0: those that formed */
     bool joining;              /* it asks to be added, and has never been a member */
     bool snapshot;             /* this connection brings a snapshot, and nothing else */
     char bus_host[BUS_HOST_BYTES_MAX + 1]; /* where its bus is reached; "" and 0: not known */
     uint16_t bus_port;
-    uint32_t rules_version_min; /* since version 4, 0 from an older node: the oldest that it can apply */
-    /* since version 5; 0 from an older node */
-    uint64_t process_id;              /* random, new with each start */
-    struct bus_state state;           /* its index: the last entry on the disk, committed or not */
-    struct bus_plain_listeners plain; /* since version 10; none from an older node */
-    uint64_t request_bytes_max;       /* since version 13; 0 from an older node */
+    uint32_t rules_version_min; /* the oldest that it can apply */
+    uint64_t process_id;        /* random, new with each start */
+    struct bus_state state;     /* its index: the last entry on the disk, committed or not */
+    struct bus_plain_listeners plain;
+    uint64_t request_bytes_max; /* since version 13; 0 from an older node */
 };
 
 enum bus_refusal {

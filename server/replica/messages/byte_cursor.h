@@ -38,4 +38,13 @@ static inline uint64_t take_number(struct cursor *cursor, size_t bytes)
     return value;
 }
 
+/* The other way. Returns where it ends. */
+static inline uint8_t *store_number(uint8_t *to, uint64_t value, size_t bytes)
+{
+    for (size_t i = 0; i < bytes; i++) {
+        *to++ = (uint8_t)(value >> (8 * i));
+    }
+    return to;
+}
+
 #endif

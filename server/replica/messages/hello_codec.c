@@ -27,11 +27,6 @@ enum {
     FLAG_SNAPSHOT = 2,
     FLAG_TLS = 1,
     FLAG_SENTINEL = 2,
-    HELLO_VERSION_WITH_ADDRESS = 2,
-    HELLO_VERSION_WITH_RULES = 4,
-    HELLO_VERSION_WITH_STATE = 5,
-    HELLO_VERSION_WITH_PLAIN = 10,
-    HELLO_VERSION_WITH_REPLICAS = 12,
 };
 
 /* Each newer kind of plain listeners has a list of its own. */
@@ -89,26 +84,16 @@ void hello_codec_encode(struct byte_buffer *out, const struct bus_hello *hello)
         put_text(out, hello->listeners[i].host, BUS_HOST_BYTES_MAX);
         put_number(out, hello->listeners[i].port, 2);
     }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_ADDRESS) {
-        put_number(out, hello->membership_index, 8);
-        put_number(
-            out, (uint64_t)((hello->joining ? FLAG_JOINING : 0) | (hello->snapshot ? FLAG_SNAPSHOT : 0)), 1);
-        put_text(out, hello->bus_host, BUS_HOST_BYTES_MAX);
-        put_number(out, hello->bus_port, 2);
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_RULES) {
-        put_number(out, hello->rules_version_min, 4);
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_STATE) {
-        put_number(out, hello->process_id, 8);
-        put_state(out, &hello->state);
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN) {
-        encode_plain(out, &hello->plain, LIST_OF_FIRST_PORTS);
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS) {
-        encode_plain(out, &hello->plain, LIST_OF_REPLICA_PORTS);
-    }
+    put_number(out, hello->membership_index, 8);
+    put_number(out, (uint64_t)((hello->joining ? FLAG_JOINING : 0) | (hello->snapshot ? FLAG_SNAPSHOT : 0)),
+               1);
+    put_text(out, hello->bus_host, BUS_HOST_BYTES_MAX);
+    put_number(out, hello->bus_port, 2);
+    put_number(out, hello->rules_version_min, 4);
+    put_number(out, hello->process_id, 8);
+    put_state(out, &hello->state);
+    encode_plain(out, &hello->plain, LIST_OF_FIRST_PORTS);
+    encode_plain(out, &hello->plain, LIST_OF_REPLICA_PORTS);
     if (hello->protocol_version >= BUS_PROTOCOL_VERSION_OF_MEMORY) {
         put_number(out, hello->request_bytes_max, 8);
     }
@@ -183,21 +168,17 @@ bool hello_codec_decode(struct cursor *cursor, struct bus_hello *hello)
         }
         hello->listeners[i].port = (uint16_t)take_number(cursor, 2);
     }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_ADDRESS && !decode_hello_address(cursor, hello)) {
+    if (hello->protocol_version < BUS_PROTOCOL_VERSION_MIN) {
+        cursor->left = 0; /* that is enough to refuse it */
+        return !cursor->failed;
+    }
+    if (!decode_hello_address(cursor, hello)) {
         return false;
     }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_RULES) {
-        hello->rules_version_min = (uint32_t)take_number(cursor, 4);
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_STATE) {
-        hello->process_id = take_number(cursor, 8);
-        take_state(cursor, &hello->state);
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_PLAIN &&
-        !decode_plain(cursor, &hello->plain, LIST_OF_FIRST_PORTS)) {
-        return false;
-    }
-    if (hello->protocol_version >= HELLO_VERSION_WITH_REPLICAS &&
+    hello->rules_version_min = (uint32_t)take_number(cursor, 4);
+    hello->process_id = take_number(cursor, 8);
+    take_state(cursor, &hello->state);
+    if (!decode_plain(cursor, &hello->plain, LIST_OF_FIRST_PORTS) ||
         !decode_plain(cursor, &hello->plain, LIST_OF_REPLICA_PORTS)) {
         return false;
     }

@@ -10,6 +10,7 @@
 #include "members.h"
 
 #include "byte_cursor.h"
+#include "number_parse.h"
 
 #include <assert.h>
 #include <string.h>
@@ -20,12 +21,8 @@ enum { MEMBERS_VERSION = 1, MEMBERS_VERSION_OF_MEMORY = 2, MEMBERS_VERSION_MAX =
 
 struct replica_member *members_find(struct members *members, uint64_t node_id)
 {
-    for (uint32_t i = 0; i < members->count; i++) {
-        if (members->list[i].node_id == node_id) {
-            return &members->list[i];
-        }
-    }
-    return NULL;
+    const struct replica_member *found = members_find_const(members, node_id);
+    return found == NULL ? NULL : &members->list[found - members->list];
 }
 
 const struct replica_member *members_find_const(const struct members *members, uint64_t node_id)
@@ -188,22 +185,6 @@ bool members_host_is_valid(const char *host)
     return is_host((const uint8_t *)host, strnlen(host, BUS_HOST_BYTES_MAX + 1));
 }
 
-static bool parse_port(const uint8_t *text, size_t size, uint16_t *port)
-{
-    uint32_t number = 0;
-    if (size == 0 || size > 5) {
-        return false;
-    }
-    for (size_t i = 0; i < size; i++) {
-        if (text[i] < '0' || text[i] > '9') {
-            return false;
-        }
-        number = number * 10 + (uint32_t)(text[i] - '0');
-    }
-    *port = (uint16_t)number;
-    return number >= 1 && number <= UINT16_MAX;
-}
-
 bool members_parse_address(const uint8_t *text, size_t size, char host[BUS_HOST_BYTES_MAX + 1],
                            uint16_t *port)
 {
@@ -211,7 +192,7 @@ bool members_parse_address(const uint8_t *text, size_t size, char host[BUS_HOST_
     while (colon > 0 && text[colon - 1] != ':') {
         colon--;
     }
-    if (colon == 0 || !parse_port(text + colon, size - colon, port)) {
+    if (colon == 0 || !number_parse_port(text + colon, size - colon, port)) {
         return false;
     }
     size_t host_size = colon - 1;
@@ -232,21 +213,13 @@ bool members_parse_address(const uint8_t *text, size_t size, char host[BUS_HOST_
 
 /* ---- writing ------------------------------------------------------------------------------------- */
 
-static uint8_t *put_number(uint8_t *to, uint64_t value, size_t bytes)
-{
-    for (size_t i = 0; i < bytes; i++) {
-        *to++ = (uint8_t)(value >> (8 * i));
-    }
-    return to;
-}
-
 static uint8_t *put_memory(uint8_t *to, const struct members *members)
 {
-    to = put_number(to, members->removed_count, 2);
-    to = put_number(to, members->forced_count, 2);
+    to = store_number(to, members->removed_count, 2);
+    to = store_number(to, members->forced_count, 2);
     for (uint32_t i = 0; i < members->removed_count; i++) {
-        to = put_number(to, members->removed[i].node_id, 8);
-        to = put_number(to, members->removed[i].disk_id, 8);
+        to = store_number(to, members->removed[i].node_id, 8);
+        to = store_number(to, members->removed[i].disk_id, 8);
     }
     for (uint32_t i = 0; i < members->forced_count; i++) {
         const struct members_forced *forced = &members->forced[i];
@@ -255,7 +228,7 @@ static uint8_t *put_memory(uint8_t *to, const struct members *members)
                                     forced->commit};
         _Static_assert(sizeof numbers == MEMBERS_FORCED_BYTES, "all of it");
         for (size_t k = 0; k < sizeof numbers / sizeof numbers[0]; k++) {
-            to = put_number(to, numbers[k], 8);
+            to = store_number(to, numbers[k], 8);
         }
     }
     return to;
@@ -266,19 +239,19 @@ size_t members_encode(const struct members *members, uint8_t *bytes)
     bool remembers = members->removed_count > 0 || members->forced_count > 0;
     assert(members->count <= RAFT_NODES_MAX);
     assert(members->removed_count <= MEMBERS_REMOVED_MAX && members->forced_count <= MEMBERS_FORCED_MAX);
-    uint8_t *to = put_number(bytes, remembers ? MEMBERS_VERSION_OF_MEMORY : MEMBERS_VERSION, 2);
-    to = put_number(to, members->count, 2);
+    uint8_t *to = store_number(bytes, remembers ? MEMBERS_VERSION_OF_MEMORY : MEMBERS_VERSION, 2);
+    to = store_number(to, members->count, 2);
     for (uint32_t i = 0; i < members->count; i++) {
         const struct replica_member *member = &members->list[i];
         size_t host_size = strlen(member->bus_host);
         assert(host_size <= BUS_HOST_BYTES_MAX);
-        to = put_number(to, member->node_id, 8);
-        to = put_number(to, member->disk_id, 8);
-        to = put_number(to, (uint64_t)member->goal, 1);
-        to = put_number(to, member->replaces, 8);
-        to = put_number(to, host_size, 1);
+        to = store_number(to, member->node_id, 8);
+        to = store_number(to, member->disk_id, 8);
+        to = store_number(to, (uint64_t)member->goal, 1);
+        to = store_number(to, member->replaces, 8);
+        to = store_number(to, host_size, 1);
         memcpy(to, member->bus_host, host_size);
-        to = put_number(to + host_size, member->bus_port, 2);
+        to = store_number(to + host_size, member->bus_port, 2);
     }
     to = remembers ? put_memory(to, members) : to;
     size_t size = (size_t)(to - bytes);

@@ -108,9 +108,7 @@ static void collect_entry(void *context, const struct log_entry *read)
         .type = (enum raft_entry_type)read->type,
     };
     if (entry->type != RAFT_ENTRY_NOOP) {
-        entry->payload = raft_payload_create(read->size);
-        memcpy(entry->payload->bytes, read->bytes, read->size);
-        entry->payload->size = read->size;
+        entry->payload = raft_payload_copy(read->bytes, read->size);
     }
 }
 

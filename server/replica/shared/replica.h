@@ -160,6 +160,7 @@ void replica_client_end_of_output(struct replica_client *client, size_t doubted_
 /* After writing: there was no time for all subscribers that would have taken something. Who publishes much
  * waits as long as that is so. */
 void replica_set_subscribers_lag(struct replica *replica, bool they_lag);
+struct large_requests *replica_large_requests(struct replica *replica);
 /* False: stop reading from the client until client_ready is called for it. */
 bool replica_client_wants_input(struct replica *replica, struct replica_client *client);
 /* How long there have been replies for the client of which it took none, or it has waited for items. */

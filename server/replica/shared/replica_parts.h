@@ -12,20 +12,20 @@
 #define REPLICA_PARTS_H
 
 #define REPLICA_PARTS(ROW)                                                                                   \
-    ROW(statistics, statistics, NO_STEP, NEVER, end_statistics)                                              \
+    ROW(statistics, statistics, NO_STEP, NEVER, statistics_deinit)                                           \
     ROW(caches, caches, NO_STEP, caches_deadline_ms, caches_destroy)                                         \
     ROW(compaction, compaction, NO_STEP, compaction_deadline_ms, NO_STEP)                                    \
     ROW(snapshots, snapshots, NO_STEP, NEVER, snapshot_destroy)                                              \
     ROW(persist, persistence, NO_STEP, persist_deadline_ms, persist_destroy)                                 \
     ROW(page_reads, page_reads, page_reads_start, NEVER, page_reads_destroy)                                 \
-    ROW(notifications, notifications, NO_STEP, NEVER, end_notifications)                                     \
+    ROW(notifications, notifications, NO_STEP, NEVER, notifications_deinit)                                  \
     ROW(channels, channels, channels_start, NEVER, channels_destroy)                                         \
     ROW(gateways, gateway_table, NO_STEP, NEVER, NO_STEP)                                                    \
     ROW(waiters, waiters, replicated_tables_start, NEVER, replicated_tables_destroy)                         \
     ROW(sessions, sessions, sessions_start, sessions_deadline_ms, sessions_destroy)                          \
     ROW(forwarding, forwarding, NO_STEP, forwarding_deadline_ms, forwarding_destroy)                         \
     ROW(batches, batches, NO_STEP, batch_deadline_ms, batches_destroy)                                       \
-    ROW(skips, skips, NO_STEP, NEVER, end_skips)                                                             \
+    ROW(skips, skips, NO_STEP, NEVER, skips_deinit)                                                          \
     ROW(application, application, NO_STEP, NEVER, apply_destroy)                                             \
     ROW(backups, backups, NO_STEP, NEVER, NO_STEP)                                                           \
     ROW(checkpointing, checkpointing, NO_STEP, checkpoint_deadline_ms, NO_STEP)                              \
@@ -34,7 +34,6 @@
     ROW(formation, formation, NO_STEP, NEVER, NO_STEP)                                                       \
     ROW(history, history, NO_STEP, NEVER, NO_STEP)                                                           \
     ROW(join, join, NO_STEP, join_deadline_ms, NO_STEP)                                                      \
-    ROW(large_values, large_values, NO_STEP, NEVER, NO_STEP)                                                 \
     ROW(leader_story, leader_story, NO_STEP, NEVER, NO_STEP)                                                 \
     ROW(lost_files, lost_files, NO_STEP, lost_files_deadline_ms, NO_STEP)                                    \
     ROW(map_readers, map_readers, NO_STEP, NEVER, NO_STEP)                                                   \

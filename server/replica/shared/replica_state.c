@@ -45,12 +45,16 @@ enum replica_exit replica_exit_at_start(enum storage_status status)
     return status == STORAGE_CORRUPT ? REPLICA_EXIT_CORRUPT : REPLICA_EXIT_START;
 }
 
+bool replica_is_leader(const struct replica *replica)
+{
+    return replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER;
+}
+
 /* A node that is about to hand leadership over takes no new commands. If it is alone, it goes on: there is
  * nobody to hand over to. */
 bool replica_can_propose(const struct replica *replica)
 {
-    return replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER &&
-           raft_transferee(replica->raft) == RAFT_NODE_NONE;
+    return replica_is_leader(replica) && raft_transferee(replica->raft) == RAFT_NODE_NONE;
 }
 
 bool replica_leads(const struct replica *replica)

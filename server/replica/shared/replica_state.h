@@ -44,13 +44,14 @@ struct replica {
     raft_node_id last_leader_known; /* 0 until the first one */
     uint64_t leaderless_since_ms;   /* 0: a leader is known */
     bool scripts_wait;              /* for the log to be quiet: no entry leaves */
-    bool has_monitors;              /* somebody wants to see all commands: see monitors.h */
-    bool has_ready_readers;         /* blocked XREADs run before the next command is applied */
-    uint32_t key_listeners_count;   /* features of sessions that want to hear of changed keys now */
-    bool is_woken;                  /* see replica_wake() */
-    bool has_other_users;           /* ... and users have changed since */
-    uint64_t least_request_bytes;   /* see least_memory.h; 0: this node's own */
-    uint64_t pending_bytes;         /* requests of all clients that are not answered */
+    struct large_requests large_requests;
+    bool has_monitors;            /* somebody wants to see all commands: see monitors.h */
+    bool has_ready_readers;       /* blocked XREADs run before the next command is applied */
+    uint32_t key_listeners_count; /* features of sessions that want to hear of changed keys now */
+    bool is_woken;                /* see replica_wake() */
+    bool has_other_users;         /* ... and users have changed since */
+    uint64_t least_request_bytes; /* see least_memory.h; 0: this node's own */
+    uint64_t pending_bytes;       /* requests of all clients that are not answered */
 
     bool is_within_entry;       /* only a part of an entry is applied: the map is between two states */
     bool awaits_checkpoint;     /* the next command needs the memory that it frees */
@@ -104,6 +105,8 @@ void replica_log(struct replica *replica, enum replica_log_level level, const ch
 /* Another node leads, and was heard of recently. */
 bool replica_has_fresh_leader(const struct replica *replica);
 bool replica_transfer_leadership(struct replica *replica, uint64_t target);
+/* This node is the leader, also while it hands over. */
+bool replica_is_leader(const struct replica *replica);
 /* This node is the leader, and does not hand over. It may be stopping. */
 bool replica_can_propose(const struct replica *replica);
 /* This node leads and takes commands. */

@@ -67,6 +67,12 @@ struct backup_order {
     uint64_t wall_clock_ms;
 };
 
+/* What requests over COMMAND_REQUEST_BYTES_MAX have reserved, at sockets and in the lanes of gateways. */
+struct large_requests {
+    uint64_t bytes;
+    bool lane_waits; /* for room */
+};
+
 /* The functions that reach the outside. Each gets `context`. */
 struct replica_io {
     void *context;

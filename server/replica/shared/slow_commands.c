@@ -135,10 +135,8 @@ void slow_commands_note_served(const struct replica *replica, struct command_sta
     struct command_call call;
     if (replica->options.slow_command_us == 0 &&
         command_call_read(encoded, command_codec_whole_size(encoded), &arguments, &call) > 0) {
-        const struct command_context context = {.command = call.command,
-                                                .arguments = call.arguments,
-                                                .arguments_count = call.count,
-                                                .counts.capitals = capitals};
+        struct command_context context = command_call_context(COMMAND_IN_ENTRY, &call, NULL, NULL, 0);
+        context.counts.capitals = capitals;
         keep(replica, &commands->slow_log, &context, client, 0);
     }
     argument_list_deinit(&arguments);

@@ -11,6 +11,8 @@
 #include "slow_commands.h"
 
 #include "allocate.h"
+#include "command_local.h"
+#include "large_replies.h"
 #include "map_pages.h"
 #include "transaction_walk.h"
 
@@ -95,7 +97,7 @@ void statistics_note_reply(struct replica *replica, const struct command *comman
 void statistics_note_refusal(struct replica *replica, const struct command *command, const char *error)
 {
     count_error(replica->statistics, error);
-    if (command != NULL && !command_is_errand(command)) {
+    if (command != NULL && !command_is_internal_write(command)) {
         statistics_count(replica, command, NULL)->rejected++;
     }
 }
@@ -133,11 +135,11 @@ bool statistics_is_same_error(const char *text, const char *counted)
 }
 
 static void note_answer(struct statistics *statistics, const struct command_context *context,
-                        struct command_count *count, const char *reply)
+                        struct command_count *count, const char *reply, bool is_error)
 {
-    if (reply[0] == '-' && !context->read.has_sent) {
+    if (is_error) {
         count->failed++;
-        if (!statistics_is_same_error(reply + 1, context->counts.counted_error)) {
+        if (context->local == NULL || !statistics_is_same_error(reply + 1, context->local->counted_error)) {
             count_error(statistics, reply + 1);
         }
     }
@@ -150,12 +152,10 @@ static void note_answer(struct statistics *statistics, const struct command_cont
 static void note_removed_keys(struct replica *replica, const struct command_context *context)
 {
     struct node_view_counts *counts = &replica->statistics->counts;
-    counts->cluster_keys_expired_total += context->counts.keys_expired;
-    counts->cluster_keys_evicted_total += context->counts.keys_evicted;
-    if (replica_leads(replica)) {
-        counts->keys_expired_total += context->counts.keys_expired;
-        counts->keys_evicted_total += context->counts.keys_evicted;
-    }
+    const uint32_t all = context->counts.keys_removed, own = replica_leads(replica) ? all : 0;
+    const bool evicts = context->command->opcode == COMMAND_OPCODE_EVICT;
+    *(evicts ? &counts->cluster_keys_evicted_total : &counts->cluster_keys_expired_total) += all;
+    *(evicts ? &counts->keys_evicted_total : &counts->keys_expired_total) += own;
 }
 
 struct timing {
@@ -184,10 +184,20 @@ static void note_sample(const struct replica *replica, struct command_sampling *
     sampling->timed_ms = replica->now_ms;
 }
 
-/* Only the slow log is this node's. `count`: NULL if the command is always timed. */
-static void run_for_other_node(struct replica *replica, struct command_context *context,
-                               const struct client_info *client, struct command_count *count)
+/* NULL: the command is always timed, and its count is looked up after it has run. Only then its subcommand is
+ * known. */
+static inline struct command_count *
+find_sampled(struct replica *replica, const struct command_context *context, const struct command *command)
 {
+    return command->subcommands != NULL || may_be_slow(replica, context)
+               ? NULL
+               : statistics_count(replica, command, NULL);
+}
+
+uint64_t statistics_run_for_other_node(struct replica *replica, struct command_context *context,
+                                       const struct client_info *client)
+{
+    struct command_count *count = find_sampled(replica, context, context->command);
     const struct timing timing =
         run_timed(replica, context, count == NULL ? NULL : &count->sampling_elsewhere);
     if (count != NULL) {
@@ -197,10 +207,10 @@ static void run_for_other_node(struct replica *replica, struct command_context *
         slow_commands_note(replica, &replica->statistics->commands, context, client,
                            timing.nanoseconds / 1000);
     }
-    context->counts.nanoseconds = timing.nanoseconds * timing.calls;
     if (!answers_keys(context)) {
         context->counts.keys_found = context->counts.keys_missed = 0;
     }
+    return timing.nanoseconds * timing.calls;
 }
 
 void statistics_run(struct replica *replica, struct command_context *context,
@@ -215,18 +225,11 @@ void statistics_run(struct replica *replica, struct command_context *context,
     }
     const struct command *command = context->counts.sent == NULL ? context->command : context->counts.sent;
     size_t before = byte_buffer_size(out);
-    /* NULL: the command is always timed, and its count is looked up after it has run. Only then its
-     * subcommand is known. */
-    struct command_count *count = command->subcommands != NULL || may_be_slow(replica, context)
-                                      ? NULL
-                                      : statistics_count(replica, command, NULL);
-    if (context->counts.are_elsewhere) {
-        run_for_other_node(replica, context, client, count);
-        return;
-    }
+    const uint64_t parts_count = large_reply_parts_count(context);
+    struct command_count *count = find_sampled(replica, context, command);
     const struct timing timing = run_timed(replica, context, count == NULL ? NULL : &count->sampling);
-    if (context->read.met_due_key || context->trial.would_change || context->users.are_asked_for ||
-        context->write.blocks || (context->map != NULL && map_has_missed(context->map))) {
+    if (context->outcome >= COMMAND_MUST_BLOCK ||
+        (context->map != NULL && map_task_is_stopped(context->map))) {
         return; /* it will be run again */
     }
     if (count == NULL) {
@@ -239,7 +242,9 @@ void statistics_run(struct replica *replica, struct command_context *context,
         note_time(replica, context, client, count, timing.nanoseconds, timing.calls);
     }
     if (byte_buffer_size(out) > before) {
-        note_answer(statistics, context, count, (const char *)byte_buffer_front(out) + before);
+        const char *reply = (const char *)byte_buffer_front(out) + before;
+        note_answer(statistics, context, count, reply,
+                    reply[0] == '-' && large_reply_parts_count(context) == parts_count);
     }
 }
 
@@ -294,8 +299,9 @@ void statistics_reset(struct replica *replica, enum node_view_reset what)
     }
 }
 
-void statistics_deinit(struct statistics *statistics)
+void statistics_deinit(struct replica *replica)
 {
+    struct statistics *statistics = replica->statistics;
     for (size_t i = 0; i < COMMAND_NUMBERS_MAX; i++) {
         free(statistics->commands.counts[i]);
         free(statistics->commands.counts_before[i]);

@@ -47,6 +47,10 @@ struct command_count *statistics_count(struct replica *replica, const struct com
 /* Runs the command, counts it and measures its time. `client`: who gets the reply, or NULL. */
 void statistics_run(struct replica *replica, struct command_context *context,
                     const struct client_info *client);
+/* The same for a command that counts on another node: only the slow log is this node's. Returns the time to
+ * count there, in nanoseconds. */
+uint64_t statistics_run_for_other_node(struct replica *replica, struct command_context *context,
+                                       const struct client_info *client);
 /* A request has arrived. */
 void statistics_note_request(struct replica *replica);
 /* A command was carried out that takes no time. */
@@ -62,6 +66,6 @@ void statistics_note_errors(struct replica *replica, struct argument code, uint6
  * error; NULL or "" if there was none. */
 bool statistics_is_same_error(const char *text, const char *counted);
 void statistics_reset(struct replica *replica, enum node_view_reset what);
-void statistics_deinit(struct statistics *statistics);
+void statistics_deinit(struct replica *replica);
 
 #endif

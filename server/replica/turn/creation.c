@@ -11,7 +11,6 @@
 #include "checkpoint.h"
 #include "client.h"
 #include "clocks.h"
-#include "command_cost.h"
 #include "compaction.h"
 #include "disk_space.h"
 #include "formation.h"
@@ -263,21 +262,6 @@ static void start_parts(struct replica *replica)
             STEPS[i](replica);
         }
     }
-}
-
-static void end_statistics(struct replica *replica)
-{
-    statistics_deinit(replica->statistics);
-}
-
-static void end_notifications(struct replica *replica)
-{
-    notifications_deinit(replica->notifications);
-}
-
-static void end_skips(struct replica *replica)
-{
-    skips_deinit(replica->skips);
 }
 
 static void destroy_parts(struct replica *replica)

@@ -48,7 +48,7 @@ static void on_raft(struct replica *replica, uint64_t peer, const struct bus_mes
     if (message->raft.from != peer || replica->raft == NULL || replica->stopping) {
         return;
     }
-    const struct peer *known = peers_find_const(replica, peer);
+    const struct peer *known = peers_find(replica, peer);
     if (known == NULL || (is_promise(&message->raft) && !speaks_for_itself(replica, known))) {
         return;
     }

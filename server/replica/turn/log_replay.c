@@ -87,9 +87,7 @@ static bool try_apply(struct replica *replica, const struct archive_entry *archi
 {
     const struct raft_entry entry = {.id = {.term = archived->term, .index = archived->index},
                                      .type = (enum raft_entry_type)archived->type,
-                                     .payload = raft_payload_create(archived->size)};
-    memcpy(entry.payload->bytes, archived->bytes, archived->size);
-    entry.payload->size = archived->size;
+                                     .payload = raft_payload_copy(archived->bytes, archived->size)};
     const bool is_applied = apply_offline(replica, &entry);
     raft_payload_unref(entry.payload);
     return is_applied;

@@ -53,16 +53,11 @@ void shutdown_if_removed(struct replica *replica)
                    membership_index(replica));
 }
 
-static bool is_leader(const struct replica *replica)
-{
-    return replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER;
-}
-
 /* True: leadership was not handed over yet, and another voter is connected. When the whole cluster is stopped
  * at once, there is none. */
 static bool can_hand_over(const struct replica *replica)
 {
-    if (!is_leader(replica) || replica->shutdown->again_ms > 0) {
+    if (!replica_is_leader(replica) || replica->shutdown->again_ms > 0) {
         return false;
     }
     for (uint32_t i = 0; i < replica->peers->count; i++) {
@@ -83,7 +78,7 @@ void shutdown_tick(struct replica *replica)
     }
     /* This node serves no writes any more, so leadership that comes back is handed over again. But not at
      * once: nodes that all stop together would pass it round and round. */
-    if (shutdown->handing_over && !is_leader(replica)) {
+    if (shutdown->handing_over && !replica_is_leader(replica)) {
         shutdown->handing_over = false;
         shutdown->again_ms = replica->now_ms + replica->options.election_timeout_ms;
     }
@@ -96,7 +91,7 @@ void shutdown_tick(struct replica *replica)
     bool drained = replica->now_ms >= replica->input_ends_ms && !sessions_have_requests(replica);
     if (replica->now_ms >= shutdown->deadline_ms || drained) {
         replica_stop(replica, shutdown->code, shutdown->reason);
-    } else if (is_leader(replica) && replica->now_ms >= shutdown->again_ms &&
+    } else if (replica_is_leader(replica) && replica->now_ms >= shutdown->again_ms &&
                raft_transferee(replica->raft) == RAFT_NODE_NONE) {
         /* If the transfer cannot begin now, the next turn tries again. */
         const bool is_begun = (!shutdown->handing_over && priorities_hand_over_to_successor(replica)) ||

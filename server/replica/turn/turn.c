@@ -22,7 +22,7 @@
 #include "locked_read.h"
 #include "long_reads.h"
 #include "lost_files.h"
-#include "map_copy_cost.h"
+#include "map_sizes.h"
 #include "member_story.h"
 #include "membership.h"
 #include "minimum.h"

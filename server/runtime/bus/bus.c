@@ -55,17 +55,6 @@ const char *bus_refusal_name(enum bus_refusal code)
     return "unknown";
 }
 
-void bus_make_refusal(struct bus_message *refused, enum bus_refusal code, const char *format, ...)
-{
-    va_list arguments;
-
-    *refused = (struct bus_message){.type = BUS_MESSAGE_REFUSED};
-    refused->refused.code = code;
-    va_start(arguments, format);
-    (void)vsnprintf(refused->refused.reason, sizeof refused->refused.reason, format, arguments);
-    va_end(arguments);
-}
-
 /* Last words are a kindness: when too many want them, the oldest go without. */
 void bus_let_go(struct bus *bus, struct bus_link *link)
 {

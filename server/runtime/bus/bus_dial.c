@@ -72,9 +72,9 @@ static bool check_secret(struct bus_dial *dial, const struct bus_hello *hello, s
     struct bus_message proof = {.type = BUS_MESSAGE_PROOF};
 
     if (!bus_proof_take_answer(secret, &dial->subject, hello)) {
-        bus_make_refusal(refused, BUS_REFUSAL_SECRET,
-                         "Node %" PRIu64 " does not know the cluster secret of node %" PRIu64 ".",
-                         dial->peer->member.node_id, dial->peer->bus->options.node_id);
+        (void)bus_message_refuse(refused, BUS_REFUSAL_SECRET,
+                                 "Node %" PRIu64 " does not know the cluster secret of node %" PRIu64 ".",
+                                 dial->peer->member.node_id, dial->peer->bus->options.node_id);
         return false;
     }
     if (secret->size > 0) {
@@ -92,8 +92,9 @@ static bool check_hello(struct bus_dial *dial, const struct bus_hello *hello, st
         return false;
     }
     if (hello->from != member->node_id) {
-        bus_make_refusal(refused, BUS_REFUSAL_ADDRESS, "%s:%u is node %" PRIu64 ", not node %" PRIu64 ".",
-                         member->bus_host, member->bus_port, hello->from, member->node_id);
+        (void)bus_message_refuse(refused, BUS_REFUSAL_ADDRESS,
+                                 "%s:%u is node %" PRIu64 ", not node %" PRIu64 ".", member->bus_host,
+                                 member->bus_port, hello->from, member->node_id);
         return false;
     }
     return replica_check_hello(dial->peer->bus->loop->replica, hello, refused);

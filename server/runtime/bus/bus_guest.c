@@ -205,17 +205,17 @@ static void explain_refusal(const struct bus_guest *guest, struct bus_message *r
     name_node(theirs->from, theirs->bus_host, theirs->bus_port, guest_name);
     name_node(own.from, own.bus_host, own.bus_port, own_name);
     if (ways->only_tls && guest->link->transport.tls == NULL) {
-        bus_make_refusal(refused, BUS_REFUSAL_SECRET, "%s comes without TLS. %s takes no such members.",
-                         guest_name, own_name);
+        (void)bus_message_refuse(refused, BUS_REFUSAL_SECRET,
+                                 "%s comes without TLS. %s takes no such members.", guest_name, own_name);
     } else if (ways->secrets.list[0].size == 0) {
-        bus_make_refusal(refused, BUS_REFUSAL_SECRET,
-                         "%s has a cluster secret. %s has none: set the same one on all members.", guest_name,
-                         own_name);
+        (void)bus_message_refuse(refused, BUS_REFUSAL_SECRET,
+                                 "%s has a cluster secret. %s has none: set the same one on all members.",
+                                 guest_name, own_name);
     } else {
-        bus_make_refusal(refused, BUS_REFUSAL_SECRET,
-                         "%s has %s. %s has a cluster secret, and all members need the same one.", guest_name,
-                         bus_proof_is_absent(theirs->proof) ? "no cluster secret" : "another cluster secret",
-                         own_name);
+        (void)bus_message_refuse(
+            refused, BUS_REFUSAL_SECRET,
+            "%s has %s. %s has a cluster secret, and all members need the same one.", guest_name,
+            bus_proof_is_absent(theirs->proof) ? "no cluster secret" : "another cluster secret", own_name);
     }
 }
 
@@ -223,8 +223,8 @@ static void explain_refusal(const struct bus_guest *guest, struct bus_message *r
 static bool check_hello(struct bus_guest *guest, struct bus_message *refused)
 {
     if (!bus_ways_know_name(&guest->bus->ways, &guest->link->transport)) {
-        bus_make_refusal(refused, BUS_REFUSAL_SECRET, "Node %" PRIu64 ": " BUS_WRONG_NAME ".",
-                         guest->hello.from);
+        (void)bus_message_refuse(refused, BUS_REFUSAL_SECRET, "Node %" PRIu64 ": " BUS_WRONG_NAME ".",
+                                 guest->hello.from);
         return false;
     }
     if (!take_secret(guest)) {
@@ -274,8 +274,8 @@ static void on_proof(struct bus_guest *guest, const uint8_t proof[BUS_PROOF_BYTE
         welcome(guest);
         return;
     }
-    bus_make_refusal(&refused, BUS_REFUSAL_SECRET, "Node %" PRIu64 " does not know the cluster secret.",
-                     guest->hello.from);
+    (void)bus_message_refuse(&refused, BUS_REFUSAL_SECRET,
+                             "Node %" PRIu64 " does not know the cluster secret.", guest->hello.from);
     refuse(guest, &refused);
 }
 

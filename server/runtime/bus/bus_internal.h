@@ -139,8 +139,6 @@ void bus_add_peers(struct bus *bus);
 void bus_let_go(struct bus *bus, struct bus_link *link);
 /* Sends REFUSED and closes. */
 void bus_refuse(struct bus *bus, struct bus_link *link, const struct bus_message *refused);
-void bus_make_refusal(struct bus_message *refused, enum bus_refusal code, const char *format, ...)
-    __attribute__((format(printf, 3, 4)));
 const char *bus_refusal_name(enum bus_refusal code);
 
 /* Logs trouble with a member once, until it changes or is over. */

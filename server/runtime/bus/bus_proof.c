@@ -1,6 +1,8 @@
 /* bus_proof.c: HMAC-SHA256 by OpenSSL. */
 #include "bus_proof.h"
 
+#include "storage_bytes.h"
+
 #include <openssl/crypto.h>
 #include <openssl/evp.h>
 #include <openssl/hmac.h>
@@ -14,14 +16,6 @@ enum {
     PLAIN_BYTES = sizeof purpose + 1 + 8 + 8 + 2 * BUS_NONCE_BYTES,
     BOUND_BYTES = PLAIN_BYTES + TRANSPORT_BINDING_BYTES,
 };
-
-static uint8_t *put_number(uint8_t *to, uint64_t value)
-{
-    for (int i = 0; i < 8; i++) {
-        *to++ = (uint8_t)(value >> (8 * i));
-    }
-    return to;
-}
 
 bool bus_secret_is_same(const struct bus_secret *one, const struct bus_secret *other)
 {
@@ -41,8 +35,9 @@ void bus_proof_make(const struct bus_secret *secret, enum bus_proof_role role,
     memcpy(at, purpose, sizeof purpose);
     at += sizeof purpose;
     *at++ = (uint8_t)role;
-    at = put_number(at, subject->dialler);
-    at = put_number(at, subject->acceptor);
+    storage_put_u64(at, subject->dialler);
+    storage_put_u64(at + 8, subject->acceptor);
+    at += 16;
     memcpy(at, subject->dialler_nonce, BUS_NONCE_BYTES);
     memcpy(at + BUS_NONCE_BYTES, subject->acceptor_nonce, BUS_NONCE_BYTES);
     memcpy(text + PLAIN_BYTES, subject->binding, TRANSPORT_BINDING_BYTES);

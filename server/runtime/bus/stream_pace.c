@@ -1,6 +1,7 @@
 /* stream_pace.c: see stream_pace.h. */
 #include "stream_pace.h"
 
+#include "clock.h"
 #include "map_chunk.h"
 
 #include <inttypes.h>
@@ -28,14 +29,15 @@ static void lower_priority(void)
 void stream_pace_begin(struct stream_pace *pace, struct stream *stream, const struct map_snapshot *snapshot)
 {
     lower_priority();
-    *pace = (struct stream_pace){.stream = stream, .snapshot = snapshot, .begun_ms = stream_wire_now_ms()};
+    *pace = (struct stream_pace){
+        .stream = stream, .snapshot = snapshot, .begun_ms = clock_read_ms(CLOCK_MONOTONIC)};
     atomic_store(&stream->keys_total, map_snapshot_get_meta(snapshot)->key_count);
 }
 
 bool stream_pace_allows(struct stream_pace *pace)
 {
     struct stream *stream = pace->stream;
-    uint64_t bytes = 0, now = stream_wire_now_ms();
+    uint64_t bytes = 0, now = clock_read_ms(CLOCK_MONOTONIC);
     struct storage_error error;
 
     if (pace->looked_ms != 0 && now - pace->looked_ms < LOOK_AT_PINNED_MS) {
@@ -56,7 +58,7 @@ bool stream_pace_allows(struct stream_pace *pace)
 void stream_pace_sent(struct stream_pace *pace, size_t size)
 {
     struct stream *stream = pace->stream;
-    uint64_t now = stream_wire_now_ms();
+    uint64_t now = clock_read_ms(CLOCK_MONOTONIC);
 
     pace->bytes += size;
     atomic_store(&stream->bytes_count, pace->bytes);

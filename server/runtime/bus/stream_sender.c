@@ -79,9 +79,8 @@ static bool announce(struct stream *stream, const struct map_meta *meta)
     begin.snapshot_begin.upto = stream->upto;
     begin.snapshot_begin.keys_count = meta->key_count;
     if (order->first_membership_size > 0) {
-        begin.snapshot_begin.membership = raft_payload_create(order->first_membership_size);
-        memcpy(begin.snapshot_begin.membership->bytes, order->first_membership, order->first_membership_size);
-        begin.snapshot_begin.membership->size = order->first_membership_size;
+        begin.snapshot_begin.membership =
+            raft_payload_copy(order->first_membership, order->first_membership_size);
     }
     bool sent = stream_wire_send_frame(&stream->wire, &begin);
 

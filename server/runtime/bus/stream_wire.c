@@ -1,6 +1,7 @@
 /* stream_wire.c: see stream_wire.h. Waits in short slices, to notice that it is aborted. */
 #include "stream_wire.h"
 
+#include "clock.h"
 #include "socket.h"
 
 #include <errno.h>
@@ -23,14 +24,6 @@ bool stream_wire_fail(struct stream_wire *wire, const char *format, ...)
         va_end(arguments);
     }
     return false;
-}
-
-uint64_t stream_wire_now_ms(void)
-{
-    struct timespec now;
-
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
 }
 
 /* Until the socket is ready for it. */
@@ -132,7 +125,7 @@ static bool wait_to_send(struct stream_wire *wire, const struct sending *sending
 {
     uint32_t silence_ms = wire->silence_ms != 0 ? wire->silence_ms : STREAM_SILENCE_MS_MAX;
     uint32_t all_ms = wire->send_ms_max != 0 ? wire->send_ms_max : STREAM_SEND_MS_MAX;
-    uint64_t now_ms = stream_wire_now_ms();
+    uint64_t now_ms = clock_read_ms(CLOCK_MONOTONIC);
     struct pollfd poll_file = {wire->transport.file, POLLOUT, 0};
 
     if (atomic_load(&wire->aborted)) {
@@ -152,7 +145,7 @@ static bool wait_to_send(struct stream_wire *wire, const struct sending *sending
 bool stream_wire_send(struct stream_wire *wire, const void *bytes, size_t size)
 {
     const uint8_t *at = bytes;
-    uint64_t now_ms = stream_wire_now_ms();
+    uint64_t now_ms = clock_read_ms(CLOCK_MONOTONIC);
     struct sending sending = {.size = size, .left = size, .begun_ms = now_ms, .moved_ms = now_ms};
 
     while (sending.left > 0) {
@@ -161,7 +154,7 @@ bool stream_wire_send(struct stream_wire *wire, const void *bytes, size_t size)
         if (sent > 0) {
             at += sent;
             sending.left -= (size_t)sent;
-            sending.moved_ms = stream_wire_now_ms();
+            sending.moved_ms = clock_read_ms(CLOCK_MONOTONIC);
         } else if (sent < 0 && errno != EAGAIN && errno != EINTR) {
             return stream_wire_fail(wire, "%s", transport_problem(&wire->transport));
         } else if (!wait_to_send(wire, &sending)) {

@@ -47,7 +47,6 @@ bool stream_wire_await(struct stream_wire *wire, size_t size);
 bool stream_wire_receive_frame(struct stream_wire *wire, uint32_t silence_ms, struct bus_message *message);
 /* Something has arrived that was not used yet, or the connection has ended. */
 bool stream_wire_has_input(struct stream_wire *wire);
-uint64_t stream_wire_now_ms(void); /* monotonic */
 /* Sleeps, unless aborted. */
 void stream_wire_sleep(struct stream_wire *wire, uint64_t ms);
 void stream_wire_close(struct stream_wire *wire);

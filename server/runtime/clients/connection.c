@@ -158,20 +158,9 @@ void connection_mark_end(struct connection *connection)
     connection_on_ready(connection);
 }
 
-static void wipe(const uint8_t *bytes, size_t size)
-{
-    if (size > 0) {
-        explicit_bzero((void *)(uintptr_t)bytes, size); /* it is ours to change, and only lent as const */
-    }
-}
-
-/* One that was parsed. The words of an inline request are a copy. */
 static void wipe_request(struct connection *connection, const uint8_t *bytes, size_t size)
 {
-    for (uint32_t i = 0; i < connection->parser.arguments_count; i++) {
-        wipe(connection->parser.arguments[i].bytes, connection->parser.arguments[i].size);
-    }
-    wipe(bytes, size);
+    resp_parser_wipe(&connection->parser, bytes, size);
     connection->had_password = true;
 }
 
@@ -301,7 +290,7 @@ static void take(struct connection *connection, const uint8_t *bytes, size_t siz
     size_t parsed = parse(connection, bytes, size);
 
     if (connection->had_password) {
-        wipe(byte_buffer_front(&connection->input), byte_buffer_size(&connection->input));
+        argument_wipe(argument_of_buffer(&connection->input));
     }
     byte_buffer_consume(&connection->input, byte_buffer_size(&connection->input));
     if (parsed == size) {
@@ -355,7 +344,7 @@ static void on_bytes(void *context, const uint8_t *bytes, size_t size)
         take_own(connection);
     }
     if (connection->had_password || replica_client_is_stranger(connection->client)) {
-        wipe(bytes, size);
+        argument_wipe((struct argument){bytes, size});
         connection->had_password = false;
     }
     settle_input(connection);

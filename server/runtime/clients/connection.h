@@ -64,7 +64,6 @@ struct connections {
     uint32_t role_ports;    /* a bit for each listener of `role-listen` */
     uint64_t next_id;
     uint64_t input_bytes; /* capacity of all input buffers and parsers, but for backlogs */
-    uint64_t large_bytes; /* reserved: see connection_large.c */
     uint64_t backlog_bytes, backlog_bytes_max; /* requests of clients that have to wait */
     struct event backlog_timer;
     uint64_t clients_total, clients_refused, input_bytes_total, output_bytes_total;

@@ -23,7 +23,7 @@ enum {
     SLICE_BYTES = 1 << 20 /* counted at once */
 };
 
-static void arm_timer(struct connections *owner)
+void connections_arm_timer(struct connections *owner)
 {
     const struct timeval in = {0, LOOK_MS * 1000};
     if (!evtimer_pending(&owner->backlog_timer, NULL) && evtimer_add(&owner->backlog_timer, &in) != 0) {
@@ -39,7 +39,7 @@ static bool has_room(const struct connections *owner)
 bool connection_is_read_on(struct connection *connection)
 {
     if (connection->held_back) {
-        arm_timer(connection->owner);
+        connections_arm_timer(connection->owner);
     }
     const bool has_little = byte_buffer_size(&connection->input) < SLICE_BYTES;
     if (connection->is_refused) {
@@ -89,10 +89,13 @@ static void on_timer(evutil_socket_t file, short what, void *context)
     (void)what;
     loop_begin_turn(owner->loop);
     for (struct connection *c = TAILQ_FIRST(&owner->clients.all); c != NULL; c = TAILQ_NEXT(c, in_group)) {
-        if (!c->held_back || c->input_ended) {
+        const bool is_held = c->held_back && !c->input_ended;
+        if (is_held || c->large.bytes > 0) {
+            connections_arm_timer(owner);
+        }
+        if (!is_held) {
             continue;
         }
-        arm_timer(owner);
         if (c->is_refused) {
             look_at_refused(c);
         } else if (c->large.waits_until_ms != 0) {
@@ -101,6 +104,9 @@ static void on_timer(evutil_socket_t file, short what, void *context)
                    (largest == NULL || c->backlog_counted > largest->backlog_counted)) {
             largest = c;
         }
+    }
+    if (replica_large_requests(owner->loop->replica)->lane_waits) {
+        (void)connections_refuse_silent_ones(owner, NULL);
     }
     if (largest != NULL && !has_room(owner)) {
         begin_refusal(largest);

@@ -19,7 +19,7 @@ struct connection_opening {
 };
 
 struct connection_large {
-    uint64_t bytes;          /* in owner->large_bytes */
+    uint64_t bytes;          /* in replica_large_requests() */
     uint64_t waits_until_ms; /* 0: it does not wait for room */
     bool is_arriving;        /* else the replica has it */
 };
@@ -83,12 +83,15 @@ void connections_deinit_backlogs(struct connections *connections);
 bool connection_is_read_on(struct connection *connection);
 /* Goes on with a refused one: counts the requests that are there, and answers some. */
 void connection_refuse(struct connection *connection);
+void connections_arm_timer(struct connections *owner); /* it looks at those that are held, or have memory */
 
 /* ---- connection_large.c ---- */
 
 /* For an unfinished request over MAP_VALUE_BYTES_MAX: it goes on, is held back, or is refused. */
 void connection_admit_large(struct connection *connection);
 void connection_release_large(struct connection *connection);
+/* For a request that waits; NULL: that of a gateway. True: another one has memory and waits for more. */
+bool connections_refuse_silent_ones(const struct connections *owner, const struct connection *waiting);
 
 /* ---- connections.c ---- */
 

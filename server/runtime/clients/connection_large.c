@@ -1,12 +1,10 @@
 /* connection_large.c: requests that are too large for client-memory.
  *
- * They share half of request-memory. Each reserves what it announces, and keeps that until it is answered. A
- * request for which there is no room waits in its socket. A client that has reserved memory and neither sends
- * nor reads loses it to one that waits.
+ * They share a part of request-memory with those of gateways (request_sizes_have_room()). Each reserves what
+ * it announces, and keeps that until it is answered. A request for which there is no room waits in its
+ * socket. A client that has reserved memory and neither sends nor reads loses it to one that waits.
  */
 #include "connection_internal.h"
-
-#include <string.h>
 
 #include "request_sizes.h"
 
@@ -17,7 +15,7 @@ static const char NO_MEMORY[] =
 
 static void reserve(struct connection *connection, uint64_t bytes)
 {
-    connection->owner->large_bytes += bytes - connection->large.bytes;
+    replica_large_requests(connection->owner->loop->replica)->bytes += bytes - connection->large.bytes;
     connection->large = (struct connection_large){.bytes = bytes, .is_arriving = bytes > 0};
 }
 
@@ -34,10 +32,8 @@ static void refuse(struct connection *connection, const char *text)
     connections_push_resume(connection);
 }
 
-/* True: another one has memory and waits for more. */
-static bool refuse_silent_ones(const struct connection *waiting)
+bool connections_refuse_silent_ones(const struct connections *owner, const struct connection *waiting)
 {
-    const struct connections *owner = waiting->owner;
     bool other_waits = false;
     for (struct connection *other = TAILQ_FIRST(&owner->clients.all); other != NULL;
          other = TAILQ_NEXT(other, in_group)) {
@@ -64,18 +60,18 @@ void connection_admit_large(struct connection *connection)
     struct connection_large *large = &connection->large;
     const uint64_t memory = replica_options(owner->loop->replica)->request_bytes_max,
                    now_ms = owner->loop->now_ms;
-    const uint64_t argument = parser->bulk_size_known ? parser->bulk_size : 0,
-                   bytes = parser->request_bytes + argument;
-    const uint64_t others = owner->large_bytes - large->bytes;
+    const uint64_t bytes = parser->request_bytes + (parser->bulk_size_known ? parser->bulk_size : 0);
+    const uint64_t others = replica_large_requests(owner->loop->replica)->bytes - large->bytes;
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (request_sizes_refuse_early(memory, argument, bytes, buffer) != NULL) {
-        refuse(connection, buffer + strlen("ERR "));
+    const char *error = request_sizes_refuse_early(memory, parser, buffer);
+    if (error != NULL) {
+        refuse(connection, error);
     } else if (bytes <= COMMAND_REQUEST_BYTES_MAX || (large->is_arriving && bytes <= large->bytes)) {
         return;
-    } else if (others == 0 ||
-               others + bytes <= memory / (large->is_arriving ? 2 : 4)) { /* some may yet grow */
+    } else if (request_sizes_have_room(memory, others, bytes, large->is_arriving)) {
         reserve(connection, bytes);
-    } else if ((refuse_silent_ones(connection) && large->is_arriving) ||
+        connections_arm_timer(connection->owner);
+    } else if ((connections_refuse_silent_ones(owner, connection) && large->is_arriving) ||
                (large->waits_until_ms != 0 && now_ms >= large->waits_until_ms)) {
         refuse(connection, NO_MEMORY);
     } else {

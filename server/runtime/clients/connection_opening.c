@@ -30,28 +30,11 @@ static void arm_timer(struct connections *owner)
     }
 }
 
-static void log_problem(struct connection *connection, const char *problem)
-{
-    struct connections *owner = connection->owner;
-    const char *address = connection->opening->address;
-    struct log_fields fields = {0};
-    uint64_t left_out = 0;
-    if (!strangers_take(&owner->strangers, RAFT_NODE_NONE, address, problem, owner->loop->now_ms,
-                        &left_out)) {
-        return;
-    }
-    log_fields_add_text(&fields, "client", address);
-    log_fields_add_text(&fields, "reason", problem);
-    if (left_out > 0) {
-        log_fields_add_number(&fields, "more", left_out);
-    }
-    log_event(owner->loop->log, REPLICA_LOG_WARNING, "tls-handshake-failed", fields.text);
-}
-
 static void give_up(struct connection *connection, const char *problem,
                     void (*end_socket)(struct io_client *socket))
 {
-    log_problem(connection, problem);
+    strangers_log_handshake(&connection->owner->strangers, connection->owner->loop,
+                            connection->opening->address, problem);
     connections_move_to_ending(connection);
     end_socket(connection->socket);
 }

@@ -10,6 +10,8 @@
  */
 #include "io_socket_internal.h"
 
+#include "clock.h"
+
 #include <assert.h>
 #include <sys/socket.h>
 #include <time.h>
@@ -119,13 +121,6 @@ static void shake_hands(struct io_socket *socket)
 
 /* ---- all of them ----------------------------------------------------------------------------- */
 
-static uint64_t clock_us(void)
-{
-    struct timespec now;
-    (void)clock_gettime(CLOCK_MONOTONIC, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
-}
-
 bool io_port_has_handshakes(const struct io_port *port)
 {
     return port->due_again.count > 0 || port->due_first.count > 0;
@@ -136,12 +131,12 @@ void io_port_shake_hands(struct io_port *port)
     if (!io_port_has_handshakes(port)) {
         return;
     }
-    const uint64_t ends_us = clock_us() + IO_HANDSHAKES_US;
+    const uint64_t ends_us = clock_read_us(CLOCK_MONOTONIC) + IO_HANDSHAKES_US;
     do {
         struct io_socket *socket = port->due_again.count > 0
                                        ? TAILQ_FIRST(&port->due_again.sockets)
                                        : TAILQ_LAST(&port->due_first.sockets, io_sockets);
         io_socket_leave(socket);
         shake_hands(socket);
-    } while (io_port_has_handshakes(port) && clock_us() < ends_us);
+    } while (io_port_has_handshakes(port) && clock_read_us(CLOCK_MONOTONIC) < ends_us);
 }

@@ -5,6 +5,7 @@
  */
 #include "offline.h"
 
+#include "clock.h"
 #include "config.h"
 #include "data_directory.h"
 #include "forced_cluster.h"
@@ -223,11 +224,9 @@ static const struct replica_member *own_address(const struct config *config)
 static int make(const struct config *config, struct forcing *forcing, const struct forced_cluster *found)
 {
     struct storage_error error = {0};
-    struct timespec now;
     struct forced_cluster_order order = {.address = *own_address(config)};
     startup_random(order.cluster_id, sizeof order.cluster_id);
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    order.time_ms = (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
+    order.time_ms = clock_read_ms(CLOCK_REALTIME);
     enum storage_status status = forced_cluster_make(forcing->log, found, &order, &error);
     if (status == STORAGE_OK) {
         print_done(found, &order);

@@ -1,6 +1,7 @@
 /* runtime_io.c: what the replica asks of the world (struct replica_io), and which part of a node does it. */
 #include "runtime_internal.h"
 
+#include "clock.h"
 #include "minimum.h"
 #include "process_memory.h"
 #include "process_usage.h"
@@ -112,33 +113,22 @@ static void io_release_memory(void *context)
     runtime->resident_read_ms = 0; /* the next INFO shows it */
 }
 
-static uint64_t read_clock_ns(clockid_t clock)
-{
-    struct timespec now;
-
-    (void)clock_gettime(clock, &now);
-    return (uint64_t)now.tv_sec * 1000000000 + (uint64_t)now.tv_nsec;
-}
-
 static uint64_t io_clock_ns(void *context)
 {
     (void)context;
-    return read_clock_ns(CLOCK_MONOTONIC);
+    return clock_read_ns(CLOCK_MONOTONIC);
 }
 
 static uint64_t io_processor_ns(void *context)
 {
     (void)context;
-    return read_clock_ns(CLOCK_THREAD_CPUTIME_ID);
+    return clock_read_ns(CLOCK_THREAD_CPUTIME_ID);
 }
 
 static uint64_t io_wall_clock_us(void *context)
 {
-    struct timespec now;
-
     (void)context;
-    (void)clock_gettime(CLOCK_REALTIME, &now);
-    return (uint64_t)now.tv_sec * 1000000 + (uint64_t)now.tv_nsec / 1000;
+    return clock_read_us(CLOCK_REALTIME);
 }
 
 /* As Redis writes it: every address is "*". */

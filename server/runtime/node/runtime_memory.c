@@ -6,6 +6,7 @@
  */
 #include "runtime_internal.h"
 
+#include "clock.h"
 #include "process_memory.h"
 #include "replica_memory.h"
 
@@ -19,14 +20,6 @@ enum {
     GROWN_BYTES_MIN = 4 * 1024 * 1024, /* since the start */
 };
 
-static uint64_t processor_us(void)
-{
-    struct timespec used = {0};
-
-    (void)clock_gettime(CLOCK_PROCESS_CPUTIME_ID, &used);
-    return (uint64_t)used.tv_sec * 1000000 + (uint64_t)used.tv_nsec / 1000;
-}
-
 void runtime_watch_memory(struct runtime *runtime)
 {
     struct runtime_memory *memory = &runtime->memory;
@@ -35,7 +28,7 @@ void runtime_watch_memory(struct runtime *runtime)
     if (memory->looked_ms != 0 && now_ms - memory->looked_ms < LOOK_INTERVAL_MS) {
         return;
     }
-    const uint64_t used_us = processor_us();
+    const uint64_t used_us = clock_read_us(CLOCK_PROCESS_CPUTIME_ID);
     const bool is_quiet = (used_us - memory->looked_us) * QUIET_PARTS < (now_ms - memory->looked_ms) * 1000;
 
     if (memory->looked_ms == 0) {

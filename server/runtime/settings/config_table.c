@@ -5,6 +5,7 @@
 #include "renamed_settings.h"
 #include "streams.h"
 #include "tls_context.h"
+#include "typed_text.h"
 
 #include <ctype.h>
 #include <stdlib.h>
@@ -386,38 +387,6 @@ const struct setting *config_find_in(const struct setting_table *table, const ch
     return NULL;
 }
 
-enum { NAME_BYTES_MAX = 40 };
-
-static bool is_alike(char typed, char right)
-{
-    return tolower((unsigned char)typed) == right || (typed == '_' && right == '-');
-}
-
-/* How many slips make `a` of `b`: a letter too many, too few or wrong, or two in the wrong order. */
-static size_t distance(const char *a, const char *b)
-{
-    size_t a_size = strlen(a), b_size = strlen(b);
-    size_t slips[NAME_BYTES_MAX + 1][NAME_BYTES_MAX + 1]; /* between the beginnings of both */
-
-    if (a_size > NAME_BYTES_MAX || b_size > NAME_BYTES_MAX) {
-        return SIZE_MAX;
-    }
-    for (size_t i = 0; i <= a_size; i++) {
-        for (size_t j = 0; j <= b_size; j++) {
-            if (i == 0 || j == 0) {
-                slips[i][j] = i + j;
-                continue;
-            }
-            slips[i][j] = min_u64(slips[i - 1][j - 1] + (is_alike(a[i - 1], b[j - 1]) ? 0 : 1),
-                                  min_u64(slips[i - 1][j], slips[i][j - 1]) + 1);
-            if (i > 1 && j > 1 && is_alike(a[i - 1], b[j - 2]) && is_alike(a[i - 2], b[j - 1])) {
-                slips[i][j] = min_u64(slips[i][j], slips[i - 2][j - 2] + 1);
-            }
-        }
-    }
-    return slips[a_size][b_size];
-}
-
 const struct setting *config_nearest_setting(const struct setting_table *table, const char *name)
 {
     const struct setting *nearest = NULL;
@@ -425,7 +394,7 @@ const struct setting *config_nearest_setting(const struct setting_table *table, 
         min_u64(strlen(name) / 5, 3) + (strlen(name) == 4 ? 2 : 1); /* one more than may be */
 
     for (size_t i = 0; i < table->count; i++) {
-        size_t d = distance(name, table->rows[i].name);
+        size_t d = typed_text_slips(name, strlen(name), table->rows[i].name);
 
         if (d < nearest_distance) {
             nearest = &table->rows[i];

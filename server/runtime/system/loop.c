@@ -1,6 +1,8 @@
 /* loop.c: clocks and turns. */
 #include "loop.h"
 
+#include "clock.h"
+
 #include <assert.h>
 #include <malloc.h>
 #include <stdlib.h>
@@ -50,30 +52,21 @@ struct event_base *loop_make_base(void)
     return base;
 }
 
-static uint64_t read_clock_ms(clockid_t clock)
-{
-    struct timespec now;
-    int result = clock_gettime(clock, &now);
-
-    assert(result == 0);
-    return (uint64_t)now.tv_sec * 1000 + (uint64_t)now.tv_nsec / 1000000;
-}
-
 /* CLOCK_BOOTTIME: durations go on while the machine is suspended. */
 void loop_read_clocks(struct loop *loop)
 {
-    loop->now_ms = read_clock_ms(CLOCK_BOOTTIME);
-    loop->wall_clock_ms = read_clock_ms(CLOCK_REALTIME);
+    loop->now_ms = clock_read_ms(CLOCK_BOOTTIME);
+    loop->wall_clock_ms = clock_read_ms(CLOCK_REALTIME);
 }
 
 void loop_begin_share(struct loop *loop)
 {
-    loop->share_ends_ms = read_clock_ms(CLOCK_BOOTTIME) + SHARE_MS;
+    loop->share_ends_ms = clock_read_ms(CLOCK_BOOTTIME) + SHARE_MS;
 }
 
 bool loop_share_is_over(const struct loop *loop)
 {
-    return read_clock_ms(CLOCK_BOOTTIME) >= loop->share_ends_ms;
+    return clock_read_ms(CLOCK_BOOTTIME) >= loop->share_ends_ms;
 }
 
 void loop_begin_turn(struct loop *loop)

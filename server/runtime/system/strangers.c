@@ -1,6 +1,9 @@
 /* strangers.c: see strangers.h. */
 #include "strangers.h"
 
+#include "log_line.h"
+#include "loop.h"
+
 #include <assert.h>
 #include <stdio.h>
 #include <string.h>
@@ -58,4 +61,19 @@ bool strangers_take(struct strangers *strangers, uint64_t node_id, const char *a
     stranger.told_ms = strangers->told_ms = now_ms;
     *place = stranger;
     return true;
+}
+
+void strangers_log_handshake(struct strangers *strangers, struct loop *loop, const char *address,
+                             const char *problem)
+{
+    struct log_fields fields = {0};
+    uint64_t left_out = 0;
+    if (strangers_take(strangers, RAFT_NODE_NONE, address, problem, loop->now_ms, &left_out)) {
+        log_fields_add_text(&fields, "client", address);
+        log_fields_add_text(&fields, "reason", problem);
+        if (left_out > 0) {
+            log_fields_add_number(&fields, "more", left_out);
+        }
+        log_event(loop->log, REPLICA_LOG_WARNING, "tls-handshake-failed", fields.text);
+    }
 }

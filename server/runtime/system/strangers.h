@@ -13,6 +13,8 @@
 #include <stdbool.h>
 #include <stdint.h>
 
+struct loop;
+
 enum {
     STRANGERS_MAX = 16,
     STRANGER_INTERVAL_MS = 60 * 1000,
@@ -40,5 +42,8 @@ struct strangers {
  * `now_ms`: monotonic, not 0. */
 bool strangers_take(struct strangers *strangers, uint64_t node_id, const char *address, const char *reason,
                     uint64_t now_ms, uint64_t *left_out);
+/* Logs a TLS handshake of a client that has failed, if it is to be told. */
+void strangers_log_handshake(struct strangers *strangers, struct loop *loop, const char *address,
+                             const char *problem);
 
 #endif

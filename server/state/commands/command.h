@@ -41,7 +41,7 @@ enum command_flag {
     COMMAND_INTERNAL = 1 << 3,    /* only kvd itself proposes it; unknown to clients */
     COMMAND_GROWS = 1 << 4,       /* may need more space ("denyoom") */
     COMMAND_FAST = 1 << 5,        /* O(1) or O(log n) ("fast") */
-    COMMAND_NEEDS_VIEW = 1 << 6,  /* local: context->node is filled */
+    COMMAND_NEEDS_VIEW = 1 << 6,  /* local: context->local->node is filled */
     COMMAND_CLEARS = 1 << 7,      /* removes all keys: FLUSHALL, FLUSHDB */
     COMMAND_TELLS_VALUE = 1 << 8, /* a write that answers what was there: counts as a look at the key */
     /* Only told by COMMAND, as of Redis' command of that name: its flags, and categories of its ACL. */
@@ -67,8 +67,8 @@ enum command_flag {
      * FUNCTION, and an EXEC, ACL, CLIENT or CONFIG that needs this */
     COMMAND_RUNS_SCRIPT = 1 << 22,
     COMMAND_COLLECTION = 1 << 23, /* is for hashes, lists, sets, sorted sets or streams */
-    /* A write that may change many more elements than it names, if it has arguments behind its key. It is
-     * applied over several turns: LTRIM, SPOP, SUNIONSTORE, COPY. */
+    /* A write that may change many more elements than it names, if it has arguments behind its key:
+     * LTRIM, SPOP, SUNIONSTORE, COPY. */
     COMMAND_TAKES_TURNS = 1 << 24,
     /* A write that often changes nothing, and then needs no entry in the log: SADD, HDEL. */
     COMMAND_MAY_CHANGE_NOTHING = 1 << 25,
@@ -85,6 +85,9 @@ enum command_flag {
     COMMAND_REPEATS = 1ULL << 50,          /* a write that may answer one element again and again: XCLAIM */
     COMMAND_TOUCHES = 1ULL << 51,          /* counts as a use of its keys, though it has COMMAND_LOOKS */
     COMMAND_ALLOW_FEED = 1ULL << 48,       /* a write that may name a feed: XACK, XTRIM */
+    /* For a gateway, which restores a connection at its next node and repeats what is harmless: */
+    COMMAND_SETS_CONNECTION = 1ULL << 52, /* it changes the state of its connection */
+    COMMAND_ONLY_ASKS = 1ULL << 53,       /* a subcommand that changes nothing, whatever its container does */
     /* Only told by COMMAND and COMMAND DOCS: */
     COMMAND_NO_MULTI = 1ULL << 35,
     COMMAND_NOT_WHILE_LOADING = 1ULL << 36,
@@ -109,11 +112,9 @@ enum command_key_use {
     KEY_VARIES = 1 << 9, /* with the options */
 };
 
-/* What makes a command cost more, or less, than its flags say: see cost/command_cost.h. */
+/* What makes a command cost more, or less, than its flags say: see cost/write_cost.h. */
 enum command_cost_kind {
     COST_PLAIN,
-    COST_APPEND,       /* adds its last argument to the value */
-    COST_PAIRS,        /* compares each byte of one value with each of another */
     COST_DENSE,        /* may make a dense HyperLogLog of a few bytes */
     COST_PAYLOAD,      /* packs or unpacks a whole value: DUMP, RESTORE */
     COST_DELIVERY,     /* answers entries of a stream until its reply is full: XREADGROUP */
@@ -123,7 +124,7 @@ enum command_cost_kind {
     COST_ONCE,         /* all nodes make and keep the replies of the commands behind it */
     COST_INTERSECTION, /* looks up what its smallest source has */
     COST_UPLOAD,       /* stands for a large request */
-    COST_TRIM,         /* takes turns only if an option stands behind its key: XADD */
+    COST_TRIM,         /* has COMMAND_TAKES_TURNS only if an option stands behind its key: XADD */
 };
 
 /* Which arguments may be passwords: see command_secrets.c. */
@@ -134,33 +135,6 @@ enum command_secrets {
     SECRETS_OF_CONFIG,
     SECRETS_OF_GATEWAY,
     SECRETS_OF_ACL
-};
-
-/* What RAFT ADD and its like ask of the leader. They only say so: the replica does it, on the leader, and
- * answers. */
-enum command_change_kind {
-    COMMAND_CHANGE_NONE,
-    COMMAND_CHANGE_ADD,      /* node_id at `address` */
-    COMMAND_CHANGE_PROMOTE,  /* node_id */
-    COMMAND_CHANGE_REMOVE,   /* node_id */
-    COMMAND_CHANGE_REPLACE,  /* node_id by other_id at `address` */
-    COMMAND_CHANGE_ADDRESS,  /* node_id at `address` */
-    COMMAND_CHANGE_TRANSFER, /* to node_id; 0: to whoever is best suited */
-};
-
-struct command_change {
-    enum command_change_kind kind;
-    uint64_t node_id;
-    uint64_t other_id;
-    struct argument address; /* not checked; lives as long as the arguments */
-    bool stays_learner;      /* ADD */
-};
-
-enum command_login {
-    COMMAND_LOGIN_DONE,
-    COMMAND_LOGIN_WRONG,
-    COMMAND_LOGIN_NEEDLESS, /* the default user has no password */
-    COMMAND_LOGIN_LATER,    /* the command runs again: nothing is written now */
 };
 
 /* What a command has done with collections: see item_limits.h. */
@@ -177,12 +151,6 @@ struct command_draws {
     uint64_t of_writes, of_kept_reads;
 };
 
-/* Who has a connection's writes on disk. */
-struct command_copies {
-    bool is_local;  /* the node that it is connected to */
-    int64_t others; /* members */
-};
-
 /* What a large request has sent ahead: see upload.h. */
 struct command_upload {
     const struct argument *argument; /* stands for `value`; NULL: none does */
@@ -190,34 +158,59 @@ struct command_upload {
     uint64_t memory_bytes_max;       /* request-memory of the node that took the request */
 };
 
-struct command_call;
+/* How a command runs. From COMMAND_AS_READ on, a write is a *dry run*: it ends at its first change. */
+enum command_mode {
+    COMMAND_IN_ENTRY,      /* at a place of the log */
+    COMMAND_ON_DRAFT,      /* for a script, or for a transaction that the leader runs before the log */
+    COMMAND_AS_LOCAL,      /* by itself, without the map's keys */
+    COMMAND_AS_READ,       /* outside the log. It may run again, and can wait for log time to catch up */
+    COMMAND_AS_STALE_READ, /* the same, but log time alone decides what is there */
+    COMMAND_ON_VIEW,       /* its reply leaves in parts: large_replies.h */
+    COMMAND_AS_ESTIMATE,   /* only to count in `items` what it would do: cost/write_cost.h */
+};
+
+/* How it has ended. If several hold, the last in this list counts. From COMMAND_MUST_BLOCK on it runs
+ * again. */
+enum command_outcome {
+    COMMAND_DONE,
+    COMMAND_STOPPED_BY_WATCH, /* a transaction, none of whose commands has run */
+    COMMAND_GOES_BACK,        /* its entry has done nothing, and its sender tries again */
+    COMMAND_MUST_BLOCK,       /* it has found nothing, and its client can wait */
+    COMMAND_WOULD_CHANGE,     /* a dry run */
+    COMMAND_MET_DUE_KEY,      /* one that has expired by clock_ms, but not by log_time_ms */
+    COMMAND_NEEDS_READ_INDEX, /* it needs local->is_up_to_date */
+    COMMAND_IS_HELD,          /* too many wrong passwords have come from its address */
+};
+
+struct command_local;
 struct replica;
 struct replica_client;
 struct reply_stream;
 struct encoding_settings;
 struct key_events;
-struct pubsub_functions;
 struct request_memory;
-struct user_store;
 
-/* What a command is given. All parts but the first are zeros unless the caller has to do with them. "Out" is
- * what the command tells the caller. */
+/* What a command is given. command_call_context() makes the first part. The others are zeros unless the
+ * caller has to do with them. "Out" is what the command tells the caller. */
 struct command_context {
-    /* ---- any command ---- */
     const struct command *command;
     const struct argument *arguments; /* [0] is the command's name */
     uint32_t arguments_count;
     uint8_t database; /* that it is run on */
+    enum command_mode mode;
     struct reply *reply;
-    /* Out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
-     * changes nothing from there on. A key of another type is one cause, a limit another. */
-    const char *refusal;
-    struct request_memory *memory; /* NULL: it has no limit */
     struct map *map;
     uint64_t log_time_ms; /* decides what has expired: a key with 0 < expiry_ms <= log_time_ms is absent */
     uint64_t clock_ms; /* reads: now, never below log_time_ms, for what is left of a TTL; writes: the same */
-    struct command_items items;
+
+    struct request_memory *memory;             /* NULL: it has no limit */
     const struct encoding_settings *encodings; /* of this node; NULL: the defaults */
+    struct command_local *local;               /* see command_local.h */
+    struct command_items items;
+    enum command_outcome outcome; /* out: see command_end_as() */
+    /* Out: this error, a static text, takes the place of the reply: command_run() sees to it. The command
+     * changes nothing from there on. A key of another type is one cause, a limit another. */
+    const char *refusal;
 
     /* Whoever applies an entry, or runs a script. */
     struct {
@@ -226,124 +219,57 @@ struct command_context {
         struct key_events *events;           /* see key_events.h; NULL: nobody hears of them */
         const struct command_upload *upload; /* NULL: it has none */
         struct byte_buffer *deferred;        /* out: see large_replies.h; NULL: the reply must be whole */
-        bool may_block, blocks; /* its client can wait. Out: it has found nothing, and runs again */
-        bool has_waited;        /* it has blocked before */
-        bool passes_import;     /* it may write while an import follows: import_row.h */
-        bool met_limit;         /* out: it has failed at one of item_limits.h, or at a size of older rules */
-        bool changes_token;     /* of ONCE, which no feed tells of */
-        bool is_marked;         /* its reply is kept for a gateway */
+        bool may_block;                      /* its client can wait */
+        bool has_waited;                     /* it has blocked before */
+        bool passes_import;                  /* it may write while an import follows: import_row.h */
+        bool met_limit;   /* out: it has failed at one of item_limits.h, or at a size of older rules */
+        bool is_marked;   /* its reply is kept for a gateway */
         bool keeps_reply; /* as a part of the map: it must be what earlier versions answer, to the byte */
-        bool runs_again;  /* out, of what a script did: nothing was done, and its sender tries again */
     } write;
 
-    /* Whoever runs a read outside the log. */
+    /* Whoever runs a read. */
     struct {
         /* A number for its draws, which each draw increases. A read that runs again begins with the same one,
          * and so needs the same pages. NULL: the map's work is taken. */
         uint64_t *draws;
-        /* Until log time has caught up with clock_ms. Else log time alone decides what is there. */
-        bool can_wait;
-        /* Out, with can_wait: it met a key that has expired by clock_ms but not by log_time_ms. The reply is
-         * thrown away, and the read waits. */
-        bool met_due_key;
-        struct reply_stream *stream; /* see large_replies.h; NULL: the reply is kept whole */
+        struct reply_stream *stream; /* with COMMAND_ON_VIEW */
         /* Whether this consumer asks again and again; NULL: that is not known here. */
         bool (*is_polling)(const struct command_context *context, const struct argument *key,
                            struct argument group, struct argument consumer);
-        bool touches_nothing;     /* CLIENT NO-TOUCH */
-        bool has_sent;            /* out: a part of its reply has left */
-        bool is_stopped_by_watch; /* out: it is a transaction, and none of its commands has run */
-        bool is_ahead_of_map;     /* out: it met one that has by log_time_ms, and not by the map's log time */
+        bool touches_nothing; /* CLIENT NO-TOUCH */
+        bool is_ahead_of_map; /* out: it met a key that has expired by log_time_ms, but not for the map */
     } read;
-
-    /* Whoever runs a write as a read, to see whether it changes anything. */
-    struct {
-        bool is_on;
-        bool would_change;  /* out: then its reply is thrown away */
-        bool counts_change; /* in `items`: see write_cost.c */
-    } trial;
-
-    /* Whoever runs it on a fiber. */
-    struct {
-        void (*maybe)(void *context); /* called between the steps of a long write: others have their turn */
-        void *context;
-        const bool *is_abandoned; /* true after a pause: its draft is gone, so it ends, and changes nothing */
-    } pause;
 
     /* statistics.c, for INFO and SLOWLOG. */
     struct {
         const struct command_subcommand *subcommand; /* out: that was run; NULL: none */
         uint32_t keys_found, keys_missed;            /* out: that were looked up */
-        uint32_t keys_expired;                       /* out: that were removed because they are due */
-        uint32_t keys_evicted;                       /* out */
+        uint32_t keys_removed;                       /* out: because they are due, or by kvd.evict */
         uint32_t capitals;                           /* in its name as it was sent: see command_spell() */
         const struct command *sent;                  /* by the client; NULL: this command */
-        const char *counted_error; /* of a script's command: if the reply is the same, it counts once */
-        uint64_t nanoseconds;      /* out, only with are_elsewhere: how long it took */
-        bool are_elsewhere;        /* it counts on the node whose client gets the reply */
     } counts;
 
     /* The node whose client gets the reply. */
     struct {
         struct replica *replica;       /* that runs the command */
-        struct replica_client *handle; /* for the functions here and below; NULL: it has no client here */
-        struct client_info *client;
-        struct selection *selection; /* out: SELECT and RESET change it */
-        struct byte_buffer *watched; /* the connection's keys, as transaction_walk.h writes them */
-        const uint8_t *uploaded;     /* the request of its upload, encoded; NULL: it is not at hand */
-        bool *has_changed_users;     /* out */
+        struct replica_client *handle; /* NULL: it has no client here */
+        struct selection *selection;   /* out: SELECT and RESET change it */
+        struct byte_buffer *watched;   /* the connection's keys, as transaction_walk.h writes them */
+        const uint8_t *uploaded;       /* the request of its upload, encoded; NULL: it is not at hand */
+        bool *has_changed_users;       /* out */
         bool replies_alone; /* a transaction of one command, sent without MULTI: no array around it */
-        void (*run_inside)(
-            struct command_context *context); /* runs a command of a transaction, and counts it */
-        void (*run_script)(
-            struct command_context *context); /* EVAL and its like; NULL: they cannot run here */
-        /* Gives the log a change for all nodes (shared_row.h). NULL: the command is about this node. */
-        void (*share)(struct command_context *context, const struct command_call *change);
-        bool sets_caches; /* with `share`: an earlier command of its transaction names cache-databases */
-        uint64_t cluster; /* with `share`: a part of its id */
+        /* Runs a command of a transaction, and counts it. */
+        void (*run_inside)(struct command_context *context);
     } session;
-
-    /* Commands with COMMAND_LOCAL. */
-    struct {
-        const struct node_view *node;                            /* with COMMAND_NEEDS_VIEW */
-        struct command_copies copies;                            /* WAIT, WAITAOF, SAVE */
-        const struct pubsub_functions *pubsub;                   /* NULL: there are no channels here */
-        void (*begin_checkpoint)(struct replica_client *client); /* BGSAVE */
-        const char *(*compact)(struct replica_client *client,
-                               bool cancels);                  /* RAFT COMPACT: NULL, or why not */
-        void (*release_memory)(struct replica_client *client); /* MEMORY PURGE */
-        void (*run_tracking)(struct command_context *context); /* CLIENT TRACKING and its like, RESET */
-        void (*run_gateway)(struct command_context *context);
-        struct command_change change; /* out: to be done instead of a reply, which was not written */
-        bool wants_backup;            /* out: RAFT BACKUP: to be streamed instead of a reply */
-        struct {
-            bool is_wanted;
-            uint64_t first;    /* index; 0: no entries */
-            int64_t behind_ms; /* how far the archive is; -1: not told */
-        } log;                 /* out: RAFT LOG: its reply follows a read of the disk */
-        bool close_client;     /* out: QUIT: close after the reply */
-    } local;
-
-    /* AUTH, HELLO, RESET and ACL. */
-    struct {
-        /* Makes the connection this user's (NULL: the default one's). `password` is its hash (password.h);
-         * NULL: the connection is as a new one. */
-        enum command_login (*log_in)(struct command_context *context, const struct argument *user,
-                                     const struct argument *password);
-        void (*run_acl)(struct command_context *context); /* NULL: it cannot run here */
-        struct byte_buffer *change; /* out: what the log is to change; only the leader has a place for it */
-        const struct user_store *store; /* ... and these are the users that it changes */
-        bool are_all_known;             /* as of when the command arrived: what is unknown now is wrong */
-        bool are_asked_for;             /* out: it has to know that, and runs again when it does */
-        bool is_held;                   /* ... or later: too many wrong passwords have come from there */
-    } users;
 };
+
+enum { COMMAND_ERROR_BYTES_MAX = 512 }; /* room for the text of an error */
 
 typedef void (*command_function)(struct command_context *context);
 /* NULL, or the error to send ("ERR syntax error"), found before the command goes to the log; static, or in
  * `buffer`. */
 typedef const char *(*command_check)(const struct command *command, const struct argument *arguments,
-                                     uint32_t count, char *buffer, size_t buffer_bytes);
+                                     uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* The rules version that these arguments need, which passed the check; 0: any. */
 typedef uint32_t (*command_rules)(const struct argument *arguments, uint32_t count);
 /* How many bytes the value has at least when a command with these arguments, which passed the check, has
@@ -402,7 +328,7 @@ struct command {
 struct command_subcommand {
     const char *name; /* "setname" */
     int16_t arity;    /* the two names included */
-    /* For COMMAND only, but COMMAND_LOCAL and COMMAND_GROWS. A read or write has the keys of the row. */
+    /* Mostly for COMMAND only. A read or write has the keys of the row. */
     uint64_t flags;
     command_function run;
     const char *summary;
@@ -425,11 +351,14 @@ static inline bool command_may_be_logged(const struct command *command)
            (command->flags & COMMAND_PUBLISHES) != 0;
 }
 
-static inline void command_maybe_pause(const struct command_context *context)
+static inline void command_end_as(struct command_context *context, enum command_outcome outcome)
 {
-    if (context->pause.maybe != NULL) {
-        context->pause.maybe(context->pause.context);
-    }
+    context->outcome = outcome > context->outcome ? outcome : context->outcome;
+}
+
+static inline bool command_is_dry_run(const struct command_context *context)
+{
+    return context->mode >= COMMAND_AS_READ && (context->command->flags & COMMAND_WRITE) != 0;
 }
 
 /* False only for entries of older rules. A draft becomes a new entry, even if it is a cluster's first. */
@@ -474,17 +403,17 @@ bool command_arity_fits(int arity, uint32_t count); /* `arity` as in a row */
 /* What can be said before a command is executed or proposed: arity, subcommand, key and value sizes, the
  * row's own check. NULL, or an error text (code included) that lives in `buffer`. */
 const char *command_validate(const struct command *command, const struct argument *arguments, uint32_t count,
-                             char *buffer, size_t buffer_bytes);
+                             char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* Without the row's own check: what is said before a command waits for EXEC. */
 const char *command_validate_form(const struct command *command, const struct argument *arguments,
-                                  uint32_t count, char *buffer, size_t buffer_bytes);
+                                  uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* The rules version that all members have to know before this may go into the log. */
 uint32_t command_rules_needed(const struct command *command, const struct argument *arguments,
                               uint32_t count);
 /* "ERR unknown command 'x', with args beginning with: 'a' 'b' " in `buffer`, exactly as Redis words it.
  * Behind it stands what kvd has in its place (command_hints.h). */
-const char *command_unknown_error(const struct argument *arguments, uint32_t count, char *buffer,
-                                  size_t buffer_bytes);
+const char *command_unknown_error(const struct argument *arguments, uint32_t count,
+                                  char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* The first key's position in `arguments`, 0: the command has none. */
 uint32_t command_first_key(const struct command *command, const struct argument *arguments, uint32_t count);
 /* The key after the one at position `before` (0: the first); 0: there is none, or the arity is wrong. */
@@ -494,7 +423,7 @@ uint32_t command_next_key(const struct command *command, const struct argument *
 bool command_only_replaces(const struct command *command, uint32_t arguments_count);
 /* Runs it; containers look their subcommand up. A wrong arity, also of a subcommand, is answered here; key
  * and value sizes are not looked at again (command_validate). HELLO and RESET change
- * context->client->protocol and context->reply->protocol: their reply already speaks the new one. */
+ * the protocol of its client and context->reply->protocol: their reply already speaks the new one. */
 void command_run(struct command_context *context);
 /* The subcommand HELP of any command, from its rows. */
 void command_help(struct command_context *context);
@@ -505,8 +434,6 @@ uint32_t command_number(const struct command *command, const struct command_subc
 
 /* Adds the line of CLIENT LIST. */
 void command_describe_client(struct byte_buffer *text, const struct client_info *client, uint64_t now_ms);
-
-enum { COMMAND_ERROR_BYTES_MAX = 512 }; /* room for the error texts above */
 
 /* Internal: removes keys that are due: opcode of "kvd.purge", arguments: until_ms as 8 bytes little-endian.
  * Deletes at most COMMAND_PURGE_KEYS_MAX keys. */
@@ -568,7 +495,7 @@ static inline bool command_shares(const struct command *command)
 }
 
 /* A node sends it for its own purposes. It is neither counted nor shown. */
-static inline bool command_is_errand(const struct command *command)
+static inline bool command_is_internal_write(const struct command *command)
 {
     return command->opcode == COMMAND_OPCODE_PIECE || command->opcode == COMMAND_OPCODE_DROP_UPLOAD ||
            command->opcode == COMMAND_OPCODE_GATEWAY;

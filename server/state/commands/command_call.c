@@ -1,6 +1,8 @@
 /* command_call.c: see command_call.h. */
 #include "command_call.h"
 
+#include <assert.h>
+
 struct command_call command_call_of(const struct command_context *context)
 {
     return (struct command_call){context->command, context->arguments, context->arguments_count,
@@ -10,27 +12,20 @@ struct command_call command_call_of(const struct command_context *context)
 struct command_call command_call_as_run(const struct command_context *context)
 {
     struct command_call call = command_call_of(context);
-    call.count = context->read.is_stopped_by_watch ? 1 : call.count;
+    call.count = context->outcome == COMMAND_STOPPED_BY_WATCH ? 1 : call.count;
     return call;
 }
 
 struct command_context command_call_caused_by(const struct command_context *cause,
                                               const struct command_call *call, struct reply *reply)
 {
-    return (struct command_context){
-        .command = call->command,
-        .arguments = call->arguments,
-        .arguments_count = call->count,
-        .database = call->database,
-        .reply = reply,
-        .map = cause->map,
-        .log_time_ms = cause->log_time_ms,
-        .clock_ms = cause->clock_ms,
-        .write = {.version = cause->write.version,
-                  .draws = cause->write.draws,
-                  .events = cause->write.events},
-        .pause = cause->pause,
-    };
+    struct command_context context =
+        command_call_context(COMMAND_IN_ENTRY, call, reply, cause->map, cause->log_time_ms);
+    context.clock_ms = cause->clock_ms;
+    context.write.version = cause->write.version;
+    context.write.draws = cause->write.draws;
+    context.write.events = cause->write.events;
+    return context;
 }
 
 size_t command_call_size(const struct command_call *call)
@@ -62,4 +57,19 @@ size_t command_call_read(const uint8_t *bytes, size_t size, struct argument_list
         .database = command_codec_database(bytes),
     };
     return read;
+}
+
+void command_call_append(struct byte_buffer *to, const struct command_call *call)
+{
+    const size_t size = command_call_size(call);
+    command_call_write(byte_buffer_reserve(to, size), call);
+    byte_buffer_commit(to, size);
+}
+
+struct command_call command_call_read_own(const uint8_t *encoded, struct argument_list *arguments)
+{
+    struct command_call call;
+    const size_t size = command_call_read(encoded, command_codec_whole_size(encoded), arguments, &call);
+    assert(size > 0);
+    return call;
 }

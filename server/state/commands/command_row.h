@@ -34,7 +34,7 @@
  * does, before the log. The function looks again, because what comes from the log is not taken on trust. */
 #define COMMAND_CHECK(name)                                                                                  \
     const char *name(const struct command *command, const struct argument *arguments, uint32_t count,        \
-                     char *buffer, size_t buffer_bytes)
+                     char buffer[COMMAND_ERROR_BYTES_MAX])
 #define COMMAND_ODD_KEYS(name)                                                                               \
     uint32_t name(const struct argument *arguments, uint32_t count, uint32_t before)
 #define COMMAND_KEY_USE(name) uint32_t name(const struct argument *arguments, uint32_t count)

@@ -6,6 +6,7 @@
 #include "item_limits.h"
 #include "key_events.h"
 #include "large_replies.h"
+#include "map_pace.h"
 #include "number_parse.h"
 #include "request_memory.h"
 #include "request_sizes.h"
@@ -131,11 +132,11 @@ uint32_t command_next_key(const struct command *command, const struct argument *
 
 /* NULL when all keys fit into the map. */
 static const char *check_sizes(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const uint32_t key = find_long_key(command, arguments, count);
     if (key != 0) {
-        snprintf(buffer, buffer_bytes, "ERR key is too long: %zu bytes, at most %d are possible",
+        snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR key is too long: %zu bytes, at most %d are possible",
                  arguments[key].size, COMMAND_KEY_BYTES_MAX);
         return buffer;
     }
@@ -144,8 +145,8 @@ static const char *check_sizes(const struct command *command, const struct argum
 
 /* NULL: *subcommand is the one that these arguments name, and their number fits. */
 static const char *find_subcommand(const struct command *command, const struct argument *arguments,
-                                   uint32_t count, const struct command_subcommand **subcommand, char *buffer,
-                                   size_t buffer_bytes)
+                                   uint32_t count, const struct command_subcommand **subcommand,
+                                   char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct argument *word = &arguments[1];
     *subcommand = command_find_subcommand(command, word);
@@ -153,8 +154,8 @@ static const char *find_subcommand(const struct command *command, const struct a
         return NULL;
     }
     if (*subcommand != NULL) {
-        snprintf(buffer, buffer_bytes, "ERR wrong number of arguments for '%s|%s' command", command->name,
-                 (*subcommand)->name);
+        snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR wrong number of arguments for '%s|%s' command",
+                 command->name, (*subcommand)->name);
         return buffer;
     }
     char upper[32] = {0};
@@ -163,38 +164,39 @@ static const char *find_subcommand(const struct command *command, const struct a
     }
     const int size = word->size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)word->size;
     const char *hint = command_hint_for_subcommand(command->name, word);
-    snprintf(buffer, buffer_bytes, "ERR unknown subcommand '%.*s'. Try %s HELP.%s%s", size,
+    snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR unknown subcommand '%.*s'. Try %s HELP.%s%s", size,
              (const char *)word->bytes, upper, hint == NULL ? "" : " ", hint == NULL ? "" : hint);
     return buffer;
 }
 
 const char *command_validate_form(const struct command *command, const struct argument *arguments,
-                                  uint32_t count, char *buffer, size_t buffer_bytes)
+                                  uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    assert(count > 0 && buffer_bytes > 0);
+    assert(count > 0);
     if (!command_arity_fits(command->arity, count)) {
-        snprintf(buffer, buffer_bytes, "ERR wrong number of arguments for '%s' command", command->name);
+        snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR wrong number of arguments for '%s' command",
+                 command->name);
         return buffer;
     }
     if (command->subcommands != NULL && count > 1) {
         const struct command_subcommand *subcommand;
-        const char *error = find_subcommand(command, arguments, count, &subcommand, buffer, buffer_bytes);
+        const char *error = find_subcommand(command, arguments, count, &subcommand, buffer);
         if (error != NULL) {
             return error;
         }
     }
-    return check_sizes(command, arguments, count, buffer, buffer_bytes);
+    return check_sizes(command, arguments, count, buffer);
 }
 
 const char *command_validate(const struct command *command, const struct argument *arguments, uint32_t count,
-                             char *buffer, size_t buffer_bytes)
+                             char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    const char *error = command_validate_form(command, arguments, count, buffer, buffer_bytes);
+    const char *error = command_validate_form(command, arguments, count, buffer);
     if (error == NULL && command->check != NULL) {
-        error = command->check(command, arguments, count, buffer, buffer_bytes);
+        error = command->check(command, arguments, count, buffer);
     }
     if (error != NULL && error != buffer) {
-        snprintf(buffer, buffer_bytes, "%s", error);
+        snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "%s", error);
     }
     return error == NULL ? NULL : buffer;
 }
@@ -205,25 +207,26 @@ uint32_t command_rules_needed(const struct command *command, const struct argume
     return of_arguments > command->rules ? of_arguments : command->rules;
 }
 
-const char *command_unknown_error(const struct argument *arguments, uint32_t count, char *buffer,
-                                  size_t buffer_bytes)
+const char *command_unknown_error(const struct argument *arguments, uint32_t count,
+                                  char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    assert(count > 0 && buffer_bytes >= COMMAND_ERROR_BYTES_MAX);
+    assert(count > 0);
     int size = arguments[0].size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)arguments[0].size;
-    int at = snprintf(buffer, buffer_bytes, "ERR unknown command '%.*s', with args beginning with: ", size,
+    int at = snprintf(buffer, COMMAND_ERROR_BYTES_MAX,
+                      "ERR unknown command '%.*s', with args beginning with: ", size,
                       (const char *)arguments[0].bytes);
     int shown = 0;
     for (uint32_t i = 1; i < count && shown < SHOWN_BYTES_MAX; i++) {
         int room = SHOWN_BYTES_MAX - shown;
         size = arguments[i].size > (size_t)room ? room : (int)arguments[i].size;
-        int written = snprintf(buffer + at, buffer_bytes - (size_t)at, "'%.*s' ", size,
+        int written = snprintf(buffer + at, COMMAND_ERROR_BYTES_MAX - (size_t)at, "'%.*s' ", size,
                                (const char *)arguments[i].bytes);
         at += written;
         shown += written;
     }
     const char *hint = command_hint(&arguments[0]);
     if (hint != NULL) {
-        snprintf(buffer + at, buffer_bytes - (size_t)at, "- %s", hint);
+        snprintf(buffer + at, COMMAND_ERROR_BYTES_MAX - (size_t)at, "- %s", hint);
     }
     return buffer;
 }
@@ -241,8 +244,8 @@ static void run_subcommand(struct command_context *context)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const struct command_subcommand *subcommand;
-    const char *error = find_subcommand(context->command, context->arguments, context->arguments_count,
-                                        &subcommand, buffer, sizeof buffer);
+    const char *error =
+        find_subcommand(context->command, context->arguments, context->arguments_count, &subcommand, buffer);
     context->counts.subcommand = subcommand;
     if (error != NULL) {
         reply_error(context->reply, error);
@@ -255,17 +258,13 @@ static bool is_closed_by_import(const struct command_context *context)
 {
     const uint64_t kinds = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_ADMIN;
     return (context->command->flags & kinds) == COMMAND_WRITE && import_row_follows(context->map) &&
-           !context->write.passes_import &&
+           !context->write.passes_import && context->mode != COMMAND_AS_ESTIMATE &&
            !command_is_local(context->command, context->arguments, context->arguments_count);
 }
 
 /* The error takes the place of what the command has written since `begin`. */
 static void reply_refusal(struct command_context *context, size_t begin)
 {
-    if (context->read.has_sent) {
-        context->read.stream->is_broken = true;
-        return;
-    }
     reply_cut(context->reply, begin);
     if (context->write.deferred != NULL) {
         byte_buffer_deinit(context->write.deferred);
@@ -277,8 +276,6 @@ static void reply_refusal(struct command_context *context, size_t begin)
                (context->command->flags & COMMAND_REPEATS) != 0) {
         reply_error(context->reply,
                     "ERR the reply would have more than 64 MiB: name fewer fields or entries");
-    } else if (context->write.met_limit && !context->write.may_block && !context->write.keeps_reply) {
-        reply_error_format(context->reply, "%s" ERROR_UNTIL_FINALIZED, context->refusal);
     } else {
         reply_error(context->reply, context->refusal);
     }
@@ -289,6 +286,7 @@ void command_run(struct command_context *context)
     const struct command *command = context->command;
     struct byte_buffer *out = context->reply->out;
     const size_t begin = out == NULL ? 0 : byte_buffer_size(out);
+    const uint64_t parts_count = large_reply_parts_count(context);
     assert(context->arguments_count > 0);
     if (!command_arity_fits(command->arity, context->arguments_count)) {
         reply_error_format(context->reply, "ERR wrong number of arguments for '%s' command", command->name);
@@ -301,7 +299,9 @@ void command_run(struct command_context *context)
         run_function(context, command->run);
     }
     request_memory_release(context);
-    if (context->refusal != NULL) {
+    if (context->refusal != NULL && large_reply_parts_count(context) != parts_count) {
+        map_abandon_task(context->map); /* half a reply cannot become an error */
+    } else if (context->refusal != NULL) {
         reply_refusal(context, begin);
     }
 }

@@ -66,3 +66,9 @@ bool command_has_word(const struct argument *arguments, uint32_t first, uint32_t
     }
     return first < count;
 }
+
+void command_reply_wrong_options(struct reply *reply, const struct argument *word, const char *container)
+{
+    reply_error_format(reply, "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try %s HELP.",
+                       (int)word->size, (const char *)word->bytes, container);
+}

@@ -4,6 +4,7 @@
 #define COMMAND_TEXT_H
 
 #include "byte_buffer.h"
+#include "reply.h"
 #include "resp_parser.h"
 
 #include <stdbool.h>
@@ -17,8 +18,6 @@
 #define ERROR_VALUE_TOO_LONG "ERR value is too long: %zu bytes, at most %d are possible"
 /* The same for one that a command would make longer. */
 #define ERROR_GROWS_TOO_LONG "ERR string exceeds maximum allowed size: %zu bytes, at most %d are possible"
-
-#define ERROR_UNTIL_FINALIZED ". This limit ends with the upgrade: run kvcli finalize"
 
 #define ERROR_ABANDONED  "ERR this node leads no more" /* no client gets it: the script runs again */
 #define ERROR_WRONG_TYPE "WRONGTYPE Operation against a key holding the wrong kind of value"
@@ -37,6 +36,9 @@ uint32_t command_capitals(const struct argument *name);
 /* The name as it was sent; `name` is in lower case. */
 enum { COMMAND_SPELLED_BYTES_MAX = 32 };
 struct argument command_spell(const char *name, uint32_t capitals, char spelled[COMMAND_SPELLED_BYTES_MAX]);
+
+/* The subcommand `word` of this container ("CLIENT") has arguments that it does not know. */
+void command_reply_wrong_options(struct reply *reply, const struct argument *word, const char *container);
 
 /* Printed at the end of the text. */
 void command_text_append(struct byte_buffer *text, const char *format, ...)

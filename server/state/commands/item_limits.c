@@ -2,20 +2,17 @@
 #include "item_limits.h"
 
 #include "command_text.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "request_memory.h"
-#include "tree_nodes.h"
-
-enum { ITEM_WORK_BYTES = 24 }; /* in map_work_bytes() */
 
 bool items_are_limited(const struct command_context *context)
 {
     if ((context->command->flags & COMMAND_WRITE) == 0) {
         return context->write.keeps_reply;
     }
-    return context->trial.is_on
-               ? context->trial.counts_change
+    return command_is_dry_run(context)
+               ? context->mode == COMMAND_AS_ESTIMATE
                : context->write.may_block || (context->command->flags & COMMAND_REPEATS) != 0 ||
                      !command_may_be_large(context->map);
 }
@@ -42,14 +39,10 @@ static bool may_add(struct command_context *context, uint64_t *done, uint64_t mo
 bool items_may_look_at(struct command_context *context, uint64_t count)
 {
     _Static_assert(ITEMS_LOOKED_AT_MAX == 1000000, "as the text says");
-    if (!may_add(context, &context->items.looked_at, count, ITEMS_LOOKED_AT_MAX,
-                 "ERR the command would look at more than 1000000 elements: "
-                 "use a smaller range, or HSCAN, SSCAN or ZSCAN") ||
-        !items_may_work(context, min_u64(count, UINT32_MAX) * PACE_STEP)) {
-        return false;
-    }
-    map_add_work(context->map, min_u64(count, ITEMS_LOOKED_AT_MAX) * ITEM_WORK_BYTES);
-    return true;
+    return may_add(context, &context->items.looked_at, count, ITEMS_LOOKED_AT_MAX,
+                   "ERR the command would look at more than 1000000 elements: "
+                   "use a smaller range, or HSCAN, SSCAN or ZSCAN") &&
+           items_may_work(context, min_u64(count, UINT32_MAX) * PACE_STEP);
 }
 
 bool items_may_go_on(struct command_context *context)
@@ -68,7 +61,6 @@ bool items_may_look_up(struct command_context *context, uint64_t count)
 bool items_may_read(struct command_context *context, uint64_t bytes)
 {
     _Static_assert(ITEMS_BYTES_MAX == 64 << 20, "as the text says");
-    map_add_work(context->map, bytes <= TREE_LARGE_NODE_BYTES ? bytes : 0); /* the map counts larger ones */
     return may_add(context, &context->items.bytes, bytes, ITEMS_BYTES_MAX,
                    "ERR the command would read more than 64 MiB of elements: "
                    "use a smaller range, or HSCAN, SSCAN or ZSCAN") &&

@@ -8,6 +8,7 @@
 #include "glob.h"
 #include "import_row.h"
 #include "key_uses.h"
+#include "map_pace.h"
 
 #include <assert.h>
 #include <string.h>
@@ -72,10 +73,8 @@ bool key_is_visible(struct command_context *context, const struct map_value *val
     if (is_past(context, end_of(value), context->log_time_ms)) {
         return false;
     }
-    if (context->read.can_wait && is_past(context, value->expiry_ms, context->clock_ms)) {
-        assert((context->command->flags & COMMAND_WRITE) == 0 ||
-               context->trial.is_on); /* else the times are one */
-        context->read.met_due_key = true;
+    if (context->mode == COMMAND_AS_READ && is_past(context, value->expiry_ms, context->clock_ms)) {
+        command_end_as(context, COMMAND_MET_DUE_KEY);
         return false;
     }
     return true;
@@ -93,7 +92,7 @@ static void note_use(const struct command_context *context, const struct argumen
     const bool is_touch = (command->flags & COMMAND_TOUCHES) != 0 && command->group == GROUP_GENERIC;
     if (!only_looks && (is_touch || !context->read.touches_nothing)) {
         key_uses_note(uses, key_uses_tag(context->map, context->database, key),
-                      (command->flags & COMMAND_WRITE) == 0 || context->trial.is_on);
+                      (command->flags & COMMAND_WRITE) == 0 || context->mode >= COMMAND_AS_READ);
     }
 }
 
@@ -149,7 +148,7 @@ void key_make_home(struct command_context *context, struct tree_home *home)
         .hash_seed = map_get_meta(context->map)->hash_seed,
         .sizes = collection_sizes(test_bytes),
         .now_ms = key_expired_until_ms(context),
-        .is_read_only = context->trial.is_on,
+        .is_read_only = command_is_dry_run(context),
         .large_node_bytes = &context->items.large_node_bytes,
         .pace = map_pace(context->map),
         .piece_bytes = test_bytes == 0 ? MAP_NODE_PIECE_BYTES : test_bytes / TEST_PIECES_PER_NODE,

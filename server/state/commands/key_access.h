@@ -2,7 +2,7 @@
  *
  * "Expired" is decided by log time alone, so that all nodes agree; for a moment of the wall clock, log time
  * and the clock's offset that the map holds. A read also looks at its clock: a key that is due by the clock
- * but not by log time makes the whole read wait (context->read.met_due_key).
+ * but not by log time makes the whole read wait (COMMAND_MET_DUE_KEY).
  */
 #ifndef KEY_ACCESS_H
 #define KEY_ACCESS_H

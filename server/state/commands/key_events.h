@@ -6,9 +6,9 @@
  *   removing alone: `new`, `del` and `expired`. The commands tell all other names, after the change. They
  *   wait in a list until their command has ended.
  *
- * Drafts tell only of changes, and trials of nothing. Changes fill feeds and decide which blocked clients are
- * served, so they and their order are a part of the rules. Notifications are not: one node may make them, and
- * another one not.
+ * Drafts tell only of changes, and dry runs of nothing. Changes fill feeds and decide which blocked clients
+ * are served, so they and their order are a part of the rules. Notifications are not: one node may make them,
+ * and another one not.
  */
 #ifndef KEY_EVENTS_H
 #define KEY_EVENTS_H
@@ -47,6 +47,7 @@ struct feed_functions {
 /* What a command, transaction or script brings to the feeds. */
 struct fed_request {
     struct item_list changes; /* empty between two commands */
+    bool changes_token;       /* of ONCE, which no feed tells of */
     uint64_t has_first_ids;   /* a bit for each feed. Whoever begins a request clears them */
     struct stream_id first_ids[FEEDS_MAX];
 };
@@ -89,6 +90,13 @@ static inline void key_changed(struct command_context *context, enum key_change_
                                const struct argument *key)
 {
     key_tell_change(context, (struct key_change){.kind = kind, .database = database, .key = key});
+}
+
+static inline void key_events_mark_token(const struct command_context *context, bool changes_token)
+{
+    if (context->write.events != NULL) {
+        context->write.events->fed.changes_token = changes_token;
+    }
 }
 
 /* True: a PUBLISH reaches subscribers by the log. */

@@ -16,15 +16,20 @@
 struct reply_stream {
     size_t part_bytes;                         /* so much is worth sending */
     void (*send)(struct reply_stream *stream); /* returns when more may be written */
-    bool is_broken; /* out: a command was refused when a part of its reply had left */
+    uint64_t parts_count;                      /* that have left */
 };
+
+static inline uint64_t large_reply_parts_count(const struct command_context *context)
+{
+    return context->read.stream == NULL ? 0 : context->read.stream->parts_count;
+}
 
 /* What is written so far may leave now. Marks (reply_mark()) are void afterwards. */
 static inline void large_reply_maybe_send(struct command_context *context)
 {
     struct reply_stream *stream = context->read.stream;
     if (stream != NULL && reply_mark(context->reply) >= stream->part_bytes) {
-        context->read.has_sent = true;
+        stream->parts_count++;
         stream->send(stream);
     }
 }

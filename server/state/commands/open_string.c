@@ -54,9 +54,8 @@ bool open_string_may_grow(const struct open_string *open, uint64_t size, bool is
     }
     context->write.met_limit = size <= PIECES_BYTES_MAX;
     context->refusal = is_bit ? NULL : context->refusal; /* the offset counts before the type */
-    reply_error_format(context->reply, is_bit ? ERROR_VALUE_TOO_LONG "%s" : ERROR_GROWS_TOO_LONG "%s",
-                       (size_t)size, bytes_max,
-                       context->write.met_limit && !context->write.keeps_reply ? ERROR_UNTIL_FINALIZED : "");
+    reply_error_format(context->reply, is_bit ? ERROR_VALUE_TOO_LONG : ERROR_GROWS_TOO_LONG, (size_t)size,
+                       bytes_max);
     return false;
 }
 

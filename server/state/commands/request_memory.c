@@ -1,7 +1,7 @@
 /* request_memory.c: see request_memory.h. */
 #include "request_memory.h"
 
-#include "map_copy_cost.h"
+#include "map_sizes.h"
 
 #include <inttypes.h>
 #include <stdio.h>

@@ -3,7 +3,7 @@
  * It counts the reply, the elements that a command copies while it works, and what the request has added to
  * the draft. The limit is a node's own, so it never holds for a write that is in the log: all nodes must
  * carry that out alike. A write that may be too large is tried on a draft first
- * (server/replica/session/request/large_writes.c).
+ * (server/replica/session/request/write_preflight.c).
  */
 #ifndef REQUEST_MEMORY_H
 #define REQUEST_MEMORY_H

@@ -75,13 +75,15 @@ static const char *check_sum(uint64_t bytes, struct limit limit, char buffer[COM
     return buffer;
 }
 
-const char *request_sizes_refuse_early(uint64_t memory, uint64_t argument_bytes, uint64_t bytes,
+const char *request_sizes_refuse_early(uint64_t memory, const struct resp_parser *parser,
                                        char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     const struct limit limit = limit_of_value(memory);
-    return argument_bytes > limit.bytes + DUMP_PAYLOAD_FRAME_BYTES
-               ? refuse_value(argument_bytes, limit, buffer)
-               : check_sum(bytes, limit, buffer);
+    const uint64_t argument_bytes = parser->bulk_size_known ? parser->bulk_size : 0;
+    const char *error = argument_bytes > limit.bytes + DUMP_PAYLOAD_FRAME_BYTES
+                            ? refuse_value(argument_bytes, limit, buffer)
+                            : check_sum(parser->request_bytes + argument_bytes, limit, buffer);
+    return error == NULL ? NULL : error + strlen("ERR ");
 }
 
 /* What DUMP made of the largest value is longer than that. */

@@ -19,9 +19,16 @@ extern const struct resp_limits REQUEST_LIMITS; /* for the parser, with any requ
 uint64_t request_value_bytes_max(uint64_t memory);
 uint64_t request_whole_bytes_max(uint64_t memory);
 
+/* Requests that are arriving share a quarter of the memory. One that has begun may grow to half of it. */
+static inline bool request_sizes_have_room(uint64_t memory, uint64_t others_bytes, uint64_t bytes,
+                                           bool has_begun)
+{
+    return others_bytes == 0 || others_bytes + bytes <= memory / (has_begun ? 2 : 4);
+}
+
 /* These return NULL, or the error, in `buffer`. */
-/* For a request that is still arriving: of one argument, and of all so far. */
-const char *request_sizes_refuse_early(uint64_t memory, uint64_t argument_bytes, uint64_t bytes,
+/* For a request that is still arriving. The error has no code, as those of the parser. */
+const char *request_sizes_refuse_early(uint64_t memory, const struct resp_parser *parser,
                                        char buffer[COMMAND_ERROR_BYTES_MAX]);
 /* For one whose arity fits. `is_inside`: a transaction or script. */
 const char *request_sizes_refuse(uint64_t memory, const struct command_call *call, bool is_inside,

@@ -3,6 +3,7 @@
 
 #include "cluster_settings.h"
 #include "command_call.h"
+#include "command_local.h"
 #include "command_text.h"
 #include "key_events.h"
 #include "minimum.h"
@@ -236,9 +237,9 @@ void shared_row_ask_pause(struct command_context *context, uint64_t ms, bool is_
     const struct command *command = command_by_opcode(COMMAND_OPCODE_SHARE_PAUSE);
     uint8_t bytes[PAUSE_BYTES];
     write_pause(bytes, (struct shared_pause){
-                           .until_ms = ms, .cluster = context->session.cluster, .is_for_all = is_for_all});
+                           .until_ms = ms, .cluster = context->local->cluster, .is_for_all = is_for_all});
     const struct argument arguments[] = {command_name_argument(command), {bytes, sizeof bytes}};
-    context->session.share(context, &(struct command_call){command, arguments, 2, 0});
+    context->local->share(context, &(struct command_call){command, arguments, 2, 0});
 }
 
 void shared_row_ask_setting(struct command_context *context, struct argument name, struct argument value)
@@ -247,5 +248,5 @@ void shared_row_ask_setting(struct command_context *context, struct argument nam
     const char *today = shared_setting_name(&name);
     const struct argument arguments[] = {command_name_argument(command),
                                          today != NULL ? argument_of_text(today) : name, value};
-    context->session.share(context, &(struct command_call){command, arguments, 3, 0});
+    context->local->share(context, &(struct command_call){command, arguments, 3, 0});
 }

@@ -124,7 +124,7 @@ void upload_carry_out(struct command_context *context)
     struct command_upload upload = {.memory_bytes_max = label.memory_bytes_max};
     uint8_t root[PIECES_ROOT_BYTES];
     if (!find_earlier(context, &label, &upload.value)) {
-        context->write.runs_again = true;
+        command_end_as(context, COMMAND_GOES_BACK);
         return;
     }
     upload.value.bytes = memcpy(root, upload.value.bytes, sizeof root);

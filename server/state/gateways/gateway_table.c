@@ -23,18 +23,9 @@ void gateway_table_init(struct gateway_table *table)
     table->bytes_max = GATEWAY_KEPT_BYTES_MAX;
 }
 
-/* The hashes of different items differ. */
-static struct hash_link *find(const struct hash_chains *chains, uint64_t hash)
-{
-    struct hash_link *link = hash_chains_first(chains, hash);
-    while (link != NULL && link->hash != hash) {
-        link = link->next;
-    }
-    return link;
-}
-
 /* ---- flights ---- */
 
+/* The hashes of different lanes differ, and so do those of gateways. */
 static uint64_t hash_lane(uint32_t gateway, uint16_t lane)
 {
     return (uint64_t)gateway << 32 | (uint32_t)(gateway * 0x9e3779b1u + lane);
@@ -42,7 +33,7 @@ static uint64_t hash_lane(uint32_t gateway, uint16_t lane)
 
 static struct kept_flight *find_flight(const struct gateway_table *table, uint32_t gateway, uint16_t lane)
 {
-    return (struct kept_flight *)find(&table->by_lane, hash_lane(gateway, lane));
+    return (struct kept_flight *)hash_chains_first(&table->by_lane, hash_lane(gateway, lane));
 }
 
 static size_t bytes_of(const struct kept_flight *flight)
@@ -127,7 +118,7 @@ static struct kept_flight *open_flight(struct gateway_table *table, struct known
 
 struct known_gateway *gateway_table_find(const struct gateway_table *table, uint32_t id)
 {
-    return (struct known_gateway *)find(&table->by_id, id);
+    return (struct known_gateway *)hash_chains_first(&table->by_id, id);
 }
 
 struct known_gateway *gateway_table_find_secret(const struct gateway_table *table,

@@ -3,6 +3,7 @@
 #include "acl_commands.h"
 
 #include "command_categories.h"
+#include "command_local.h"
 #include "command_text.h"
 #include "number_parse.h"
 #include "user_change.h"
@@ -23,13 +24,10 @@ struct request {
 /* As many arguments at most; else the error is answered. */
 static bool check_count(const struct request *request, uint32_t count_max)
 {
-    const struct argument *word = &request->arguments[1];
     if (request->count <= count_max) {
         return true;
     }
-    reply_error_format(request->reply,
-                       "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try ACL HELP.",
-                       (int)word->size, (const char *)word->bytes);
+    command_reply_wrong_options(request->reply, &request->arguments[1], "ACL");
     return false;
 }
 
@@ -468,7 +466,7 @@ void acl_commands_run(const struct acl_commands *commands, const struct argument
                     .arguments = arguments,
                     .arguments_count = count,
                     .reply = reply,
-                    .users.run_acl = run_subcommand},
+                    .local = &(struct command_local){.run_acl = run_subcommand}},
         .request = {commands, arguments, count, reply, change},
     };
     command_run(&checked.context);

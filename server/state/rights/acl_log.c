@@ -138,12 +138,6 @@ static void reply_text(struct reply *reply, const char *field, const struct text
     reply_bulk(reply, text->bytes, text->size);
 }
 
-static void reply_number(struct reply *reply, const char *field, uint64_t number)
-{
-    reply_bulk_text(reply, field);
-    reply_integer(reply, (int64_t)number);
-}
-
 void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_ms,
                    const struct client_info *reader, struct reply *reply)
 {
@@ -159,11 +153,9 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
         const struct acl_log_entry *entry = &log->entries[i];
         const uint64_t age_ms = now_ms > entry->time_ms ? now_ms - entry->time_ms : 0;
         reply_map(reply, 10);
-        reply_number(reply, "count", entry->count);
-        reply_bulk_text(reply, "reason");
-        reply_bulk_text(reply, REASONS[entry->reason]);
-        reply_bulk_text(reply, "context");
-        reply_bulk_text(reply, CONTEXTS[entry->context]);
+        reply_field_integer(reply, "count", (int64_t)entry->count);
+        reply_field_text(reply, "reason", REASONS[entry->reason]);
+        reply_field_text(reply, "context", CONTEXTS[entry->context]);
         reply_text(reply, "object", &entry->object);
         reply_text(reply, "username", &entry->user);
         reply_bulk_text(reply, "age-seconds");
@@ -171,8 +163,8 @@ void acl_log_reply(const struct acl_log *log, uint64_t count_max, uint64_t now_m
         reply_bulk_text(reply, "client-info");
         reply_bulk(reply, entry->client.bytes,
                    client_info_shown_size(reader, entry->client.bytes, entry->client.size));
-        reply_number(reply, "entry-id", entry->id);
-        reply_number(reply, "timestamp-created", entry->created_ms);
-        reply_number(reply, "timestamp-last-updated", entry->updated_ms);
+        reply_field_integer(reply, "entry-id", (int64_t)entry->id);
+        reply_field_integer(reply, "timestamp-created", (int64_t)entry->created_ms);
+        reply_field_integer(reply, "timestamp-last-updated", (int64_t)entry->updated_ms);
     }
 }

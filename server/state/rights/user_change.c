@@ -4,20 +4,12 @@
 #include "command_codec.h"
 #include "storage_bytes.h"
 
-static void add_step(struct byte_buffer *change, enum user_change_step step, const struct argument *arguments,
-                     uint32_t count)
-{
-    const size_t size = command_codec_size(arguments, count);
-    command_codec_write(byte_buffer_reserve(change, size), (uint16_t)step, arguments, count);
-    byte_buffer_commit(change, size);
-}
-
 void user_change_put(struct byte_buffer *change, const struct user_change_put *put)
 {
     uint8_t number[sizeof put->number];
     const struct argument arguments[] = {put->name, {.bytes = number, .size = sizeof number}, put->rules};
     storage_put_u64(number, put->number);
-    add_step(change, USER_CHANGE_PUT, arguments, 3);
+    command_codec_append(change, USER_CHANGE_PUT, arguments, 3);
 }
 
 size_t user_change_put_bytes(size_t name_size, size_t rules_size)
@@ -29,7 +21,7 @@ size_t user_change_put_bytes(size_t name_size, size_t rules_size)
 
 void user_change_remove(struct byte_buffer *change, const struct argument *name)
 {
-    add_step(change, USER_CHANGE_REMOVE, name, 1);
+    command_codec_append(change, USER_CHANGE_REMOVE, name, 1);
 }
 
 void user_change_clear(struct byte_buffer *change, uint64_t last_number)
@@ -37,5 +29,5 @@ void user_change_clear(struct byte_buffer *change, uint64_t last_number)
     uint8_t number[sizeof last_number];
     const struct argument argument = {.bytes = number, .size = sizeof number};
     storage_put_u64(number, last_number);
-    add_step(change, USER_CHANGE_CLEAR, &argument, 1);
+    command_codec_append(change, USER_CHANGE_CLEAR, &argument, 1);
 }

@@ -227,9 +227,9 @@ static void take_over(struct application *application)
 }
 
 /* Without an application it only looks whether this is a step. */
-static bool apply_step(struct application *application, uint16_t step, const struct argument *arguments,
-                       uint32_t count)
+static bool apply_step(void *context, uint16_t step, const struct argument *arguments, uint32_t count)
 {
+    struct application *application = context;
     static const uint32_t COUNTS[] = {
         [USER_CHANGE_PUT] = 3, [USER_CHANGE_REMOVE] = 1, [USER_CHANGE_CLEAR] = 1};
     const uint32_t number_at = step == USER_CHANGE_PUT ? 1 : 0;
@@ -258,30 +258,13 @@ static bool apply_step(struct application *application, uint16_t step, const str
     return true;
 }
 
-static bool apply_steps(struct application *application, const uint8_t *change, size_t size)
-{
-    struct argument_list arguments = {0};
-    bool is_well = true;
-    while (size > 0 && is_well) {
-        uint16_t step;
-        arguments.count = 0;
-        const size_t step_size = command_codec_read(change, size, &step, &arguments);
-        /* The first place is for a command's name. */
-        is_well = step_size > 0 && apply_step(application, step, arguments.items + 1, arguments.count - 1);
-        change += step_size;
-        size -= step_size;
-    }
-    argument_list_deinit(&arguments);
-    return is_well;
-}
-
 bool user_store_apply(struct user_store *store, const uint8_t *change, size_t size)
 {
-    if (!apply_steps(NULL, change, size)) {
+    if (!command_codec_visit_all(change, size, apply_step, NULL)) {
         return false;
     }
     struct application application = {.store = store};
-    const bool is_well = apply_steps(&application, change, size);
+    const bool is_well = command_codec_visit_all(change, size, apply_step, &application);
     assert(is_well);
     put_default(store);
     if (application.was_cleared) {

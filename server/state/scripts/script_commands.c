@@ -2,6 +2,7 @@
 #include "script_commands_internal.h"
 
 #include "command.h"
+#include "command_text.h"
 #include "number_parse.h"
 #include "script_header.h"
 #include "script_limits.h"
@@ -12,13 +13,7 @@
 #include <string.h>
 #include <strings.h>
 
-enum { SHOWN_BYTES_MAX = 128 }; /* of a client's words in an error text */
 #define ERROR_NO_SCRIPT "NOSCRIPT No matching script. Please use EVAL."
-
-bool script_word_is(const struct argument *word, const char *text)
-{
-    return word->size == strlen(text) && strncasecmp((const char *)word->bytes, text, word->size) == 0;
-}
 
 /* ---- what to run ---- */
 
@@ -201,13 +196,10 @@ void script_help(const struct script_commands *commands, const struct script_req
 
 bool script_check_count(const struct script_request *request, uint32_t count_max)
 {
-    const struct argument *word = &request->arguments[1];
     if (request->count <= count_max) {
         return true;
     }
-    reply_error_format(request->reply,
-                       "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try FUNCTION HELP.",
-                       (int)word->size, (const char *)word->bytes);
+    command_reply_wrong_options(request->reply, &request->arguments[1], "FUNCTION");
     return false;
 }
 
@@ -215,7 +207,7 @@ bool script_check_flush(const struct script_request *request, const char *error)
 {
     const struct argument *mode = &request->arguments[2];
     if (request->count == 2 ||
-        (request->count == 3 && (script_word_is(mode, "sync") || script_word_is(mode, "async")))) {
+        (request->count == 3 && (command_word_is(mode, "sync") || command_word_is(mode, "async")))) {
         return true;
     }
     reply_error(request->reply, error);
@@ -253,27 +245,20 @@ bool script_make_room(const struct script_commands *commands, uint32_t libraries
 void script_commands_manage(const struct script_commands *commands, const struct script_request *request,
                             struct byte_buffer *change)
 {
-    bool is_function = script_word_is(&request->arguments[0], "function");
-    const char *name = is_function ? "function" : "script";
+    const struct argument *name = &request->arguments[0];
+    char buffer[COMMAND_ERROR_BYTES_MAX];
     script_engine_forget(commands->engine, commands->store->clears);
-    if (request->count < 2) {
-        reply_error_format(request->reply, "ERR wrong number of arguments for '%s' command", name);
+    const char *error = command_validate_form(command_find(name->bytes, name->size), request->arguments,
+                                              request->count, buffer);
+    if (error != NULL) {
+        reply_error(request->reply, error);
         return;
     }
-    const struct argument *word = &request->arguments[1];
-    const struct script_subcommand *row = is_function ? FUNCTION_SUBCOMMANDS : SCRIPT_SUBCOMMANDS;
-    while (row->name != NULL && !script_word_is(word, row->name)) {
+    const struct script_subcommand *row =
+        command_word_is(name, "function") ? FUNCTION_SUBCOMMANDS : SCRIPT_SUBCOMMANDS;
+    while (row->name != NULL && !command_word_is(&request->arguments[1], row->name)) {
         row++;
     }
-    if (row->name == NULL) {
-        int size = word->size > SHOWN_BYTES_MAX ? SHOWN_BYTES_MAX : (int)word->size;
-        reply_error_format(request->reply, "ERR unknown subcommand '%.*s'. Try %s HELP.", size,
-                           (const char *)word->bytes, is_function ? "FUNCTION" : "SCRIPT");
-    } else if (row->arity > 0 ? request->count != (uint32_t)row->arity
-                              : request->count < (uint32_t)-row->arity) {
-        reply_error_format(request->reply, "ERR wrong number of arguments for '%s|%s' command", name,
-                           row->name);
-    } else {
-        row->run(commands, request, change);
-    }
+    assert(row->name != NULL); /* the command table has no others */
+    row->run(commands, request, change);
 }

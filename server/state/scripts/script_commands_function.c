@@ -55,7 +55,7 @@ static void function_load(const struct script_commands *commands, const struct s
 {
     uint32_t last = request->count - 1;
     for (uint32_t i = 2; i < last; i++) {
-        if (!script_word_is(&request->arguments[i], "replace")) {
+        if (!command_word_is(&request->arguments[i], "replace")) {
             reply_error_format(request->reply, "ERR Unknown option given: %.*s",
                                (int)request->arguments[i].size, (const char *)request->arguments[i].bytes);
             return;
@@ -133,7 +133,7 @@ static bool read_policy(const struct script_request *request, enum restore_polic
         return true;
     }
     for (int i = RESTORE_APPEND; i <= RESTORE_FLUSH; i++) {
-        if (script_word_is(&request->arguments[3], NAMES[i])) {
+        if (command_word_is(&request->arguments[3], NAMES[i])) {
             *policy = (enum restore_policy)i;
             return request->count == 4;
         }
@@ -255,9 +255,9 @@ static bool read_list_options(const struct script_request *request, struct list_
 {
     for (uint32_t i = 2; i < request->count; i++) {
         const struct argument *word = &request->arguments[i];
-        if (!options->with_code && script_word_is(word, "withcode")) {
+        if (!options->with_code && command_word_is(word, "withcode")) {
             options->with_code = true;
-        } else if (!options->has_pattern && script_word_is(word, "libraryname")) {
+        } else if (!options->has_pattern && command_word_is(word, "libraryname")) {
             i++;
             if (i == request->count) {
                 reply_error(request->reply, "ERR library name argument was not given");
@@ -284,8 +284,7 @@ static bool is_listed(const struct function_library *library, const struct list_
 static void list_function(const struct function *function, struct reply *reply)
 {
     reply_map(reply, 3);
-    reply_bulk_text(reply, "name");
-    reply_bulk_text(reply, function->name);
+    reply_field_text(reply, "name", function->name);
     reply_bulk_text(reply, "description");
     if (function->description == NULL) {
         reply_null(reply);
@@ -304,10 +303,8 @@ static void list_function(const struct function *function, struct reply *reply)
 static void list_library(const struct function_library *library, bool with_code, struct reply *reply)
 {
     reply_map(reply, with_code ? 4 : 3);
-    reply_bulk_text(reply, "library_name");
-    reply_bulk_text(reply, library->name);
-    reply_bulk_text(reply, "engine");
-    reply_bulk_text(reply, "LUA");
+    reply_field_text(reply, "library_name", library->name);
+    reply_field_text(reply, "engine", "LUA");
     reply_bulk_text(reply, "functions");
     reply_array(reply, library->functions_count);
     for (uint32_t i = 0; i < library->functions_count; i++) {
@@ -350,8 +347,7 @@ static void write_running(const struct script_request *call, uint64_t duration_m
     for (uint32_t i = 0; i < call->count; i++) {
         reply_bulk(reply, call->arguments[i].bytes, call->arguments[i].size);
     }
-    reply_bulk_text(reply, "duration_ms");
-    reply_integer(reply, (int64_t)duration_ms);
+    reply_field_integer(reply, "duration_ms", (int64_t)duration_ms);
 }
 
 void script_commands_write_stats(const struct script_store *store, const struct script_request *running,
@@ -368,10 +364,8 @@ void script_commands_write_stats(const struct script_store *store, const struct 
     reply_map(reply, 1);
     reply_bulk_text(reply, "LUA");
     reply_map(reply, 2);
-    reply_bulk_text(reply, "libraries_count");
-    reply_integer(reply, store->libraries_count);
-    reply_bulk_text(reply, "functions_count");
-    reply_integer(reply, store->functions_count);
+    reply_field_integer(reply, "libraries_count", store->libraries_count);
+    reply_field_integer(reply, "functions_count", store->functions_count);
 }
 
 static void function_stats(const struct script_commands *commands, const struct script_request *request,
@@ -381,18 +375,10 @@ static void function_stats(const struct script_commands *commands, const struct 
     script_commands_write_stats(commands->store, NULL, 0, request->reply);
 }
 
-static void function_kill(const struct script_commands *commands, const struct script_request *request,
-                          struct byte_buffer *change)
-{
-    (void)commands;
-    (void)change;
-    reply_error(request->reply, ERROR_NOT_BUSY);
-}
-
 const struct script_subcommand FUNCTION_SUBCOMMANDS[] = {
-    {"load", -3, function_load},       {"delete", 3, function_delete},
-    {"flush", -2, function_flush},     {"dump", 2, function_dump},
-    {"restore", -3, function_restore}, {"list", -2, function_list},
-    {"stats", 2, function_stats},      {"kill", 2, function_kill},
-    {"help", 2, script_help},          {0},
+    {"load", function_load},       {"delete", function_delete},
+    {"flush", function_flush},     {"dump", function_dump},
+    {"restore", function_restore}, {"list", function_list},
+    {"stats", function_stats},     {"kill", script_kill},
+    {"help", script_help},         {0},
 };

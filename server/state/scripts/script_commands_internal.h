@@ -7,7 +7,6 @@
 /* One subcommand of SCRIPT or FUNCTION; `arity` as in the command table: both names count. */
 struct script_subcommand {
     const char *name;
-    int arity;
     void (*run)(const struct script_commands *commands, const struct script_request *request,
                 struct byte_buffer *change);
 };
@@ -15,11 +14,10 @@ struct script_subcommand {
 extern const struct script_subcommand SCRIPT_SUBCOMMANDS[];   /* ends with a NULL name */
 extern const struct script_subcommand FUNCTION_SUBCOMMANDS[]; /* the same */
 
-/* Equal in any case. */
-bool script_word_is(const struct argument *word, const char *text);
-
 /* SCRIPT HELP, FUNCTION HELP: from the command table. */
 void script_help(const struct script_commands *commands, const struct script_request *request,
+                 struct byte_buffer *change);
+void script_kill(const struct script_commands *commands, const struct script_request *request,
                  struct byte_buffer *change);
 /* So many arguments at most; else the error is answered. */
 bool script_check_count(const struct script_request *request, uint32_t count_max);

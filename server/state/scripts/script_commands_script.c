@@ -1,4 +1,5 @@
 /* script_commands_script.c: the subcommands of SCRIPT. */
+#include "command_text.h"
 #include "script_change.h"
 #include "script_commands_internal.h"
 
@@ -44,8 +45,8 @@ static void script_flush(const struct script_commands *commands, const struct sc
     }
 }
 
-static void script_kill(const struct script_commands *commands, const struct script_request *request,
-                        struct byte_buffer *change)
+void script_kill(const struct script_commands *commands, const struct script_request *request,
+                 struct byte_buffer *change)
 {
     (void)commands;
     (void)change;
@@ -57,7 +58,7 @@ static void script_debug(const struct script_commands *commands, const struct sc
 {
     (void)commands;
     (void)change;
-    if (script_word_is(&request->arguments[2], "no")) {
+    if (command_word_is(&request->arguments[2], "no")) {
         reply_simple(request->reply, "OK");
     } else {
         reply_error(request->reply, "ERR there is no debugger for scripts");
@@ -65,11 +66,11 @@ static void script_debug(const struct script_commands *commands, const struct sc
 }
 
 const struct script_subcommand SCRIPT_SUBCOMMANDS[] = {
-    {"load", 3, script_load},
-    {"exists", -3, script_exists},
-    {"flush", -2, script_flush},
-    {"kill", 2, script_kill},
-    {"debug", 3, script_debug},
-    {"help", 2, script_help},
+    {"load", script_load},
+    {"exists", script_exists},
+    {"flush", script_flush},
+    {"kill", script_kill},
+    {"debug", script_debug},
+    {"help", script_help},
     {0},
 };

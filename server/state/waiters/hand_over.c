@@ -3,6 +3,7 @@
 
 #include "group_delivery.h"
 #include "key_access.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "open_key.h"
 #include "put_back.h"
@@ -76,7 +77,8 @@ const struct byte_buffer *hand_over_keep(struct waiters *waiters, const struct c
 {
     const struct command_call call = command_call_of(context);
     struct byte_buffer *reply = context->reply->out;
-    const bool waits = context->write.blocks || byte_buffer_size(reply) == 0; /* the map may be broken */
+    const bool waits =
+        context->outcome == COMMAND_MUST_BLOCK || byte_buffer_size(reply) == 0; /* the map may be broken */
     const bool is_too_large = context->write.deferred != NULL && context->write.deferred->end > 0;
     /* Other replies need not be held. But large ones take the room, so that not all come at once. */
     const bool takes_room = content->news.room_bytes != 0 &&
@@ -229,7 +231,8 @@ static enum pop_state run_pop(const struct command_context *context, const struc
     command_run(&pop);
     *is_too_large =
         pop.write.met_limit && content->pop.type == MAP_VALUE_LIST && command_may_be_large(pop.map);
-    if (*is_too_large || pop.write.blocks || byte_buffer_size(out) == 0) { /* empty: the map is broken */
+    if (*is_too_large || pop.outcome == COMMAND_MUST_BLOCK ||
+        byte_buffer_size(out) == 0) { /* empty: the map is broken */
         return POP_WAITING;
     }
     return byte_buffer_front(out)[0] == '-' ? POP_CLAIMED : POP_OFFERED;
@@ -298,7 +301,7 @@ void hand_over_serve(struct waiters *waiters, const struct command_context *cont
         struct line_walk walk = {.ready = ready};
         while ((waiter = find_next(waiters, context, &walk)) != NULL &&
                (serve_one(waiters, context, waiter, term) || !walk.is_at_pops)) {
-            command_maybe_pause(context);
+            (void)map_yield(context->map);
         }
     }
     waiters->is_serving = false;

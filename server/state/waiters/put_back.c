@@ -4,6 +4,7 @@
 #include "feeding.h"
 #include "group_delivery.h"
 #include "key_access.h"
+#include "map_pace.h"
 #include "number_parse.h"
 
 #include <string.h>
@@ -90,7 +91,7 @@ static void run_push(void *context, const struct command_call *call)
     struct command_context push = command_call_caused_by(context, call, &nobody);
     push.write.passes_import = true;
     command_run(&push);
-    command_maybe_pause(&push);
+    (void)map_yield(push.map);
 }
 
 static bool take_from_destination(const struct command_context *context, const struct pop_content *content,

@@ -4,6 +4,7 @@
 #include "allocate.h"
 #include "group_delivery.h"
 #include "hand_over.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "put_back.h"
 #include "storage_bytes.h"
@@ -209,7 +210,7 @@ static void apply_report(struct settling *settling, const struct argument *repor
             return;
         }
         claim(settling, offered);
-        command_maybe_pause(settling->context);
+        (void)map_yield(settling->context->map);
     }
 }
 

@@ -31,10 +31,7 @@ struct pop_process *waiters_find_process(const struct waiters *waiters, uint64_t
 void waiters_read(const struct pop_waiter *waiter, struct pop_content *content)
 {
     struct argument_list arguments = {0};
-    struct command_call call;
-    const size_t size =
-        command_call_read(waiter->encoded, command_codec_whole_size(waiter->encoded), &arguments, &call);
-    assert(size > 0);
+    const struct command_call call = command_call_read_own(waiter->encoded, &arguments);
     const char *error = pop_ticket_read(content, &call);
     assert(error == NULL);
     content->mark = command_codec_mark(waiter->encoded);

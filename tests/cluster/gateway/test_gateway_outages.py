@@ -83,7 +83,7 @@ def test_a_client_that_gives_up_before_the_gateway_notices_counts_once(cluster):
     with Gateway(cluster, outage_timeout=None) as gateway, gateway.connect() as first, gateway.connect() as unsent, gateway.connect() as again:
         with frozen(node):
             first.send("INCR", "n")
-            unsent.send_raw(encode_command("GET", "other") + encode_command("INCR", "unsent"))
+            unsent.send_raw(encode_command("CLIENT", "GETNAME") + encode_command("INCR", "unsent"))
             time.sleep(0.1)
             first.close()
             unsent.close()

@@ -42,12 +42,26 @@ COLLECTIONS = {
 }
 
 
+# key: how many entries it has, and the value of one. Group g has them all pending, and group h has read none.
+STREAMS = {"stream": (200000, "v" * 50), "fat-stream": (600, "v" * 100000)}
+
+
 def _expect_no_error(replies):
     errors = [reply for reply in replies if isinstance(reply, ErrorReply)]
     assert not errors, errors[0]
 
 
-def fill(connection, names=None):
+def _fill_stream(connection, name, count, value):
+    piece = min(PIECE, MB // len(value))
+    connection.command("DEL", name)
+    _expect_no_error(connection.pipeline([("XGROUP", "CREATE", name, group, 0, "MKSTREAM") for group in "gh"]))
+    for first in range(1, count + 1, piece):
+        _expect_no_error([connection.command("EVAL", "for n = ARGV[1], ARGV[2] do redis.call('XADD', KEYS[1], n, 'f', ARGV[3]) end "
+                                             "redis.call('XREADGROUP', 'GROUP', 'g', 'c', 'STREAMS', KEYS[1], '>')",
+                                             1, name, first, first + piece - 1, value)])
+
+
+def fill(connection, names=None, streams=True):
     """Makes the keys that the patterns need, or those of them that have changed."""
     for name, (adds, counts, count, words) in COLLECTIONS.items():
         least = (0.6 if count == MANY else 0.9) * count  # the huge ones take minutes to make
@@ -57,6 +71,9 @@ def fill(connection, names=None):
             for first in range(0, count, piece):
                 elements = (word for n in range(first, min(count, first + piece)) for word in words(n))
                 _expect_no_error([connection.command(adds, name, *elements)])
+    for name, (count, value) in STREAMS.items():
+        if streams and (names is None or name in names):
+            _fill_stream(connection, name, count, value)
     for n in range(1, STRINGS + 1):
         if connection.command("STRLEN", "big%d" % n) < 7 * MB:
             connection.command("DEL", "big%d" % n)
@@ -93,6 +110,9 @@ PATTERNS = {
         |LPOP giant-list|BRPOP giant-list 1|LMOVE giant-list t:# LEFT LEFT|LSET giant-list # x|SPOP giant-set|SADD giant-set #
         |ZPOPMIN giant-zset|ZADD giant-zset #.5 x#|HSET giant-hash a# x;HDEL giant-hash a#
         |HEXPIRE giant-hash 100000 FIELDS 1 f#
+        |COPY stream t:#|XTRIM stream MINID #0000|XTRIM stream MINID #0000 DELREF|XGROUP DELCONSUMER stream g c
+        |XREADGROUP GROUP h c STREAMS stream >|XREADGROUP GROUP g c STREAMS fat-stream 0
+        |XAUTOCLAIM stream g d# 0 0 COUNT 200000|XAUTOCLAIM fat-stream g d# 0 0 COUNT 600
         |HMGET fat-hash f1 f1 f1 f1 f1 f1 f1 f1 f1;SET t:# x|SRANDMEMBER giant-set -9;SET t:# x
         |SORT_RO numbers LIMIT 0 3 GET big* GET big* GET big*;SET t:# x""",
     100000: """SET t:# x|SETNX t:# x|SETEX t:# 1000 x|PSETEX t:# 1000000 x|MSET k#0 x k#5 x|MSETNX t:# x|MSETEX 1 t:# x EX 1000
@@ -108,10 +128,13 @@ PATTERNS = {
         |ZREM zset member-of-a-large-sorted-set-#2|BZPOPMIN zset 1|BZPOPMAX zset 1|GEOADD places 1 1 #
         |LINSERT list AFTER PIVOT #|LPUSH t:# x|RPUSH list #|LPUSHX list #|RPUSHX list #|LSET list #0 x
         |LMOVE fat-list t:# LEFT LEFT|RPOPLPUSH fat-list t:#|BLMOVE fat-list t:# LEFT LEFT 1|BRPOPLPUSH list t:# 1
-        |BLPOP fat-list 1|BRPOP list 1""",
+        |BLPOP fat-list 1|BRPOP list 1
+        |XADD t:# # f x|XADD t:1 # f x;XIDMPRECORD t:1 p # #-0;XCFGSET t:1 IDMP-MAXSIZE 10000;XSETID t:1 #-1
+        |XDEL stream #0;XDELEX stream IDS 1 #1;XACK stream g #2;XACKDEL stream g IDS 1 #3
+        |XCLAIM stream g d# 0 #;XNACK stream g FAIL IDS 1 #0|XGROUP CREATE stream g# 0""",
 }
 
-NOT_IN_PATTERNS = {"flushall", "function", "once", "pfdebug", "restore-asking"}  # these make no data, or none but by others
+NOT_IN_PATTERNS = {"feed", "flushall", "function", "once", "pfdebug", "restore-asking"}  # these make no data, or none but by others
 
 
 def patterns():

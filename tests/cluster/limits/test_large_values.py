@@ -6,6 +6,7 @@ import time
 
 import pytest
 
+from gateways import Gateway
 from kvd_cluster import Cluster, wait_until
 from resp import Connection, ErrorReply, encode_command
 from two_servers import pairs_of_servers
@@ -156,6 +157,16 @@ def test_a_stuck_client_does_not_keep_the_memory_of_uploads(small_node):
         stuck.send("BLPOP", "nothing", 0)
         stuck.send("SET", "a", VALUE)
         assert small_node.command("SET", "b", VALUE) == "OK"
+
+
+def test_large_requests_of_gateways_and_of_direct_clients_share_their_memory(small_node):
+    with plain(small_node) as silent, Gateway(small_node.cluster) as gateway, gateway.connect() as client:
+        silent.send_raw(encode_command("SET", "a", VALUE)[:MIB])
+        time.sleep(0.5)
+        began = time.monotonic()
+        assert client.command("SET", "b", VALUE) == "OK"
+        assert time.monotonic() - began > 5
+        assert "no memory for this request now" in str(silent.read_reply())
 
 
 def test_reads_take_no_more_time_and_memory_than_they_need(small_node):

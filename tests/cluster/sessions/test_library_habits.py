@@ -84,6 +84,18 @@ def test_a_read_does_not_pass_a_write_that_came_before(connect, write):
         assert stale <= 5
 
 
+def test_a_gateway_does_not_keep_a_write_until_the_read_before_it_is_answered(cluster):
+    """Else a later read of another connection would pass it."""
+    leader = cluster.wait_for_leader()
+    with lossy_gateway(cluster, leader) as (gateway, proxy), gateway.connect() as writer, standalone(leader) as reader:
+        assert writer.command("SET", "price", "old") == "OK"
+        proxy.loses_replies = True
+        writer.send_raw(encode_command("GET", "price") + encode_command("DEL", "price"))
+        wait_until(lambda: reader.command("GET", "price") is None, 10, "the write")
+        proxy.cut()
+        assert [writer.read_reply(), writer.read_reply()] == [b"old", 1]
+
+
 def tracking(connection, *keys):
     assert connection.pipeline([("HELLO", 3), ("CLIENT", "TRACKING", "ON"), *(("GET", key) for key in keys)])[1] == "OK"
     return connection

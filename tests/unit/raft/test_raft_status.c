@@ -22,7 +22,6 @@ static void a_leader_tells_of_its_followers(void **state)
     fixture_acknowledge(&f, 3, 1);
     (void)fixture_propose(&f, 30);
     assert_true(fixture_status(&f)->leader_ready);
-    assert_int_equal(f.status.unstable_bytes, 30);
     assert_int_equal(f.status.commit, 1);
     assert_int_equal(f.status.last.index, 2);
     assert_int_equal(f.status.first_index, 1);

@@ -15,6 +15,7 @@
 #include "versions.h"
 
 #include "acl_commands.h"
+#include "command_local.h"
 #include "command_text.h"
 
 #include <string.h>
@@ -41,9 +42,9 @@ void acl_run(struct command_context *context)
     struct replica *replica = client->replica;
     const struct argument *subcommand = &context->arguments[1];
     const bool is_led = context->command->opcode == COMMAND_OPCODE_LED_ACL;
-    if (!is_led && !context->users.are_all_known && replica->raft != NULL && !client->info.is_administrator &&
-        tells_of_users(subcommand)) {
-        context->users.are_asked_for = true;
+    if (!is_led && !context->local->is_up_to_date && replica->raft != NULL &&
+        !client->info.is_administrator && tells_of_users(subcommand)) {
+        command_end_as(context, COMMAND_NEEDS_READ_INDEX);
         return;
     }
     if (client->access->account == NULL && command_word_is(subcommand, "whoami")) {
@@ -51,7 +52,7 @@ void acl_run(struct command_context *context)
         return;
     }
     const struct acl_commands commands = {
-        .store = is_led ? context->users.store : &replica->sessions->access->store,
+        .store = is_led ? context->local->users : &replica->sessions->access->store,
         .account = client->access->account,
         .client = &client->info,
         .growth_refusal = disk_space_refuses_growth(replica),
@@ -64,8 +65,8 @@ void acl_run(struct command_context *context)
         .context = replica,
     };
     acl_commands_run(&commands, context->arguments, context->arguments_count, context->reply,
-                     context->users.change);
-    if (is_led && byte_buffer_size(context->users.change) > 0) {
+                     context->local->users_change);
+    if (is_led && byte_buffer_size(context->local->users_change) > 0) {
         audit_order(replica, &client->info, context->command, context->arguments, context->arguments_count);
     }
 }

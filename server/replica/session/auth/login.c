@@ -11,6 +11,7 @@
 #include "held_logins.h"
 #include "replica_state.h"
 
+#include "command_local.h"
 #include "command_rows.h"
 
 #include <string.h>
@@ -53,8 +54,8 @@ enum command_login login_run(struct command_context *context, const struct argum
                          memcmp(name->bytes, default_name.bytes, name->size) == 0 &&
                          access_is_open(replica->sessions->access);
     const bool is_needless = user == NULL && is_open && !access_needs_password(replica);
-    if (!is_needless && !context->users.are_all_known && !held_logins_admit(client, name, password)) {
-        context->users.are_asked_for = context->users.is_held = true;
+    if (!is_needless && !context->local->is_up_to_date && !held_logins_admit(client, name, password)) {
+        command_end_as(context, COMMAND_IS_HELD);
         return COMMAND_LOGIN_LATER;
     }
     struct user_account *account = is_needless ? NULL : find_account(replica, name, password, is_open);
@@ -64,8 +65,8 @@ enum command_login login_run(struct command_context *context, const struct argum
         audit_login(replica, &client->info, name, false);
         return COMMAND_LOGIN_DONE;
     }
-    if (!context->users.are_all_known && replica->raft != NULL) {
-        context->users.are_asked_for = true;
+    if (!context->local->is_up_to_date && replica->raft != NULL) {
+        command_end_as(context, COMMAND_NEEDS_READ_INDEX);
         return COMMAND_LOGIN_LATER;
     }
     if (is_needless) {

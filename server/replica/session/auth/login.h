@@ -3,6 +3,7 @@
 #define LOGIN_H
 
 #include "command.h"
+#include "command_local.h"
 
 enum command_login login_run(struct command_context *context, const struct argument *user,
                              const struct argument *password);

@@ -1,6 +1,7 @@
 /* copies.c: see copies.h. */
 #include "copies.h"
 
+#include "command_local.h"
 #include "membership.h"
 #include "replica_state.h"
 

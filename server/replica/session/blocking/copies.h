@@ -7,6 +7,7 @@
 #define COPIES_H
 
 #include "command.h"
+#include "command_local.h"
 
 #include <stdbool.h>
 #include <stdint.h>

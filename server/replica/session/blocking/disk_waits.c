@@ -8,6 +8,7 @@
 #include "peers.h"
 #include "replica_state.h"
 
+#include "command_local.h"
 #include "command_rows.h"
 
 enum { LOOK_MS_MAX = 100 };

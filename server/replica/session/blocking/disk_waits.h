@@ -9,6 +9,7 @@
 
 #include "client.h"
 #include "command_call.h"
+#include "command_local.h"
 
 /* For any local command that is its client's first request. True: it sleeps, and comes again. */
 bool disk_waits_hold(struct replica *replica, struct replica_client *client, const struct command_call *call);

@@ -3,7 +3,7 @@
 
 #include "clocks.h"
 #include "group_delivery.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "storage_hash.h"
@@ -39,7 +39,7 @@ static uint64_t hash_command(const struct replica *replica, const struct command
 static bool would_only_wait(struct replica *replica, const struct pop_content *content)
 {
     const struct command_context now = {.map = replica->map, .log_time_ms = clocks_stamp_ms(replica)};
-    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(replica->map, &nobody_waits);
+    struct map_task nobody_waits = {0}, *before = map_set_task(replica->map, &nobody_waits);
     bool waits = true;
     for (uint32_t i = 0; i < content->pop.keys_count && waits; i++) {
         const struct argument *key = &content->pop.keys[i];
@@ -48,8 +48,8 @@ static bool would_only_wait(struct replica *replica, const struct pop_content *c
                 ? group_delivery_has_consumer(&now, content->database, key, &content->read)
                 : !map_look(replica->map, content->database, key->bytes, key->size, &(struct map_value){0});
     }
-    (void)map_set_waiter(replica->map, before);
-    return waits && !nobody_waits.has_missed;
+    (void)map_set_task(replica->map, before);
+    return waits && nobody_waits.stop == TASK_GOES_ON;
 }
 
 static bool may_resume(const struct blocked *blocked, const struct own_ticket *ticket,

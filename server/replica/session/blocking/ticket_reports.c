@@ -59,9 +59,6 @@ struct own_ticket *ticket_reports_add(struct replica *replica, uint64_t number)
 struct own_ticket *ticket_reports_find(const struct replica *replica, uint64_t number)
 {
     struct hash_link *link = hash_chains_first(&replica->sessions->ticket_reports->by_number, number);
-    while (link != NULL && link->hash != number) {
-        link = link->next;
-    }
     return link == NULL ? NULL : HASH_CHAINS_ITEM(link, struct own_ticket, link);
 }
 

@@ -3,7 +3,7 @@
 
 #include "clocks.h"
 #include "group_delivery.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "patience.h"
 #include "polling.h"
@@ -175,15 +175,15 @@ static bool finds_idle_entry(const struct blocked *blocked)
         return false;
     }
     const struct command_context now = {.map = replica->map, .log_time_ms = clocks_stamp_ms(replica)};
-    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(replica->map, &nobody_waits);
+    struct map_task nobody_waits = {0}, *before = map_set_task(replica->map, &nobody_waits);
     bool finds = false;
     for (uint32_t i = 0; i < waiter->member.places_count && !finds; i++) {
         const struct waiting_place *place = &waiter->member.places[i];
         finds = place->type == MAP_VALUE_STREAM &&
                 group_delivery_is_due(&now, place->line->database, &place->line->key, &waiter->member.wish);
     }
-    (void)map_set_waiter(replica->map, before);
-    return finds || nobody_waits.has_missed;
+    (void)map_set_task(replica->map, before);
+    return finds || nobody_waits.stop != TASK_GOES_ON;
 }
 
 void tickets_on_due(struct blocked *blocked)

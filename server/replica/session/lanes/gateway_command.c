@@ -1,6 +1,7 @@
 /* gateway_command.c: see gateway_command.h. */
 #include "gateway_command.h"
 
+#include "command_local.h"
 #include "command_text.h"
 #include "links.h"
 #include "number_parse.h"
@@ -14,8 +15,8 @@
 static void run_nodes(const struct replica_client *client, struct command_context *context)
 {
     struct byte_buffer text = {0};
-    if (!context->users.are_all_known) {
-        context->users.are_asked_for = true; /* it runs again after a read index */
+    if (!context->local->is_up_to_date) {
+        command_end_as(context, COMMAND_NEEDS_READ_INDEX);
         return;
     }
     links_describe_nodes(client, &text);

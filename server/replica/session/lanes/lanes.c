@@ -16,7 +16,6 @@
 enum {
     LANES_MAX = 200000,                 /* of a node */
     LINK_OUTPUT_BYTES_MAX = 256 * 1024, /* then replies wait in their lanes */
-    RESERVED_PARTS = 4,                 /* of request-memory: then flights wait in their gateways */
 };
 
 void lanes_mark_ready(struct node_lane *lane)
@@ -44,20 +43,23 @@ static bool is_large(const struct node_lane *lane)
 
 static void reserve(struct node_lane *lane, uint32_t bytes)
 {
-    assert(lane->reserved_bytes <= links_of(lane->link)->reserved_bytes[is_large(lane)]);
-    links_of(lane->link)->reserved_bytes[is_large(lane)] += (uint64_t)bytes - lane->reserved_bytes;
+    uint64_t *all =
+        is_large(lane) ? &lane->client->replica->large_requests.bytes : &links_of(lane->link)->reserved_bytes;
+    assert(lane->reserved_bytes <= *all);
+    *all += (uint64_t)bytes - lane->reserved_bytes;
     lane->reserved_bytes = bytes;
 }
 
 void lanes_admit(struct replica *replica)
 {
     struct links *links = replica->sessions->links;
+    replica->large_requests.lane_waits = false;
     for (struct node_lane *lane = TAILQ_FIRST(&links->asking), *next; lane != NULL; lane = next) {
-        const uint64_t reserved = links->reserved_bytes[is_large(lane)];
+        const uint64_t others = is_large(lane) ? replica->large_requests.bytes : links->reserved_bytes;
         next = TAILQ_NEXT(lane, of_waiting);
-        if ((reserved == 0 ||
-             reserved + lane->flight.bytes <= replica_request_bytes_max(replica) / RESERVED_PARTS) &&
-            replica_client_wants_input(replica, lane->client)) {
+        if (!request_sizes_have_room(replica_request_bytes_max(replica), others, lane->flight.bytes, false)) {
+            replica->large_requests.lane_waits |= is_large(lane);
+        } else if (replica_client_wants_input(replica, lane->client)) {
             reserve(lane, lane->flight.bytes);
             lane_wait_in(lane, NULL);
             send_signal(lane->link, FRAME_GO, lane->client->lane.mark.lane);
@@ -82,13 +84,6 @@ static bool belongs_to_flight(const struct node_lane *lane)
     return command != NULL && (command->flags & (COMMAND_LOCAL | COMMAND_PUBLISHES)) == COMMAND_LOCAL;
 }
 
-static void wipe(struct argument bytes)
-{
-    if (bytes.size > 0) {
-        explicit_bzero((void *)(uintptr_t)bytes.bytes, bytes.size);
-    }
-}
-
 /* It has these bytes at the front of the input. The client may take the memory of a large one. */
 static void hand_over(struct node_lane *lane, size_t size)
 {
@@ -109,10 +104,7 @@ static void hand_over(struct node_lane *lane, size_t size)
     } else if (parser->arguments_count > 0 &&
                replica->sessions->take_request(replica, client, parser->arguments, parser->arguments_count,
                                                lends ? &lane->input : NULL)) {
-        for (uint32_t i = 0; i < parser->arguments_count; i++) {
-            wipe(parser->arguments[i]);
-        }
-        wipe(request);
+        resp_parser_wipe(parser, request.bytes, size);
         lane->link->had_secret = true;
     }
     byte_buffer_consume(&lane->input, lends ? byte_buffer_size(&lane->input) : size);
@@ -123,14 +115,15 @@ static void hand_over(struct node_lane *lane, size_t size)
 static bool maybe_skip(struct node_lane *lane)
 {
     struct resp_parser *parser = &lane->parser;
-    const uint64_t argument = parser->bulk_size_known ? parser->bulk_size : 0;
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    if (parser->skipping ||
-        request_sizes_refuse_early(replica_request_bytes_max(lane->client->replica), argument,
-                                   parser->request_bytes + argument, buffer) == NULL) {
+    const char *error =
+        parser->skipping
+            ? NULL
+            : request_sizes_refuse_early(replica_request_bytes_max(lane->client->replica), parser, buffer);
+    if (error == NULL) {
         return false;
     }
-    lane->refusal = allocate_format("%s", buffer + strlen("ERR "));
+    lane->refusal = allocate_format("%s", error);
     resp_parser_skip(parser);
     return true;
 }
@@ -541,6 +534,6 @@ void lanes_check(const struct replica *replica)
     assert(lanes_count == links->lanes_count);
     assert(waiting_count == count_waiting(&links->held) + count_waiting(&links->asking) +
                                 count_waiting(&links->shortcut.waiting));
-    assert(reserved_bytes[0] == links->reserved_bytes[0] && reserved_bytes[1] == links->reserved_bytes[1]);
+    assert(reserved_bytes[0] == links->reserved_bytes && reserved_bytes[1] <= replica->large_requests.bytes);
     gateway_table_check(replica->gateways);
 }

@@ -4,9 +4,9 @@
 #include "access.h"
 #include "allocate.h"
 #include "batch.h"
-#include "errands.h"
 #include "forwarding.h"
 #include "gateway_row.h"
+#include "internal_writes.h"
 #include "logged_way.h"
 #include "membership.h"
 #include "minimum.h"
@@ -29,10 +29,10 @@ enum {
     PONG_MS = 50, /* a ping may stand behind much else, so other frames are answered, too */
     NODES_MS = 1000,
     SILENT_MS_MAX = 10 * 1000, /* of a gateway: then its workers get no more jobs */
-    ERRANDS_MAX = 1000,        /* then releases are dropped */
+    WRITES_MAX = 1000,         /* then releases are dropped */
 };
 
-/* Returns the number of its errand. */
+/* Returns the number of its internal write. */
 static uint64_t change_table(const struct gateway_link *link, enum gateway_change kind, struct argument more)
 {
     const struct command *command = command_by_opcode(COMMAND_OPCODE_GATEWAY);
@@ -42,7 +42,7 @@ static uint64_t change_table(const struct gateway_link *link, enum gateway_chang
     byte_buffer_append(&change, more.bytes, more.size);
     const struct argument arguments[] = {command_name_argument(command), argument_of_buffer(&change)};
     const uint64_t number =
-        errands_add(link->client->replica, &(struct command_call){command, arguments, 2, 0});
+        internal_writes_add(link->client->replica, &(struct command_call){command, arguments, 2, 0});
     byte_buffer_deinit(&change);
     return number;
 }
@@ -60,7 +60,7 @@ void links_open(struct replica_client *client, const struct gateway_record *reco
     TAILQ_INIT(&link->ready);
     TAILQ_INIT(&link->ended);
     LIST_INSERT_HEAD(&client->replica->sessions->links->all, link, of_all);
-    link->errands_end = change_table(link, GATEWAY_ATTACHES, (struct argument){0});
+    link->writes_end = change_table(link, GATEWAY_ATTACHES, (struct argument){0});
 }
 
 /* ---- what the gateway hears of the cluster ---- */
@@ -216,7 +216,7 @@ static void take_ping(struct gateway_link *link, struct argument body)
 static bool take_frame(struct gateway_link *link, struct frame frame)
 {
     if (frame.kind == FRAME_RELEASE && frame.body.size <= GATEWAY_CHUNK_BYTES) {
-        if (errands_left_count(link->client->replica) < ERRANDS_MAX &&
+        if (internal_writes_left_count(link->client->replica) < WRITES_MAX &&
             gateway_table_keeps_any(link->client->replica->gateways, link->is.id, frame.body)) {
             (void)change_table(link, GATEWAY_RELEASES, frame.body);
         }
@@ -263,7 +263,7 @@ static void maybe_ask_for_key(struct replica *replica, struct gateway_link *link
         rules_in_force(replica) >= COMMAND_RULES_VERSION_OF_GATEWAY_KEYS) {
         link->asks_for_key = true;
         replica->io.fill_random(replica->io.context, key, sizeof key);
-        link->errands_end = change_table(link, GATEWAY_GETS_KEY, (struct argument){key, sizeof key});
+        link->writes_end = change_table(link, GATEWAY_GETS_KEY, (struct argument){key, sizeof key});
     }
 }
 
@@ -287,7 +287,7 @@ static void finish_attaching(struct replica *replica, struct gateway_link *link)
         return;
     }
     maybe_ask_for_key(replica, link, known);
-    if (errands_done_count(replica) < link->errands_end) {
+    if (internal_writes_done_count(replica) < link->writes_end) {
         return;
     }
     assert(link->is.id == 0 && known->is.id != 0);
@@ -316,7 +316,7 @@ bool links_flush(struct replica *replica)
         }
         if (has_to_go(replica, link)) {
             client_cut_off(replica, link->client);
-        } else if (link->is.id == 0 && errands_done_count(replica) >= link->errands_end) {
+        } else if (link->is.id == 0 && internal_writes_done_count(replica) >= link->writes_end) {
             finish_attaching(replica, link);
         }
         if (link->is.id != 0 && !link->has_key && !link->client->closing) {
@@ -408,7 +408,7 @@ const struct feature links_feature = {.node_bytes = sizeof(struct links),
 
 static bool is_attached(const struct replica *replica, const struct gateway_record *gateway)
 {
-    const struct peer *peer = peers_find_const(replica, gateway->node_id);
+    const struct peer *peer = peers_find(replica, gateway->node_id);
     return gateway->process_id == replica->process_id ||
            (peer != NULL && peer->hello_known && peer->hello.process_id == gateway->process_id &&
             !peers_has_failed(replica, peer));

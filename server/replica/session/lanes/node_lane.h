@@ -32,7 +32,7 @@ struct shortcut {
 struct gateway_link {
     struct replica_client *client;
     struct gateway_record is; /* its id is 0 until the log has it, and until then it has no lanes */
-    uint64_t errands_end;     /* it is attached when so many errands are done */
+    uint64_t writes_end;      /* it is attached when so many internal writes are done */
     bool leaves;
     bool asks_for_key, has_key;      /* see lane_token.h */
     bool takes_notes;                /* it has GATEWAY_LEVEL 2 */
@@ -52,10 +52,10 @@ struct gateway_link {
 struct links {
     LIST_HEAD(, gateway_link) all;
     uint32_t lanes_count;
-    uint64_t done, done_ms;     /* how far writes had come, and when */
-    struct lane_list held;      /* their input waited, and may be parsed now */
-    struct lane_list asking;    /* they wait for FRAME_GO */
-    uint64_t reserved_bytes[2]; /* for flights of ordinary requests, and for large ones */
+    uint64_t done, done_ms;  /* how far writes had come, and when */
+    struct lane_list held;   /* their input waited, and may be parsed now */
+    struct lane_list asking; /* they wait for FRAME_GO */
+    uint64_t reserved_bytes; /* for flights of ordinary requests */
     struct shortcut shortcut;
 };
 

@@ -279,7 +279,7 @@ void monitors_on_run(struct replica *replica, struct requester requester, const 
                      bool is_own)
 {
     const struct slot *slot = client_slot(requester.client, requester.number);
-    if (command_is_errand(call->command)) {
+    if (command_is_internal_write(call->command)) {
         return;
     }
     if (!command_runs_script(slot->command) && !slot->is_uploaded) {

@@ -5,9 +5,8 @@
  *   logged_way.h and lanes/shortcut.h.
  * - A transaction that only reads may have to run again. Its messages are kept back until it is over.
  * - In a transaction with writes, PUBLISH is in the log, and each node takes the message from there
- *   (notifications.h). The reply waits until all members know of the entry. By older rules
- *   the message goes over the bus, when the node of its client applies the entry.
- * - In a script, PUBLISH is a trial that only counts. It goes into the log among the script's writes.
+ *   (notifications.h). The reply waits until all members know of the entry.
+ * - In a script, PUBLISH only counts. It goes into the log among the script's writes.
  */
 #include "pubsub.h"
 
@@ -112,12 +111,12 @@ static void reset(struct command_context *context)
 
 /* ---- PUBLISH ------------------------------------------------------------------------------------- */
 
-static uint64_t send_by_bus(struct replica_client *client, const struct published *message, bool is_in_entry)
+static uint64_t send_by_bus(struct replica_client *client, const struct published *message)
 {
     const struct channels_sent sent =
         channels_publish(client->replica, &client->subscribers->published, message);
     client_hold_replies(client->replica, client, sent.gate);
-    client->subscribers->has_relayed |= sent.gate != 0 && !is_in_entry;
+    client->subscribers->has_relayed |= sent.gate != 0;
     return sent.receivers;
 }
 
@@ -152,17 +151,15 @@ static void publish(struct command_context *context, enum channel_kind kind)
         reply_integer(context->reply, end_shortcut(context, &message));
         return;
     }
-    if (context->read.can_wait) {
-        struct byte_buffer *kept = &replica->sessions->subscribers->kept_back;
+    const bool is_kept_back = context->mode == COMMAND_AS_READ;
+    if (is_kept_back) {
         const struct command_call call = command_call_of(context);
-        const size_t size = command_call_size(&call);
-        command_call_write(byte_buffer_reserve(kept, size), &call);
-        byte_buffer_commit(kept, size);
+        command_call_append(&replica->sessions->subscribers->kept_back, &call);
     }
-    const uint64_t count =
-        context->read.can_wait || context->trial.is_on ? channels_count_audience(replica, &message)
-        : key_events_take_messages(context)            ? send_by_log(client, &message)
-                                            : send_by_bus(client, &message, context->write.events != NULL);
+    const uint64_t count = is_kept_back || context->mode == COMMAND_ON_DRAFT
+                               ? channels_count_audience(replica, &message)
+                           : key_events_take_messages(context) ? send_by_log(client, &message)
+                                                               : send_by_bus(client, &message);
     reply_integer(context->reply, (int64_t)count);
 }
 
@@ -176,10 +173,8 @@ void pubsub_end_read(struct replica_client *client, bool runs_again)
         const size_t size =
             command_call_read(byte_buffer_front(kept), byte_buffer_size(kept), &arguments, &call);
         assert(size > 0); /* this node wrote it */
-        (void)send_by_bus(
-            client,
-            &(struct published){command_channel_kind(call.command), call.arguments[1], call.arguments[2]},
-            false);
+        (void)send_by_bus(client, &(struct published){command_channel_kind(call.command), call.arguments[1],
+                                                      call.arguments[2]});
         byte_buffer_consume(kept, size);
     }
     argument_list_deinit(&arguments);

@@ -168,7 +168,7 @@ const char *subscribers_refuse(const struct replica_client *client, const struct
                          command->opcode == OPCODE_reset) {
         return NULL;
     }
-    const char *error = command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    const char *error = command_validate_form(command, arguments, count, buffer);
     if (error != NULL || subscribes) {
         return error != NULL ? error : "ERR Command not allowed inside a transaction";
     }

@@ -36,7 +36,7 @@ uint64_t answer_times_begin(struct replica *replica)
 void answer_times_end(struct replica *replica, const struct command *command, bool was_proposed,
                       uint64_t arrived_ns)
 {
-    if ((command->flags & COMMAND_LOCAL) != 0 || command_is_errand(command)) {
+    if ((command->flags & COMMAND_LOCAL) != 0 || command_is_internal_write(command)) {
         return;
     }
     struct statistics *statistics = replica->statistics;

@@ -165,8 +165,8 @@ static void end_proposal(struct replica *replica, struct replica_client *client,
 {
     assert(client->proposed_count > 0);
     client->proposed_count--;
-    if (slot->reach > 0) {
-        replica->sessions->reach_on_way -= slot->reach;
+    if (slot->work > 0) {
+        replica->sessions->work_in_flight -= slot->work;
         replica_wake(replica);
     }
 }
@@ -359,7 +359,7 @@ void client_note_proposed(struct replica *replica, struct replica_client *client
         drop_encoded(slot);
     }
     client->proposed_count++;
-    replica->sessions->reach_on_way += slot->reach;
+    replica->sessions->work_in_flight += slot->work;
     client->proposed_term = raft_get_term(replica->raft);
 }
 

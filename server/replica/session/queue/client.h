@@ -48,13 +48,13 @@ struct slot {
     bool ends_watch;                   /* an EXEC behind WATCH */
     /* Before SLOT_DONE: */
     bool selects;        /* an EXEC with SELECT inside */
-    bool replies_alone;  /* an EXEC that stands for one command: see large_writes.c */
+    bool replies_alone;  /* an EXEC that stands for one command: see write_preflight.c */
     bool ends_silent;    /* an EXEC whose last command is CLIENT REPLY OFF: see silence.c */
     bool only_publishes; /* an EXEC that is a write for the sake of its messages: see logged_way.h */
     bool has_order;      /* the log is still to tell of it: see audit.h */
     bool was_begun;      /* it has left SLOT_QUEUED, and may have come back */
     bool was_counted;    /* a script that runs again, because it only read */
-    bool needs_entry;    /* a write that changes something: see trials.c */
+    bool needs_entry;    /* a write that changes something: see dry_runs.c */
     bool is_taken;       /* `encoded` lies within the memory of its connection, whose address is in `room` */
     bool is_uploaded;    /* its pieces are in the log: see uploads.h */
     uint8_t caching;     /* CACHING_ bits */
@@ -65,7 +65,7 @@ struct slot {
     /* See writes_in_flight.h: of a write that has begun; of the one that a read waits for. 0: none. */
     uint32_t write_serial, awaited_serial;
     /* In SLOT_PROPOSED: */
-    uint32_t reach; /* counted in reach_on_way; 0: it is no long write (long_writes.c) */
+    uint32_t work; /* counted in work_in_flight; 0: it is no long write (write_preflight.c) */
     /* In SLOT_READING: */
     bool is_long;        /* long_reads.c has it, perhaps without `encoded` */
     bool is_unconfirmed; /* a script that runs before the leader knows that it still leads */
@@ -218,7 +218,7 @@ struct sessions {
     bool anybody_throttled;
     bool has_leavers; /* a blocked client may have left: writes wait for the next tick, which reports that */
     uint64_t gathered_bytes;    /* commands between MULTI and EXEC */
-    uint64_t reach_on_way;      /* of the slots that are proposed */
+    uint64_t work_in_flight;    /* of the slots that are proposed */
     uint64_t output_bytes;      /* replies that are not sent yet */
     struct byte_buffer nothing; /* always empty */
     struct {
@@ -236,7 +236,8 @@ struct sessions {
 
     /* From request/sessions.c: the table, which ends with NULL, and what lower folders call. */
     const struct feature *const *features;
-    void (*fill_local_command)(struct replica_client *client, struct command_context *context);
+    void (*fill_local_command)(struct replica_client *client, struct command_context *context,
+                               struct command_local *local);
     void (*lane_ready)(struct node_lane *lane);
     void (*end_lane_request)(struct node_lane *lane);
     bool (*take_request)(struct replica *replica, struct replica_client *client,

@@ -42,8 +42,7 @@ void databases_choose(struct replica_client *client, struct slot *slot)
         return;
     }
     struct argument_list arguments = {0};
-    struct command_call call;
-    (void)command_call_read(slot->encoded, command_codec_whole_size(slot->encoded), &arguments, &call);
+    const struct command_call call = command_call_read_own(slot->encoded, &arguments);
     transaction_enter(slot->encoded, call.arguments, call.count, client->info.selection);
     argument_list_deinit(&arguments);
 }

@@ -13,7 +13,7 @@ struct slot;
 /* False: an EXEC before this request contains SELECT and is not answered yet. */
 bool databases_are_known(struct replica_client *client, uint64_t number);
 /* The request is about to begin, and gets its database: a blocking command goes into the log as it is kept.
- * An EXEC gets those of the commands inside. An errand has brought its own. */
+ * An EXEC gets those of the commands inside. An internal write has brought its own. */
 void databases_choose(struct replica_client *client, struct slot *slot);
 
 /* This request has come back, and needs its database again. The SELECTs behind it are undone. */

@@ -11,7 +11,7 @@
  */
 #include "old_rules.h"
 
-#include "errands.h"
+#include "internal_writes.h"
 #include "peers.h"
 #include "replica_state.h"
 #include "rules.h"
@@ -23,7 +23,7 @@
 enum { WARNING_AFTER_MS = 5000, PAUSE_MS = 10 * 1000 };
 
 struct old_rules {
-    uint64_t raise_end; /* the write that raises them is done when so many errands are */
+    uint64_t raise_end; /* internal_writes_done_count() once the rules are raised */
     uint64_t since_ms;  /* a leader is known, and clients have to wait; 0: they do not */
     uint64_t term;      /* in which this node may forward to a leader of the last release */
     uint64_t pause_ms;  /* when it may do so in a later term */
@@ -32,7 +32,7 @@ struct old_rules {
 
 static bool last_release_leads(const struct replica *replica)
 {
-    const struct peer *leader = peers_find_const(replica, raft_leader(replica->raft));
+    const struct peer *leader = peers_find(replica, raft_leader(replica->raft));
     return leader != NULL && !leader->is_self && leader->hello_known &&
            leader->hello.protocol_version == BUS_PROTOCOL_VERSION_MIN;
 }
@@ -66,7 +66,7 @@ static uint64_t send_raise(struct replica *replica)
     const struct upload_label label = {0};
     const struct argument arguments[] = {
         command_name_argument(command), {(const uint8_t *)&label, sizeof label}, {0}};
-    return errands_add(replica, &(struct command_call){command, arguments, 3, 0});
+    return internal_writes_add(replica, &(struct command_call){command, arguments, 3, 0});
 }
 
 static void follow_leader(struct replica *replica, struct old_rules *old)
@@ -96,7 +96,8 @@ static void tick(struct replica *replica)
     old->since_ms = old->since_ms == 0 ? replica->now_ms : old->since_ms;
     follow_leader(replica, old);
     if (replica_leads(replica) || versions_announced(replica) >= rules_served(replica)) {
-        old->raise_end = errands_done_count(replica) < old->raise_end ? old->raise_end : send_raise(replica);
+        old->raise_end =
+            internal_writes_done_count(replica) < old->raise_end ? old->raise_end : send_raise(replica);
     } else if (!old->has_warned && rules_in_force(replica) != COMMAND_RULES_VERSION_MIN &&
                replica->now_ms - old->since_ms >= WARNING_AFTER_MS) {
         old->has_warned = true;

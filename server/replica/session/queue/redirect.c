@@ -55,7 +55,7 @@ const char *redirect_explain_down(const struct replica_client *client, char text
 {
     const struct replica *replica = client->replica;
     const uint64_t leader = replica->raft == NULL ? RAFT_NODE_NONE : raft_leader(replica->raft);
-    const struct peer *peer = peers_find_const(replica, leader);
+    const struct peer *peer = peers_find(replica, leader);
     if (leader != RAFT_NODE_NONE && old_rules_are_in_force(replica)) {
         return OLD_RULES_ERROR;
     }

@@ -31,13 +31,13 @@
     ROW(long_reads)                                                                                          \
     ROW(log_export)                                                                                          \
     ROW(uploads)                                                                                             \
-    ROW(large_writes)                                                                                        \
+    ROW(write_preflight)                                                                                     \
     ROW(sentinel) /* before plain clients are sent away */                                                   \
     ROW(plain_clients)                                                                                       \
     ROW(idle_clients)                                                                                        \
     ROW(remote_scripts)                                                                                      \
     ROW(scripting)                                                                                           \
-    ROW(errands)                                                                                             \
+    ROW(internal_writes)                                                                                     \
     ROW(audit)                                                                                               \
     ROW(monitors)                                                                                            \
     ROW(tracking) /* before mailboxes are limited */                                                         \

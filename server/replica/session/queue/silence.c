@@ -10,29 +10,24 @@
  */
 #include "silence.h"
 
-#include <string.h>
-#include <strings.h>
-
-static bool is(const struct argument *word, const char *text)
-{
-    return word->size == strlen(text) && strncasecmp((const char *)word->bytes, text, word->size) == 0;
-}
+#include "command_text.h"
 
 bool silence_covers(struct silence *silence, const struct argument *arguments, uint32_t count)
 {
     bool is_skipped = silence->skips_next;
     silence->skips_next = false;
-    if (arguments != NULL && count == 1 && is(&arguments[0], "reset")) {
+    if (arguments != NULL && count == 1 && command_word_is(&arguments[0], "reset")) {
         silence->off = silence->has_said_on = false;
-    } else if (arguments != NULL && count == 3 && is(&arguments[0], "client") && is(&arguments[1], "reply")) {
-        if (is(&arguments[2], "on")) {
+    } else if (arguments != NULL && count == 3 && command_word_is(&arguments[0], "client") &&
+               command_word_is(&arguments[1], "reply")) {
+        if (command_word_is(&arguments[2], "on")) {
             const bool is_answered = silence->has_said_on;
             silence->off = silence->has_said_on = false;
             return is_answered;
         }
-        if (is(&arguments[2], "off")) {
+        if (command_word_is(&arguments[2], "off")) {
             silence->off = true;
-        } else if (is(&arguments[2], "skip")) {
+        } else if (command_word_is(&arguments[2], "skip")) {
             silence->skips_next = !silence->off;
             return true;
         }
@@ -42,8 +37,8 @@ bool silence_covers(struct silence *silence, const struct argument *arguments, u
 
 void silence_note_queued(struct silence *silence, const struct argument *arguments, uint32_t count)
 {
-    silence->is_queued =
-        count == 3 && is(&arguments[0], "client") && is(&arguments[1], "reply") && is(&arguments[2], "off");
+    silence->is_queued = count == 3 && command_word_is(&arguments[0], "client") &&
+                         command_word_is(&arguments[1], "reply") && command_word_is(&arguments[2], "off");
 }
 
 /* Otherwise it has not run. */

@@ -3,6 +3,7 @@
 #include "all_clients.h"
 
 #include "access.h"
+#include "command_local.h"
 #include "command_text.h"
 #include "gateway_frames.h"
 #include "minimum.h"
@@ -97,8 +98,7 @@ static void ask(struct replica_client *client, const struct command_call *call)
         .number = ++all->last_number,
         .due_ms = replica->now_ms + min_u64(ANSWER_MS_MAX, replica->options.command_timeout_ms / 2)};
     LIST_INSERT_HEAD(&all->asking, question, of_asking);
-    command_call_write(byte_buffer_reserve(&encoded, command_call_size(call)), call);
-    byte_buffer_commit(&encoded, command_call_size(call));
+    command_call_append(&encoded, call);
     for (uint32_t i = 0; i < replica->peers->count; i++) {
         if (may_answer(replica, &replica->peers->list[i])) {
             question->awaited_count++;
@@ -186,12 +186,10 @@ static void answer(struct replica *replica, uint64_t node_id, struct head head,
     struct node_view *view = &replica->sessions->view;
     struct argument text = {0};
     replica_fill_view(replica, 0, view);
-    command_run(&(struct command_context){.command = call->command,
-                                          .arguments = call->arguments,
-                                          .arguments_count = call->count,
-                                          .reply = &(struct reply){&out, 2},
-                                          .session.client = &(struct client_info){0},
-                                          .local.node = view});
+    struct command_context context =
+        command_call_context(COMMAND_AS_LOCAL, call, &(struct reply){&out, 2}, NULL, 0);
+    context.local = &(struct command_local){.client = &(struct client_info){0}, .node = view};
+    command_run(&context);
     byte_buffer_append(&out, "", 1);
     const char *reply = (const char *)byte_buffer_front(&out);
     char *end = NULL;

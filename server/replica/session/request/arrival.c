@@ -73,7 +73,7 @@ static const char *judge_rights(struct replica_client *client, const struct comm
                                 const struct argument *arguments, uint32_t count, enum users_known users,
                                 char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    const char *error = command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+    const char *error = command_validate_form(command, arguments, count, buffer);
     const bool is_login = client->info.is_stranger && (command->flags & COMMAND_NO_AUTH) != 0;
     if (error != NULL || is_login || access_allows(client, command, arguments, count)) {
         return error;
@@ -129,9 +129,8 @@ static const char *find_objection(struct replica_client *client, const struct co
         error = subscribers_refuse(client, command, arguments, count, buffer);
     }
     if (error == NULL) {
-        error = client->transaction.is_open
-                    ? command_validate_form(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX)
-                    : command_validate(command, arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+        error = client->transaction.is_open ? command_validate_form(command, arguments, count, buffer)
+                                            : command_validate(command, arguments, count, buffer);
     }
     if (error == NULL && (request_sizes_matter(command, arguments, count) || command->cost == COST_ONCE)) {
         error = refuse_sizes(client, *call, buffer);
@@ -162,7 +161,7 @@ static const char *find_refusal(struct replica *replica, struct replica_client *
                                 uint32_t count, enum users_known users, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     if (command == NULL || (client->info.is_sentinel && !sentinel_access_knows(command))) {
-        return command_unknown_error(arguments, count, buffer, COMMAND_ERROR_BYTES_MAX);
+        return command_unknown_error(arguments, count, buffer);
     }
     const char *error =
         !client->access->is_limited ? NULL : judge_rights(client, command, arguments, count, users, buffer);
@@ -414,6 +413,11 @@ bool replica_client_request(struct replica *replica, struct replica_client *clie
         hidden_request_deinit(&hidden);
     }
     return is_hidden || hidden.has_secret;
+}
+
+struct large_requests *replica_large_requests(struct replica *replica)
+{
+    return &replica->large_requests;
 }
 
 bool replica_client_large_request(struct replica *replica, struct replica_client *client,

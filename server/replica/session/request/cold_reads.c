@@ -15,6 +15,7 @@
 #include "command_preload.h"
 #include "locked_read.h"
 #include "long_reads.h"
+#include "map_pace.h"
 #include "page_reads.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -60,14 +61,13 @@ static struct cold_read *cold_of(struct reader *reader)
     return reader->cold;
 }
 
-static void wait_for_pages(struct replica *replica, struct cold_read *cold, struct page_list missing)
+static void wait_for_pages(struct replica *replica, struct cold_read *cold, struct page_list *missing)
 {
-    cold->read_bytes += missing.bytes;
+    cold->read_bytes += missing->bytes;
     cold->tries_count++;
     cold->needs_lock = cold->tries_count >= TRIES_MAX ||
                        cold->read_bytes > READ_PER_REQUEST_MEMORY * replica_request_bytes_max(replica);
-    cold->wait.waiter.missing = missing;
-    page_wait_begin(replica, &cold->wait);
+    page_wait_begin(replica, &cold->wait, missing);
 }
 
 static bool try_on_view(struct replica *replica, struct reader *reader, struct read_run *run)
@@ -86,7 +86,7 @@ static bool try_without_lock(struct replica *replica, struct reader *reader,
 {
     const struct cold_read *cold = reader->cold;
     struct read_run run;
-    struct page_waiter waiter = {.bytes_max = PAGE_WAIT_BYTES, .is_quick = reader->client->wait == NULL};
+    struct map_task task = {.bytes_max = PAGE_WAIT_BYTES, .is_quick = reader->client->wait == NULL};
     if (!read_run_begin(replica, &run, *reader, arguments,
                         client_reply_target(reader->client, reader->slot))) {
         return true;
@@ -94,28 +94,25 @@ static bool try_without_lock(struct replica *replica, struct reader *reader,
     if (cold != NULL) {
         const uint64_t bytes_max = replica_request_bytes_max(replica) / 2;
         run.draws = cold->draws;
-        waiter.checks_all = true;
-        waiter.bytes_max += cold->read_bytes < bytes_max ? cold->read_bytes : bytes_max;
+        task.checks_all = true;
+        task.bytes_max += cold->read_bytes < bytes_max ? cold->read_bytes : bytes_max;
     }
     const uint64_t draws = run.draws;
-    (void)map_set_waiter(replica->map, &waiter);
+    (void)map_set_task(replica->map, &task);
     statistics_run(replica, &run.context, &reader->client->info);
-    if (waiter.was_long) {
-        (void)map_set_waiter(replica->map, NULL);
-        page_list_deinit(&waiter.missing);
-        return try_on_view(replica, reader, &run);
-    }
-    if (waiter.has_missed) {
+    if (task.stop == TASK_MISSED_PAGE) {
         read_run_undo(&run);
         preload_pipeline(replica, reader);
-    }
-    (void)map_set_waiter(replica->map, NULL);
-    if (waiter.has_missed) {
+        (void)map_set_task(replica->map, NULL);
         cold_of(reader)->draws = draws;
-        wait_for_pages(replica, reader->cold, waiter.missing);
+        wait_for_pages(replica, reader->cold, &task.missing);
         return false;
     }
-    page_list_deinit(&waiter.missing); /* it has asked for more than it needed */
+    (void)map_set_task(replica->map, NULL);
+    page_list_deinit(&task.missing); /* it has asked for more than it needed */
+    if (task.stop == TASK_TOO_LONG) {
+        return try_on_view(replica, reader, &run);
+    }
     read_run_end(replica, &run);
     return true;
 }

@@ -23,17 +23,15 @@
 #include "caches.h"
 #include "client.h"
 #include "client_description.h"
-#include "command_cost.h"
 #include "command_key_use.h"
+#include "command_local.h"
 #include "commands_databases.h"
 #include "databases.h"
 #include "disk_waits.h"
+#include "dry_runs.h"
 #include "held_logins.h"
-#include "large_writes.h"
 #include "local_command.h"
 #include "log_export.h"
-#include "long_reads.h"
-#include "long_writes.h"
 #include "map_pages.h"
 #include "membership_change.h"
 #include "monitors.h"
@@ -53,9 +51,9 @@
 #include "tracking.h"
 #include "tracking_commands.h"
 #include "transaction_walk.h"
-#include "trials.h"
 #include "uploads.h"
 #include "versions.h"
+#include "write_preflight.h"
 #include "writes_in_flight.h"
 
 #include <stdlib.h>
@@ -135,17 +133,17 @@ static enum begin_result hold(struct replica *replica, const struct request *req
 }
 
 static enum begin_result begin_log(struct replica *replica, const struct request *request,
-                                   const struct command_context *context)
+                                   const struct command_local *local)
 {
     struct replica_client *client = request->client;
     if (replica->raft == NULL || !old_rights_count(client)) {
         return WAIT_LEADER;
     }
-    if (!log_export_is_ready(client, context->local.log.first)) {
+    if (!log_export_is_ready(client, local->log.first)) {
         return WAIT_ORDER;
     }
     leave_queue(replica, request);
-    log_export_answer(client, request->number, context->local.log.behind_ms);
+    log_export_answer(client, request->number, local->log.behind_ms);
     return BEGUN;
 }
 
@@ -166,34 +164,30 @@ static enum begin_result begin_local(struct replica *replica, const struct reque
     struct request_memory memory;
     request_memory_init(&memory, replica_request_bytes_max(replica),
                         reply.out == NULL ? 0 : byte_buffer_size(reply.out));
-    struct command_context context = {
-        .command = request->call.command,
-        .arguments = request->call.arguments,
-        .arguments_count = request->call.count,
-        .reply = &reply,
-        .database = request->call.database,
-        .session.selection = &client->info.selection,
-        .memory = &memory,
-    };
+    struct command_context context = command_call_context(COMMAND_AS_LOCAL, &request->call, &reply, NULL, 0);
+    struct command_local local;
+    context.session.selection = &client->info.selection;
+    context.memory = &memory;
     client->next_slot++; /* it does not wait any more, and INFO says so */
-    local_command_fill(client, &context);
+    local_command_fill(client, &context, &local);
     client->next_slot--;
     statistics_run(replica, &context, &client->info);
-    if (context.users.are_asked_for) {
-        return context.users.is_held ? hold(replica, request) : await_read_index(replica, request);
+    if (context.outcome >= COMMAND_NEEDS_READ_INDEX) {
+        return context.outcome == COMMAND_IS_HELD ? hold(replica, request)
+                                                  : await_read_index(replica, request);
     }
     monitors_follow(replica, client);
     monitors_tell(replica, client, &request->call);
-    if (context.local.change.kind != COMMAND_CHANGE_NONE) {
-        return begin_change(replica, request, &context.local.change, &reply);
+    if (local.change.kind != COMMAND_CHANGE_NONE) {
+        return begin_change(replica, request, &local.change, &reply);
     }
-    if (context.local.wants_backup) {
+    if (local.wants_backup) {
         return begin_backup(replica, request);
     }
-    if (context.local.log.is_wanted) {
-        return begin_log(replica, request, &context);
+    if (local.log.is_wanted) {
+        return begin_log(replica, request, &local);
     }
-    if (context.local.close_client) {
+    if (local.close_client) {
         client_drop_behind(replica, client, request->number);
         client->closing = true;
     }
@@ -244,23 +238,6 @@ static bool script_may_travel(const struct request *request)
     return may_travel(request) || request->client->info.readonly || !names_keys(&request->call);
 }
 
-/* The leader tries it first. */
-static enum begin_result begin_large_write(struct replica *replica, const struct request *request)
-{
-    struct replica_client *client = request->client;
-    struct request_memory memory = {.bytes_max = replica_write_bytes_max(replica)};
-    char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *refusal = !large_writes_can_be_led(replica, &request->call)
-                              ? request_memory_exceed(&memory)
-                              : admission_refuses(replica, &request->call, buffer);
-    if (refusal != NULL) {
-        return dispatch_refuse(replica, request, refusal);
-    }
-    large_writes_lead(client, request->number, &request->call);
-    replica_wake(replica);
-    return WAIT_ORDER; /* it begins again, as what it is now */
-}
-
 static enum begin_result begin_write(struct replica *replica, const struct request *request)
 {
     struct replica_client *client = request->client;
@@ -271,7 +248,7 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
         return WAIT_ORDER;
     }
     if ((request->call.command->flags & COMMAND_MAY_CHANGE_NOTHING) != 0 &&
-        trials_are_worth_it(client, request->number, &request->call)) {
+        dry_runs_are_worth_it(client, request->number, &request->call)) {
         return client_output_is_full(replica, client, true) ? WAIT_ORDER : await_read_index(replica, request);
     }
     if (client->reading_count > 0 && request->number != client->first_slot) {
@@ -280,19 +257,8 @@ static enum begin_result begin_write(struct replica *replica, const struct reque
     if (!replica_leads(replica) && !may_travel(request)) {
         return redirect(replica, request);
     }
-    const enum large_write large = large_writes_judge(client, request->number, &request->call);
-    if (large != LARGE_WRITE_NO) {
-        return large == LARGE_WRITE_MAYBE ? begin_large_write(replica, request) : WAIT_ORDER;
-    }
-    if (long_writes_may_be_one(request->call.command) &&
-        long_writes_hold(client, request->number, &request->call)) {
-        return WAIT_ROOM;
-    }
-    if (client_slot(client, request->number)->reach > 0 &&
-        long_reads_hold_reply(replica, write_cost_taken_item(replica->map, &request->call))) {
-        return WAIT_ORDER;
-    }
-    return dispatch_write(replica, request);
+    enum begin_result result;
+    return write_preflight_holds(replica, request, &result) ? result : dispatch_write(replica, request);
 }
 
 static enum begin_result begin_blocking(struct replica *replica, const struct request *request)
@@ -478,13 +444,9 @@ static bool select_ahead(struct replica *replica, const struct request *request)
     slot->database_before = selection->database;
     slot->database = chosen.database;
     client->ahead_end = request->number + 1;
-    struct command_context context = {
-        .command = request->call.command,
-        .arguments = request->call.arguments,
-        .arguments_count = request->call.count,
-        .reply = &(struct reply){client_reply_target(client, request->number), client->info.protocol},
-        .session.selection = selection,
-    };
+    struct reply reply = {client_reply_target(client, request->number), client->info.protocol};
+    struct command_context context = command_call_context(COMMAND_AS_LOCAL, &request->call, &reply, NULL, 0);
+    context.session.selection = selection;
     statistics_run(replica, &context, &client->info);
     client_finish_slot(replica, client, request->number);
     return true;

@@ -6,6 +6,7 @@
 #include "apply.h"
 #include "checkpoint.h"
 #include "client.h"
+#include "command_local.h"
 #include "command_rows.h"
 #include "compaction.h"
 #include "copies.h"
@@ -51,32 +52,30 @@ static void release_memory(struct replica_client *client)
     }
 }
 
-/* Also while it hands over. */
-static bool leads(const struct replica *replica)
-{
-    return replica->raft != NULL && raft_get_role(replica->raft) == RAFT_LEADER;
-}
-
-void local_command_fill(struct replica_client *client, struct command_context *context)
+void local_command_fill(struct replica_client *client, struct command_context *context,
+                        struct command_local *local)
 {
     struct replica *replica = client->replica;
-
     if (client->first_slot < client->end_slot) {
         context->counts.capitals = client_begin_run(client, client->first_slot);
     }
-    context->session.client = client_describe(client);
-    context->users.log_in = login_run;
-    context->users.run_acl = acl_run;
-    context->local.pubsub = &PUBSUB_FUNCTIONS;
-    context->local.run_tracking = tracking_commands_run;
-    context->local.run_gateway = gateway_command_run;
-    context->session.handle = client;
+    *local = (struct command_local){
+        .client = client_describe(client),
+        .copies = disk_waits_count(client, context->command),
+        .is_up_to_date = context->mode != COMMAND_AS_LOCAL,
+        .pubsub = &PUBSUB_FUNCTIONS,
+        .begin_checkpoint = begin_checkpoint,
+        .compact = compact,
+        .release_memory = release_memory,
+        .run_tracking = tracking_commands_run,
+        .run_gateway = gateway_command_run,
+        .run_acl = acl_run,
+        .log_in = login_run,
+    };
+    context->local = local;
     context->map = replica->map; /* for the settings of the cluster */
+    context->session.handle = client;
     context->session.watched = &client->transaction.watched;
-    context->local.copies = disk_waits_count(client, context->command);
-    context->local.begin_checkpoint = begin_checkpoint;
-    context->local.compact = compact;
-    context->local.release_memory = release_memory;
     const bool is_subcommand = (context->command->flags & COMMAND_LOCAL) == 0; /* MEMORY STATS */
     if ((context->command->flags & COMMAND_NEEDS_VIEW) != 0 || is_subcommand) {
         struct node_view *view = &replica->sessions->view;
@@ -89,17 +88,18 @@ void local_command_fill(struct replica_client *client, struct command_context *c
             view->is_plain = true;
             view->port = port == NULL ? 0 : (uint16_t)strtoul(port + 1, NULL, 10);
             view->is_sentinel = client->info.is_sentinel;
-            view->is_replica = client->info.expects_replica || (client->info.expects_role && !leads(replica));
+            view->is_replica =
+                client->info.expects_replica || (client->info.expects_role && !replica_is_leader(replica));
             view->tells_role = client->info.expects_role;
             sentinel_fill_view(replica, &client->info, &view->sentinel);
         }
-        context->local.node = view;
+        local->node = view;
     } else if (context->command->opcode == OPCODE_sentinel) { /* the whole view walks all clients */
         sentinel_answer(replica, &client->info, &replica->sessions->view.sentinel);
-        context->local.node = &replica->sessions->view;
+        local->node = &replica->sessions->view;
     } else if (context->command->opcode == OPCODE_time) {
         replica->sessions->view.wall_clock_us = replica->io.wall_clock_us(replica->io.context);
-        context->local.node = &replica->sessions->view;
+        local->node = &replica->sessions->view;
     }
 }
 
@@ -112,9 +112,10 @@ static bool was_counted(const struct replica *replica, const struct command *com
 static void run_local(struct replica_client *client, struct command_context *context)
 {
     const uint64_t begun_ns = statistics_clock_ns(client->replica);
-    context->users.are_all_known = true;
-    local_command_fill(client, context);
+    struct command_local local;
+    local_command_fill(client, context, &local);
     statistics_run(client->replica, context, &client->info);
+    context->local = NULL;
     const uint64_t ns = statistics_clock_ns(client->replica) - begun_ns;
     map_add_work(client->replica->map, ns * MAP_WORK_BYTES_PER_US / 1000);
 }
@@ -136,8 +137,8 @@ void local_command_run_inside(struct command_context *context)
     } else {
         statistics_run(client->replica, context, &client->info);
         context->counts.keys_found = context->counts.keys_missed = 0; /* they are counted */
-        if (client->info.tracking.is_on && !context->read.met_due_key) {
-            tracking_note_read(client, &call, context->write.version.index == 0);
+        if (client->info.tracking.is_on && context->outcome != COMMAND_MET_DUE_KEY) {
+            tracking_note_read(client, &call, context->mode != COMMAND_IN_ENTRY);
         }
     }
 }

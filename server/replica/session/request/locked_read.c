@@ -2,21 +2,19 @@
 #include "locked_read.h"
 
 #include "client.h"
-#include "fiber.h"
 #include "long_reads.h"
-#include "page_reads.h"
 #include "replica_state.h"
 #include "snapshot.h"
 #include "statistics.h"
 #include "subscribers.h"
+#include "task.h"
 #include "transaction_walk.h"
 
 #include <stdlib.h>
 
 /* It has its own copy of all that may move or be used by others while it has paused. */
 struct locked_read {
-    struct fiber *fiber;
-    struct page_wait wait;
+    struct task task;
     struct read_run run;
     uint8_t *encoded;
     struct argument_list arguments;
@@ -24,33 +22,32 @@ struct locked_read {
     struct byte_buffer kept_back; /* its messages: see pubsub_end_read() */
 };
 
-static void start(struct replica *replica)
-{
-    replica->sessions->locked_read->fiber = fiber_create();
-}
-
 static void destroy(struct replica *replica)
 {
-    fiber_destroy(replica->sessions->locked_read->fiber);
+    task_deinit(&replica->sessions->locked_read->task);
 }
 
 bool locked_read_may_begin(const struct replica *replica)
 {
-    return !replica->sessions->locked_read->wait.locks_map && !snapshot_is_taking_over(replica);
+    return !replica->sessions->locked_read->task.is_paused && !snapshot_is_taking_over(replica);
 }
 
 static void run_command(void *context)
 {
     struct replica *replica = context;
     struct locked_read *read = replica->sessions->locked_read;
-    (void)map_set_waiter(replica->map, &read->wait.waiter);
+    (void)map_set_task(replica->map, &read->task.map);
     statistics_run(replica, &read->run.context, &read->run.reader.client->info);
-    (void)map_set_waiter(replica->map, NULL);
+    (void)map_set_task(replica->map, NULL);
 }
 
-static void release(struct replica *replica, struct locked_read *read)
+static void start(struct replica *replica)
 {
-    page_wait_deinit(replica, &read->wait);
+    task_init(&replica->sessions->locked_read->task, replica, run_command, NULL, replica);
+}
+
+static void release(struct locked_read *read)
+{
     free(read->encoded);
     argument_list_deinit(&read->arguments);
     byte_buffer_deinit(&read->reply);
@@ -59,16 +56,16 @@ static void release(struct replica *replica, struct locked_read *read)
 static void end(struct replica *replica, struct locked_read *read)
 {
     struct replica_client *client = read->run.reader.client;
-    if (read->wait.gives_up || !client_takes_replies(client)) {
+    if (read->task.map.stop == TASK_ABANDONED || !client_takes_replies(client)) {
         read_run_undo(&read->run);
         client_answer_error(replica, client, read->run.reader.slot, REPLICA_CLUSTERDOWN_ERROR);
         client_maybe_free(replica, client);
-    } else if (read->wait.waiter.was_long) {
+    } else if (read->task.map.stop == TASK_TOO_LONG) {
         long_reads_take_over(replica, &read->run);
     } else {
         read_run_end(replica, &read->run);
     }
-    release(replica, read);
+    release(read);
 }
 
 static void run_part(struct replica *replica, struct locked_read *read)
@@ -76,7 +73,7 @@ static void run_part(struct replica *replica, struct locked_read *read)
     struct byte_buffer *kept_back = &replica->sessions->subscribers->kept_back;
     *kept_back = read->kept_back;
     read->kept_back = (struct byte_buffer){0};
-    if (read->wait.locks_map ? fiber_go_on(read->fiber) : fiber_begin(read->fiber, run_command, replica)) {
+    if (task_run(&read->task)) {
         end(replica, read);
     } else {
         read->kept_back = *kept_back;
@@ -88,38 +85,31 @@ void locked_read_begin(struct replica *replica, struct reader reader, const uint
 {
     struct locked_read *read = replica->sessions->locked_read;
     const struct slot *slot = client_slot(reader.client, reader.slot);
-    uint16_t opcode;
     assert(locked_read_may_begin(replica));
     read->encoded = client_copy_encoded(slot);
-    const size_t size =
-        command_codec_read(read->encoded, command_codec_whole_size(read->encoded), &opcode, &read->arguments);
-    assert(size > 0); /* this node wrote it */
-    read->arguments.items[0] = command_name_argument(slot->command);
-    page_wait_init(replica, &read->wait, read->fiber);
+    (void)command_call_read_own(read->encoded, &read->arguments);
     reader.cold = NULL;
     if (!read_run_begin(replica, &read->run, reader, &read->arguments, &read->reply)) {
-        release(replica, read);
+        release(read);
         return;
     }
     const struct command_call call = command_call_of(&read->run.context);
-    read->wait.waiter.is_quick = reader.client->wait == NULL && !transaction_has_local_command(&call);
-    if (draws != NULL) {
-        read->run.draws = *draws;
-        read->wait.waiter.checks_all = true;
-    }
+    read->task.map.is_quick = reader.client->wait == NULL && !transaction_has_local_command(&call);
+    read->task.map.checks_all = draws != NULL;
+    read->run.draws = draws != NULL ? *draws : read->run.draws;
     run_part(replica, read);
 }
 
 static bool can_go_on(const struct replica *replica)
 {
     const struct locked_read *read = replica->sessions->locked_read;
-    return read->wait.locks_map && page_wait_is_over(replica, &read->wait);
+    return read->task.is_paused && task_can_go_on(&read->task);
 }
 
 void locked_read_go_on(struct replica *replica)
 {
     struct locked_read *read = replica->sessions->locked_read;
-    if (read->wait.locks_map &&
+    if (read->task.is_paused &&
         (!client_takes_replies(read->run.reader.client) || page_reads_hang(replica))) {
         locked_read_abandon(replica);
     } else if (can_go_on(replica)) {
@@ -130,8 +120,8 @@ void locked_read_go_on(struct replica *replica)
 void locked_read_abandon(struct replica *replica)
 {
     struct locked_read *read = replica->sessions->locked_read;
-    if (read->wait.locks_map) {
-        read->wait.gives_up = true;
+    if (read->task.is_paused) {
+        task_abandon(&read->task);
         run_part(replica, read);
     }
 }

@@ -1,5 +1,5 @@
-/* locked_read.h: a read that waits for its pages in the middle of its lookups, on a fiber. Meanwhile the map
- * is locked (page_reads.h): other reads go on, and writes wait. There is one such read at a time. */
+/* locked_read.h: a read that waits for its pages in the middle of its lookups, as a task. Meanwhile the map
+ * is locked (task.h): other reads go on, and writes wait. There is one such read at a time. */
 #ifndef LOCKED_READ_H
 #define LOCKED_READ_H
 

@@ -133,10 +133,8 @@ static void write_reply(const struct replica *replica, const struct log_export_r
     reply_bulk_text(reply, "origin");
     (void)snprintf(text, sizeof text, "%016" PRIx64, backup_origin_of(map_get_meta(replica->map)));
     reply_bulk_text(reply, text);
-    reply_bulk_text(reply, "first_index");
-    reply_integer(reply, (int64_t)raft_first_index(replica->raft));
-    reply_bulk_text(reply, "applied_index");
-    reply_integer(reply, (int64_t)read->applied_index);
+    reply_field_integer(reply, "first_index", (int64_t)raft_first_index(replica->raft));
+    reply_field_integer(reply, "applied_index", (int64_t)read->applied_index);
     reply_bulk_text(reply, "digest");
     (void)snprintf(text, sizeof text, "%016" PRIx64, read->digest);
     reply_bulk_text(reply, text);

@@ -7,18 +7,17 @@
 #include "client.h"
 #include "compaction.h"
 #include "disk_space.h"
-#include "fiber.h"
 #include "invalidations.h"
 #include "large_replies.h"
 #include "local_command.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "map_readers.h"
 #include "map_view.h"
 #include "minimum.h"
 #include "monitors.h"
-#include "page_reads.h"
 #include "replica_state.h"
 #include "statistics.h"
+#include "task.h"
 #include "tracking.h"
 #include "transaction_walk.h"
 
@@ -45,9 +44,8 @@ struct long_read {
 
     /* Until its command has ended: */
     struct map_view *view;
-    struct map *map;     /* that the view is of */
-    struct fiber *fiber; /* NULL: it has not begun */
-    struct page_wait wait;
+    struct map *map; /* that the view is of */
+    struct task task;
     uint8_t *encoded;
     struct argument_list arguments;
     struct byte_buffer written, deferred; /* of a write, in place of a command */
@@ -103,15 +101,14 @@ bool long_reads_hold_reply(struct replica *replica, uint64_t bytes)
     return holds;
 }
 
-/* ---- on its fiber ---- */
+/* ---- within its task ---- */
 
 static void send(struct reply_stream *stream)
 {
     struct long_read *read = (struct long_read *)(void *)stream;
-    if (!read->wait.gives_up && !read->is_whole) {
+    if (!read->is_whole) {
         read->is_sending = true;
-        read->wait.waiter.work = 0;
-        page_wait_pause(&read->wait);
+        map_pause(read->map);
     }
     if (!read->is_whole) {
         reply_cut(&read->run.reply, 0);
@@ -121,14 +118,16 @@ static void send(struct reply_stream *stream)
 static void run_command(void *context)
 {
     struct long_read *read = context;
-    (void)map_set_waiter(read->map, &read->wait.waiter);
+    (void)map_set_task(read->map, &read->task.map);
     if (read->encoded != NULL) {
         statistics_run(read->client->replica, &read->run.context, &read->client->info);
     } else {
         large_reply_send_deferred(&read->run.context, &read->written, &read->deferred);
-        read->stream.is_broken = read->run.context.refusal != NULL;
+        if (read->run.context.refusal != NULL) {
+            task_abandon(&read->task);
+        }
     }
-    (void)map_set_waiter(read->map, NULL);
+    (void)map_set_task(read->map, NULL);
 }
 
 /* ---- beginning and end ---- */
@@ -153,6 +152,8 @@ static void open_view(struct replica *replica, struct long_read *read)
     read->map = replica->map;
     read->view = map_view_open(replica->map);
     map_readers_add(replica);
+    task_init(&read->task, replica, run_command, NULL, read);
+    read->task.is_on_view = true;
 }
 
 static void prepare_run(struct long_read *read, const struct command_context *quick)
@@ -166,24 +167,18 @@ static void prepare_run(struct long_read *read, const struct command_context *qu
     run->reply = (struct reply){&read->unsent, quick->reply->protocol};
     run->draws = map_work_bytes(read->map) ^ read->client->replica->process_id << 32;
     request_memory_init(&run->memory, quick->memory->bytes_max, 0);
-    run->context = (struct command_context){
-        .command = call.command,
-        .arguments = call.arguments,
-        .arguments_count = call.count,
-        .database = call.database,
-        .reply = &run->reply,
-        .memory = &run->memory,
-        .log_time_ms = quick->log_time_ms,
-        .clock_ms = quick->clock_ms,
-        .encodings = quick->encodings,
-        .write.has_waited = quick->write.has_waited,
-        .read = {.draws = &run->draws, .stream = &read->stream},
-        .trial.is_on = (call.command->flags & COMMAND_WRITE) != 0,
-        .counts.capitals = quick->counts.capitals,
-        .session = {.handle = read->client,
-                    .watched = &read->client->replica->sessions->nothing,
-                    .run_inside = local_command_run_inside},
-    };
+    struct command_context *context = &run->context;
+    *context = command_call_context(COMMAND_ON_VIEW, &call, &run->reply, NULL, quick->log_time_ms);
+    context->clock_ms = quick->clock_ms;
+    context->memory = &run->memory;
+    context->encodings = quick->encodings;
+    context->write.has_waited = quick->write.has_waited;
+    context->read.draws = &run->draws;
+    context->read.stream = &read->stream;
+    context->counts.capitals = quick->counts.capitals;
+    context->session.handle = read->client;
+    context->session.watched = &read->client->replica->sessions->nothing;
+    context->session.run_inside = local_command_run_inside;
 }
 
 void long_reads_begin(struct replica_client *client, uint64_t number, const struct command_context *quick)
@@ -227,6 +222,7 @@ void long_reads_take_reply(struct replica_client *client, uint64_t number, struc
         read->run.reply = (struct reply){&read->unsent, client->info.protocol};
         read->run.context =
             (struct command_context){.command = command_by_opcode(COMMAND_OPCODE_READ_TRANSACTION),
+                                     .mode = COMMAND_ON_VIEW,
                                      .reply = &read->run.reply,
                                      .read.stream = &read->stream};
     }
@@ -238,11 +234,10 @@ void long_reads_take_over(struct replica *replica, struct read_run *run)
 {
     struct command_context *quick = &run->context;
     uint64_t due_ms;
-    quick->read.met_due_key = quick->read.can_wait && quick->clock_ms > quick->log_time_ms &&
-                              map_next_expiry(replica->map, &due_ms) && due_ms <= quick->clock_ms;
-    quick->trial.is_on = (quick->command->flags & COMMAND_WRITE) != 0;
-    quick->trial.would_change = quick->trial.is_on && (quick->command->flags & COMMAND_MAY_STORE) == 0;
-    if (quick->read.met_due_key || quick->trial.would_change) {
+    const bool has_due_key = quick->mode == COMMAND_AS_READ && quick->clock_ms > quick->log_time_ms &&
+                             map_next_expiry(replica->map, &due_ms) && due_ms <= quick->clock_ms;
+    if (has_due_key || (quick->command->flags & (COMMAND_WRITE | COMMAND_MAY_STORE)) == COMMAND_WRITE) {
+        command_end_as(quick, has_due_key ? COMMAND_MET_DUE_KEY : COMMAND_WOULD_CHANGE);
         read_run_end(replica, run);
     } else {
         read_run_undo(run);
@@ -252,8 +247,7 @@ void long_reads_take_over(struct replica *replica, struct read_run *run)
 
 static void end_command(struct replica *replica, struct long_read *read)
 {
-    page_wait_deinit(replica, &read->wait);
-    fiber_destroy(read->fiber);
+    task_deinit(&read->task);
     map_view_close(read->view);
     map_readers_remove(replica, read->map);
     free(read->encoded);
@@ -264,30 +258,28 @@ static void end_command(struct replica *replica, struct long_read *read)
     read->is_sending = true;
 }
 
-static void run_part(struct replica *replica, struct long_read *read)
+/* False: the read has failed. */
+static bool run_part(struct replica *replica, struct long_read *read)
 {
-    const bool begins = read->fiber == NULL;
-    if (begins) {
-        read->fiber = fiber_create();
-        page_wait_init(replica, &read->wait, read->fiber);
-        read->wait.viewed = read->map;
-    }
     read->run.context.map = map_view_enter(read->view);
-    const bool has_ended = begins ? fiber_begin(read->fiber, run_command, read) : fiber_go_on(read->fiber);
+    const bool has_ended = task_run(&read->task);
     map_view_leave(read->view);
-    read->stream.is_broken = read->stream.is_broken || map_error(read->map) != NULL;
+    const bool is_well = !task_is_stopped(&read->task) && map_error(read->map) == NULL;
     if (has_ended) {
         end_command(replica, read);
     }
+    return is_well;
 }
 
 /* `error`: NULL if all of its reply has left. */
 static void end(struct replica *replica, struct long_read *read, const char *error)
 {
     struct replica_client *client = read->client;
-    read->wait.gives_up = true;
-    if (read->view != NULL) {
-        (read->fiber != NULL ? run_part : end_command)(replica, read);
+    if (read->task.is_paused) {
+        task_abandon(&read->task);
+        (void)run_part(replica, read);
+    } else if (read->view != NULL) {
+        end_command(replica, read);
     }
     assert(read->view == NULL);
     error = client_slot(client, read->number)->is_silent ? NULL : error;
@@ -335,7 +327,7 @@ static bool can_go_on(const struct replica *replica, const struct long_read *rea
 {
     return (is_first(read) || (read->is_whole && read->view != NULL)) &&
            (read->is_sending ? has_output_room(read)
-                             : page_wait_is_over(replica, &read->wait) && !waits_for_memory(replica, read));
+                             : task_can_go_on(&read->task) && !waits_for_memory(replica, read));
 }
 
 static void send_part(struct replica *replica, struct long_read *read)
@@ -388,7 +380,7 @@ static const char *find_error(const struct replica *replica, const struct long_r
 
     if (!client_takes_replies(read->client) || read->client->is_deaf ||
         client_slot(read->client, read->number)->is_silent ||
-        (page_reads_hang(replica) && !page_wait_is_over(replica, &read->wait))) {
+        (page_reads_hang(replica) && !task_can_go_on(&read->task))) {
         return REPLICA_CLUSTERDOWN_ERROR;
     }
     const bool keeps_too_much =
@@ -428,10 +420,7 @@ void long_reads_go_on(struct replica *replica)
     end_failed(replica);
     for (int parts = 0; parts < PARTS_PER_TURN && (read = find_next(replica)) != NULL; parts++) {
         read->turn = ++replica->sessions->long_reads->turns_count;
-        if (!read->is_sending) {
-            run_part(replica, read);
-        }
-        if (read->stream.is_broken) {
+        if (!read->is_sending && !run_part(replica, read)) {
             end(replica, read, REPLICA_CLUSTERDOWN_ERROR);
         } else if (!read->is_sending) {
             return; /* it has worked for a whole turn, or waits for the disk */

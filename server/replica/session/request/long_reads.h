@@ -1,7 +1,7 @@
 /* long_reads.h: reads that take long, and replies that are large.
  *
  * Each read first runs as a quick one, which gives up after a few milliseconds of work. Then it runs again on
- * a view of the same moment (map_view.h), on a fiber of its own. There it holds up nobody, and its reply
+ * a view of the same moment (map_view.h), as a task of its own. There it holds up nobody, and its reply
  * leaves as fast as its client takes it.
  *
  * A view keeps memory and disk space from being reused. If that becomes too much, or others wait for a client

@@ -53,10 +53,7 @@ static bool may_wait(const struct replica *replica, const struct pop_waiter *wai
         return login_of(waiter).kind == TICKET_LOGIN_UNKNOWN;
     }
     struct argument_list arguments = {0};
-    struct command_call call;
-    const size_t size =
-        command_call_read(waiter->encoded, command_codec_whole_size(waiter->encoded), &arguments, &call);
-    assert(size > 0);
+    const struct command_call call = command_call_read_own(waiter->encoded, &arguments);
     const bool may = access_allows_account(account, &call);
     argument_list_deinit(&arguments);
     return may;

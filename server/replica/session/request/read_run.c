@@ -27,10 +27,7 @@ static void set_time(const struct replica *replica, struct reader reader, struct
     context->clock_ms = clocks_stamp_ms(replica);
     if (reader.is_stale) { /* waits for nobody */
         context->log_time_ms = context->clock_ms;
-        return;
-    }
-    context->read.can_wait = true;
-    if (!replica_leads(replica) && clocks_told_ms(replica) == 0) {
+    } else if (!replica_leads(replica) && clocks_told_ms(replica) == 0) {
         context->clock_ms = UINT64_MAX;
     }
 }
@@ -43,7 +40,8 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
 {
     const struct requester requester = {client, number};
     const bool leads = replica_leads(replica);
-    if (client_is_fenced(replica, client) || (!leads && !forwarding_has_room(replica))) {
+    if (client_is_fenced(replica, client) ||
+        (!leads && !(replica_has_fresh_leader(replica) && forwarding_has_room(replica)))) {
         client_requeue_slot(replica, client, number, NULL);
         return;
     }
@@ -58,11 +56,11 @@ static void ride_after_expiry(struct replica *replica, struct replica_client *cl
     client_note_proposed(replica, client, number);
 }
 
-/* A write comes here as a trial (trials.c). */
+/* A write comes here as a dry run (dry_runs.c). */
 static void run_in_log(struct replica *replica, struct replica_client *client, uint64_t number,
                        const struct command_context *context)
 {
-    if (context->trial.is_on) {
+    if (command_is_dry_run(context)) {
         client_slot(client, number)->needs_entry = true;
         client_requeue_slot(replica, client, number, NULL);
     } else {
@@ -93,6 +91,7 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .command = command,
         .arguments = arguments->items,
         .arguments_count = arguments->count,
+        .mode = reader.is_stale ? COMMAND_AS_STALE_READ : COMMAND_AS_READ,
         .reply = &run->reply,
         .database = client->info.selection.database,
         .session.selection = &run->selection,
@@ -109,12 +108,10 @@ bool read_run_begin(struct replica *replica, struct read_run *run, struct reader
         .session.run_inside = local_command_run_inside,
         .counts.capitals = client_begin_run(client, reader.slot),
         .session.handle = client,
-        .users.are_all_known = true,
-        .trial.is_on = (command->flags & COMMAND_WRITE) != 0,
     };
     set_time(replica, reader, &run->context);
     if ((command->flags & COMMAND_LOCAL) != 0) { /* about users: it asked for the newest */
-        local_command_fill(client, &run->context);
+        local_command_fill(client, &run->context, &run->local);
     }
     return true;
 }
@@ -136,7 +133,7 @@ void read_run_end(struct replica *replica, struct read_run *run)
 {
     struct replica_client *client = run->reader.client;
     const uint64_t number = run->reader.slot;
-    if (run->context.read.met_due_key || run->context.trial.would_change) {
+    if (run->context.outcome == COMMAND_MET_DUE_KEY || run->context.outcome == COMMAND_WOULD_CHANGE) {
         read_run_undo(run);
         run_in_log(replica, client, number, &run->context);
         return;
@@ -145,7 +142,7 @@ void read_run_end(struct replica *replica, struct read_run *run)
     if (client->info.tracking.is_on) {
         tracking_note_read(client, &call, true);
     }
-    if (run->context.write.blocks) {
+    if (run->context.outcome == COMMAND_MUST_BLOCK) {
         blocked_reads_sleep(replica, (struct requester){client, number}, &run->reply,
                             run->memory.reply_begin);
         return;

@@ -2,8 +2,8 @@
 #ifndef READ_RUN_H
 #define READ_RUN_H
 
-#include "command.h"
 #include "command_codec.h"
+#include "command_local.h"
 #include "request_memory.h"
 
 struct replica;
@@ -21,6 +21,7 @@ struct reader {
 struct read_run {
     struct reader reader;
     struct command_context context;
+    struct command_local local;
     struct reply reply;
     struct selection selection; /* a copy, because the read may run again */
     uint64_t draws;

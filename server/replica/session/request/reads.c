@@ -46,7 +46,6 @@ struct reads {
     struct reader_list gathering;    /* for the next round */
     struct reader_list waiting_turn; /* for earlier requests, the budget, the disk or the log; no round */
     struct read_round rounds[READ_ROUNDS_MAX * 2]; /* waiting for an answer or for entries; read_id 0: free */
-    uint64_t known_index;                          /* of the round that was served last */
 };
 
 static void list_append(struct reader_list *list, struct reader reader)
@@ -223,7 +222,8 @@ static bool has_waited_too_long(const struct replica *replica, struct reader rea
            replica->now_ms - slot->waiting_since_ms >= replica->options.command_timeout_ms;
 }
 
-/* What copies comes as a trial, and answers what it would store: SORT. An HMGET may name very many fields. */
+/* What copies comes as a dry run, and answers what it would store: SORT. An HMGET may name very many
+ * fields. */
 static bool is_slow(const struct slot *slot)
 {
     enum { QUICK_REQUEST_BYTES_MAX = 16 * 1024 };
@@ -393,7 +393,6 @@ static void maybe_prefetch_keys(const struct replica *replica, const struct read
 /* All that had been acknowledged when the round began is applied. */
 static void note_known(struct replica *replica, const struct read_round *round)
 {
-    replica->sessions->reads->known_index = round->index;
     if (round->asked_ms > replica->sessions->freshness.known_ms) {
         replica->sessions->freshness.known_ms = round->asked_ms;
     }

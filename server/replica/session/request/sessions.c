@@ -62,7 +62,7 @@ void sessions_close(struct replica *replica)
 
 void sessions_destroy(struct replica *replica)
 {
-    sessions_close(replica); /* the end of an entry may have brought errands */
+    sessions_close(replica); /* the end of an entry may have added internal writes */
     CALL_FEATURES(destroy, replica);
 #define FREE_STATE(name) free(replica->sessions->name);
     SESSION_FEATURES(FREE_STATE)

@@ -6,7 +6,7 @@
 #include "allocate.h"
 #include "checkpoint.h"
 #include "dump_payload.h"
-#include "errands.h"
+#include "internal_writes.h"
 #include "minimum.h"
 #include "peers.h"
 #include "rdb_string.h"
@@ -30,7 +30,7 @@ struct upload {
     uint64_t checksum;         /* of the payload so far */
     struct byte_buffer rest;   /* the request without its value, or nothing */
     struct upload_label label; /* with the size of what was sent */
-    uint64_t errands_end;      /* so many errands are done when its last piece is */
+    uint64_t writes_end;       /* internal_writes_done_count() once its last piece is done */
     uint32_t tries_count;
     bool is_sending;
     struct argument arguments[3]; /* of the command that was made last */
@@ -107,8 +107,7 @@ static struct argument make_rest(struct upload *upload, const struct command_cal
             make_payload(upload, arguments[at], &payload);
         }
         arguments[at] = (struct argument){payload.bytes, byte_buffer_size(&payload)};
-        command_call_write(byte_buffer_reserve(&upload->rest, command_call_size(&rest)), &rest);
-        byte_buffer_commit(&upload->rest, command_call_size(&rest));
+        command_call_append(&upload->rest, &rest);
         byte_buffer_deinit(&payload);
         free(arguments);
     }
@@ -132,7 +131,7 @@ static struct upload *begin(struct replica_client *client, const struct command_
 
 static bool has_pieces_in_flight(const struct replica *replica, const struct upload *upload)
 {
-    return errands_done_count(replica) < upload->errands_end;
+    return internal_writes_done_count(replica) < upload->writes_end;
 }
 
 static void end(struct replica *replica, struct replica_client *client)
@@ -147,7 +146,7 @@ static void end(struct replica *replica, struct replica_client *client)
             upload_size(replica->map, upload->database, &upload->label) > 0) {
             const struct command_call drop =
                 make_call(upload, COMMAND_OPCODE_DROP_UPLOAD, (struct argument){0});
-            (void)errands_add(replica, &drop);
+            (void)internal_writes_add(replica, &drop);
         }
     }
     TAILQ_REMOVE(&replica->sessions->uploads->all, upload, link);
@@ -212,7 +211,7 @@ static bool has_lane(struct replica *replica, struct upload *upload)
 /* From a quarter on, the leader would slow down all writes (proposal_pace.c). */
 static bool has_room(const struct replica *replica)
 {
-    return errands_left_count(replica) < PIECES_IN_FLIGHT_MAX &&
+    return internal_writes_left_count(replica) < PIECES_IN_FLIGHT_MAX &&
            !(map_has_frozen(replica->map) && map_is_filled(replica->map, 1, 4));
 }
 
@@ -223,7 +222,7 @@ static void send_piece(struct replica *replica, struct upload *upload)
     const struct argument piece = {bytes + upload->label.size,
                                    min_u64(most, upload->size - upload->label.size)};
     const struct command_call call = make_call(upload, COMMAND_OPCODE_PIECE, piece);
-    upload->errands_end = errands_add(replica, &call);
+    upload->writes_end = internal_writes_add(replica, &call);
     if (upload->head_size > 0) {
         const uint64_t before = upload->label.size > 0
                                     ? upload->checksum
@@ -240,7 +239,7 @@ static struct upload *find_next(struct replica *replica)
     for (struct upload *upload = TAILQ_FIRST(&replica->sessions->uploads->all); upload != NULL;
          upload = TAILQ_NEXT(upload, link)) {
         if (uploads_hold(upload->client) && upload->label.size < upload->size && has_lane(replica, upload) &&
-            (next == NULL || upload->errands_end < next->errands_end)) {
+            (next == NULL || upload->writes_end < next->writes_end)) {
             next = upload;
         }
     }

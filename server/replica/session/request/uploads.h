@@ -1,8 +1,8 @@
 /* uploads.h: sends the pieces of this node's large writes (upload.h).
  *
- * The request stays first in its client's queue meanwhile. Its pieces are errands, so they keep their order
- * and survive a change of leader. Few are in flight at a time, and none while the write buffer is short of
- * room: other clients' writes come first.
+ * The request stays first in its client's queue meanwhile. Its pieces are internal writes, so they keep their
+ * order and survive a change of leader. Few are in flight at a time, and none while the write buffer is short
+ * of room: other clients' writes come first.
  */
 #ifndef UPLOADS_H
 #define UPLOADS_H

@@ -176,9 +176,9 @@ static void fill_members(const struct replica *replica, uint32_t listener, const
                          struct node_view *view)
 {
     uint64_t first = status->leader != RAFT_NODE_NONE ? status->leader : replica->last_leader_known;
-    const struct peer *leader = peers_find_const(replica, first);
+    const struct peer *leader = peers_find(replica, first);
     if (leader == NULL) {
-        leader = peers_find_const(replica, replica->options.node_id);
+        leader = peers_find(replica, replica->options.node_id);
     }
     view->members_count = 0;
     fill_member(replica, leader, listener, status, &view->members[view->members_count++]);
@@ -391,7 +391,7 @@ void replica_fill_view(struct replica *replica, uint32_t listener, struct node_v
     if (listener < replica->options.listeners_count) {
         view->port = replica->peers->listeners[listener].port;
     }
-    view->bus_port = peers_find_const(replica, replica->options.node_id)->member.bus_port;
+    view->bus_port = peers_find(replica, replica->options.node_id)->member.bus_port;
     fill_consensus(replica, &status, view);
     fill_storage(replica, view);
     fill_counters(replica, view);

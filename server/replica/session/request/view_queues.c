@@ -2,7 +2,7 @@
 #include "view_queues.h"
 
 #include "clocks.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "replica_state.h"
 #include "stream_groups.h"
 
@@ -70,9 +70,8 @@ void view_queues_read(struct replica *replica, const struct queue_name *name, st
     state->type = "none";
     state->length = state->groups_count = 0;
     if (replica->map != NULL) {
-        struct page_waiter *waiter =
-            map_set_waiter(replica->map, NULL); /* the view cannot last over a pause */
+        struct map_task *task = map_set_task(replica->map, NULL); /* the view cannot last over a pause */
         read_key(replica, name, state);
-        (void)map_set_waiter(replica->map, waiter);
+        (void)map_set_task(replica->map, task);
     }
 }

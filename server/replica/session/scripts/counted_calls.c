@@ -84,7 +84,8 @@ static void add_errors(struct scripting *scripting, const char *error, int32_t c
     }
 }
 
-void counted_calls_note_run(struct scripting *scripting, const struct command_context *run, const char *error)
+void counted_calls_note_run(struct scripting *scripting, const struct command_context *run,
+                            uint64_t nanoseconds, const char *error)
 {
     const uint32_t missed = run->counts.keys_missed, lookups = run->counts.keys_found + missed;
     add(scripting,
@@ -92,7 +93,7 @@ void counted_calls_note_run(struct scripting *scripting, const struct command_co
                      .subject = run->command->opcode,
                      .count = 1,
                      .failed = error != NULL,
-                     .nanoseconds = run->counts.nanoseconds},
+                     .nanoseconds = nanoseconds},
         argument_of_text(run->counts.subcommand == NULL ? "" : run->counts.subcommand->name));
     add_errors(scripting, error, 1);
     if (lookups > 0) {

@@ -15,7 +15,7 @@ struct scripting;
 
 /* At the leader, for the script that runs. `error`: the text of the reply, if it is one; else NULL. */
 void counted_calls_note_run(struct scripting *scripting, const struct command_context *run,
-                            const char *error);
+                            uint64_t nanoseconds, const char *error);
 /* `command`: NULL for an unknown one. */
 void counted_calls_note_refusal(struct scripting *scripting, const struct command *command,
                                 const char *error);

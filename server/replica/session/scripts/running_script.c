@@ -45,7 +45,7 @@ void running_script_answer(struct scripting *scripting, const struct argument *s
                            struct reply *reply)
 {
     const struct running_script *running = &scripting->running;
-    assert(scripting->job.is_paused);
+    assert(scripting->task.is_paused);
     if (command_word_is(subcommand, "kill") && scripting->job.has_no_timeout) { /* only a large write */
         reply_error(reply, ERROR_NOT_BUSY);
         return;

@@ -16,9 +16,10 @@
 #include "statistics.h"
 #include "versions.h"
 
+#include "command_local.h"
 #include "command_rows.h"
 #include "command_text.h"
-#include "map_copy_cost.h"
+#include "map_sizes.h"
 #include "request_sizes.h"
 #include "script_call.h"
 
@@ -101,6 +102,7 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .arguments_count = call->count,
         .reply = reply,
         .database = call->database,
+        .mode = COMMAND_ON_DRAFT,
         .session.selection = &scripting->script_selection,
         .map = scripting->replica->map,
         .encodings = scripting->replica->options.encodings,
@@ -119,9 +121,6 @@ struct command_context script_calls_context(struct scripting *scripting, const s
         .read.is_polling = apply_waiters_is_polling,
         .session.replica = scripting->replica,
         .session.handle = scripting->client,
-        .pause.maybe = script_time_maybe_pause_command,
-        .pause.context = scripting,
-        .pause.is_abandoned = &scripting->job.is_lost,
     };
 }
 
@@ -183,11 +182,12 @@ static void run_counted(struct scripting *scripting, struct command_context *run
         command_run(run);
         return;
     }
-    run->counts.are_elsewhere = scripting->client->scripting->is_counted_elsewhere;
-    statistics_run(scripting->replica, run, &scripting->client->info);
-    const char *error = note_error(scripting, reply, begin);
-    if (run->counts.are_elsewhere) {
-        counted_calls_note_run(scripting, run, error);
+    if (scripting->client->scripting->is_counted_elsewhere) {
+        const uint64_t ns = statistics_run_for_other_node(scripting->replica, run, &scripting->client->info);
+        counted_calls_note_run(scripting, run, ns, note_error(scripting, reply, begin));
+    } else {
+        statistics_run(scripting->replica, run, &scripting->client->info);
+        (void)note_error(scripting, reply, begin);
     }
 }
 
@@ -208,15 +208,15 @@ static void run_call(void *context, const struct script_call *asked)
         return;
     }
     struct command_context run = script_calls_context(scripting, &call, asked->reply);
+    struct command_local local;
     if (command_is_local(command, call.arguments, call.count)) {
-        scripting->replica->sessions->fill_local_command(scripting->client, &run);
+        scripting->replica->sessions->fill_local_command(scripting->client, &run, &local);
     }
     run.counts.capitals = command_capitals(&call.arguments[0]);
-    run.trial.is_on = (command->flags & COMMAND_PUBLISHES) != 0; /* see pubsub.c */
     run_counted(scripting, &run);
     const bool was_refused = run.refusal != NULL; /* for a feed: it must not take others with it */
     script_calls_check_memory(scripting, &run);
-    if (scripting->wait.waiter.has_missed) { /* the script is over, and the command did not get its pages */
+    if (task_is_stopped(&scripting->task)) { /* the script is over, and the command did not get its pages */
         asked->reply->out->end = asked->reply->out->start + begin;
         reply_error(asked->reply, ERROR_ABANDONED);
     }

@@ -5,8 +5,10 @@
 #include "access.h"
 #include "acl.h"
 #include "batch.h"
+#include "command_local.h"
 #include "counted_calls.h"
 #include "gateway_table.h"
+#include "map_pace.h"
 #include "monitors.h"
 #include "patience.h"
 #include "replica_state.h"
@@ -79,7 +81,7 @@ static void limit_script(struct scripting *scripting, struct byte_buffer *answer
 {
     const size_t bytes = script_output_size(&scripting->writes) + byte_buffer_size(answer);
     const char *error = NULL;
-    if (scripting->wait.waiter.has_missed && !scripting->was_stopped) { /* it has ended by itself since */
+    if (task_is_stopped(&scripting->task) && !scripting->was_stopped) { /* it has ended by itself since */
         scripting->excess = scripting->job.is_killed ? "ERR Script killed by user with SCRIPT KILL..."
                                                      : "ERR " SCRIPT_TIME_OVER;
     }
@@ -122,9 +124,9 @@ static void run_command(struct scripting *scripting)
     }
     struct command_context context = script_calls_context(scripting, &call, &job->reply);
     struct byte_buffer change = {0};
-    context.users.run_acl = acl_run;
-    context.users.change = &change;
-    context.users.store = users_ahead_store(&scripting->users_ahead, replica);
+    context.local = &(struct command_local){.run_acl = acl_run,
+                                            .users = users_ahead_store(&scripting->users_ahead, replica),
+                                            .users_change = &change};
     script_run_counted(scripting, &context);
     if (byte_buffer_size(&change) > 0) {
         change_users(scripting, &job->arguments, &change);
@@ -147,11 +149,10 @@ static bool serve_waiters(struct scripting *scripting)
     }
     const struct command_call call = {.command = command_by_opcode(COMMAND_OPCODE_EFFECTS)};
     struct command_context context = script_calls_context(scripting, &call, NULL);
-    struct page_waiter nobody_waits = {0}, *before = map_set_waiter(replica->map, &nobody_waits);
-    context.pause.maybe = NULL;
+    struct map_task nobody_waits = {0}, *before = map_set_task(replica->map, &nobody_waits);
     const bool is_exact = hand_over_on_draft(replica->waiters, &context, &scripting->round.waiters);
-    (void)map_set_waiter(replica->map, before);
-    return is_exact && !nobody_waits.has_missed;
+    (void)map_set_task(replica->map, before);
+    return is_exact && nobody_waits.stop == TASK_GOES_ON;
 }
 
 void scripting_run_job(void *context)
@@ -198,7 +199,7 @@ void scripting_end_job(struct scripting *scripting)
     struct replica *replica = scripting->replica;
     struct replica_client *client = scripting->client;
     struct script_job *job = &scripting->job;
-    assert(!job->is_paused && scripting->running.count == 0);
+    assert(!scripting->task.is_paused && scripting->running.count == 0);
     assert(!job->is_exec || transaction_is(job->command));
     const struct byte_buffer *answer = &job->answer;
     const bool is_for_other = client->kind == CLIENT_REMOTE;

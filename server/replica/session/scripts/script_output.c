@@ -16,9 +16,7 @@ size_t script_output_size(const struct script_output *output)
 void script_output_add(struct script_output *output, const struct command_call *call)
 {
     output->keys_count = 0;
-    const size_t size = command_call_size(call);
-    command_call_write(byte_buffer_reserve(&output->commands, size), call);
-    byte_buffer_commit(&output->commands, size);
+    command_call_append(&output->commands, call);
     output->count++;
     output->messages_count += (call->command->flags & COMMAND_PUBLISHES) != 0;
 }

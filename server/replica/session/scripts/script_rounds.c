@@ -14,15 +14,15 @@
 
 #include "batch.h"
 #include "clocks.h"
-#include "command_cost.h"
 #include "feeding.h"
 #include "minimum.h"
 #include "replica_state.h"
 #include "skip_rule.h"
 #include "versions.h"
 #include "waiters.h"
+#include "write_cost.h"
 
-#include "map_copy_cost.h"
+#include "map_sizes.h"
 #include "transaction_walk.h"
 
 enum {
@@ -40,7 +40,7 @@ static bool may_have_more_entries(const struct replica *replica)
 {
     const struct scripting *scripting = replica->sessions->scripting;
     return replica->batches->has_only_scripts && !scripting->round.is_over && replica_leads(replica) &&
-           !waiters_are_in_line(replica->waiters) && map_draft_bytes(replica->map) < WEIGHT_OF_ENTRY_MAX;
+           !waiters_are_in_line(replica->waiters) && map_draft_bytes(replica->map) < ENTRY_COPIED_BYTES_MAX;
 }
 
 static bool is_entry_full(const struct replica *replica)
@@ -48,8 +48,8 @@ static bool is_entry_full(const struct replica *replica)
     const struct batch *batch = replica->batches->unsealed.first;
     const uint64_t bytes_max = replica->options.entry_bytes_max;
     return batch_has_scripts(replica) &&
-           (batch->payload->size >= bytes_max || batch->weight >= WEIGHT_OF_ENTRY_MAX ||
-            map_draft_bytes(replica->map) >= WEIGHT_OF_ENTRY_MAX ||
+           (batch->payload->size >= bytes_max || batch->copied >= ENTRY_COPIED_BYTES_MAX ||
+            map_draft_bytes(replica->map) >= ENTRY_COPIED_BYTES_MAX ||
             (batch->commands_count >= bytes_max / SCRIPT_BYTES && batch->next == NULL &&
              may_have_more_entries(replica)));
 }
@@ -74,7 +74,7 @@ static bool needs_new_round(const struct replica *replica, const struct command 
 void scripting_maybe_end_round(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    if (scripting->round.is_on && !scripting->job.is_paused && !batch_has_scripts(replica) &&
+    if (scripting->round.is_on && !scripting->task.is_paused && !batch_has_scripts(replica) &&
         (replica->batches->in_flight.first == NULL || !may_have_more_entries(replica))) {
         map_draft_drop(replica->map);
         scripting->round.is_on = scripting->round.is_over = false;
@@ -102,7 +102,7 @@ static bool awaits_checkpoint(const struct replica *replica, const struct comman
 bool scripting_can_run(struct replica *replica, const struct replica_client *client, uint64_t number)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    if (scripting->job.is_paused) {
+    if (scripting->task.is_paused) {
         replica->scripts_wait = true;
         return running_script_is_asked_for(replica, client_slot(client, number));
     }
@@ -168,7 +168,7 @@ static void note_change(struct replica *replica, const struct key_change *change
 bool script_rounds_enter(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    assert(!scripting->job.is_paused && !scripting->round.is_over && !replica->is_within_entry);
+    assert(!scripting->task.is_paused && !scripting->round.is_over && !replica->is_within_entry);
     if (!scripting->round.is_on) {
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
         assert(map_get_meta(replica->map)->applied_index == raft_last_index(replica->raft));

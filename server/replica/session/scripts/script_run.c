@@ -1,6 +1,7 @@
 /* script_run.c: runs one EVAL, FCALL, SCRIPT or FUNCTION of the job, on the draft. */
 #include "scripting_internal.h"
 
+#include "command_local.h"
 #include "command_text.h"
 #include "counted_calls.h"
 #include "disk_space.h"
@@ -106,10 +107,10 @@ static bool prepare_sharing(struct scripting *scripting, struct command_context 
         reply_error(context->reply, "TRYAGAIN this node has not caught up with the cluster yet");
         return false;
     }
-    replica->sessions->fill_local_command(scripting->client, context);
-    context->session.share = share;
-    context->session.sets_caches = scripting->sets_caches;
-    context->session.cluster = replica->identity.cluster_id[0];
+    replica->sessions->fill_local_command(scripting->client, context, context->local);
+    context->local->share = share;
+    context->local->sets_caches = scripting->sets_caches;
+    context->local->cluster = replica->identity.cluster_id[0];
     return true;
 }
 
@@ -119,12 +120,13 @@ void script_run_counted(struct scripting *scripting, struct command_context *con
     if (command_shares(context->command) && !prepare_sharing(scripting, context)) {
         return;
     }
-    context->session.run_script = run_script;
-    context->counts.counted_error = scripting->call_error;
+    context->local->run_script = run_script;
+    context->local->counted_error = scripting->call_error;
     context->counts.capitals = client->shown_capitals;
-    context->counts.are_elsewhere = client->kind == CLIENT_REMOTE;
     if (scripting->job.was_counted) {
         command_run(context);
+    } else if (client->kind == CLIENT_REMOTE) {
+        (void)statistics_run_for_other_node(scripting->replica, context, &client->info);
     } else {
         statistics_run(scripting->replica, context, &client->info);
     }
@@ -134,5 +136,6 @@ void scripting_run_inside(struct scripting *scripting, const struct transaction_
                           struct reply *reply)
 {
     struct command_context context = script_calls_context(scripting, &walk->call, reply);
+    context.local = &(struct command_local){0};
     script_run_counted(scripting, &context);
 }

@@ -1,6 +1,7 @@
 /* script_time.c: how long a job may run: in one turn, and in all. See script_turns.c. */
 #include "scripting_internal.h"
 
+#include "map_pace.h"
 #include "minimum.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -43,17 +44,14 @@ bool script_time_is_left(const struct scripting *scripting)
             job->counted_ns <= scripting->replica->options.script_timeout_ms * 1000000);
 }
 
-void script_time_maybe_pause(struct scripting *scripting)
+bool script_time_is_turn_over(void *scripting)
 {
-    if (script_time_part_ns(scripting) > PART_NS && script_time_is_left(scripting)) {
-        page_wait_pause(&scripting->wait);
-    }
+    return script_time_part_ns(scripting) > PART_NS;
 }
 
-void script_time_maybe_pause_command(void *context)
+void script_time_maybe_pause(struct scripting *scripting)
 {
-    struct scripting *scripting = context;
-    if (!scripting->job.is_lost && script_time_part_ns(scripting) > PART_NS) {
-        page_wait_pause(&scripting->wait);
+    if (script_time_is_left(scripting)) {
+        (void)map_yield(scripting->replica->map);
     }
 }

@@ -1,5 +1,5 @@
 /* script_transactions.c: an EXEC that contains a script, or a write while keys are watched, or that may take
- * too much memory (large_writes.c).
+ * too much memory (write_preflight.c).
  *
  * It runs as a script does: on the leader, with nothing in the log that is not applied. So what is watched is
  * compared with the very state that the transaction will meet, and nobody else has to compare anything.
@@ -16,7 +16,6 @@
 #include "monitors.h"
 
 #include "cluster_settings.h"
-#include "command_cost.h"
 #include "command_rows.h"
 #include "commands_databases.h"
 #include "commands_import.h"
@@ -110,7 +109,7 @@ bool script_transactions_run(struct scripting *scripting, const struct argument_
         return false;
     }
     /* A job that gave up on a page finds no key. It gets its error below. */
-    if (!transaction_is_unchanged(&context) && !scripting->wait.waiter.has_missed) {
+    if (!transaction_is_unchanged(&context) && !task_is_stopped(&scripting->task)) {
         if (!scripting->job.was_counted) {
             monitors_tell_word(scripting->replica, scripting->client, call.database, "multi");
             monitors_tell_word(scripting->replica, scripting->client, call.database, "exec");

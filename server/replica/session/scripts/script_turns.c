@@ -1,6 +1,6 @@
 /* script_turns.c: scripts that take long run over many turns of the replica.
  *
- * A script cannot be cut into steps, so it runs on a stack of its own (fiber.h) and pauses when its part of a
+ * A script cannot be cut into steps, so it runs as a task (task.h) and pauses when its part of a
  * turn is over: between two instructions of Lua, two commands of an EXEC, or two steps of a long write. Then
  * messages, disks and other clients have their turn. It also pauses for pages of the disk (page_reads.h).
  * A tenth of that time counts as its own: a reboot should not fail scripts, but writes wait for them.
@@ -15,6 +15,7 @@
 
 #include "access.h"
 #include "batch.h"
+#include "map_pace.h"
 #include "patience.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
@@ -43,7 +44,7 @@ static void maybe_give_time(struct replica *replica)
     struct scripting *scripting = replica->sessions->scripting;
     const bool hold_up =
         page_reads_hold_up_writes(replica) ||
-        (replica->page_reads->locks_count == 0 && (scripting->job.is_paused || is_on_its_way(replica)));
+        (replica->page_reads->locks_count == 0 && (scripting->task.is_paused || is_on_its_way(replica)));
     const uint64_t end_ms =
         hold_up || replica->now_ms < scripting->rest_until_ms ? replica->now_ms : scripting->rest_until_ms;
     if (end_ms > scripting->counted_ms) {
@@ -69,21 +70,26 @@ static void seal_earlier(struct replica *replica)
 static void run_job(void *context)
 {
     struct scripting *scripting = context;
-    (void)map_set_waiter(scripting->replica->map, &scripting->wait.waiter);
+    (void)map_set_task(scripting->replica->map, &scripting->task.map);
     scripting_run_job(scripting);
-    (void)map_set_waiter(scripting->replica->map, NULL);
-    page_wait_deinit(scripting->replica, &scripting->wait);
+    (void)map_set_task(scripting->replica->map, NULL);
+}
+
+void script_turns_init(struct replica *replica)
+{
+    struct scripting *scripting = replica->sessions->scripting;
+    task_init(&scripting->task, replica, run_job, script_time_is_turn_over, scripting);
 }
 
 /* The next part, or the first one. */
-static void run_part(struct scripting *scripting, bool is_first)
+static void run_part(struct scripting *scripting)
 {
     struct replica *replica = scripting->replica;
     struct script_job *job = &scripting->job;
     struct client_access *access = scripting->client->access;
     const bool has_client = scripting->client->open;
-    const bool sees_draft = !job->is_lost || scripting->wait.locks_map; /* else it only comes to its end */
-    assert(job->is_paused != is_first);
+    const bool sees_draft = !job->is_lost || scripting->task.locks_map; /* else it only comes to its end */
+    const bool is_first = !scripting->task.is_paused;
     if (!has_client) {
         access->account = job->account; /* it goes on with the rights of who has left */
     }
@@ -91,14 +97,15 @@ static void run_part(struct scripting *scripting, bool is_first)
         map_draft_on(replica->map);
     }
     script_time_begin_part(scripting, is_first);
-    if (scripting->wait.locks_map) {
+    if (scripting->task.locks_map) {
         const uint64_t waited_ns = (job->resumed_ns - job->paused_ns) / DISK_WAIT_PARTS;
         job->used_ns += waited_ns;
         job->counted_ns += waited_ns;
     }
-    scripting->wait.gives_up = job->is_lost || (scripting->wait.locks_map && !script_time_is_left(scripting));
-    job->is_paused =
-        is_first ? !fiber_begin(scripting->fiber, run_job, scripting) : !fiber_go_on(scripting->fiber);
+    if (job->is_lost || (scripting->task.locks_map && !script_time_is_left(scripting))) {
+        task_abandon(&scripting->task);
+    }
+    (void)task_run(&scripting->task);
     const uint64_t ns = script_time_end_part(scripting, is_first);
     if (!has_client) {
         access->account = NULL;
@@ -109,7 +116,7 @@ static void run_part(struct scripting *scripting, bool is_first)
     map_add_work(replica->map, ns * MAP_WORK_BYTES_PER_US / 1000);
     job->used_ns += ns;
     job->paused_ns = job->resumed_ns + ns;
-    if (job->is_paused) {
+    if (scripting->task.is_paused) {
         seal_earlier(replica);
     } else {
         scripting->others_wait_ns += ns;
@@ -125,33 +132,31 @@ static void run_part(struct scripting *scripting, bool is_first)
 void script_turns_begin(struct scripting *scripting)
 {
     struct script_job *job = &scripting->job;
-    assert(!job->is_paused);
+    assert(!scripting->task.is_paused);
     job->used_ns = job->counted_ns = 0;
     job->term = raft_get_term(scripting->replica->raft);
     job->is_lost = job->is_killed = false;
-    page_wait_init(scripting->replica, &scripting->wait, scripting->fiber);
-    run_part(scripting, true);
+    run_part(scripting);
 }
 
 bool scripting_is_busy(const struct replica *replica)
 {
-    return replica->sessions->scripting->job.is_paused;
+    return replica->sessions->scripting->task.is_paused;
 }
 
 bool scripting_can_go_on(const struct replica *replica)
 {
     const struct scripting *scripting = replica->sessions->scripting;
-    return scripting->job.is_paused && !replica->is_within_entry &&
-           page_wait_is_over(replica, &scripting->wait);
+    return scripting->task.is_paused && !replica->is_within_entry && task_can_go_on(&scripting->task);
 }
 
 void scripting_abandon(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    if (scripting->job.is_paused) {
+    if (scripting->task.is_paused) {
         scripting->job.is_lost = true;
-        run_part(scripting, false);
-        assert(!scripting->job.is_paused);
+        run_part(scripting);
+        assert(!scripting->task.is_paused);
     }
 }
 
@@ -159,11 +164,11 @@ void scripting_go_on(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
     maybe_give_time(replica);
-    if (scripting->job.is_paused &&
+    if (scripting->task.is_paused &&
         (!replica_leads(replica) || raft_get_term(replica->raft) != scripting->job.term)) {
         scripting_abandon(replica);
     } else if (scripting_can_go_on(replica)) { /* what earlier scripts did is applied, in parts, too */
-        run_part(scripting, false);
+        run_part(scripting);
     }
     remote_scripts_tell_of_busy(replica, running_script_find_busy(replica));
 }

@@ -28,7 +28,7 @@ static void start(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
     scripting->engine = script_engine_create();
-    scripting->fiber = fiber_create();
+    script_turns_init(replica);
     script_state_init(&scripting->state);
     script_texts_init(&scripting->unkept.texts);
 }
@@ -36,8 +36,7 @@ static void start(struct replica *replica)
 static void destroy(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
-    assert(!scripting->job.is_paused);
-    fiber_destroy(scripting->fiber);
+    task_deinit(&scripting->task);
     script_engine_destroy(scripting->engine);
     script_state_deinit(&scripting->state);
     script_texts_clear(&scripting->unkept.texts);
@@ -63,7 +62,7 @@ static struct script_store *newest_scripts(struct replica *replica)
 {
     struct scripting *scripting = replica->sessions->scripting;
     const bool is_ahead = byte_buffer_size(&scripting->state.ahead) > 0 && replica_leads(replica);
-    if (replica->map != NULL && !replica->is_within_entry && !is_ahead && !scripting->job.is_paused) {
+    if (replica->map != NULL && !replica->is_within_entry && !is_ahead && !scripting->task.is_paused) {
         const struct map_row row = map_get_row(replica->map, MAP_ROW_SCRIPTS);
         script_state_follow(&scripting->state, &row);
     }
@@ -145,7 +144,7 @@ void scripting_run(struct replica *replica, struct replica_client *client, uint6
     struct scripting *scripting = replica->sessions->scripting;
     const struct slot *slot = client_slot(client, number);
     assert(replica_leads(replica) && slot->state == SLOT_READING && command_runs_script(slot->command));
-    if (scripting->job.is_paused) {
+    if (scripting->task.is_paused) {
         run_beside_job(replica, client, number);
         return;
     }

@@ -17,10 +17,10 @@ static void check_output(const struct script_output *output, bool may_have_comma
 static void check_job(const struct scripting *scripting)
 {
     const struct script_job *job = &scripting->job;
-    check_output(&scripting->writes, job->is_paused);
-    check_output(&scripting->transaction, job->is_paused && transaction_is(job->command));
-    if (!job->is_paused) {
-        assert(scripting->running.count == 0 && !scripting->wait.locks_map);
+    check_output(&scripting->writes, scripting->task.is_paused);
+    check_output(&scripting->transaction, scripting->task.is_paused && transaction_is(job->command));
+    if (!scripting->task.is_paused) {
+        assert(scripting->running.count == 0 && !scripting->task.locks_map);
         assert(byte_buffer_size(&job->shown) == 0);
         return;
     }
@@ -36,9 +36,9 @@ static void check_round(const struct replica *replica, const struct scripting *s
 {
     const struct users_ahead *users = &scripting->users_ahead;
     assert(scripting->round.is_on || (!scripting->round.is_over && !batch_has_scripts(replica)));
-    assert(scripting->round.is_on || scripting->job.is_paused || users->client == NULL);
+    assert(scripting->round.is_on || scripting->task.is_paused || users->client == NULL);
     assert(users->client != NULL || (!users->has_store && byte_buffer_size(&users->changes) == 0));
-    assert(scripting->job.is_paused || !ready_keys_are_left(&scripting->round.waiters.ready));
+    assert(scripting->task.is_paused || !ready_keys_are_left(&scripting->round.waiters.ready));
 }
 
 static void check_store(const struct scripting *scripting)

@@ -5,12 +5,11 @@
 #include "byte_buffer.h"
 #include "client.h"
 #include "command_call.h"
-#include "fiber.h"
 #include "hand_over.h"
-#include "page_reads.h"
 #include "request_memory.h"
 #include "script_engine.h"
 #include "script_state.h"
+#include "task.h"
 #include "transaction_walk.h"
 #include "users_ahead.h"
 
@@ -68,7 +67,6 @@ struct script_job {
     uint64_t used_ns, resumed_ns, paused_ns;
     uint64_t counted_ns;   /* against script-timeout, in the parts that have ended */
     uint64_t processor_ns; /* of the thread, when this part began */
-    bool is_paused;        /* then its slot is SLOT_READING. Between two turns only a paused job exists. */
     bool is_lost;          /* this node leads no more, or ends; such a job never pauses */
     bool is_killed;        /* SCRIPT KILL */
 };
@@ -83,8 +81,7 @@ struct running_script {
 
 struct scripting {
     struct script_engine *engine;
-    struct fiber *fiber;   /* that the job runs on */
-    struct page_wait wait; /* of that fiber */
+    struct task task; /* of the job. While it is paused, the job's slot is SLOT_READING */
     struct script_job job;
     struct running_script running;
     uint64_t seeds_count;      /* that scripts have had for their random numbers */
@@ -154,7 +151,7 @@ void script_job_answer(struct replica *replica, struct replica_client *client, u
 
 /* Another one for each script of each process. */
 uint64_t script_run_next_seed(struct scripting *scripting);
-/* A command that may be a script. If it runs for another node, it counts there. */
+/* A command that may be a script, and has `local`. If it runs for another node, it counts there. */
 void script_run_counted(struct scripting *scripting, struct command_context *context);
 /* A script, or SCRIPT and the like. What it writes is in `writes`. */
 void scripting_run_one(struct scripting *scripting, const struct argument *arguments, uint32_t count,
@@ -181,6 +178,7 @@ void shown_calls_record(struct scripting *scripting);
 
 /* ---- script_turns.c ---- */
 
+void script_turns_init(struct replica *replica);
 /* Runs the job, or the first part of it. */
 void script_turns_begin(struct scripting *scripting);
 
@@ -191,10 +189,10 @@ void script_time_begin_part(struct scripting *scripting, bool is_first);
 uint64_t script_time_end_part(struct scripting *scripting, bool is_first);
 /* For how long the job has run in this turn. */
 uint64_t script_time_part_ns(const struct scripting *scripting);
-/* Called by the job, at any place where it holds nothing of the map: lets others go on if it is time. */
+/* Of its task. A long command pauses also when the time of the whole job is over. */
+bool script_time_is_turn_over(void *scripting);
+/* Between two commands, or two instructions of Lua. */
 void script_time_maybe_pause(struct scripting *scripting);
-/* The same within a long command, which runs to its end also when the job's time is over. */
-void script_time_maybe_pause_command(void *scripting);
 /* False: the time of the whole job is over, or somebody has ended it. */
 bool script_time_is_left(const struct scripting *scripting);
 

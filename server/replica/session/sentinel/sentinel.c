@@ -170,7 +170,7 @@ static const struct peer *guess(const struct replica *replica)
         }
     }
     const uint32_t enough =
-        voters - votes(replica, peers_find_const(replica, replica->options.node_id)) - voters / 2;
+        voters - votes(replica, peers_find(replica, replica->options.node_id)) - voters / 2;
     const uint32_t few = enough == 0 ? 1 : enough;
     return count == 0 ? NULL : others[replica->now_ms / GUESS_MS % (few < count ? few : count)];
 }
@@ -196,17 +196,16 @@ const struct peer *sentinel_master(const struct replica *replica)
 {
     const struct peer *other = !plain_clients_are_taken(replica) ? guess(replica)
                                : replica->raft != NULL && replica_has_fresh_leader(replica)
-                                   ? peers_find_const(replica, raft_leader(replica->raft))
+                                   ? peers_find(replica, raft_leader(replica->raft))
                                    : NULL;
-    return other != NULL && sentinel_can_name(replica, other)
-               ? other
-               : peers_find_const(replica, replica->options.node_id);
+    return other != NULL && sentinel_can_name(replica, other) ? other
+                                                              : peers_find(replica, replica->options.node_id);
 }
 
 void sentinel_describe_master(const struct replica *replica, const struct client_info *client,
                               struct sentinel_view_node *node)
 {
-    const struct peer *self = peers_find_const(replica, replica->options.node_id);
+    const struct peer *self = peers_find(replica, replica->options.node_id);
     /* The other may have no listener with TLS, or none without. */
     const bool is_found =
         sentinel_describe(replica, client, sentinel_master(replica), SENTINEL_FOR_DATA, node) ||
@@ -285,7 +284,7 @@ void sentinel_fill_view(const struct replica *replica, const struct client_info 
     view->has_leader = replica->leaderless_since_ms == 0;
     fill_others(replica, client, view);
     fill_replicas(replica, client, view);
-    const struct peer *last = peers_find_const(replica, replica->last_leader_known);
+    const struct peer *last = peers_find(replica, replica->last_leader_known);
     if (client->expects_role && !view->has_leader && last != NULL) {
         (void)sentinel_describe(replica, client, last, SENTINEL_FOR_DATA, &view->followed);
     }

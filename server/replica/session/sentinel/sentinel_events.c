@@ -146,8 +146,8 @@ static void follow_master(struct replica *replica)
 {
     struct sentinel *told = replica->sessions->sentinel;
     const struct peer *master = sentinel_master(replica),
-                      *self = peers_find_const(replica, replica->options.node_id);
-    const struct peer *former = peers_find_const(replica, told->master_id);
+                      *self = peers_find(replica, replica->options.node_id);
+    const struct peer *former = peers_find(replica, told->master_id);
     if (former == NULL || (told->has_named_itself && former == master)) {
         former = self;
     }

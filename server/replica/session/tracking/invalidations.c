@@ -40,9 +40,6 @@ void invalidations_close(struct replica_client *client)
 struct replica_client *invalidations_find(const struct replica *replica, uint64_t id)
 {
     struct hash_link *link = hash_chains_first(&replica->sessions->tracking->clients, id);
-    while (link != NULL && link->hash != id) {
-        link = link->next;
-    }
     return link == NULL ? NULL : HASH_CHAINS_ITEM(link, struct client_tracking, by_id)->client;
 }
 

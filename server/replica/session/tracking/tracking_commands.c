@@ -2,6 +2,7 @@
 #include "tracking_commands.h"
 
 #include "broadcasts.h"
+#include "command_local.h"
 #include "command_rows.h"
 #include "command_text.h"
 #include "invalidations.h"
@@ -184,15 +185,11 @@ bool tracking_commands_answer_ahead(struct replica_client *client, uint64_t numb
     if (check_caching(&client->info.tracking, read_caching(call)) != NULL) {
         return false;
     }
-    struct command_context context = {
-        .command = call->command,
-        .arguments = call->arguments,
-        .arguments_count = call->count,
-        .reply = &(struct reply){client_reply_target(client, number), client->info.protocol},
-        .counts.capitals = client_begin_run(client, number),
-        .session.handle = client,
-        .local.run_tracking = tracking_commands_run,
-    };
+    struct reply reply = {client_reply_target(client, number), client->info.protocol};
+    struct command_context context = command_call_context(COMMAND_AS_LOCAL, call, &reply, NULL, 0);
+    context.counts.capitals = client_begin_run(client, number);
+    context.session.handle = client;
+    context.local = &(struct command_local){.run_tracking = tracking_commands_run};
     statistics_run(replica, &context, &client->info);
     monitors_tell(replica, client, call);
     client_finish_slot(replica, client, number);
@@ -235,8 +232,7 @@ static void run_info(const struct replica_client *client, struct command_context
     reply_flags(reply, &client->info.tracking,
                 is_within_exec(context) ? client->running.caching
                                         : client_slot(client, client->first_slot)->caching);
-    reply_bulk_text(reply, "redirect");
-    reply_integer(reply, client_info_redirect(&client->info));
+    reply_field_integer(reply, "redirect", client_info_redirect(&client->info));
     reply_bulk_text(reply, "prefixes");
     reply_array(reply, prefixes.count);
     for (uint32_t i = 0; i < prefixes.count; i++) {

@@ -106,14 +106,11 @@ static void feed_list(struct command_context *context)
         reply_map(reply, 6);
         reply_bulk_text(reply, "key");
         reply_bulk(reply, walk.feed.key.bytes, walk.feed.key.size);
-        reply_bulk_text(reply, "db");
-        reply_integer(reply, walk.feed.database);
+        reply_field_integer(reply, "db", walk.feed.database);
         reply_bulk_text(reply, "prefix");
         reply_bulk(reply, walk.feed.prefix.bytes, walk.feed.prefix.size);
-        reply_bulk_text(reply, "maxlen");
-        reply_integer(reply, (int64_t)walk.feed.length_max);
-        reply_bulk_text(reply, "maxage");
-        reply_integer(reply, (int64_t)walk.feed.seconds_max);
+        reply_field_integer(reply, "maxlen", (int64_t)walk.feed.length_max);
+        reply_field_integer(reply, "maxage", (int64_t)walk.feed.seconds_max);
         reply_bulk_text(reply, "values");
         reply_boolean(reply, walk.feed.has_values);
     }
@@ -127,6 +124,7 @@ const struct command_subcommand COMMAND_FEED_SUBCOMMANDS[] = {
      "key PREFIX prefix [MAXLEN count] [MAXAGE seconds] [VALUES]", NULL},
     {"drop", 3, COMMAND_WRITE | FOR_ADMINS, feed_drop, "Removes a feed with its key.", "key", NULL},
     {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"list", 2, COMMAND_LOCAL | FOR_ADMINS, feed_list, "Lists the feeds of all databases.", "", NULL},
+    {"list", 2, COMMAND_ONLY_ASKS | COMMAND_LOCAL | FOR_ADMINS, feed_list,
+     "Lists the feeds of all databases.", "", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

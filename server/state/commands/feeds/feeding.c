@@ -4,6 +4,7 @@
 #include "commands_databases.h"
 #include "feed_entries.h"
 #include "key_access.h"
+#include "map_pace.h"
 #include "open_string.h"
 #include "request_memory.h"
 
@@ -76,7 +77,7 @@ static void note_change(const struct command_context *context, const struct key_
         is_covered =
             is_covered || (change->key != NULL && feed_covers(&walk.feed, change->database, change->key));
     }
-    if (is_covered && !context->write.changes_token &&
+    if (is_covered && !context->write.events->fed.changes_token &&
         !feeds_find(context->map, change->database, change->key, NULL)) {
         gather(context->write.events, change->database, change->key, (struct argument){0});
     }
@@ -149,7 +150,7 @@ static void append_to(const struct command_context *cause, const struct feed_wal
     if (!open_stream_begin(&open, &context, &walk->feed.key)) {
         return;
     }
-    for (size_t i = 0; i < count && !collection_is_damaged(open.it.items) && !outgrows_draft(cause); i++) {
+    for (size_t i = 0; i < count && collection_is_usable(open.it.items) && !outgrows_draft(cause); i++) {
         if (is_for(&changes[i], &walk->feed)) {
             const bool has_first = (fed->has_first_ids & bit) != 0;
             const struct stream_id id =
@@ -174,9 +175,8 @@ void feeding_append(const struct command_context *context)
     const size_t count = list.count == 1 ? 1
                                          : items_drop_repeated(changes, list.count,
                                                                map_get_meta(context->map)->hash_seed, NULL);
-    const bool *is_abandoned = context->pause.is_abandoned; /* then the draft is gone */
     for (struct feed_walk walk = feeds_begin_walk(context->map);
-         (is_abandoned == NULL || !*is_abandoned) && feeds_walk_next(&walk);) {
+         !map_task_is_stopped(context->map) && feeds_walk_next(&walk);) {
         size_t first = 0;
         while (first < count && !is_for(&changes[first], &walk.feed)) {
             first++;

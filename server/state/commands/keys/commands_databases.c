@@ -56,9 +56,9 @@ void command_select(struct command_context *context)
 /* ---- MOVE ---- */
 
 const char *command_check_move(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     uint8_t database;
     return command_read_database(&arguments[2], &database);
 }
@@ -103,9 +103,9 @@ static const char *read_pair(const struct argument *arguments, uint8_t pair[2])
 }
 
 const char *command_check_swapdb(const struct command *command, const struct argument *arguments,
-                                 uint32_t count, char *buffer, size_t buffer_bytes)
+                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     uint8_t pair[2];
     return read_pair(arguments, pair);
 }

@@ -8,7 +8,7 @@
 #include "key_rows.h"
 #include "key_uses.h"
 #include "large_replies.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "number_parse.h"
 #include "open_key.h"
@@ -119,11 +119,6 @@ static void dump_stream(struct dump *dump)
     stream_close(&stream);
 }
 
-static struct argument bytes_in(const struct byte_buffer *buffer)
-{
-    return (struct argument){byte_buffer_front(buffer), byte_buffer_size(buffer)};
-}
-
 static void dump_string(struct command_context *context, const struct map_value *value)
 {
     struct open_string open;
@@ -137,7 +132,7 @@ static void dump_string(struct command_context *context, const struct map_value 
     rdb_length_write(&head, open.text.size);
     uint64_t sum = rdb_checksum(byte_buffer_front(&head), byte_buffer_size(&head));
     reply_bulk_head(context->reply, byte_buffer_size(&head) + open.text.size + DUMP_PAYLOAD_TAIL_BYTES);
-    (void)large_reply_add(context, bytes_in(&head));
+    (void)large_reply_add(context, argument_of_buffer(&head));
     FOR_EACH_PART (walk, &open.text, 0, open.text.size) {
         sum = rdb_checksum_add(sum, walk.part.bytes, walk.part.size);
         (void)large_reply_add(context, walk.part);
@@ -146,7 +141,7 @@ static void dump_string(struct command_context *context, const struct map_value 
                      context->write.keeps_reply ? DUMP_PAYLOAD_VERSION_OF_REDIS_7
                                                 : DUMP_PAYLOAD_VERSION_OLDEST);
     byte_buffer_append(&tail, "\r\n", 2);
-    (void)(items_may_work(context, 0) && large_reply_add(context, bytes_in(&tail)));
+    (void)(items_may_work(context, 0) && large_reply_add(context, argument_of_buffer(&tail)));
     byte_buffer_deinit(&head);
     byte_buffer_deinit(&tail);
 }
@@ -171,7 +166,7 @@ void command_dump(struct command_context *context)
             dump_collection(&dump, &value);
         }
         open_key_end(&open);
-        (void)(context->refusal == NULL && large_reply_bulk(context, bytes_in(&dump.payload)));
+        (void)(context->refusal == NULL && large_reply_bulk(context, argument_of_buffer(&dump.payload)));
         byte_buffer_deinit(&dump.payload);
     }
 }
@@ -223,9 +218,9 @@ static const char *restore_parse(const struct argument *arguments, uint32_t coun
 }
 
 const char *command_check_restore(const struct command *command, const struct argument *arguments,
-                                  uint32_t count, char *buffer, size_t buffer_bytes)
+                                  uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)buffer;
     struct restore_options options;
     return restore_parse(arguments, count, &options);
 }
@@ -306,7 +301,7 @@ static bool store_part(void *context, enum rdb_stream_part part, struct rdb_stre
     struct stream_restore *restore = context;
     rdb_stream_store(&restore->stream, part, parts, restore->open->context->log_time_ms);
     open_key_maybe_pause(restore->open);
-    return !collection_is_damaged(&restore->open->it);
+    return collection_is_usable(&restore->open->it);
 }
 
 static void store_stream(struct open_key *open, struct unpacked *value)
@@ -319,7 +314,7 @@ static void store_stream(struct open_key *open, struct unpacked *value)
     reading.context = &restore;
     stream_open(&restore.stream, &open->it);
     const enum rdb_collection_result result = rdb_stream_read(&value->reader, &reading);
-    assert(result == RDB_COLLECTION_OK || collection_is_damaged(&open->it) || map_has_missed(map));
+    assert(result == RDB_COLLECTION_OK || !collection_is_usable(&open->it) || map_task_is_stopped(map));
     if (head->tokens_added_count == 0 &&
         head->token_seconds == cluster_setting(map, CLUSTER_SETTING_TOKEN_SECONDS) &&
         head->tokens_max == cluster_setting(map, CLUSTER_SETTING_TOKENS_MAX)) {
@@ -507,13 +502,8 @@ void command_restore(struct command_context *context)
         error = restore_value(context, expiry_ms);
     }
     if (error == TOO_LONG && !command_answers_as_before(context, COMMAND_RULES_VERSION_OF_NEW_ANSWERS)) {
-        context->write.met_limit = items_are_limited(context);
-        error =
-            context->write.met_limit
-                ? "ERR Bad data format: the value is too long: at most 8 MiB are possible for a string or an "
-                  "element, and 64 MiB for a collection" ERROR_UNTIL_FINALIZED
-                : "ERR Bad data format: the value is too long: at most 512 MiB are possible for a string, "
-                  "64 MiB for a member, and a quarter of request-memory for a collection";
+        error = "ERR Bad data format: the value is too long: at most 512 MiB are possible for a string, "
+                "64 MiB for a member, and a quarter of request-memory for a collection";
     }
     if (error == NULL) {
         restore_usage(context, &options);

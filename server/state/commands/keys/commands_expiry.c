@@ -8,6 +8,7 @@
 #include "key_rows.h"
 #include "number_parse.h"
 #include "purge.h"
+#include "storage_bytes.h"
 
 #include <stdio.h>
 
@@ -18,7 +19,7 @@ struct expire_options {
 };
 
 static const char *expire_parse_options(const struct argument *arguments, uint32_t count,
-                                        struct expire_options *options, char *buffer, size_t buffer_bytes)
+                                        struct expire_options *options, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     *options = (struct expire_options){0};
     for (uint32_t i = 3; i < count; i++) {
@@ -33,7 +34,8 @@ static const char *expire_parse_options(const struct argument *arguments, uint32
             options->lt = true;
         } else {
             int size = word->size > 128 ? 128 : (int)word->size;
-            snprintf(buffer, buffer_bytes, "ERR Unsupported option %.*s", size, (const char *)word->bytes);
+            snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR Unsupported option %.*s", size,
+                     (const char *)word->bytes);
             return buffer;
         }
     }
@@ -49,9 +51,9 @@ static const char *expire_parse_options(const struct argument *arguments, uint32
 /* Options and the time; base_ms 0 where the time is absolute, or is not known yet. */
 static const char *expire_parse(const struct command *command, const struct argument *arguments,
                                 uint32_t count, int64_t base_ms, struct expire_options *options,
-                                int64_t *when_ms, char *buffer, size_t buffer_bytes)
+                                int64_t *when_ms, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    const char *error = expire_parse_options(arguments, count, options, buffer, buffer_bytes);
+    const char *error = expire_parse_options(arguments, count, options, buffer);
     if (error != NULL) {
         return error;
     }
@@ -64,16 +66,16 @@ static const char *expire_parse(const struct command *command, const struct argu
         !__builtin_add_overflow(number, base_ms, when_ms)) {
         return NULL;
     }
-    snprintf(buffer, buffer_bytes, "ERR invalid expire time in '%s' command", command->name);
+    snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR invalid expire time in '%s' command", command->name);
     return buffer;
 }
 
 const char *command_check_expire(const struct command *command, const struct argument *arguments,
-                                 uint32_t count, char *buffer, size_t buffer_bytes)
+                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     struct expire_options options;
     int64_t when_ms;
-    return expire_parse(command, arguments, count, 0, &options, &when_ms, buffer, buffer_bytes);
+    return expire_parse(command, arguments, count, 0, &options, &when_ms, buffer);
 }
 
 /* A key without an expiry counts as one that expires after all others. `due_ms`: when it will be gone. */
@@ -102,7 +104,7 @@ static void expire_run(struct command_context *context, bool is_relative)
     int64_t when_ms;
     int64_t base_ms = is_relative ? (int64_t)context->log_time_ms : 0;
     const char *error = expire_parse(context->command, context->arguments, context->arguments_count, base_ms,
-                                     &options, &when_ms, buffer, sizeof buffer);
+                                     &options, &when_ms, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;
@@ -216,23 +218,11 @@ void command_persist(struct command_context *context)
 
 static bool take_clock_offset(const struct argument *argument, int64_t *offset_ms)
 {
-    uint64_t number = 0;
-    if (argument->size != sizeof number) {
+    if (argument->size != sizeof *offset_ms) {
         return false;
     }
-    for (size_t i = 0; i < sizeof number; i++) {
-        number |= (uint64_t)argument->bytes[i] << (8 * i);
-    }
-    *offset_ms = (int64_t)number;
+    *offset_ms = (int64_t)storage_get_u64(argument->bytes);
     return *offset_ms >= -MAP_CLOCK_OFFSET_MS_MAX && *offset_ms <= MAP_CLOCK_OFFSET_MS_MAX;
-}
-
-const char *command_check_clock(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
-{
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
-    int64_t offset_ms;
-    return take_clock_offset(&arguments[1], &offset_ms) ? NULL : ERROR_SYNTAX;
 }
 
 /* A key that was gone stays gone when the clock is set back. So all that is due is removed first; where that

@@ -4,6 +4,7 @@
 #include "key_access.h"
 #include "key_rows.h"
 #include "purge.h"
+#include "storage_bytes.h"
 #include "upload.h"
 #include "value_types.h"
 
@@ -48,8 +49,10 @@ void command_type(struct command_context *context)
 void command_dbsize(struct command_context *context)
 {
     uint64_t due_ms;
-    context->read.met_due_key = context->read.can_wait && !import_row_follows(context->map) &&
-                                map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms;
+    if (context->mode == COMMAND_AS_READ && !import_row_follows(context->map) &&
+        map_next_expiry(context->map, &due_ms) && due_ms <= context->clock_ms) {
+        command_end_as(context, COMMAND_MET_DUE_KEY);
+    }
     reply_integer(context->reply, (int64_t)(map_keys(context->map, context->database) -
                                             upload_count_keys(context->map, context->database)));
 }
@@ -57,9 +60,9 @@ void command_dbsize(struct command_context *context)
 /* ---- FLUSHALL, FLUSHDB ---- */
 
 const char *command_check_flush(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
+                                uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)buffer;
     if (count == 1 ||
         (count == 2 && (command_word_is(&arguments[1], "async") || command_word_is(&arguments[1], "sync")))) {
         return NULL;
@@ -69,8 +72,9 @@ const char *command_check_flush(const struct command *command, const struct argu
 
 static void flush(struct command_context *context, bool all)
 {
+    char buffer[COMMAND_ERROR_BYTES_MAX];
     const char *error =
-        command_check_flush(context->command, context->arguments, context->arguments_count, NULL, 0);
+        command_check_flush(context->command, context->arguments, context->arguments_count, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;
@@ -98,28 +102,17 @@ void command_flushdb(struct command_context *context)
 
 enum { PURGE_TIME_BYTES = 8 };
 
-const char *command_check_purge(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
-{
-    (void)command, (void)buffer, (void)buffer_bytes;
-    assert(count == 2);
-    return arguments[1].size == PURGE_TIME_BYTES ? NULL : ERROR_SYNTAX;
-}
-
 void command_purge(struct command_context *context)
 {
     if (context->arguments[1].size != PURGE_TIME_BYTES) {
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    uint64_t until_ms = 0;
-    for (int i = PURGE_TIME_BYTES - 1; i >= 0; i--) {
-        until_ms = until_ms << 8 | context->arguments[1].bytes[i];
-    }
+    uint64_t until_ms = storage_get_u64(context->arguments[1].bytes);
     /* Never what has not expired by log time yet, whoever proposed it. */
     if (until_ms > context->log_time_ms) {
         until_ms = context->log_time_ms;
     }
     (void)purge_until(context, until_ms);
-    reply_integer(context->reply, context->counts.keys_expired);
+    reply_integer(context->reply, context->counts.keys_removed);
 }

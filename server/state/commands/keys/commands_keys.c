@@ -25,9 +25,9 @@ enum {
 /* ---- KEYS ---- */
 
 const char *command_check_keys(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     return arguments[1].size > COMMAND_PATTERN_BYTES_MAX ? ERROR_PATTERN_TOO_LONG : NULL;
 }
 

@@ -3,14 +3,10 @@
 #include "commands_databases.h"
 #include "key_access.h"
 #include "key_rows.h"
+#include "node_bytes.h"
 #include "open_key.h"
 
 #include <string.h>
-
-static bool keys_are_equal(const struct argument *a, const struct argument *b)
-{
-    return a->size == b->size && (a->size == 0 || memcmp(a->bytes, b->bytes, a->size) == 0);
-}
 
 static void rename_run(struct command_context *context, bool only_new)
 {
@@ -20,7 +16,7 @@ static void rename_run(struct command_context *context, bool only_new)
         reply_error(context->reply, "ERR no such key");
         return;
     }
-    const bool is_same = keys_are_equal(from, to);
+    const bool is_same = argument_is_same(*from, *to);
     const bool renames = !is_same && !(only_new && key_find(context, to, &present));
     if (renames) {
         key_tell_renewal(context, to);
@@ -51,9 +47,9 @@ void command_renamenx(struct command_context *context)
 /* ---- COPY ---- */
 
 const char *command_check_copy(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)buffer;
     uint8_t database;
     bool replaces;
     return command_read_copy(arguments, count, &replaces, &database);
@@ -68,7 +64,7 @@ void command_copy(struct command_context *context)
     bool replaces;
     const char *error =
         command_read_copy(context->arguments, context->arguments_count, &replaces, &to_database);
-    if (error == NULL && from_database == to_database && keys_are_equal(from, to)) {
+    if (error == NULL && from_database == to_database && argument_is_same(*from, *to)) {
         error = ERROR_SAME_OBJECT;
     }
     if (error != NULL) {

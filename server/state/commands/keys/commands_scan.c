@@ -3,13 +3,8 @@
  * map_scan() goes on at a hash of which only the upper 32 bits matter. A cursor is those bits with a mark
  * above them, in all less than 2^53: many clients keep it as a signed or a floating-point number.
  *
- * Until all members know such cursors the hash itself is sent, all 64 bits of it, as older nodes do; and
- * those cursors are taken for ever. One of an older node is mistaken for a new one if its upper half
- * happens to be the mark: one in 2^32. A scan that was under way during the upgrade would skip keys then.
- * Those that are sent here are not: their lower half is always 0, and that of a new one never is.
- *
- * A scan that has begun with new cursors gets no others, also from a node that has not heard yet that all
- * members know them.
+ * Releases with rules below 4 sent the hash itself, all 64 bits of it, and such cursors are taken for ever.
+ * One is mistaken for a new one if its upper half happens to be the mark: one in 2^32.
  */
 #include "command_text.h"
 #include "key_access.h"
@@ -22,25 +17,18 @@
 enum { SCAN_CURSOR_MARK = 1, SCAN_CURSOR_HASH_BITS = 32 };
 _Static_assert(SCAN_CURSOR_MARK < 1 << (53 - SCAN_CURSOR_HASH_BITS), "below 2^53");
 
-struct scan_cursor {
-    uint64_t hash; /* where to go on */
-    bool is_short;
-};
-
-static struct scan_cursor scan_decode_cursor(uint64_t number)
+/* The hash at which the scan goes on. */
+static uint64_t scan_decode_cursor(uint64_t number)
 {
-    uint64_t half = number & UINT32_MAX;
-    if (number >> SCAN_CURSOR_HASH_BITS == SCAN_CURSOR_MARK && half != 0) {
-        return (struct scan_cursor){half << SCAN_CURSOR_HASH_BITS, true};
-    }
-    return (struct scan_cursor){number, false};
+    const uint64_t half = number & UINT32_MAX;
+    return number >> SCAN_CURSOR_HASH_BITS == SCAN_CURSOR_MARK && half != 0 ? half << SCAN_CURSOR_HASH_BITS
+                                                                            : number;
 }
 
-static uint64_t scan_encode_cursor(uint64_t hash, bool is_short)
+static uint64_t scan_encode_cursor(uint64_t hash)
 {
-    return is_short && hash != 0
-               ? (uint64_t)SCAN_CURSOR_MARK << SCAN_CURSOR_HASH_BITS | hash >> SCAN_CURSOR_HASH_BITS
-               : hash;
+    return hash == 0 ? 0
+                     : (uint64_t)SCAN_CURSOR_MARK << SCAN_CURSOR_HASH_BITS | hash >> SCAN_CURSOR_HASH_BITS;
 }
 
 /* ---- the command ---- */
@@ -52,9 +40,9 @@ static const char *scan_parse(const struct argument *arguments, uint32_t count, 
 }
 
 const char *command_check_scan(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)buffer;
     struct scan_options options;
     return scan_parse(arguments, count, &options);
 }
@@ -93,12 +81,9 @@ void command_scan(struct command_context *context)
         reply_error(context->reply, error);
         return;
     }
-    const struct scan_cursor cursor = scan_decode_cursor(options.cursor);
     struct scan_walk walk = {.context = context, .options = &options};
-    const uint64_t next = map_scan(context->map, context->database, cursor.hash, options.count,
-                                   SCAN_WORK_BYTES_MAX, scan_visit, &walk);
-    bool is_short = cursor.is_short ||
-                    map_get_meta(context->map)->rules_version >= COMMAND_RULES_VERSION_OF_SHORT_CURSORS;
-    scan_options_reply(context->reply, scan_encode_cursor(next, is_short), &walk.keys, walk.keys_count);
+    const uint64_t next = map_scan(context->map, context->database, scan_decode_cursor(options.cursor),
+                                   options.count, SCAN_WORK_BYTES_MAX, scan_visit, &walk);
+    scan_options_reply(context->reply, scan_encode_cursor(next), &walk.keys, walk.keys_count);
     byte_buffer_deinit(&walk.keys);
 }

@@ -7,25 +7,18 @@
 #include "key_access.h"
 #include "key_uses.h"
 #include "minimum.h"
-#include "storage_bytes.h"
 
 #include <string.h>
-
-void evict_write_version(uint8_t bytes[EVICT_VERSION_BYTES], struct map_version version)
-{
-    storage_put_u64(bytes, version.index);
-    storage_put_u32(bytes + sizeof version.index, version.command);
-}
 
 /* A key that has expired is left to the purge, which tells of that. */
 static bool is_as_chosen(struct command_context *context, const struct argument *key, const uint8_t *chosen)
 {
     struct map_value value;
-    uint8_t version[EVICT_VERSION_BYTES];
+    uint8_t version[MAP_VERSION_BYTES];
     if (!key_look(context, key, &value)) {
         return false;
     }
-    evict_write_version(version, value.version);
+    map_version_write(version, value.version);
     return memcmp(version, chosen, sizeof version) == 0;
 }
 
@@ -48,7 +41,7 @@ void evict_run(struct command_context *context)
 {
     const struct argument *versions = &context->arguments[1], *keys = &context->arguments[EVICT_FIRST_KEY];
     const size_t count = context->arguments_count - EVICT_FIRST_KEY;
-    if (versions->size != count * EVICT_VERSION_BYTES) {
+    if (versions->size != count * MAP_VERSION_BYTES) {
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
@@ -60,15 +53,15 @@ void evict_run(struct command_context *context)
         if (i % MAP_PREFETCH_MAX == 0) {
             prefetch(context, &keys[i], min_u64(count - i, MAP_PREFETCH_MAX));
         }
-        if (!is_as_chosen(context, &keys[i], versions->bytes + i * EVICT_VERSION_BYTES)) {
+        if (!is_as_chosen(context, &keys[i], versions->bytes + i * MAP_VERSION_BYTES)) {
             continue;
         }
         (void)key_remove(context, context->database, &keys[i]);
         key_event(context, KEY_EVENTS_EVICTED, "evicted", &keys[i]);
-        context->counts.keys_evicted++;
+        context->counts.keys_removed++;
         if (uses != NULL) {
             key_uses_forget(uses, key_uses_tag(context->map, context->database, &keys[i]));
         }
     }
-    reply_integer(context->reply, context->counts.keys_evicted);
+    reply_integer(context->reply, context->counts.keys_removed);
 }

@@ -1,6 +1,6 @@
 /* evict.h: kvd.evict, which removes keys of a cache that the leader has chosen.
  *
- * Its first argument has the version of each key: u64 index | u32 command, little-endian. The keys follow.
+ * Its first argument has the version of each key (map_version_write()). The keys follow.
  * Other commands may come between the choice and this one. So a key goes only if it still has that version,
  * and its database is still a cache. That depends on the log alone.
  */
@@ -9,10 +9,9 @@
 
 #include "command.h"
 
-enum { EVICT_FIRST_KEY = 2, EVICT_VERSION_BYTES = 12 };
+enum { EVICT_FIRST_KEY = 2 };
 
-void evict_write_version(uint8_t bytes[EVICT_VERSION_BYTES], struct map_version version);
-/* Adds the keys that it removes to context->counts.keys_evicted. */
+/* Adds the keys that it removes to context->counts.keys_removed. */
 void evict_run(struct command_context *context);
 
 #endif

@@ -4,11 +4,9 @@
 #include "command_row.h"
 
 void command_clock(struct command_context *context);
-COMMAND_CHECK(command_check_clock);
 COMMAND_CHECK(command_check_expire);
 void command_purge(struct command_context *context);
 COMMAND_CHECK(command_check_flush);
-COMMAND_CHECK(command_check_purge);
 COMMAND_CHECK(command_check_copy);
 COMMAND_CHECK(command_check_move);
 COMMAND_CHECK(command_check_swapdb);
@@ -127,8 +125,9 @@ COMMAND_ROW(scan, 208, command_scan, COMMAND_READ, .arity = -2, .check = command
             .syntax = "cursor [MATCH pattern] [COUNT count] [TYPE type]",
             .tips = "nondeterministic_output request_policy:special")
 COMMAND_ROW(select, 405, command_select,
-            COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST | COMMAND_CONNECTION, .arity = 2,
-            .group = GROUP_CONNECTION, .since = "1.0.0", .complexity = "O(1)",
+            COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
+                COMMAND_CONNECTION,
+            .arity = 2, .group = GROUP_CONNECTION, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Selects the database of the connection: 0 to 255.", .syntax = "index")
 COMMAND_ROW(swapdb, 315, command_swapdb, COMMAND_WRITE | COMMAND_FAST | COMMAND_DANGEROUS, .arity = 3,
             .check = command_check_swapdb, .group = GROUP_SERVER, .since = "4.0.0", .complexity = "O(1)",

@@ -57,9 +57,9 @@ static bool on_due_key(void *pointer, unsigned database, const uint8_t *bytes, s
     }
     const bool is_spared = has_fields_left(purge->context, value);
     if (!is_spared) {
-        purge->context->write.changes_token = value->type == MAP_VALUE_ANSWER;
+        key_events_mark_token(purge->context, value->type == MAP_VALUE_ANSWER);
         key_changed(purge->context, KEY_REMOVED, (uint8_t)database, &key);
-        purge->context->write.changes_token = false;
+        key_events_mark_token(purge->context, false);
     }
     if (!is_spared && !key_events_are_on(purge->context)) {
         return false;
@@ -83,6 +83,6 @@ bool purge_until(struct command_context *context, uint64_t until_ms)
         return true;
     }
     const size_t steps = map_purge(context->map, until_ms, COMMAND_PURGE_KEYS_MAX, on_due_key, &purge);
-    context->counts.keys_expired += (uint32_t)steps - purge.spared;
+    context->counts.keys_removed += (uint32_t)steps - purge.spared;
     return steps < COMMAND_PURGE_KEYS_MAX;
 }

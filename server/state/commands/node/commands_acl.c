@@ -3,6 +3,8 @@
  */
 #include "node_rows.h"
 
+#include "command_local.h"
+
 enum {
     FOR_ALL = COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE,
     FOR_ADMIN = FOR_ALL | COMMAND_ADMIN,
@@ -10,8 +12,8 @@ enum {
 
 static void command_acl_elsewhere(struct command_context *context)
 {
-    if (context->users.run_acl != NULL) {
-        context->users.run_acl(context);
+    if (context->local != NULL && context->local->run_acl != NULL) {
+        context->local->run_acl(context);
     } else {
         reply_error(context->reply, "ERR users cannot be looked at here");
     }
@@ -44,17 +46,19 @@ const struct command_subcommand COMMAND_ACL_SUBCOMMANDS[] = {
     {"dryrun", -4, FOR_ADMIN, command_acl_elsewhere,
      "Tells whether a user may run a command, without running it.", "username command [arg [arg ...]]", NULL},
     {"genpass", -2, FOR_ALL, command_acl_elsewhere, "Returns a new random password.", "[bits]", NULL},
-    {"getuser", 3, FOR_ADMIN, command_acl_elsewhere, "Tells what a user may do.", "username", NULL},
+    {"getuser", 3, COMMAND_ONLY_ASKS | FOR_ADMIN, command_acl_elsewhere, "Tells what a user may do.",
+     "username", NULL},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"list", 2, FOR_ADMIN, command_acl_elsewhere, "Tells all users, each with the rules that make him.", "",
-     NULL},
+    {"list", 2, COMMAND_ONLY_ASKS | FOR_ADMIN, command_acl_elsewhere,
+     "Tells all users, each with the rules that make him.", "", NULL},
     {"load", 2, FOR_ADMIN, command_acl_elsewhere, "Always an error: users are not in a file.", "", NULL},
     {"log", -2, FOR_ADMIN, command_acl_elsewhere, "Tells what this node refused lately, or forgets it.",
      "[count | RESET]", NULL},
     {"save", 2, FOR_ADMIN, command_acl_elsewhere, "Always an error: users are not in a file.", "", NULL},
     {"setuser", -3, FOR_ADMIN, command_acl_elsewhere, "Creates a user, or changes one.",
      "username [rule [rule ...]]", NULL},
-    {"users", 2, FOR_ADMIN, command_acl_elsewhere, "Lists the names of all users.", "", NULL},
+    {"users", 2, COMMAND_ONLY_ASKS | FOR_ADMIN, command_acl_elsewhere, "Lists the names of all users.", "",
+     NULL},
     {"whoami", 2, FOR_ALL, command_acl_elsewhere, "Tells as whom this connection is logged in.", "", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
 };

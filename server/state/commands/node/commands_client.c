@@ -3,8 +3,10 @@
  * CLIENT LIST and INFO have the fields of Redis, in its order, with what kvd knows. Those that are newer than
  * Redis 7.0 come last.
  */
+#include "command_local.h"
 #include "command_text.h"
 #include "minimum.h"
+#include "node_bytes.h"
 #include "node_rows.h"
 #include "number_parse.h"
 #include "shared_row.h"
@@ -51,7 +53,7 @@ bool command_check_client_name(struct command_context *context, const struct arg
 
 void command_set_client_name(struct command_context *context, const struct argument *name)
 {
-    copy_word(context->session.client->name, name);
+    copy_word(context->local->client->name, name);
 }
 
 static void client_setname(struct command_context *context)
@@ -64,16 +66,16 @@ static void client_setname(struct command_context *context)
 
 static void client_getname(struct command_context *context)
 {
-    if (context->session.client->name[0] == '\0') {
+    if (context->local->client->name[0] == '\0') {
         reply_null(context->reply);
     } else {
-        reply_bulk_text(context->reply, context->session.client->name);
+        reply_bulk_text(context->reply, context->local->client->name);
     }
 }
 
 static void client_id(struct command_context *context)
 {
-    reply_integer(context->reply, (int64_t)context->session.client->id);
+    reply_integer(context->reply, (int64_t)context->local->client->id);
 }
 
 static void client_setinfo(struct command_context *context)
@@ -94,7 +96,7 @@ static void client_setinfo(struct command_context *context)
         reply_error_format(context->reply, "ERR %s cannot be longer than %d bytes.", shown,
                            CLIENT_NAME_BYTES_MAX - 1);
     } else {
-        copy_word(is_name ? context->session.client->library_name : context->session.client->library_version,
+        copy_word(is_name ? context->local->client->library_name : context->local->client->library_version,
                   value);
         reply_simple(context->reply, "OK");
     }
@@ -114,13 +116,13 @@ static void switch_flag(struct command_context *context, bool *flag)
 /* kvd removes no client for the memory it uses, so the wish is always granted. */
 static void client_no_evict(struct command_context *context)
 {
-    switch_flag(context, &context->session.client->no_evict);
+    switch_flag(context, &context->local->client->no_evict);
 }
 
 /* Nor does it note when keys are read. */
 static void client_no_touch(struct command_context *context)
 {
-    switch_flag(context, &context->session.client->no_touch);
+    switch_flag(context, &context->local->client->no_touch);
 }
 
 /* Whether this answer and those that follow are sent at all is decided as they arrive: see silence.c. */
@@ -134,21 +136,15 @@ static void client_reply(struct command_context *context)
     }
 }
 
-static void refuse_arguments(struct command_context *context)
-{
-    reply_error_format(context->reply,
-                       "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try CLIENT HELP.",
-                       (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
-}
-
 /* 0 ms: the pause ends. */
 static void change_pause(struct command_context *context, uint64_t ms, bool is_for_all)
 {
     const uint64_t longest_ms = UINT64_C(365) * 24 * 3600 * 1000;
-    if (context->session.share != NULL) {
+    if (context->local->share != NULL) {
         shared_row_ask_pause(context, min_u64(ms, longest_ms), is_for_all);
     } else {
-        context->local.node->pause_clients(context->local.node->replica, min_u64(ms, longest_ms), is_for_all);
+        context->local->node->pause_clients(context->local->node->replica, min_u64(ms, longest_ms),
+                                            is_for_all);
     }
 }
 
@@ -158,7 +154,7 @@ static void client_pause(struct command_context *context)
     int64_t ms;
     bool is_for_all = true;
     if (context->arguments_count > 4) {
-        refuse_arguments(context);
+        command_reply_wrong_options(context->reply, &context->arguments[1], "CLIENT");
         return;
     }
     if (context->arguments_count == 4) {
@@ -172,7 +168,7 @@ static void client_pause(struct command_context *context)
         reply_error(context->reply, "ERR timeout is not an integer or out of range");
     } else if (ms < 0) {
         reply_error(context->reply, "ERR timeout is negative");
-    } else if ((uint64_t)ms + context->local.node->wall_clock_ms > INT64_MAX) {
+    } else if ((uint64_t)ms + context->local->node->wall_clock_ms > INT64_MAX) {
         reply_error(context->reply, "ERR timeout is out of range");
     } else {
         if (ms > 0) { /* none shortens one that is under way */
@@ -195,13 +191,13 @@ static void client_unblock(struct command_context *context)
     const bool with_error = has_reason && command_word_is(&arguments[3], "error");
     int64_t id;
     if (context->arguments_count > 4) {
-        refuse_arguments(context);
+        command_reply_wrong_options(context->reply, &context->arguments[1], "CLIENT");
     } else if (has_reason && !with_error && !command_word_is(&arguments[3], "timeout")) {
         reply_error(context->reply, "ERR CLIENT UNBLOCK reason should be TIMEOUT or ERROR");
     } else if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &id)) {
         reply_error(context->reply, ERROR_NOT_AN_INTEGER);
     } else {
-        const struct node_view *node = context->local.node;
+        const struct node_view *node = context->local->node;
         reply_integer(context->reply, node->unblock_client(node->replica, (uint64_t)id, with_error) ||
                                           node->others.count > 0);
     }
@@ -210,8 +206,8 @@ static void client_unblock(struct command_context *context)
 /* CLIENT TRACKING, CACHING and TRACKINGINFO: see server/replica/session/tracking. */
 static void client_tracking(struct command_context *context)
 {
-    if (context->local.run_tracking != NULL) {
-        context->local.run_tracking(context);
+    if (context->local->run_tracking != NULL) {
+        context->local->run_tracking(context);
     } else {
         reply_error(context->reply, "ERR keys cannot be tracked here");
     }
@@ -219,7 +215,7 @@ static void client_tracking(struct command_context *context)
 
 static void client_getredir(struct command_context *context)
 {
-    reply_integer(context->reply, client_info_redirect(context->session.client));
+    reply_integer(context->reply, client_info_redirect(context->local->client));
 }
 
 /* ---- LIST, INFO ---- */
@@ -315,8 +311,8 @@ void command_describe_client(struct byte_buffer *text, const struct client_info 
 static void client_info_command(struct command_context *context)
 {
     struct byte_buffer text = {0};
-    command_describe_client(&text, context->session.client, context->local.node->now_ms);
-    text.end = text.start + client_info_shown_size(context->session.client, byte_buffer_front(&text),
+    command_describe_client(&text, context->local->client, context->local->node->now_ms);
+    text.end = text.start + client_info_shown_size(context->local->client, byte_buffer_front(&text),
                                                    byte_buffer_size(&text) - 1);
     byte_buffer_append(&text, "\n", 1);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
@@ -357,7 +353,7 @@ static void client_list(struct command_context *context)
 {
     uint32_t count = context->arguments_count;
     const struct argument *arguments = context->arguments;
-    struct client_listing listing = {.types = TYPE_ANY, .now_ms = context->local.node->now_ms};
+    struct client_listing listing = {.types = TYPE_ANY, .now_ms = context->local->node->now_ms};
     if (count == 4 && command_word_is(&arguments[2], "type")) {
         if (!list_parse_type(context, &arguments[3], &listing.types)) {
             return;
@@ -380,9 +376,9 @@ static void client_list(struct command_context *context)
         reply_error(context->reply, ERROR_SYNTAX);
         return;
     }
-    context->local.node->for_each_client(context->local.node->replica, list_visit, &listing);
-    byte_buffer_append(&listing.text, context->local.node->others.lines.bytes,
-                       context->local.node->others.lines.size);
+    context->local->node->for_each_client(context->local->node->replica, list_visit, &listing);
+    byte_buffer_append(&listing.text, context->local->node->others.lines.bytes,
+                       context->local->node->others.lines.size);
     if (byte_buffer_size(&listing.text) == 0) {
         reply_verbatim_text(context->reply, "", 0);
     } else {
@@ -406,29 +402,26 @@ struct client_killing {
     uint64_t count;
 };
 
-static bool is_text(const struct argument *word, const char *text)
-{
-    return word->size == strlen(text) && memcmp(word->bytes, text, word->size) == 0;
-}
-
 static void kill_visit(void *killing_pointer, const struct client_info *client)
 {
     struct client_killing *killing = killing_pointer;
     const struct command_context *context = killing->context;
-    bool is_self = client->id == context->session.client->id;
+    bool is_self = client->id == context->local->client->id;
     if (!is_of_type(client, killing->types) || (killing->id != 0 && killing->id != client->id) ||
-        (killing->address != NULL && !is_text(killing->address, client->address)) ||
-        (killing->local_address != NULL && !is_text(killing->local_address, client->local_address)) ||
-        (killing->user != NULL && !is_text(killing->user, user_name(client))) ||
-        seconds_since(context->local.node->now_ms, client->created_ms) < killing->age_min_s ||
+        (killing->address != NULL &&
+         !argument_is_same(*killing->address, argument_of_text(client->address))) ||
+        (killing->local_address != NULL &&
+         !argument_is_same(*killing->local_address, argument_of_text(client->local_address))) ||
+        (killing->user != NULL && !argument_is_same(*killing->user, argument_of_text(user_name(client)))) ||
+        seconds_since(context->local->node->now_ms, client->created_ms) < killing->age_min_s ||
         (is_self && killing->spares_self)) {
         return;
     }
     killing->count++;
     if (is_self) {
-        killing->context->local.close_client = true; /* after this reply */
+        killing->context->local->close_client = true; /* after this reply */
     } else {
-        context->local.node->close_client(context->local.node->replica, client);
+        context->local->node->close_client(context->local->node->replica, client);
     }
 }
 
@@ -462,7 +455,7 @@ static bool kill_parse(struct client_killing *killing, const struct argument *wo
             return false;
         }
     } else if (command_word_is(word, "user")) {
-        if (!killing->context->local.node->has_user(killing->context->local.node->replica, value)) {
+        if (!killing->context->local->node->has_user(killing->context->local->node->replica, value)) {
             reply_error_format(reply, "ERR No such user '%.*s'", value->size > 128 ? 128 : (int)value->size,
                                (const char *)value->bytes);
             return false;
@@ -485,7 +478,7 @@ static void client_kill(struct command_context *context)
     struct client_killing killing = {.context = context,
                                      .types = TYPE_ANY,
                                      .spares_self = true,
-                                     .count = context->local.node->others.count};
+                                     .count = context->local->node->others.count};
     bool is_old_form = context->arguments_count == 3;
     if (is_old_form) {
         killing.address = &arguments[2];
@@ -499,7 +492,7 @@ static void client_kill(struct command_context *context)
             return;
         }
     }
-    context->local.node->for_each_client(context->local.node->replica, kill_visit, &killing);
+    context->local->node->for_each_client(context->local->node->replica, kill_visit, &killing);
     if (!is_old_form) {
         reply_integer(context->reply, (int64_t)killing.count);
     } else if (killing.count > 0) {
@@ -512,25 +505,31 @@ static void client_kill(struct command_context *context)
 const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
     {"caching", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_tracking,
      "Says whether the keys of the next command are tracked.", "<YES | NO>", NULL},
-    {"getname", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_getname,
-     "Returns the connection's name.", "", NULL},
-    {"getredir", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_getredir,
-     "Returns the id of the client that gets this connection's invalidations.", "", NULL},
+    {"getname", 2,
+     COMMAND_ONLY_ASKS | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+     client_getname, "Returns the connection's name.", "", NULL},
+    {"getredir", 2,
+     COMMAND_ONLY_ASKS | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+     client_getredir, "Returns the id of the client that gets this connection's invalidations.", "", NULL},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, command_help, "Prints this help.", "",
      NULL},
-    {"id", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_id,
-     "Returns the connection's number, unique in the cluster.", "", NULL},
-    {"info", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_info_command,
-     "Describes this connection.", "", "nondeterministic_output"},
+    {"id", 2, COMMAND_ONLY_ASKS | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+     client_id, "Returns the connection's number, unique in the cluster.", "", NULL},
+    {"info", 2, COMMAND_ONLY_ASKS | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+     client_info_command, "Describes this connection.", "", "nondeterministic_output"},
     {"kill", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_kill, "Closes connections. At a cluster port, only those of this node.",
      "<ip:port | [ID client-id] [ADDR ip:port] [LADDR ip:port] [TYPE <normal | master | replica | pubsub>] "
      "[USER username] [SKIPME <YES | NO>] [MAXAGE seconds]>",
      NULL},
-    {"list", -2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+    {"list", -2,
+     COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
+         COMMAND_CONNECTION,
      client_list, "Describes all connections. At a cluster port, only those of this node.",
      "[TYPE <normal | master | replica | pubsub> | ID client-id [client-id ...]]", "nondeterministic_output"},
-    {"no-evict", 3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+    {"no-evict", 3,
+     COMMAND_SETS_CONNECTION | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
+         COMMAND_CONNECTION,
      client_no_evict, "Does nothing: kvd evicts no clients.", "<ON | OFF>", NULL},
     {"no-touch", 3, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION, client_no_touch,
      "The reads of this connection do not count as uses of keys in a cache.", "<ON | OFF>", NULL},
@@ -546,7 +545,8 @@ const struct command_subcommand COMMAND_CLIENT_SUBCOMMANDS[] = {
      "Turns invalidation messages for a client-side cache on or off.",
      "<ON | OFF> [REDIRECT client-id] [PREFIX prefix [PREFIX prefix ...]] [BCAST] [OPTIN] [OPTOUT] [NOLOOP]",
      NULL},
-    {"trackinginfo", 2, COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
+    {"trackinginfo", 2,
+     COMMAND_ONLY_ASKS | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_tracking, "Describes how this connection tracks keys.", "", NULL},
     {"unblock", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_CONNECTION,
      client_unblock, "Ends the waiting of a client. At a cluster port, only of one of this node.",

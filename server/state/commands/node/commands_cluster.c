@@ -8,6 +8,7 @@
  * SLOTS has only replicas that can answer, for clients read from all that it names; SHARDS and NODES have
  * all, and say which those are.
  */
+#include "command_local.h"
 #include "command_text.h"
 #include "key_slot.h"
 #include "node_rows.h"
@@ -60,7 +61,7 @@ static void cluster_slots(struct command_context *context)
 {
     struct reply *reply = context->reply;
     const struct node_view_member *members[NODE_VIEW_MEMBERS_MAX];
-    uint32_t count = serving_members(context->local.node, members);
+    uint32_t count = serving_members(context->local->node, members);
     reply_array(reply, count == 0 ? 0 : 1);
     if (count == 0) {
         return;
@@ -91,27 +92,24 @@ static void reply_shard_node(struct reply *reply, const struct node_view *node,
                              const struct node_view_member *member, bool is_master)
 {
     reply_map(reply, 7);
-    reply_bulk_text(reply, "id");
-    reply_bulk_text(reply, member->hex_id);
+    reply_field_text(reply, "id", member->hex_id);
     reply_bulk_text(reply, member->is_tls_port ? "tls-port" : "port");
     reply_integer(reply, member->port);
-    reply_bulk_text(reply, "ip");
-    reply_bulk_text(reply, member->host);
-    reply_bulk_text(reply, "endpoint");
-    reply_bulk_text(reply, member->host);
-    reply_bulk_text(reply, "role");
-    reply_bulk_text(reply, is_master ? "master" : "replica");
-    reply_bulk_text(reply, "replication-offset");
-    reply_integer(reply, (int64_t)replication_offset(node, member));
-    reply_bulk_text(reply, "health");
-    reply_bulk_text(reply, member->has_failed ? "fail" : is_loading(member) ? "loading" : "online");
+    reply_field_text(reply, "ip", member->host);
+    reply_field_text(reply, "endpoint", member->host);
+    reply_field_text(reply, "role", is_master ? "master" : "replica");
+    reply_field_integer(reply, "replication-offset", (int64_t)replication_offset(node, member));
+    reply_field_text(reply, "health",
+                     member->has_failed   ? "fail"
+                     : is_loading(member) ? "loading"
+                                          : "online");
 }
 
 static void cluster_shards(struct command_context *context)
 {
     struct reply *reply = context->reply;
     const struct node_view_member *members[NODE_VIEW_MEMBERS_MAX];
-    uint32_t count = addressed_members(context->local.node, members);
+    uint32_t count = addressed_members(context->local->node, members);
     reply_array(reply, count == 0 ? 0 : 1);
     if (count == 0) {
         return;
@@ -124,7 +122,7 @@ static void cluster_shards(struct command_context *context)
     reply_bulk_text(reply, "nodes");
     reply_array(reply, count);
     for (uint32_t i = 0; i < count; i++) {
-        reply_shard_node(reply, context->local.node, members[i], i == 0);
+        reply_shard_node(reply, context->local->node, members[i], i == 0);
     }
 }
 
@@ -155,8 +153,8 @@ static void reply_text(struct command_context *context, struct byte_buffer *text
 static void cluster_nodes(struct command_context *context)
 {
     struct byte_buffer text = {0};
-    for (uint32_t i = 0; i < context->local.node->members_count; i++) {
-        append_node_line(&text, context->local.node, i);
+    for (uint32_t i = 0; i < context->local->node->members_count; i++) {
+        append_node_line(&text, context->local->node, i);
         command_text_append(&text, "\n");
     }
     reply_text(context, &text);
@@ -164,7 +162,7 @@ static void cluster_nodes(struct command_context *context)
 
 static void cluster_replicas(struct command_context *context)
 {
-    const struct node_view *node = context->local.node;
+    const struct node_view *node = context->local->node;
     const struct argument *id = &context->arguments[2];
     uint32_t found = 0;
     while (found < node->members_count && (id->size != strlen(node->members[found].hex_id) ||
@@ -193,7 +191,7 @@ static void cluster_replicas(struct command_context *context)
 
 static void cluster_info(struct command_context *context)
 {
-    const struct node_view *node = context->local.node;
+    const struct node_view *node = context->local->node;
     struct byte_buffer text = {0};
     command_text_append(&text, "cluster_state:%s\r\n", node->state_ok ? "ok" : "fail");
     command_text_append(&text, "cluster_slots_assigned:%d\r\n", KEY_SLOTS_COUNT);
@@ -209,7 +207,7 @@ static void cluster_info(struct command_context *context)
 
 static void cluster_myid(struct command_context *context)
 {
-    const struct node_view_member *self = own_member(context->local.node);
+    const struct node_view_member *self = own_member(context->local->node);
     reply_bulk_text(context->reply, self == NULL ? "0000000000000000000000000000000000000000" : self->hex_id);
 }
 
@@ -219,9 +217,9 @@ static void cluster_myshardid(struct command_context *context)
     char id[41];
     memset(id, '0', 40);
     id[40] = '\0';
-    size_t size = strlen(context->local.node->cluster_id);
+    size_t size = strlen(context->local->node->cluster_id);
     assert(size <= 40);
-    memcpy(id, context->local.node->cluster_id, size);
+    memcpy(id, context->local->node->cluster_id, size);
     reply_bulk_text(context->reply, id);
 }
 

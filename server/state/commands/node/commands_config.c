@@ -8,6 +8,7 @@
  */
 #include "cluster_settings.h"
 #include "command_call.h"
+#include "command_local.h"
 #include "command_text.h"
 #include "glob.h"
 #include "key_events.h"
@@ -74,7 +75,7 @@ _Static_assert((int)NUMBER_TEXT_BYTES_MAX < CLUSTER_SETTING_TEXT_BYTES_MAX, "roo
 
 static void find_value(const struct command_context *context, size_t row, struct config_answer *answer)
 {
-    const struct node_view *node = context->local.node;
+    const struct node_view *node = context->local->node;
     const char *name = answer->name = ANSWERS[row].name;
     const enum cluster_setting setting =
         cluster_setting_find(&(struct argument){(const uint8_t *)name, strlen(name)});
@@ -113,7 +114,7 @@ static bool find_renamed(const struct node_view_settings *own, const struct rena
 /* False: none has this number. The answer lives until the next call. */
 static bool find_answer(const struct command_context *context, size_t number, struct config_answer *answer)
 {
-    const struct node_view_settings *own = &context->local.node->settings;
+    const struct node_view_settings *own = &context->local->node->settings;
     if (number < ANSWERS_COUNT) {
         find_value(context, number, answer);
         return true;
@@ -225,8 +226,7 @@ static bool check_cluster_value(struct command_context *context, const struct ar
     const enum cluster_setting setting = cluster_setting_find(name);
     uint64_t value;
     const char *problem = CLUSTER_SETTING_FORMS[setting].read(text, &value);
-    if (problem == NULL && context->session.share == NULL &&
-        value != cluster_setting(context->map, setting)) {
+    if (problem == NULL && context->local->share == NULL && value != cluster_setting(context->map, setting)) {
         problem = "it holds for the whole cluster: set it in a command of its own";
     }
     if (problem != NULL) {
@@ -244,7 +244,7 @@ static bool has_caches(const struct command_context *context)
             (void)CLUSTER_SETTING_FORMS[CLUSTER_SETTING_CACHES].read(&context->arguments[i + 1], &caches);
         }
     }
-    return caches != 0 || context->session.sets_caches;
+    return caches != 0 || context->local->sets_caches;
 }
 
 /* True: the value is in force, or *is_own: the node's own settings decide. */
@@ -307,12 +307,12 @@ static bool is_of_one_node(const struct command_context *context, const struct a
 /* A standalone client cannot know which node it has changed. */
 static void confirm(struct command_context *context, bool has_changed_node)
 {
-    const struct node_view *node = context->local.node;
+    const struct node_view *node = context->local->node;
     char text[sizeof "OK on node  only" + NUMBER_TEXT_BYTES_MAX] = "OK";
     const uint32_t rules = context->map == NULL ? 0 : map_get_meta(context->map)->rules_version;
     const bool is_older = rules > COMMAND_RULES_VERSION_MIN && rules < COMMAND_RULES_VERSION_OF_SHARED_STATE;
     if (has_changed_node && !is_older && node->is_plain && node->members_count > 1 &&
-        !context->session.client->is_administrator) {
+        !context->local->client->is_administrator) {
         (void)snprintf(text, sizeof text, "OK on node %llu only", (unsigned long long)node->node_id);
     }
     reply_simple(context->reply, text);
@@ -322,7 +322,7 @@ static void set_for_nodes(struct command_context *context)
 {
     const struct argument *pairs = context->arguments + 2;
     const uint32_t count = context->arguments_count - 2;
-    const struct node_view_settings *settings = &context->local.node->settings;
+    const struct node_view_settings *settings = &context->local->node->settings;
     struct argument own[2 * ANSWERS_MAX];
     uint32_t own_count = 0, wrong = 0;
     bool is_of_machine = false;
@@ -347,7 +347,7 @@ static void set_for_nodes(struct command_context *context)
             own[own_count++] = pairs[i + 1];
         }
     }
-    const bool is_shared = context->session.share != NULL;
+    const bool is_shared = context->local->share != NULL;
     if (own_count > 0 && !(is_shared ? settings->check : settings->change)(settings->context, own, own_count,
                                                                            &wrong, problem, sizeof problem)) {
         refuse(context, &own[wrong], problem);
@@ -438,7 +438,7 @@ static void config_set(struct command_context *context)
 
 static void config_resetstat(struct command_context *context)
 {
-    context->local.node->reset(context->local.node->replica, NODE_VIEW_RESET_COUNTS);
+    context->local->node->reset(context->local->node->replica, NODE_VIEW_RESET_COUNTS);
     reply_simple(context->reply, "OK");
 }
 
@@ -450,8 +450,8 @@ static void config_rewrite(struct command_context *context)
 }
 
 const struct command_subcommand COMMAND_CONFIG_SUBCOMMANDS[] = {
-    {"get", -3, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, config_get,
-     "Tells the values of the parameters that match.", "parameter [parameter ...]", NULL},
+    {"get", -3, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE,
+     config_get, "Tells the values of the parameters that match.", "parameter [parameter ...]", NULL},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
     {"resetstat", 2, COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE, config_resetstat,
      "Counts anew what INFO tells of clients and commands.", "", NULL},

@@ -1,5 +1,6 @@
 /* commands_connection.c: PING, ECHO, HELLO, AUTH, QUIT, RESET, MONITOR, READONLY, READWRITE, ASKING:
  * they touch nothing but what is known of the connection. */
+#include "command_local.h"
 #include "command_text.h"
 #include "commands_pubsub.h"
 #include "node_rows.h"
@@ -17,21 +18,21 @@
     "the same time"
 
 const char *command_check_ping(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     (void)arguments;
     if (count <= 2) {
         return NULL;
     }
-    snprintf(buffer, buffer_bytes, "ERR wrong number of arguments for '%s' command", command->name);
+    snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR wrong number of arguments for '%s' command",
+             command->name);
     return buffer;
 }
 
 void command_ping(struct command_context *context)
 {
-    const bool listens =
-        context->session.client != NULL && client_info_is_subscriber(context->session.client);
-    if (listens && context->session.client->protocol == 2 &&
+    const bool listens = context->local != NULL && client_info_is_subscriber(context->local->client);
+    if (listens && context->local->client->protocol == 2 &&
         context->arguments_count <= 2) { /* as a message */
         const struct argument text =
             context->arguments_count == 2 ? context->arguments[1] : (struct argument){(const uint8_t *)"", 0};
@@ -58,7 +59,7 @@ void command_echo(struct command_context *context)
 static bool log_in(struct command_context *context, const struct argument *user,
                    const struct argument *password)
 {
-    switch (context->users.log_in(context, user, password)) {
+    switch (context->local->log_in(context, user, password)) {
     case COMMAND_LOGIN_DONE:
         return true;
     case COMMAND_LOGIN_WRONG:
@@ -87,26 +88,21 @@ void command_auth(struct command_context *context)
 static void reply_hello(struct command_context *context)
 {
     struct reply *reply = context->reply;
-    bool leads =
-        context->session.client->is_plain || (context->local.node->leader_id != 0 &&
-                                              context->local.node->leader_id == context->local.node->node_id);
-    const bool is_sentinel = context->session.client->is_sentinel; /* which has no role */
+    bool leads = context->local->client->is_plain ||
+                 (context->local->node->leader_id != 0 &&
+                  context->local->node->leader_id == context->local->node->node_id);
+    const bool is_sentinel = context->local->client->is_sentinel; /* which has no role */
     reply_map(reply, is_sentinel ? 6 : 7);
-    reply_bulk_text(reply, "server");
-    reply_bulk_text(reply, "redis");
-    reply_bulk_text(reply, "version");
-    reply_bulk_text(reply, COMMAND_REDIS_VERSION);
-    reply_bulk_text(reply, "proto");
-    reply_integer(reply, reply->protocol);
-    reply_bulk_text(reply, "id");
-    reply_integer(reply, (int64_t)context->session.client->id);
-    reply_bulk_text(reply, "mode");
-    reply_bulk_text(reply, is_sentinel                         ? "sentinel"
-                           : context->session.client->is_plain ? "standalone"
-                                                               : "cluster");
+    reply_field_text(reply, "server", "redis");
+    reply_field_text(reply, "version", COMMAND_REDIS_VERSION);
+    reply_field_integer(reply, "proto", reply->protocol);
+    reply_field_integer(reply, "id", (int64_t)context->local->client->id);
+    reply_field_text(reply, "mode",
+                     is_sentinel                        ? "sentinel"
+                     : context->local->client->is_plain ? "standalone"
+                                                        : "cluster");
     if (!is_sentinel) {
-        reply_bulk_text(reply, "role");
-        reply_bulk_text(reply, leads && !context->local.node->is_replica ? "master" : "replica");
+        reply_field_text(reply, "role", leads && !context->local->node->is_replica ? "master" : "replica");
     }
     reply_bulk_text(reply, "modules");
     reply_array(reply, 0);
@@ -149,8 +145,8 @@ void command_hello(struct command_context *context)
     if (user != NULL && !log_in(context, user, user + 1)) {
         return;
     }
-    if (context->session.client->is_stranger &&
-        !(context->session.client->is_sentinel && context->local.node->sentinel.is_open)) {
+    if (context->local->client->is_stranger &&
+        !(context->local->client->is_sentinel && context->local->node->sentinel.is_open)) {
         reply_error(context->reply, ERROR_HELLO_NEEDS_LOGIN);
         return;
     }
@@ -158,7 +154,7 @@ void command_hello(struct command_context *context)
         command_set_client_name(context, name);
     }
     if (version != 0) {
-        context->session.client->protocol = (int)version;
+        context->local->client->protocol = (int)version;
         context->reply->protocol = (int)version;
     }
     reply_hello(context);
@@ -169,7 +165,7 @@ void command_hello(struct command_context *context)
 void command_quit(struct command_context *context)
 {
     reply_simple(context->reply, "OK");
-    context->local.close_client = true;
+    context->local->close_client = true;
 }
 
 void command_reset(struct command_context *context)
@@ -177,13 +173,13 @@ void command_reset(struct command_context *context)
     if (context->session.watched != NULL) {
         byte_buffer_deinit(context->session.watched);
     }
-    if (context->local.pubsub != NULL) {
-        context->local.pubsub->reset(context);
+    if (context->local->pubsub != NULL) {
+        context->local->pubsub->reset(context);
     }
-    if (context->local.run_tracking != NULL) {
-        context->local.run_tracking(context);
+    if (context->local->run_tracking != NULL) {
+        context->local->run_tracking(context);
     }
-    struct client_info *client = context->session.client;
+    struct client_info *client = context->local->client;
     client->name[0] = '\0';
     client->protocol = 2;
     client->readonly = false;
@@ -191,33 +187,33 @@ void command_reset(struct command_context *context)
     client->is_monitor = false;
     *context->session.selection = (struct selection){0};
     context->reply->protocol = 2;
-    (void)context->users.log_in(context, NULL, NULL);
+    (void)context->local->log_in(context, NULL, NULL);
     reply_simple(context->reply, "RESET");
 }
 
 /* The session does it. Once more gets no answer, as in Redis. */
 void command_monitor(struct command_context *context)
 {
-    if (!context->session.client->is_monitor) {
-        context->session.client->is_monitor = true;
+    if (!context->local->client->is_monitor) {
+        context->local->client->is_monitor = true;
         reply_simple(context->reply, "OK");
     }
 }
 
 void command_readonly(struct command_context *context)
 {
-    context->session.client->readonly = true;
+    context->local->client->readonly = true;
     reply_simple(context->reply, "OK");
 }
 
 void command_readwrite(struct command_context *context)
 {
-    context->session.client->readonly = false;
+    context->local->client->readonly = false;
     reply_simple(context->reply, "OK");
 }
 
 void command_asking(struct command_context *context)
 {
-    context->session.client->asking = true;
+    context->local->client->asking = true;
     reply_simple(context->reply, "OK");
 }

@@ -1,13 +1,14 @@
 /* commands_gateway.c: the subcommands of GATEWAY. The session runs them (server/replica/session/lanes). */
 #include "command.h"
+#include "command_local.h"
 #include "node_rows.h"
 
 enum { FLAGS = COMMAND_ADMIN | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE };
 
 static void run_in_session(struct command_context *context)
 {
-    if (context->local.run_gateway != NULL) {
-        context->local.run_gateway(context);
+    if (context->local->run_gateway != NULL) {
+        context->local->run_gateway(context);
     } else {
         reply_error(context->reply, "ERR gateways cannot be served here");
     }

@@ -7,6 +7,7 @@
  *
  * Numbers that are metrics come from their table (metric_rows.h).
  */
+#include "command_local.h"
 #include "command_text.h"
 #include "eviction_policy.h"
 #include "memory_stats.h"
@@ -20,16 +21,6 @@
 typedef unsigned long long ull;
 
 enum { LRU_CLOCK_MASK = (1 << 24) - 1 };
-
-static const struct node_view_member *find_leader(const struct node_view *node)
-{
-    for (uint32_t i = 0; i < node->members_count; i++) {
-        if (node->leader_id != 0 && node->members[i].node_id == node->leader_id) {
-            return &node->members[i];
-        }
-    }
-    return NULL;
-}
 
 static bool is_leader(const struct node_view *node)
 {
@@ -361,7 +352,7 @@ static void write_replication(struct byte_buffer *text, const struct node_view *
         command_text_append(text, "role:master\r\n");
         write_replicas(text, node);
     } else {
-        const struct node_view_member *leader = find_leader(node);
+        const struct node_view_member *leader = node_view_leader(node);
         command_text_append(text, "role:slave\r\nmaster_host:%s\r\nmaster_port:%u\r\n",
                             leader == NULL ? "" : leader->host, leader == NULL ? 0 : leader->port);
         const bool is_up = leader != NULL && leader->connected;
@@ -520,12 +511,12 @@ void command_info(struct command_context *context)
     choose_sections(context, wanted);
     struct byte_buffer text = {0};
     for (size_t row = 0; row < SECTIONS_COUNT; row++) {
-        if (!wanted[row] || !has_section(context->local.node, row)) {
+        if (!wanted[row] || !has_section(context->local->node, row)) {
             continue;
         }
         command_text_append(&text, "%s# %s\r\n", byte_buffer_size(&text) > 0 ? "\r\n" : "",
                             SECTIONS[row].title);
-        SECTIONS[row].write(&text, context->local.node);
+        SECTIONS[row].write(&text, context->local->node);
     }
     byte_buffer_append(&text, "", 1);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text) - 1);

@@ -1,6 +1,7 @@
 /* commands_pubsub.c: see commands_pubsub.h. */
 #include "commands_pubsub.h"
 
+#include "command_local.h"
 #include "command_text.h"
 #include "key_events.h"
 #include "pubsub_rows.h"
@@ -41,13 +42,13 @@ void command_subscribe(struct command_context *context)
 {
     const enum channel_kind kind = command_channel_kind(context->command);
     if (check_names(context, kind)) {
-        context->local.pubsub->subscribe(context, kind);
+        context->local->pubsub->subscribe(context, kind);
     }
 }
 
 void command_unsubscribe(struct command_context *context)
 {
-    context->local.pubsub->unsubscribe(context, command_channel_kind(context->command));
+    context->local->pubsub->unsubscribe(context, command_channel_kind(context->command));
 }
 
 /* Sentinel's clients connect to the addresses that they hear on these channels. */
@@ -82,8 +83,8 @@ void command_publish(struct command_context *context)
         context->write.events->note_message(context->write.events->listener, context->command,
                                             context->arguments);
     }
-    if (context->local.pubsub != NULL) { /* else its client is at another node */
-        context->local.pubsub->publish(context, kind);
+    if (context->local != NULL && context->local->pubsub != NULL) { /* else its client is at another node */
+        context->local->pubsub->publish(context, kind);
     }
 }
 
@@ -92,13 +93,11 @@ void command_publish(struct command_context *context)
 static void list_channels(struct command_context *context, enum channel_kind kind)
 {
     if (context->arguments_count > 3) {
-        reply_error_format(context->reply,
-                           "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try PUBSUB HELP.",
-                           (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
+        command_reply_wrong_options(context->reply, &context->arguments[1], "PUBSUB");
     } else if (context->arguments_count == 3 && context->arguments[2].size > COMMAND_PATTERN_BYTES_MAX) {
         reply_error(context->reply, ERROR_PATTERN_TOO_LONG);
     } else {
-        context->local.pubsub->list_channels(context, kind);
+        context->local->pubsub->list_channels(context, kind);
     }
 }
 
@@ -114,17 +113,17 @@ static void pubsub_shardchannels(struct command_context *context)
 
 static void pubsub_numpat(struct command_context *context)
 {
-    context->local.pubsub->count_channels(context, CHANNEL_PATTERN);
+    context->local->pubsub->count_channels(context, CHANNEL_PATTERN);
 }
 
 static void pubsub_numsub(struct command_context *context)
 {
-    context->local.pubsub->count_subscribers(context, CHANNEL_PLAIN);
+    context->local->pubsub->count_subscribers(context, CHANNEL_PLAIN);
 }
 
 static void pubsub_shardnumsub(struct command_context *context)
 {
-    context->local.pubsub->count_subscribers(context, CHANNEL_SHARD);
+    context->local->pubsub->count_subscribers(context, CHANNEL_SHARD);
 }
 
 enum { ASKS = COMMAND_PUBSUB | COMMAND_LOADING | COMMAND_STALE };

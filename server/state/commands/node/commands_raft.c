@@ -68,6 +68,7 @@
  * there is none. INFO's section Raft has the same lines, with "raft_" before each key.
  */
 #include "backup_form.h"
+#include "command_local.h"
 #include "command_text.h"
 #include "metrics.h"
 #include "minimum.h"
@@ -327,12 +328,12 @@ static void write_archive(const struct status_writer *writer, const struct node_
 static void raft_status(struct command_context *context)
 {
     struct byte_buffer text = {0};
-    command_write_raft_status(&text, context->local.node, "", "\n");
-    if (context->local.node->write_obstacles != 0) {
-        command_text_append(&text, "write_obstacles:%u\n", (unsigned)context->local.node->write_obstacles);
+    command_write_raft_status(&text, context->local->node, "", "\n");
+    if (context->local->node->write_obstacles != 0) {
+        command_text_append(&text, "write_obstacles:%u\n", (unsigned)context->local->node->write_obstacles);
     }
-    write_archive(&(struct status_writer){&text, "", "\n"}, context->local.node);
-    write_settings(&text, &context->local.node->settings);
+    write_archive(&(struct status_writer){&text, "", "\n"}, context->local->node);
+    write_settings(&text, &context->local->node->settings);
     reply_verbatim_text(context->reply, (const char *)byte_buffer_front(&text), byte_buffer_size(&text));
     byte_buffer_deinit(&text);
 }
@@ -351,26 +352,21 @@ static bool take_id(struct command_context *context, uint32_t position, uint64_t
     return true;
 }
 
-static bool is_word(const struct argument *argument, const char *word)
-{
-    return argument->size == strlen(word) &&
-           strncasecmp((const char *)argument->bytes, word, argument->size) == 0;
-}
-
 /* RAFT ADD id host:port [LEARNER | VOTER] */
 static void raft_add(struct command_context *context)
 {
     struct command_change change = {.kind = COMMAND_CHANGE_ADD};
     if (context->arguments_count > 5 ||
-        (context->arguments_count == 5 && !is_word(&context->arguments[4], "learner") &&
-         !is_word(&context->arguments[4], "voter"))) {
+        (context->arguments_count == 5 && !command_word_is(&context->arguments[4], "learner") &&
+         !command_word_is(&context->arguments[4], "voter"))) {
         reply_error(context->reply, "ERR syntax error");
         return;
     }
     if (take_id(context, 2, &change.node_id)) {
         change.address = context->arguments[3];
-        change.stays_learner = context->arguments_count == 5 && is_word(&context->arguments[4], "learner");
-        context->local.change = change;
+        change.stays_learner =
+            context->arguments_count == 5 && command_word_is(&context->arguments[4], "learner");
+        context->local->change = change;
     }
 }
 
@@ -378,7 +374,7 @@ static void raft_promote(struct command_context *context)
 {
     struct command_change change = {.kind = COMMAND_CHANGE_PROMOTE};
     if (take_id(context, 2, &change.node_id)) {
-        context->local.change = change;
+        context->local->change = change;
     }
 }
 
@@ -386,7 +382,7 @@ static void raft_remove(struct command_context *context)
 {
     struct command_change change = {.kind = COMMAND_CHANGE_REMOVE};
     if (take_id(context, 2, &change.node_id)) {
-        context->local.change = change;
+        context->local->change = change;
     }
 }
 
@@ -395,7 +391,7 @@ static void raft_replace(struct command_context *context)
     struct command_change change = {.kind = COMMAND_CHANGE_REPLACE};
     if (take_id(context, 2, &change.node_id) && take_id(context, 3, &change.other_id)) {
         change.address = context->arguments[4];
-        context->local.change = change;
+        context->local->change = change;
     }
 }
 
@@ -404,7 +400,7 @@ static void raft_address(struct command_context *context)
     struct command_change change = {.kind = COMMAND_CHANGE_ADDRESS};
     if (take_id(context, 2, &change.node_id)) {
         change.address = context->arguments[3];
-        context->local.change = change;
+        context->local->change = change;
     }
 }
 
@@ -415,7 +411,7 @@ static void raft_transfer(struct command_context *context)
     if (context->arguments_count > 3) {
         reply_error(context->reply, "ERR syntax error");
     } else if (context->arguments_count == 2 || take_id(context, 2, &change.node_id)) {
-        context->local.change = change;
+        context->local->change = change;
     }
 }
 
@@ -447,19 +443,19 @@ static void raft_backup(struct command_context *context)
                     "ERR this kvcli is too old for the cluster's data, and can make no more backups: "
                     "install kvcli " KVD_VERSION " or later on this machine");
     } else {
-        context->local.wants_backup = true;
+        context->local->wants_backup = true;
     }
 }
 
 /* RAFT COMPACT [CANCEL]: see server/replica/disk/compaction.c. */
 static void raft_compact(struct command_context *context)
 {
-    const bool cancels = context->arguments_count == 3 && is_word(&context->arguments[2], "cancel");
+    const bool cancels = context->arguments_count == 3 && command_word_is(&context->arguments[2], "cancel");
     if (context->arguments_count > 2 && !cancels) {
         reply_error(context->reply, "ERR syntax error");
         return;
     }
-    const char *obstacle = context->local.compact(context->session.handle, cancels);
+    const char *obstacle = context->local->compact(context->session.handle, cancels);
     if (obstacle != NULL) {
         reply_error_format(context->reply, "ERR %s", obstacle);
     } else {
@@ -477,9 +473,9 @@ static void raft_log(struct command_context *context)
                (context->arguments_count == 4 && !take_count(&context->arguments[3], &behind_ms))) {
         reply_error(context->reply, ERROR_NOT_AN_INTEGER);
     } else {
-        context->local.log.is_wanted = true;
-        context->local.log.first = (uint64_t)first;
-        context->local.log.behind_ms = behind_ms;
+        context->local->log.is_wanted = true;
+        context->local->log.first = (uint64_t)first;
+        context->local->log.behind_ms = behind_ms;
     }
 }
 
@@ -503,8 +499,8 @@ const struct command_subcommand COMMAND_RAFT_SUBCOMMANDS[] = {
     {"replace", 5, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_replace,
      "Puts a new node in the place of a member, in one step, when it has caught up.",
      "old-id new-id host:port", NULL},
-    {"status", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE | COMMAND_ALLOW_BUSY, raft_status,
-     "Tells the state of the consensus as this node sees it.", "", NULL},
+    {"status", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE | COMMAND_ALLOW_BUSY,
+     raft_status, "Tells the state of the consensus as this node sees it.", "", NULL},
     {"transfer", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, raft_transfer,
      "Hands leadership to another voter.", "[id]", NULL},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},

@@ -1,4 +1,5 @@
 /* commands_replication.c: ROLE, WAIT and WAITAOF, by which clients of Redis ask about its replicas. */
+#include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
 #include "number_parse.h"
@@ -46,7 +47,7 @@ static void reply_replica(struct reply *reply, const struct node_view *node, con
 void command_role(struct command_context *context)
 {
     static const struct node_view_member nobody = {.host = ""};
-    const struct node_view *node = context->local.node;
+    const struct node_view *node = context->local->node;
     const struct node_view_member *leader = &nobody;
     for (uint32_t i = 0; i < node->members_count; i++) {
         leader = node->members[i].is_leader ? &node->members[i] : leader;
@@ -110,12 +111,12 @@ void command_wait(struct command_context *context)
     struct command_copies wanted;
     int64_t timeout_ms;
     context->refusal = command_read_wait(context->arguments, context->arguments_count, &wanted, &timeout_ms);
-    reply_integer(context->reply, context->local.copies.others);
+    reply_integer(context->reply, context->local->copies.others);
 }
 
 void command_waitaof(struct command_context *context)
 {
     reply_array(context->reply, 2);
-    reply_integer(context->reply, context->local.copies.is_local ? 1 : 0);
+    reply_integer(context->reply, context->local->copies.is_local ? 1 : 0);
     command_wait(context);
 }

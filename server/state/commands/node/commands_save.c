@@ -3,6 +3,7 @@
  * Every answered write is in the logs of a majority. What Redis calls saving is a checkpoint here, as in
  * INFO: the node that was asked writes its changes from memory to the data's file.
  */
+#include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
 
@@ -10,10 +11,10 @@
  * node's disk is enough. */
 void command_save(struct command_context *context)
 {
-    if (context->local.node->checkpoint_lacks_space) {
+    if (context->local->node->checkpoint_lacks_space) {
         reply_error(context->reply,
                     "ERR this node's disk has no room for a checkpoint. Answered writes are in the log");
-    } else if (!context->local.copies.is_local) {
+    } else if (!context->local->copies.is_local) {
         reply_error(context->reply,
                     "ERR SAVE was ended before this node had all writes on its disk. A majority has them");
     } else {
@@ -30,7 +31,7 @@ void command_bgsave(struct command_context *context)
         return;
     }
     const bool is_in_transaction = context->session.run_inside != NULL;
-    context->local.begin_checkpoint(context->session.handle);
+    context->local->begin_checkpoint(context->session.handle);
     reply_simple(context->reply,
                  is_in_transaction ? "Background saving scheduled" : "Background saving started");
 }
@@ -38,7 +39,7 @@ void command_bgsave(struct command_context *context)
 void command_bgrewriteaof(struct command_context *context)
 {
     const bool is_in_transaction = context->session.run_inside != NULL;
-    context->local.begin_checkpoint(context->session.handle);
+    context->local->begin_checkpoint(context->session.handle);
     reply_simple(context->reply, is_in_transaction ? "Background append only file rewriting scheduled"
                                                    : "Background append only file rewriting started");
 }
@@ -46,6 +47,6 @@ void command_bgrewriteaof(struct command_context *context)
 void command_lastsave(struct command_context *context)
 {
     reply_integer(context->reply,
-                  (int64_t)(context->local.node->wall_clock_ms - context->local.node->checkpoint_age_ms) /
+                  (int64_t)(context->local->node->wall_clock_ms - context->local->node->checkpoint_age_ms) /
                       1000);
 }

@@ -4,6 +4,7 @@
  * Tables have the fields of Redis, in its order, and all values are texts: some clients read them by
  * position.
  */
+#include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
 
@@ -12,12 +13,6 @@
 #include <string.h>
 
 enum { COMMON_FIELDS = 11 };
-
-static void reply_field(struct reply *reply, const char *name, const char *value)
-{
-    reply_bulk_text(reply, name);
-    reply_bulk_text(reply, value);
-}
 
 static void reply_number_field(struct reply *reply, const char *name, uint64_t value)
 {
@@ -33,14 +28,14 @@ static void reply_common(struct reply *reply, const struct sentinel_view *view,
     char flags[sizeof "s_down,sentinel,disconnected"];
     (void)snprintf(flags, sizeof flags, node->is_down ? "s_down,%s,disconnected" : "%s", role);
     reply_map(reply, COMMON_FIELDS + more);
-    reply_field(reply, "name", name);
-    reply_field(reply, "ip", node->host);
+    reply_field_text(reply, "name", name);
+    reply_field_text(reply, "ip", node->host);
     reply_number_field(reply, "port", node->port);
-    reply_field(reply, "runid", node->hex_id);
-    reply_field(reply, "flags", flags);
-    reply_field(reply, "link-pending-commands", "0");
-    reply_field(reply, "link-refcount", "1");
-    reply_field(reply, "last-ping-sent", "0");
+    reply_field_text(reply, "runid", node->hex_id);
+    reply_field_text(reply, "flags", flags);
+    reply_field_text(reply, "link-pending-commands", "0");
+    reply_field_text(reply, "link-refcount", "1");
+    reply_field_text(reply, "last-ping-sent", "0");
     reply_number_field(reply, "last-ok-ping-reply", node->silent_ms);
     reply_number_field(reply, "last-ping-reply", node->silent_ms);
     reply_number_field(reply, "down-after-milliseconds", view->down_after_ms);
@@ -50,14 +45,14 @@ static void reply_master(struct reply *reply, const struct sentinel_view *view)
 {
     reply_common(reply, view, &view->master, view->name, "master", 9);
     reply_number_field(reply, "info-refresh", view->master.silent_ms);
-    reply_field(reply, "role-reported", "master");
+    reply_field_text(reply, "role-reported", "master");
     reply_number_field(reply, "role-reported-time", view->master.silent_ms);
     reply_number_field(reply, "config-epoch", view->term);
     reply_number_field(reply, "num-slaves", view->replicas_count);
     reply_number_field(reply, "num-other-sentinels", view->sentinels_count);
     reply_number_field(reply, "quorum", view->quorum);
     reply_number_field(reply, "failover-timeout", view->election_timeout_ms);
-    reply_field(reply, "parallel-syncs", "1");
+    reply_field_text(reply, "parallel-syncs", "1");
 }
 
 static void reply_replica(struct reply *reply, const struct sentinel_view *view,
@@ -68,15 +63,15 @@ static void reply_replica(struct reply *reply, const struct sentinel_view *view,
                    (unsigned)node->port);
     reply_common(reply, view, node, name, "slave", 10);
     reply_number_field(reply, "info-refresh", node->silent_ms);
-    reply_field(reply, "role-reported", "slave");
+    reply_field_text(reply, "role-reported", "slave");
     reply_number_field(reply, "role-reported-time", node->silent_ms);
-    reply_field(reply, "master-link-down-time", "0");
-    reply_field(reply, "master-link-status", "ok");
-    reply_field(reply, "master-host", view->master.host);
+    reply_field_text(reply, "master-link-down-time", "0");
+    reply_field_text(reply, "master-link-status", "ok");
+    reply_field_text(reply, "master-host", view->master.host);
     reply_number_field(reply, "master-port", view->master.port);
-    reply_field(reply, "slave-priority", "100");
+    reply_field_text(reply, "slave-priority", "100");
     reply_number_field(reply, "slave-repl-offset", node->applied_index);
-    reply_field(reply, "replica-announced", "1");
+    reply_field_text(reply, "replica-announced", "1");
 }
 
 static void reply_sentinel(struct reply *reply, const struct sentinel_view *view,
@@ -84,19 +79,19 @@ static void reply_sentinel(struct reply *reply, const struct sentinel_view *view
 {
     reply_common(reply, view, node, node->hex_id, "sentinel", 3);
     reply_number_field(reply, "last-hello-message", node->silent_ms);
-    reply_field(reply, "voted-leader", "?");
-    reply_field(reply, "voted-leader-epoch", "0");
+    reply_field_text(reply, "voted-leader", "?");
+    reply_field_text(reply, "voted-leader-epoch", "0");
 }
 
 /* NULL: the error was sent. */
 static const struct sentinel_view *find_view(struct command_context *context)
 {
-    if (context->local.node->sentinel.name == NULL) {
+    if (context->local->node->sentinel.name == NULL) {
         reply_error(context->reply,
                     "ERR SENTINEL is answered at the ports of plain-listen and sentinel-listen");
         return NULL;
     }
-    return &context->local.node->sentinel;
+    return &context->local->node->sentinel;
 }
 
 static bool is_named(const struct command_context *context, const struct sentinel_view *view)

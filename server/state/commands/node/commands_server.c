@@ -1,4 +1,5 @@
 /* commands_server.c: MEMORY and TIME. */
+#include "command_local.h"
 #include "command_text.h"
 #include "key_access.h"
 #include "map_record.h"
@@ -60,7 +61,7 @@ static void memory_usage(struct command_context *context)
 
 static void memory_purge(struct command_context *context)
 {
-    context->local.release_memory(context->session.handle);
+    context->local->release_memory(context->session.handle);
     reply_simple(context->reply, "OK");
 }
 
@@ -79,7 +80,7 @@ const struct command_subcommand COMMAND_MEMORY_SUBCOMMANDS[] = {
 
 void command_time(struct command_context *context)
 {
-    const uint64_t now_us = context->local.node->wall_clock_us;
+    const uint64_t now_us = context->local->node->wall_clock_us;
     reply_array(context->reply, 2);
     reply_unsigned_text(context->reply, now_us / 1000000);
     reply_unsigned_text(context->reply, now_us % 1000000);

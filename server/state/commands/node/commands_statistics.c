@@ -4,6 +4,7 @@
  * LATENCY knows one event, "command": one that took COMMAND_LATENCY_US. Its DOCTOR and GRAPH are not here.
  */
 #include "command_counts.h"
+#include "command_local.h"
 #include "command_text.h"
 #include "node_rows.h"
 #include "number_parse.h"
@@ -71,13 +72,10 @@ void command_write_latencies(struct byte_buffer *text, const struct node_view *n
 
 static void slowlog_get(struct command_context *context)
 {
-    const struct command_slow_log *log = &context->local.node->statistics->slow_log;
+    const struct command_slow_log *log = &context->local->node->statistics->slow_log;
     int64_t wanted = SLOW_SHOWN_DEFAULT;
     if (context->arguments_count > 3) {
-        reply_error_format(
-            context->reply,
-            "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try SLOWLOG HELP.",
-            (int)context->arguments[1].size, (const char *)context->arguments[1].bytes);
+        command_reply_wrong_options(context->reply, &context->arguments[1], "SLOWLOG");
         return;
     }
     if (context->arguments_count == 3) {
@@ -106,23 +104,23 @@ static void slowlog_get(struct command_context *context)
 
 static void slowlog_len(struct command_context *context)
 {
-    const struct command_slow_log *log = &context->local.node->statistics->slow_log;
+    const struct command_slow_log *log = &context->local->node->statistics->slow_log;
     reply_integer(context->reply, (int64_t)(log->end - log->begin));
 }
 
 static void slowlog_reset(struct command_context *context)
 {
-    context->local.node->reset(context->local.node->replica, NODE_VIEW_RESET_SLOW_LOG);
+    context->local->node->reset(context->local->node->replica, NODE_VIEW_RESET_SLOW_LOG);
     reply_simple(context->reply, "OK");
 }
 
 const struct command_subcommand COMMAND_SLOWLOG_SUBCOMMANDS[] = {
-    {"get", -2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_get,
+    {"get", -2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_get,
      "Returns the last commands that took this node longer than slowlog-log-slower-than.", "[count]",
      "request_policy:all_nodes nondeterministic_output"},
     {"help", 2, COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"len", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_len, "Counts them.", "",
-     "request_policy:all_nodes response_policy:agg_sum nondeterministic_output"},
+    {"len", 2, COMMAND_ONLY_ASKS | COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_len,
+     "Counts them.", "", "request_policy:all_nodes response_policy:agg_sum nondeterministic_output"},
     {"reset", 2, COMMAND_ADMIN | COMMAND_LOADING | COMMAND_STALE, slowlog_reset, "Forgets them.", "",
      "request_policy:all_nodes response_policy:all_succeeded"},
     {NULL, 0, 0, NULL, NULL, NULL, NULL},
@@ -145,7 +143,7 @@ static const struct command_latency *find_event(const struct command_statistics 
 
 static void latency_latest(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->local.node->statistics;
+    const struct command_statistics *statistics = context->local->node->statistics;
     bool any = first_event(statistics) < statistics->latency_end;
     reply_array(context->reply, any ? 1 : 0);
     if (any) {
@@ -160,7 +158,7 @@ static void latency_latest(struct command_context *context)
 
 static void latency_history(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->local.node->statistics;
+    const struct command_statistics *statistics = context->local->node->statistics;
     uint64_t begin = first_event(statistics);
     if (!command_word_is(&context->arguments[2], EVENT)) {
         begin = statistics->latency_end;
@@ -176,14 +174,14 @@ static void latency_history(struct command_context *context)
 
 static void latency_reset(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->local.node->statistics;
+    const struct command_statistics *statistics = context->local->node->statistics;
     bool is_meant = context->arguments_count == 2;
     for (uint32_t i = 2; i < context->arguments_count; i++) {
         is_meant = is_meant || command_word_is(&context->arguments[i], EVENT);
     }
     bool had_any = first_event(statistics) < statistics->latency_end;
     if (is_meant) {
-        context->local.node->reset(context->local.node->replica, NODE_VIEW_RESET_LATENCY);
+        context->local->node->reset(context->local->node->replica, NODE_VIEW_RESET_LATENCY);
     }
     reply_integer(context->reply, is_meant && had_any ? 1 : 0);
 }
@@ -220,8 +218,7 @@ static void write_histogram(void *histograms_pointer, const char *name, const st
     histograms->count++;
     reply_bulk_text(reply, name);
     reply_map(reply, 2);
-    reply_bulk_text(reply, "calls");
-    reply_integer(reply, (int64_t)count->calls);
+    reply_field_integer(reply, "calls", (int64_t)count->calls);
     reply_bulk_text(reply, "histogram_usec");
     reply_map(reply, used);
     for (size_t i = 0; i < used; i++) {
@@ -232,7 +229,7 @@ static void write_histogram(void *histograms_pointer, const char *name, const st
 
 static void latency_histogram(struct command_context *context)
 {
-    const struct command_statistics *statistics = context->local.node->statistics;
+    const struct command_statistics *statistics = context->local->node->statistics;
     struct byte_buffer text = {0};
     struct histograms histograms = {.reply = {.out = &text, .protocol = context->reply->protocol}};
     if (context->arguments_count == 2) {

@@ -1,6 +1,8 @@
 /* memory_stats.c: see memory_stats.h. */
 #include "memory_stats.h"
 
+#include "command_local.h"
+
 #include <stdio.h>
 
 struct memory_stats memory_stats_of(const struct node_view *node)
@@ -71,7 +73,7 @@ static void add_allocator(struct fields *fields, uint64_t used)
 
 void memory_stats_command(struct command_context *context)
 {
-    const struct node_view *node = context->local.node;
+    const struct node_view *node = context->local->node;
     const struct memory_stats stats = memory_stats_of(node);
     const uint64_t since_start = stats.used > stats.at_start ? stats.used - stats.at_start : 0;
     struct byte_buffer bytes = {0};

@@ -2,6 +2,7 @@
  * See command_row.h. */
 #ifndef NODE_ROWS_H
 #define NODE_ROWS_H
+#include "command_local.h"
 #include "command_row.h"
 
 /* What HELLO and INFO tell clients, which look at it to learn what a server can do. */
@@ -47,8 +48,9 @@ COMMAND_ROW(bgsave, 317, command_bgsave,
                 COMMAND_ALLOW_MULTI,
             .arity = -1, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Begins a checkpoint on this node.", .syntax = "[SCHEDULE]")
-CONTAINER_ROW(client, 406, COMMAND_CLIENT_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
-              .group = GROUP_CONNECTION, .since = "2.4.0", .summary = "About the connections of this node.")
+CONTAINER_ROW(client, 406, COMMAND_CLIENT_SUBCOMMANDS,
+              COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_NEEDS_VIEW, .group = GROUP_CONNECTION,
+              .since = "2.4.0", .summary = "About the connections of this node.")
 CONTAINER_ROW(cluster, 501, COMMAND_CLUSTER_SUBCOMMANDS, COMMAND_LOCAL | COMMAND_NEEDS_VIEW,
               .group = GROUP_CLUSTER, .since = "3.0.0",
               .summary = "Describes the cluster the way Redis Cluster does.")
@@ -85,8 +87,9 @@ CONTAINER_ROW(memory, 310, COMMAND_MEMORY_SUBCOMMANDS, COMMAND_READ | COMMAND_LO
               .group = GROUP_SERVER, .since = "4.0.0",
               .summary = "About the memory of this node, and the room that keys take.")
 COMMAND_ROW(monitor, 314, command_monitor,
-            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_ADMIN, .arity = 1,
-            .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
+            COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
+                COMMAND_ADMIN,
+            .arity = 1, .group = GROUP_SERVER, .since = "1.0.0", .complexity = "O(1)",
             .summary = "Shows from then on which commands this node carries out for its clients.",
             .syntax = "")
 COMMAND_ROW(ping, 401, command_ping, COMMAND_LOCAL | COMMAND_FAST | COMMAND_CONNECTION, .arity = -1,

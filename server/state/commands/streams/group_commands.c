@@ -38,7 +38,7 @@ static bool take_options(struct command_context *context, uint64_t *read_count, 
             (void)stream_take_within(context, ++at, -1, INT64_MAX,
                                      "ERR value for ENTRIESREAD must be positive or -1", read_count);
         } else {
-            stream_reply_wrong_options(context, "XGROUP");
+            command_reply_wrong_options(context->reply, &context->arguments[1], "XGROUP");
             return false;
         }
     }

@@ -112,7 +112,9 @@ bool stream_work_is_whole(const struct command_context *context)
 
 uint64_t stream_now_ms(struct command_context *context)
 {
-    context->read.met_due_key |= context->clock_ms == UINT64_MAX; /* only the log knows the time */
+    if (context->clock_ms == UINT64_MAX) { /* only the log knows the time */
+        command_end_as(context, COMMAND_MET_DUE_KEY);
+    }
     return max_u64(context->clock_ms, context->log_time_ms);
 }
 

@@ -3,7 +3,7 @@
 #include "delivery_limit.h"
 #include "group_delivery.h"
 #include "item_limits.h"
-#include "map_pages.h"
+#include "map_pace.h"
 #include "stream_rows.h"
 #include "stream_words.h"
 
@@ -122,8 +122,7 @@ static void send_keys(struct command_context *context, const struct stream_read 
                       const struct stream_id *ids, size_t found_count)
 {
     if (context->write.may_block && !context->write.keeps_reply) {
-        map_make_waiter_quick(
-            context->map); /* it will not block, so it may move to a view as other reads do */
+        map_make_task_quick(context->map); /* it will not block, so it may move to a view as other reads do */
     }
     reply_keyed(context->reply, found_count);
     for (uint32_t i = 0; i < read->keys_count && context->refusal == NULL; i++) {
@@ -208,8 +207,7 @@ static void write_next_command(struct command_context *context, const struct str
         arguments[call.count - read->keys_count + i] = stream_id_write(ids[i], texts[i]);
     }
     call.arguments = arguments;
-    command_call_write(byte_buffer_reserve(context->reply->out, command_call_size(&call)), &call);
-    byte_buffer_commit(context->reply->out, command_call_size(&call));
+    command_call_append(context->reply->out, &call);
     free(texts);
     free(arguments);
 }
@@ -225,8 +223,9 @@ static void answer(struct command_context *context, const struct stream_read *re
     } else if (found_count > 0) {
         send_keys(context, read, ids, found_count);
     }
-    context->write.blocks = found_count == 0 && context->write.may_block;
-    if (context->write.blocks && !read->has_group && context->reply->out != NULL) {
+    const bool blocks = found_count == 0 && context->write.may_block;
+    command_end_as(context, blocks ? COMMAND_MUST_BLOCK : COMMAND_DONE);
+    if (blocks && !read->has_group && context->reply->out != NULL) {
         write_next_command(context, read, ids);
     } else if (found_count == 0) {
         reply_null_array(context->reply);

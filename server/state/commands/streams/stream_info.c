@@ -12,8 +12,7 @@ enum { KEY_AT = 2, TOKEN_FIELDS = 6, FULL_COUNT_DEFAULT = 10 };
 /* UINT64_MAX is -1. */
 static void tell_number(struct reply *reply, const char *field, uint64_t number)
 {
-    reply_bulk_text(reply, field);
-    reply_integer(reply, (int64_t)number);
+    reply_field_integer(reply, field, (int64_t)number);
 }
 
 static void tell_id(struct reply *reply, const char *field, struct stream_id id)
@@ -229,7 +228,7 @@ static void xinfo_stream(struct command_context *context)
         tell_entry(&open, "first-entry", 0);
         tell_entry(&open, "last-entry", open.it.head.length - 1);
     } else if (!stream_option_is(context, 3, "full", 0) || (context->arguments_count > 4 && !has_count)) {
-        stream_reply_wrong_options(context, "XINFO");
+        command_reply_wrong_options(context->reply, &context->arguments[1], "XINFO");
     } else if (!has_count || stream_take_integer(context, 5, ERROR_NOT_AN_INTEGER, &count)) {
         tell_head(&open, 2);
         tell_all(&open, count < 0 ? FULL_COUNT_DEFAULT : count == 0 ? UINT64_MAX : (uint64_t)count);

@@ -62,8 +62,7 @@ static uint32_t take_option(struct command_context *words, uint32_t at, struct s
 
 const char *stream_read_parse(struct stream_read *read, const struct command_call *call)
 {
-    struct command_context words = {
-        .command = call->command, .arguments = call->arguments, .arguments_count = call->count};
+    struct command_context words = command_call_context(COMMAND_AS_LOCAL, call, NULL, NULL, 0);
     const bool is_for_group = call->command->opcode == OPCODE_xreadgroup;
     uint32_t at = 1;
     *read = (struct stream_read){.wish.claim_idle_ms = STREAM_CLAIMS_NOTHING};

@@ -1,8 +1,8 @@
 /* stream_read.h: what XREAD and XREADGROUP ask for.
  *
- * With context->write.may_block, one that finds nothing sets `blocks`. XREADGROUP then waits as a pop does
- * (server/state/waiters). XREAD waits on its node alone. In place of a reply it writes the command that is to
- * run next, as command_call_write() does: there `$` and `+` have become IDs.
+ * With context->write.may_block, one that finds nothing ends with COMMAND_MUST_BLOCK. XREADGROUP then waits
+ * as a pop does (server/state/waiters). XREAD waits on its node alone. In place of a reply it writes the
+ * command that is to run next, as command_call_write() does: there `$` and `+` have become IDs.
  */
 #ifndef STREAM_READ_H
 #define STREAM_READ_H

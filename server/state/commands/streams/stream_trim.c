@@ -149,7 +149,7 @@ static uint64_t remove_oldest(struct open_stream *open, const struct stream_trim
             stream_references_remove(open, first, last);
             open_stream_trim(open, 0, count);
         }
-    } else if (!collection_is_damaged(stream->items) &&
+    } else if (collection_is_usable(stream->items) &&
                open_key_remove_range(&open->key, stream_entries(stream).first, count)) {
         stream_note_trimmed(stream, count, last);
     }
@@ -191,7 +191,7 @@ static uint64_t find_acked(struct open_stream *open, const struct stream_trim *t
     const uint64_t lookups_max = may_give_up ? LOOKUPS_MAX : UINT64_MAX;
     uint64_t count = 0, bytes = 0, pending_from = 0;
     for (uint64_t index = 0, lookups = 0;
-         index < end && count < due && lookups < lookups_max && !collection_is_damaged(stream->items) &&
+         index < end && count < due && lookups < lookups_max && collection_is_usable(stream->items) &&
          stream_references_may_look(open, 1);
          lookups += groups_count) {
         const uint64_t unneeded = stream_references_distance(open, stream_id_at(stream, index));

@@ -86,10 +86,3 @@ bool stream_read_references(const struct argument *word, enum stream_references 
                                                     : REFERENCES_UNSAID;
     return *references != REFERENCES_UNSAID;
 }
-
-void stream_reply_wrong_options(struct command_context *context, const char *name)
-{
-    reply_error_format(context->reply,
-                       "ERR unknown subcommand or wrong number of arguments for '%.*s'. Try %s HELP.",
-                       SHOWN(context->arguments[1]), name);
-}

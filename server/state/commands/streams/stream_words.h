@@ -56,7 +56,5 @@ bool stream_check_ids(struct command_context *context, struct stream_ids ids);
 struct stream_id stream_ids_get(struct stream_ids ids, uint32_t i);
 /* True: *references was unsaid, and this word says it. */
 bool stream_read_references(const struct argument *word, enum stream_references *references);
-/* For a subcommand whose options are wrong. `name` is that of the command, in capitals. */
-void stream_reply_wrong_options(struct command_context *context, const char *name);
 
 #endif

@@ -138,9 +138,9 @@ uint64_t command_bitfield_bytes(const struct argument *arguments, uint32_t count
 }
 
 const char *command_check_bitfield(const struct command *command, const struct argument *arguments,
-                                   uint32_t count, char *buffer, size_t buffer_bytes)
+                                   uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)buffer, (void)buffer_bytes;
+    (void)buffer;
     struct survey survey;
     const char *error = survey_operations(arguments, count, &survey);
     if (error != NULL || survey.size == 0) {
@@ -183,8 +183,8 @@ void command_bitfield(struct command_context *context)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const struct argument *key = &context->arguments[1];
-    const char *error = command_check_bitfield(context->command, context->arguments, context->arguments_count,
-                                               buffer, sizeof buffer);
+    const char *error =
+        command_check_bitfield(context->command, context->arguments, context->arguments_count, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;

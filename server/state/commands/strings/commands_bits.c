@@ -3,19 +3,18 @@
  * The order in which arguments are looked at is that of Redis: BITCOUNT does not look at any of them when the
  * key does not exist.
  */
-#include "allocate.h"
 #include "bit_offset.h"
 #include "bits.h"
 #include "command_text.h"
 #include "item_limits.h"
 #include "key_access.h"
+#include "map_pages.h"
 #include "minimum.h"
 #include "number_parse.h"
 #include "open_string.h"
 #include "request_memory.h"
 #include "string_rows.h"
 
-#include <stdlib.h>
 #include <string.h>
 
 /* ---- SETBIT, GETBIT ---- */
@@ -35,9 +34,9 @@ static const char *parse_setbit(const struct argument *arguments, uint64_t *offs
 }
 
 const char *command_check_setbit(const struct command *command, const struct argument *arguments,
-                                 uint32_t count, char *buffer, size_t buffer_bytes)
+                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     uint64_t offset = 0;
     bool value;
     return parse_setbit(arguments, &offset, &value);
@@ -278,9 +277,9 @@ static const char *bitop_error(enum bitop bitop, uint32_t count)
 }
 
 const char *command_check_bitop(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
+                                uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)buffer;
     return bitop_error(find_bitop(&arguments[1]), count);
 }
 
@@ -290,18 +289,33 @@ uint32_t command_bitop_rules(const struct argument *arguments, uint32_t count)
     return bitop > BITOP_NOT && bitop != BITOP_NONE ? COMMAND_RULES_VERSION_OF_NEWER_SERVERS : 0;
 }
 
+/* While data is cold, the next sources are read from the disk together with this one. */
+static const struct argument *source_at(struct command_context *context, uint32_t at)
+{
+    enum { TOGETHER = 64 };
+    if (at % TOGETHER == 0 && map_is_cold(context->map)) {
+        for (uint32_t i = at; i < at + TOGETHER && i < context->arguments_count; i++) {
+            const struct argument *key = &context->arguments[i];
+            (void)map_preload(context->map, context->database, key->bytes, key->size, false);
+        }
+        (void)map_await_pages(context->map);
+    }
+    return &context->arguments[at];
+}
+
 /* Of the longest source. Older rules limit all of them together. */
-static const char *measure_sources(struct command_context *context, struct map_value *sources, uint64_t *size)
+static const char *measure_sources(struct command_context *context, uint64_t *size)
 {
     uint64_t sources_bytes = 0;
     const char *error = NULL;
-    for (uint32_t i = 3; i < context->arguments_count && error == NULL; i++, sources++) {
-        if (!key_find_any_string(context, &context->arguments[i], sources)) {
-            *sources = (struct map_value){0};
+    for (uint32_t i = 3; i < context->arguments_count && error == NULL; i++) {
+        struct map_value source;
+        if (!key_find_any_string(context, source_at(context, i), &source)) {
+            source = (struct map_value){0};
         }
-        (void)items_may_work(context, PACE_LOOKUP + sources->size);
-        *size = max_u64(*size, string_size(sources));
-        error = command_may_be_large(context->map) ? NULL : key_count_source(&sources_bytes, sources);
+        (void)items_may_work(context, PACE_LOOKUP + source.size);
+        *size = max_u64(*size, string_size(&source));
+        error = command_may_be_large(context->map) ? NULL : key_count_source(&sources_bytes, &source);
     }
     context->write.met_limit = error != NULL;
     return error;
@@ -342,8 +356,9 @@ static void finish_slice(struct slices *slices, enum bitop bitop)
     bits_combine(BITS_AND, slices->result, slices->others, bitop >= BITOP_DIFF ? slices->size : 0);
 }
 
-/* A slice at a time. A shorter source has zeros behind its end. */
-static void combine(struct open_string *result, const struct map_value *sources, enum bitop bitop)
+/* A slice at a time. A shorter source has zeros behind its end. Each source is looked up again, because its
+ * pages may have left memory since it was measured. */
+static void combine(struct open_string *result, enum bitop bitop)
 {
     struct command_context *context = result->context;
     struct slices slices;
@@ -351,7 +366,7 @@ static void combine(struct open_string *result, const struct map_value *sources,
     for (uint64_t at = 0; at < result->text.size; at += SLICE_BYTES) {
         slices.size = min_u64(SLICE_BYTES, result->text.size - at);
         for (uint32_t i = 0; i < context->arguments_count - 3; i++) {
-            open_string_begin_found(&source, context, NULL, &sources[i]);
+            (void)open_string_begin(&source, context, source_at(context, 3 + i));
             pieces_read(&source.text, at, i == 0 ? slices.result : slices.next, slices.size);
             if (i > 0) {
                 add_next(&slices, bitop);
@@ -371,7 +386,6 @@ static void combine(struct open_string *result, const struct map_value *sources,
 
 void command_bitop(struct command_context *context)
 {
-    struct map_value *sources = allocate_zeroed(context->arguments_count - 3, sizeof *sources);
     struct open_string result;
     const enum bitop bitop = find_bitop(&context->arguments[1]);
     uint64_t size = 0;
@@ -380,7 +394,7 @@ void command_bitop(struct command_context *context)
         bitop > BITOP_NOT && !command_knows_newer_forms(context->map) && !map_draft_is_on(context->map)
             ? ERROR_SYNTAX
             : bitop_error(bitop, context->arguments_count);
-    error = error != NULL ? error : measure_sources(context, sources, &size);
+    error = error != NULL ? error : measure_sources(context, &size);
     open_string_begin_found(&result, context, &context->arguments[2], NULL);
     if (error != NULL) {
         reply_error(context->reply, error);
@@ -388,9 +402,11 @@ void command_bitop(struct command_context *context)
         key_delete(context, result.key);
         reply_integer(context->reply, 0);
     } else if (request_memory_has(context, size) && open_string_prepare(&result, size)) {
-        combine(&result, sources, bitop);
+        const uint32_t found = context->counts.keys_found, missed = context->counts.keys_missed;
+        combine(&result, bitop);
+        context->counts.keys_found = found; /* INFO counts each key once */
+        context->counts.keys_missed = missed;
         (void)open_string_save(&result, "set");
         reply_integer(context->reply, (int64_t)size);
     }
-    free(sources);
 }

@@ -35,15 +35,16 @@ static void delete_if(struct command_context *context, const struct value_condit
 }
 
 static const char *delex_parse(const struct command *command, const struct argument *arguments,
-                               uint32_t count, struct value_condition *condition, char *buffer,
-                               size_t buffer_bytes)
+                               uint32_t count, struct value_condition *condition,
+                               char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     *condition = (struct value_condition){0};
     if (count == 2) {
         return NULL;
     }
     if (count != 4) {
-        snprintf(buffer, buffer_bytes, "ERR wrong number of arguments for '%s' command", command->name);
+        snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR wrong number of arguments for '%s' command",
+                 command->name);
         return buffer;
     }
     *condition = (struct value_condition){value_condition_kind(&arguments[2]), &arguments[3]};
@@ -52,18 +53,18 @@ static const char *delex_parse(const struct command *command, const struct argum
 }
 
 const char *command_check_delex(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
+                                uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     struct value_condition condition;
-    return delex_parse(command, arguments, count, &condition, buffer, buffer_bytes);
+    return delex_parse(command, arguments, count, &condition, buffer);
 }
 
 void command_delex(struct command_context *context)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
     struct value_condition condition;
-    const char *error = delex_parse(context->command, context->arguments, context->arguments_count,
-                                    &condition, buffer, sizeof buffer);
+    const char *error =
+        delex_parse(context->command, context->arguments, context->arguments_count, &condition, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;

@@ -37,17 +37,17 @@ void command_decr(struct command_context *context)
 }
 
 const char *command_check_incrby(const struct command *command, const struct argument *arguments,
-                                 uint32_t count, char *buffer, size_t buffer_bytes)
+                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     int64_t number;
     return number_parse_int64(arguments[2].bytes, arguments[2].size, &number) ? NULL : ERROR_NOT_AN_INTEGER;
 }
 
 const char *command_check_decrby(const struct command *command, const struct argument *arguments,
-                                 uint32_t count, char *buffer, size_t buffer_bytes)
+                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     int64_t number;
     if (!number_parse_int64(arguments[2].bytes, arguments[2].size, &number)) {
         return ERROR_NOT_AN_INTEGER;
@@ -57,7 +57,8 @@ const char *command_check_decrby(const struct command *command, const struct arg
 
 static void counter_add_argument(struct command_context *context, command_check check, int64_t sign)
 {
-    const char *error = check(context->command, context->arguments, context->arguments_count, NULL, 0);
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const char *error = check(context->command, context->arguments, context->arguments_count, buffer);
     int64_t number = 0;
     if (error != NULL) {
         reply_error(context->reply, error);
@@ -82,9 +83,9 @@ void command_decrby(struct command_context *context)
 static const char ERROR_NOT_A_FLOAT[] = "ERR value is not a valid float";
 
 const char *command_check_incrbyfloat(const struct command *command, const struct argument *arguments,
-                                      uint32_t count, char *buffer, size_t buffer_bytes)
+                                      uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     struct extended_float number;
     return extended_float_read(arguments[2].bytes, arguments[2].size, &number) ? NULL : ERROR_NOT_A_FLOAT;
 }

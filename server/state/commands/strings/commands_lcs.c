@@ -89,8 +89,7 @@ static void reply_indexes(struct reply *reply, struct common_subsequence *common
     if (reply->out != NULL && count > 0) {
         byte_buffer_append(reply->out, byte_buffer_front(&matches), byte_buffer_size(&matches));
     }
-    reply_bulk_text(reply, "len");
-    reply_integer(reply, (int64_t)common->length);
+    reply_field_integer(reply, "len", (int64_t)common->length);
     byte_buffer_deinit(&matches);
 }
 

@@ -22,9 +22,9 @@ static const char *getrange_parse(const struct argument *arguments, int64_t *sta
 }
 
 const char *command_check_getrange(const struct command *command, const struct argument *arguments,
-                                   uint32_t count, char *buffer, size_t buffer_bytes)
+                                   uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     int64_t start, end;
     return getrange_parse(arguments, &start, &end);
 }
@@ -67,9 +67,9 @@ static const char *setrange_parse(const struct argument *arguments, int64_t *off
 }
 
 const char *command_check_setrange(const struct command *command, const struct argument *arguments,
-                                   uint32_t count, char *buffer, size_t buffer_bytes)
+                                   uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)count, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)count, (void)buffer;
     int64_t offset;
     return setrange_parse(arguments, &offset);
 }

@@ -92,7 +92,7 @@ static bool set_parse_options(const struct argument *arguments, uint32_t count, 
  * time. */
 static const char *set_parse_expiry(const struct command *command, enum expiry_kind kind,
                                     const struct argument *word, uint64_t base_ms, uint64_t *expiry_ms,
-                                    char *buffer, size_t buffer_bytes)
+                                    char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     int64_t number;
     if (!number_parse_int64(word->bytes, word->size, &number)) {
@@ -111,7 +111,7 @@ static const char *set_parse_expiry(const struct command *command, enum expiry_k
     if (fits) {
         return NULL;
     }
-    snprintf(buffer, buffer_bytes, "ERR invalid expire time in '%s' command", command->name);
+    snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR invalid expire time in '%s' command", command->name);
     return buffer;
 }
 
@@ -124,8 +124,8 @@ static uint64_t expiry_of_kind(const struct command_context *context, enum expir
 /* Options from `first` on. */
 static const char *set_parse(const struct command *command, const struct argument *arguments, uint32_t count,
                              uint32_t first, enum set_form form, uint64_t base_ms,
-                             struct set_options *options, uint64_t *expiry_ms, char *buffer,
-                             size_t buffer_bytes)
+                             struct set_options *options, uint64_t *expiry_ms,
+                             char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     *expiry_ms = 0;
     if (!set_parse_options(arguments, count, first, form, options)) {
@@ -135,8 +135,7 @@ static const char *set_parse(const struct command *command, const struct argumen
     if (error != NULL || options->expiry == EXPIRY_NONE) {
         return error;
     }
-    return set_parse_expiry(command, options->expiry, options->expiry_number, base_ms, expiry_ms, buffer,
-                            buffer_bytes);
+    return set_parse_expiry(command, options->expiry, options->expiry_number, base_ms, expiry_ms, buffer);
 }
 
 /* `is_new_expiry`: the command names one, and does not keep the key's. */
@@ -151,11 +150,11 @@ static inline void store(struct command_context *context, const struct argument 
 /* ---- SET ---- */
 
 const char *command_check_set(const struct command *command, const struct argument *arguments, uint32_t count,
-                              char *buffer, size_t buffer_bytes)
+                              char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     struct set_options options;
     uint64_t expiry_ms;
-    return set_parse(command, arguments, count, 3, FORM_SET, 0, &options, &expiry_ms, buffer, buffer_bytes);
+    return set_parse(command, arguments, count, 3, FORM_SET, 0, &options, &expiry_ms, buffer);
 }
 
 static bool has_condition(const struct argument *arguments, uint32_t count)
@@ -173,9 +172,8 @@ void command_set(struct command_context *context)
     uint64_t expiry_ms = 0;
     if (context->arguments_count > 3) {
         char buffer[COMMAND_ERROR_BYTES_MAX];
-        const char *error =
-            set_parse(context->command, context->arguments, context->arguments_count, 3, FORM_SET,
-                      context->log_time_ms, &options, &expiry_ms, buffer, sizeof buffer);
+        const char *error = set_parse(context->command, context->arguments, context->arguments_count, 3,
+                                      FORM_SET, context->log_time_ms, &options, &expiry_ms, buffer);
         if (error != NULL) {
             reply_error(context->reply, error);
             return;
@@ -222,12 +220,12 @@ void command_setnx(struct command_context *context)
 /* ---- SETEX, PSETEX: key, time, value ---- */
 
 const char *command_check_setex(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
+                                uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     assert(count == 4);
     uint64_t expiry_ms;
     enum expiry_kind kind = command->run == command_psetex ? EXPIRY_PX : EXPIRY_EX;
-    return set_parse_expiry(command, kind, &arguments[2], 0, &expiry_ms, buffer, buffer_bytes);
+    return set_parse_expiry(command, kind, &arguments[2], 0, &expiry_ms, buffer);
 }
 
 static void setex_run(struct command_context *context, enum expiry_kind kind)
@@ -235,7 +233,7 @@ static void setex_run(struct command_context *context, enum expiry_kind kind)
     char buffer[COMMAND_ERROR_BYTES_MAX];
     uint64_t expiry_ms;
     const char *error = set_parse_expiry(context->command, kind, &context->arguments[2], context->log_time_ms,
-                                         &expiry_ms, buffer, sizeof buffer);
+                                         &expiry_ms, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;
@@ -258,9 +256,9 @@ void command_psetex(struct command_context *context)
 
 /* The number is not looked at here: as in Redis, it may be anything when the key does not exist. */
 const char *command_check_getex(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
+                                uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
-    (void)command, (void)buffer, (void)buffer_bytes;
+    (void)command, (void)buffer;
     struct set_options options;
     return set_parse_options(arguments, count, 2, FORM_GETEX, &options) ? NULL : ERROR_SYNTAX;
 }
@@ -282,7 +280,7 @@ void command_getex(struct command_context *context)
     if (options.expiry != EXPIRY_NONE) {
         char buffer[COMMAND_ERROR_BYTES_MAX];
         const char *error = set_parse_expiry(context->command, options.expiry, options.expiry_number,
-                                             context->log_time_ms, &expiry_ms, buffer, sizeof buffer);
+                                             context->log_time_ms, &expiry_ms, buffer);
         if (error != NULL) {
             reply_error(context->reply, error);
             return;
@@ -299,8 +297,8 @@ void command_getex(struct command_context *context)
 
 static const char *msetex_parse(const struct command *command, const struct argument *arguments,
                                 uint32_t count, uint64_t base_ms, uint32_t *options_at,
-                                struct set_options *options, uint64_t *expiry_ms, char *buffer,
-                                size_t buffer_bytes)
+                                struct set_options *options, uint64_t *expiry_ms,
+                                char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     int64_t keys_count;
     if (!number_parse_int64(arguments[1].bytes, arguments[1].size, &keys_count) || keys_count < 1 ||
@@ -311,18 +309,17 @@ static const char *msetex_parse(const struct command *command, const struct argu
         return "ERR wrong number of key-value pairs";
     }
     *options_at = 2 + 2 * (uint32_t)keys_count;
-    return set_parse(command, arguments, count, *options_at, FORM_MSETEX, base_ms, options, expiry_ms, buffer,
-                     buffer_bytes);
+    return set_parse(command, arguments, count, *options_at, FORM_MSETEX, base_ms, options, expiry_ms,
+                     buffer);
 }
 
 const char *command_check_msetex(const struct command *command, const struct argument *arguments,
-                                 uint32_t count, char *buffer, size_t buffer_bytes)
+                                 uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     uint32_t options_at;
     struct set_options options;
     uint64_t expiry_ms;
-    return msetex_parse(command, arguments, count, 0, &options_at, &options, &expiry_ms, buffer,
-                        buffer_bytes);
+    return msetex_parse(command, arguments, count, 0, &options_at, &options, &expiry_ms, buffer);
 }
 
 void command_msetex(struct command_context *context)
@@ -333,9 +330,8 @@ void command_msetex(struct command_context *context)
     struct set_options options;
     struct map_value value;
     uint64_t expiry_ms;
-    const char *error =
-        msetex_parse(context->command, arguments, context->arguments_count, context->log_time_ms, &options_at,
-                     &options, &expiry_ms, buffer, sizeof buffer);
+    const char *error = msetex_parse(context->command, arguments, context->arguments_count,
+                                     context->log_time_ms, &options_at, &options, &expiry_ms, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
         return;

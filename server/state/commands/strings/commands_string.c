@@ -96,13 +96,14 @@ void command_getset(struct command_context *context)
 }
 
 const char *command_check_pairs(const struct command *command, const struct argument *arguments,
-                                uint32_t count, char *buffer, size_t buffer_bytes)
+                                uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     (void)arguments;
     if (count % 2 == 1) {
         return NULL;
     }
-    snprintf(buffer, buffer_bytes, "ERR wrong number of arguments for '%s' command", command->name);
+    snprintf(buffer, COMMAND_ERROR_BYTES_MAX, "ERR wrong number of arguments for '%s' command",
+             command->name);
     return buffer;
 }
 
@@ -110,8 +111,8 @@ const char *command_check_pairs(const struct command *command, const struct argu
 static bool check_pairs(struct command_context *context)
 {
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    const char *error = command_check_pairs(context->command, context->arguments, context->arguments_count,
-                                            buffer, sizeof buffer);
+    const char *error =
+        command_check_pairs(context->command, context->arguments, context->arguments_count, buffer);
     if (error != NULL) {
         reply_error(context->reply, error);
     }

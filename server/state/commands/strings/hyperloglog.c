@@ -6,6 +6,8 @@
  */
 #include "hyperloglog.h"
 
+#include "storage_bytes.h"
+
 #include <assert.h>
 #include <endian.h>
 #include <math.h>
@@ -27,20 +29,13 @@ _Static_assert(1 << INDEX_BITS == HYPERLOGLOG_REGISTERS, "an index for each");
 
 /* ---- elements ---- */
 
-static uint64_t load_word(const uint8_t *bytes)
-{
-    uint64_t word;
-    memcpy(&word, bytes, sizeof word);
-    return le64toh(word);
-}
-
 static uint64_t hash_element(const uint8_t *bytes, size_t size)
 {
     const uint64_t seed = UINT64_C(0xadc83b19), multiplier = UINT64_C(0xc6a4a7935bd1e995);
     uint64_t hash = seed ^ (size * multiplier);
     size_t i = 0;
     for (; i + 8 <= size; i += 8) {
-        uint64_t word = load_word(bytes + i) * multiplier;
+        uint64_t word = storage_get_u64(bytes + i) * multiplier;
         word = (word ^ word >> 47) * multiplier;
         hash = (hash ^ word) * multiplier;
     }
@@ -65,7 +60,7 @@ static uint8_t higher_of(uint8_t a, uint8_t b)
 /* Eight registers at a time are 48 bits: the upper ones of the eight bytes that end with them. */
 static uint64_t load_eight(const uint8_t *bytes, size_t index)
 {
-    return load_word(bytes + HYPERLOGLOG_HEAD_BYTES + index / 8 * 6 - 2) >> 16;
+    return storage_get_u64(bytes + HYPERLOGLOG_HEAD_BYTES + index / 8 * 6 - 2) >> 16;
 }
 
 static void dense_set(uint8_t *bytes, uint32_t index, uint8_t number)
@@ -437,7 +432,7 @@ static bool sparse_tally(struct tally *tally, const uint8_t *bytes, size_t size)
 bool hyperloglog_count(const uint8_t *bytes, size_t size, uint64_t *count)
 {
     assert(hyperloglog_has_head(bytes, size));
-    *count = load_word(bytes + ESTIMATE_AT);
+    *count = storage_get_u64(bytes + ESTIMATE_AT);
     if (*count <= INT64_MAX) {
         return true;
     }

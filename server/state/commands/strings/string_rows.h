@@ -27,9 +27,9 @@ COMMAND_KEY_USE(command_bitfield_key_use);
 #endif
 
 COMMAND_ROW(append, 109, command_append, COMMAND_WRITE | COMMAND_GROWS | COMMAND_FAST | COMMAND_TAKES_LARGE,
-            .arity = 3, ONE_KEY(KEY_RW | KEY_INSERT), .cost = COST_APPEND, .group = GROUP_STRING,
-            .since = "2.0.0", .complexity = "O(1)",
-            .summary = "Adds bytes to the end of a value, or creates it.", .syntax = "key value")
+            .arity = 3, ONE_KEY(KEY_RW | KEY_INSERT), .group = GROUP_STRING, .since = "2.0.0",
+            .complexity = "O(1)", .summary = "Adds bytes to the end of a value, or creates it.",
+            .syntax = "key value")
 COMMAND_ROW(bitcount, 132, command_bitcount, COMMAND_READ, .arity = -2, ONE_KEY(KEY_RO | KEY_ACCESS),
             .group = GROUP_BITMAP, .since = "2.6.0", .complexity = "O(N) where N is the size of the value",
             .summary = "Counts the bits that are 1.", .syntax = "key [start end [BYTE | BIT]]")
@@ -112,7 +112,7 @@ COMMAND_ROW(incrbyfloat, 121, command_incrbyfloat,
             .summary = "Adds a number to another one, either with or without decimals.",
             .syntax = "key increment")
 COMMAND_ROW(lcs, 122, command_lcs, COMMAND_READ, .arity = -3, KEYS(1, 2, 1, KEY_RO | KEY_ACCESS),
-            .cost = COST_PAIRS, .group = GROUP_STRING, .since = "7.0.0",
+            .group = GROUP_STRING, .since = "7.0.0",
             .complexity = "O(N * M) where N and M are the sizes of the values",
             .summary = "Finds the longest common subsequence of two values.",
             .syntax = "key1 key2 [LEN] [IDX] [MINMATCHLEN len] [WITHMATCHLEN]")

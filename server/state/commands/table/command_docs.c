@@ -331,21 +331,16 @@ static void docs_reply_nodes(struct reply *reply, struct docs_tree *tree, int fi
             (node->optional ? 1u : 0u) + (node->multiple ? 1u : 0u) + (repeats_token ? 1u : 0u);
         reply_map(reply, 2u + (node->type == DOCS_NAME ? 1u : 0u) + (is_key ? 1u : 0u) +
                              (has_token ? 1u : 0u) + (flags_count > 0 ? 1u : 0u) + (is_leaf ? 0u : 1u));
-        reply_bulk_text(reply, "name");
-        reply_bulk_text(reply, node->name);
-        reply_bulk_text(reply, "type");
-        reply_bulk_text(reply, type);
+        reply_field_text(reply, "name", node->name);
+        reply_field_text(reply, "type", type);
         if (node->type == DOCS_NAME) {
-            reply_bulk_text(reply, "display_text");
-            reply_bulk_text(reply, node->name);
+            reply_field_text(reply, "display_text", node->name);
         }
         if (is_key) {
-            reply_bulk_text(reply, "key_spec_index");
-            reply_integer(reply, docs_next_specification(tree));
+            reply_field_integer(reply, "key_spec_index", docs_next_specification(tree));
         }
         if (has_token) {
-            reply_bulk_text(reply, "token");
-            reply_bulk_text(reply, node->token);
+            reply_field_text(reply, "token", node->token);
         }
         if (flags_count > 0) {
             reply_bulk_text(reply, "flags");
@@ -386,15 +381,11 @@ static void docs_reply_entry(struct reply *reply, const struct command *command,
     const char *syntax = subcommand == NULL ? command->syntax : subcommand->syntax;
     bool has_rows = subcommand == NULL && command->subcommands != NULL;
     reply_map(reply, 4u + (syntax[0] != '\0' ? 1u : 0u) + (has_rows ? 1u : 0u));
-    reply_bulk_text(reply, "summary");
-    reply_bulk_text(reply, subcommand == NULL ? command->summary : subcommand->summary);
-    reply_bulk_text(reply, "since");
-    reply_bulk_text(reply, command->since);
-    reply_bulk_text(reply, "group");
-    reply_bulk_text(reply, command_group_name(command));
-    reply_bulk_text(reply, "complexity");
-    reply_bulk_text(reply,
-                    subcommand == NULL ? command->complexity : "O(1), or O(N) where N is what is listed");
+    reply_field_text(reply, "summary", subcommand == NULL ? command->summary : subcommand->summary);
+    reply_field_text(reply, "since", command->since);
+    reply_field_text(reply, "group", command_group_name(command));
+    reply_field_text(reply, "complexity",
+                     subcommand == NULL ? command->complexity : "O(1), or O(N) where N is what is listed");
     if (syntax[0] != '\0') {
         docs_reply_arguments(reply, command, syntax);
     }

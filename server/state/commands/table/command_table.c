@@ -40,294 +40,79 @@ static const struct command TABLE[] = {
 _Static_assert(sizeof TABLE / sizeof TABLE[0] == COMMAND_ROWS_COUNT, "a row of each");
 _Static_assert(COMMAND_ROWS_COUNT < 1024, "the index of names stays nearly empty");
 
-static const struct command PURGE = {
-    .name = "kvd.purge",
-    .opcode = COMMAND_OPCODE_PURGE,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_purge,
-    .check = command_check_purge,
-    .group = GROUP_GENERIC,
-    .since = "kvd 0.1",
-    .complexity = "O(N) where N is the number of keys that are removed",
-    .summary = "Removes keys that have expired.",
-    .syntax = "until",
-};
-
-static const struct command EVICT = {
-    .name = "kvd.evict",
-    .opcode = COMMAND_OPCODE_EVICT,
-    .arity = -3,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_LOOKS | COMMAND_REPLACES | COMMAND_ALLOW_FEED,
-    .run = evict_run,
-    KEYS(EVICT_FIRST_KEY, -1, 1, KEY_RM | KEY_DELETE),
-    .group = GROUP_GENERIC,
-};
-
-static const struct command CLOCK = {
-    .name = "kvd.clock",
-    .opcode = COMMAND_OPCODE_CLOCK,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_clock,
-    .check = command_check_clock,
-    .group = GROUP_GENERIC,
-    .since = "kvd 0.1.0",
-    .complexity = "O(1)",
-    .summary = "Tells how far the wall clock is ahead of log time.",
-    .syntax = "offset",
-};
-
-/* Counted and shown as EXEC. */
-static const struct command TRANSACTION = {
-    .name = "exec",
-    .opcode = COMMAND_OPCODE_TRANSACTION,
-    .arity = -2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
-    .run = command_transaction,
-    .group = GROUP_TRANSACTIONS,
-    .rules_of = command_rules_of_transaction,
-};
-
-static const struct command READ_TRANSACTION = {
-    .name = "exec",
-    .opcode = COMMAND_OPCODE_READ_TRANSACTION,
-    .arity = -2,
-    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_TRANSACTION,
-    .run = command_read_transaction,
-    .group = GROUP_TRANSACTIONS,
-    .rules_of = command_rules_of_transaction,
-};
-
-static const struct command POP = {
-    .name = "blocking pop",
-    .opcode = COMMAND_OPCODE_POP,
-    .arity = -2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
-    .run = command_ticketed_pop,
-    .group = GROUP_TRANSACTIONS,
-    .rules_of = command_rules_of_transaction,
-};
-
-static const struct command SEED = {
-    .name = "kvd.seed",
-    .opcode = COMMAND_OPCODE_SEED,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = item_draw_take_seed,
-    .group = GROUP_GENERIC,
-};
-
 /* It changes nothing: whoever applies the entry looks at it. */
 static void command_note(struct command_context *context)
 {
     (void)context;
 }
 
-static const struct command ORIGIN = {
-    .name = "kvd.origin",
-    .opcode = COMMAND_OPCODE_ORIGIN,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_note,
-    .group = GROUP_GENERIC,
-};
+#define INTERNAL_ROW(id, name_, run_, flags_, ...)                                                           \
+    [COMMAND_OPCODE_##id - COMMAND_OPCODE_PURGE] = {.name = name_,                                           \
+                                                    .opcode = COMMAND_OPCODE_##id,                           \
+                                                    .run = run_,                                             \
+                                                    .flags = COMMAND_INTERNAL | (flags_),                    \
+                                                    __VA_ARGS__}
 
-/* It names no rules: only a node that has seen them in force sends it, so they are earlier in the log. */
-static const struct command SETTLE = {
-    .name = "kvd.settle",
-    .opcode = COMMAND_OPCODE_SETTLE,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_note,
-    .group = GROUP_GENERIC,
+/* command.h says what each is for. One that has the name of a client's command is counted and shown as it. */
+static const struct command INTERNAL[] = {
+    INTERNAL_ROW(PURGE, "kvd.purge", command_purge, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    INTERNAL_ROW(EVICT, "kvd.evict", evict_run,
+                 COMMAND_WRITE | COMMAND_LOOKS | COMMAND_REPLACES | COMMAND_ALLOW_FEED, .arity = -3,
+                 KEYS(EVICT_FIRST_KEY, -1, 1, KEY_RM | KEY_DELETE), .group = GROUP_GENERIC),
+    INTERNAL_ROW(CLOCK, "kvd.clock", command_clock, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    INTERNAL_ROW(TRANSACTION, "exec", command_transaction,
+                 COMMAND_WRITE | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION, .arity = -2,
+                 .group = GROUP_TRANSACTIONS, .rules_of = command_rules_of_transaction),
+    INTERNAL_ROW(READ_TRANSACTION, "exec", command_read_transaction, COMMAND_READ | COMMAND_TRANSACTION,
+                 .arity = -2, .group = GROUP_TRANSACTIONS, .rules_of = command_rules_of_transaction),
+    INTERNAL_ROW(POP, "blocking pop", command_ticketed_pop,
+                 COMMAND_WRITE | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION, .arity = -2,
+                 .group = GROUP_TRANSACTIONS, .rules_of = command_rules_of_transaction),
+    INTERNAL_ROW(SEED, "kvd.seed", item_draw_take_seed, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    INTERNAL_ROW(ORIGIN, "kvd.origin", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    /* It names no rules: only a node that has seen them in force sends it, so they are earlier in the log. */
+    INTERNAL_ROW(SETTLE, "kvd.settle", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    INTERNAL_ROW(GATEWAY, "kvd.gateway", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC),
+    INTERNAL_ROW(SKIP, "kvd.skip", command_note, COMMAND_WRITE, .arity = 2, .group = GROUP_GENERIC,
+                 .rules = COMMAND_RULES_VERSION_OF_SKIPS),
+    INTERNAL_ROW(PIECE, "kvd.piece", upload_add_piece, COMMAND_WRITE | COMMAND_GROWS, .arity = 3,
+                 .group = GROUP_GENERIC),
+    INTERNAL_ROW(UPLOADED, "kvd.uploaded", upload_carry_out,
+                 COMMAND_WRITE | COMMAND_TAKES_TURNS | COMMAND_COPIES, .arity = 3, .cost = COST_UPLOAD,
+                 .group = GROUP_GENERIC),
+    INTERNAL_ROW(DROP_UPLOAD, "kvd.drop-upload", upload_drop, COMMAND_WRITE, .arity = 3,
+                 .group = GROUP_GENERIC),
+    INTERNAL_ROW(EFFECTS, "eval", command_effects, COMMAND_WRITE | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
+                 .arity = -2, .group = GROUP_SCRIPTING, .rules_of = command_rules_of_transaction),
+    INTERNAL_ROW(ADD_SCRIPTS, "kvd.add-scripts", command_add_scripts, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_SCRIPTING),
+    INTERNAL_ROW(REPLACE_SCRIPTS, "kvd.replace-scripts", command_replace_scripts, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_SCRIPTING),
+    /* The session runs it, as it does EVAL. */
+    INTERNAL_ROW(LED_TRANSACTION, "exec", command_script_elsewhere,
+                 COMMAND_READ | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT, .arity = -2,
+                 .group = GROUP_TRANSACTIONS, .rules_of = command_rules_of_transaction),
+    INTERNAL_ROW(ADD_USERS, "kvd.add-users", command_add_users, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_SERVER),
+    INTERNAL_ROW(REPLACE_USERS, "kvd.replace-users", command_replace_users, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_SERVER),
+    INTERNAL_ROW(LED_ACL, "acl", NULL, COMMAND_READ | COMMAND_ADMIN | COMMAND_RUNS_SCRIPT, .arity = -2,
+                 .secrets = SECRETS_OF_ACL, .group = GROUP_SERVER, .subcommands = COMMAND_ACL_SUBCOMMANDS),
+    INTERNAL_ROW(CLUSTER_CONFIG, "config", NULL, COMMAND_WRITE, .arity = -4, .group = GROUP_SERVER,
+                 .subcommands = COMMAND_CONFIG_SUBCOMMANDS),
+    INTERNAL_ROW(LED_CLIENT, "client", NULL, COMMAND_READ | COMMAND_RUNS_SCRIPT, .arity = -2,
+                 .group = GROUP_CONNECTION, .subcommands = COMMAND_CLIENT_SUBCOMMANDS,
+                 .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE),
+    INTERNAL_ROW(LED_CONFIG, "config", NULL, COMMAND_READ | COMMAND_RUNS_SCRIPT, .arity = -4,
+                 .group = GROUP_SERVER, .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
+                 .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE),
+    INTERNAL_ROW(SHARE_PAUSE, "kvd.pause", command_share_pause, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_SERVER, .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE),
+    INTERNAL_ROW(SHARE_SETTING, "kvd.setting", command_share_setting, COMMAND_WRITE, .arity = 3,
+                 .group = GROUP_SERVER, .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE),
+    INTERNAL_ROW(SHARE_MEMORY, "kvd.memory", command_share_memory, COMMAND_WRITE, .arity = 2,
+                 .group = GROUP_SERVER, .rules = COMMAND_RULES_VERSION_OF_BUDGETS),
 };
-
-static const struct command GATEWAY = {
-    .name = "kvd.gateway",
-    .opcode = COMMAND_OPCODE_GATEWAY,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_note,
-    .group = GROUP_GENERIC,
-};
-
-static const struct command SKIP = {
-    .name = "kvd.skip",
-    .opcode = COMMAND_OPCODE_SKIP,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_note,
-    .group = GROUP_GENERIC,
-    .rules = COMMAND_RULES_VERSION_OF_SKIPS,
-};
-
-static const struct command PIECE = {
-    .name = "kvd.piece",
-    .opcode = COMMAND_OPCODE_PIECE,
-    .arity = 3,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_GROWS,
-    .run = upload_add_piece,
-    .group = GROUP_GENERIC,
-};
-
-static const struct command UPLOADED = {
-    .name = "kvd.uploaded",
-    .opcode = COMMAND_OPCODE_UPLOADED,
-    .arity = 3,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TAKES_TURNS | COMMAND_COPIES,
-    .run = upload_carry_out,
-    .cost = COST_UPLOAD,
-    .group = GROUP_GENERIC,
-};
-
-static const struct command DROP_UPLOAD = {
-    .name = "kvd.drop-upload",
-    .opcode = COMMAND_OPCODE_DROP_UPLOAD,
-    .arity = 3,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = upload_drop,
-    .group = GROUP_GENERIC,
-};
-
-static const struct command EFFECTS = {
-    .name = "eval",
-    .opcode = COMMAND_OPCODE_EFFECTS,
-    .arity = -2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL | COMMAND_TELLS_VALUE | COMMAND_TRANSACTION,
-    .run = command_effects,
-    .group = GROUP_SCRIPTING,
-    .rules_of = command_rules_of_transaction,
-};
-
-static const struct command ADD_SCRIPTS = {
-    .name = "kvd.add-scripts",
-    .opcode = COMMAND_OPCODE_ADD_SCRIPTS,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_add_scripts,
-    .group = GROUP_SCRIPTING,
-};
-
-static const struct command REPLACE_SCRIPTS = {
-    .name = "kvd.replace-scripts",
-    .opcode = COMMAND_OPCODE_REPLACE_SCRIPTS,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_replace_scripts,
-    .group = GROUP_SCRIPTING,
-};
-
-/* The session runs it, as it does EVAL. */
-static const struct command LED_TRANSACTION = {
-    .name = "exec",
-    .opcode = COMMAND_OPCODE_LED_TRANSACTION,
-    .arity = -2,
-    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_TRANSACTION | COMMAND_RUNS_SCRIPT,
-    .run = command_script_elsewhere,
-    .group = GROUP_TRANSACTIONS,
-    .rules_of = command_rules_of_transaction,
-};
-
-static const struct command ADD_USERS = {
-    .name = "kvd.add-users",
-    .opcode = COMMAND_OPCODE_ADD_USERS,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_add_users,
-    .group = GROUP_SERVER,
-};
-
-static const struct command REPLACE_USERS = {
-    .name = "kvd.replace-users",
-    .opcode = COMMAND_OPCODE_REPLACE_USERS,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_replace_users,
-    .group = GROUP_SERVER,
-};
-
-/* Counted and shown as ACL. */
-static const struct command LED_ACL = {
-    .name = "acl",
-    .opcode = COMMAND_OPCODE_LED_ACL,
-    .arity = -2,
-    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_ADMIN | COMMAND_RUNS_SCRIPT,
-    .secrets = SECRETS_OF_ACL,
-    .group = GROUP_SERVER,
-    .subcommands = COMMAND_ACL_SUBCOMMANDS,
-};
-
-/* Counted and shown as CONFIG. */
-static const struct command CLUSTER_CONFIG = {
-    .name = "config",
-    .opcode = COMMAND_OPCODE_CLUSTER_CONFIG,
-    .arity = -4,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .group = GROUP_SERVER,
-    .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
-};
-
-/* Counted and shown as CLIENT. */
-static const struct command LED_CLIENT = {
-    .name = "client",
-    .opcode = COMMAND_OPCODE_LED_CLIENT,
-    .arity = -2,
-    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_RUNS_SCRIPT,
-    .group = GROUP_CONNECTION,
-    .subcommands = COMMAND_CLIENT_SUBCOMMANDS,
-    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
-};
-
-/* Counted and shown as CONFIG. */
-static const struct command LED_CONFIG = {
-    .name = "config",
-    .opcode = COMMAND_OPCODE_LED_CONFIG,
-    .arity = -4,
-    .flags = COMMAND_READ | COMMAND_INTERNAL | COMMAND_RUNS_SCRIPT,
-    .group = GROUP_SERVER,
-    .subcommands = COMMAND_CONFIG_SUBCOMMANDS,
-    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
-};
-
-static const struct command SHARE_PAUSE = {
-    .name = "kvd.pause",
-    .opcode = COMMAND_OPCODE_SHARE_PAUSE,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_share_pause,
-    .group = GROUP_SERVER,
-    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
-};
-
-static const struct command SHARE_SETTING = {
-    .name = "kvd.setting",
-    .opcode = COMMAND_OPCODE_SHARE_SETTING,
-    .arity = 3,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_share_setting,
-    .group = GROUP_SERVER,
-    .rules = COMMAND_RULES_VERSION_OF_SHARED_STATE,
-};
-
-static const struct command SHARE_MEMORY = {
-    .name = "kvd.memory",
-    .opcode = COMMAND_OPCODE_SHARE_MEMORY,
-    .arity = 2,
-    .flags = COMMAND_WRITE | COMMAND_INTERNAL,
-    .run = command_share_memory,
-    .group = GROUP_SERVER,
-    .rules = COMMAND_RULES_VERSION_OF_BUDGETS,
-};
-
-static const struct command *const INTERNAL[] = {
-    &PURGE,           &CLOCK,         &TRANSACTION,   &READ_TRANSACTION,
-    &ORIGIN,          &EFFECTS,       &ADD_SCRIPTS,   &REPLACE_SCRIPTS,
-    &LED_TRANSACTION, &ADD_USERS,     &REPLACE_USERS, &LED_ACL,
-    &CLUSTER_CONFIG,  &POP,           &SEED,          &SETTLE,
-    &PIECE,           &UPLOADED,      &DROP_UPLOAD,   &GATEWAY,
-    &EVICT,           &SKIP,          &LED_CLIENT,    &LED_CONFIG,
-    &SHARE_PAUSE,     &SHARE_SETTING, &SHARE_MEMORY};
 
 enum { OPCODES_END = COMMAND_OPCODE_PURGE };
 
@@ -343,17 +128,12 @@ enum { NAME_PLACES_BITS = 12, NAME_PLACES = 1 << NAME_PLACES_BITS };
 /* Row + 1, at the first free place from place_of() on; 0: free. It does not change once main() runs. */
 static uint16_t name_index[NAME_PLACES];
 
-static uint8_t lower(uint8_t byte)
-{
-    return byte >= 'A' && byte <= 'Z' ? byte | 0x20 : byte;
-}
-
 /* By the first eight letters, in any case, and the length. */
 static uint32_t place_of(const uint8_t *name, size_t size)
 {
     uint64_t word = 0;
     for (size_t i = 0; i < size && i < sizeof word; i++) {
-        word |= (uint64_t)lower(name[i]) << (8 * i);
+        word = word << 8 | name[i] | ('a' - 'A');
     }
     return (uint32_t)((word + size) * UINT64_C(0xd784df9c4fc54ced) >> (64 - NAME_PLACES_BITS));
 }
@@ -380,12 +160,14 @@ _Static_assert(COMMAND_ROWS_COUNT *(COMMAND_SUBCOMMANDS_MAX + 1) <= COMMAND_NUMB
 uint32_t command_number(const struct command *command, const struct command_subcommand *subcommand)
 {
     const bool is_transaction = (command->flags & COMMAND_TRANSACTION) != 0;
-    const uint32_t row = command == &LED_ACL                                    ? COMMAND_ROW_acl
-                         : command == &LED_CLIENT                               ? COMMAND_ROW_client
-                         : command == &CLUSTER_CONFIG || command == &LED_CONFIG ? COMMAND_ROW_config
-                         : !is_transaction                                      ? (uint32_t)(command - TABLE)
-                         : command->run == command_effects                      ? COMMAND_ROW_eval
-                                                                                : COMMAND_ROW_exec;
+    const uint16_t opcode = command->opcode;
+    const uint32_t row = opcode == COMMAND_OPCODE_LED_ACL      ? COMMAND_ROW_acl
+                         : opcode == COMMAND_OPCODE_LED_CLIENT ? COMMAND_ROW_client
+                         : opcode == COMMAND_OPCODE_CLUSTER_CONFIG || opcode == COMMAND_OPCODE_LED_CONFIG
+                             ? COMMAND_ROW_config
+                         : !is_transaction                 ? (uint32_t)(command - TABLE)
+                         : command->run == command_effects ? COMMAND_ROW_eval
+                                                           : COMMAND_ROW_exec;
     uint32_t place = subcommand == NULL ? 0 : (uint32_t)(subcommand - command->subcommands) + 1;
     assert(row < COMMAND_ROWS_COUNT && place <= COMMAND_SUBCOMMANDS_MAX);
     return row * (COMMAND_SUBCOMMANDS_MAX + 1) + place;
@@ -397,24 +179,14 @@ const struct command *command_by_opcode(uint16_t opcode)
         return OPCODE_INDEX[opcode] == 0 ? NULL : &TABLE[OPCODE_INDEX[opcode] - 1];
     }
     const uint32_t internal = (uint32_t)opcode - COMMAND_OPCODE_PURGE;
-    return internal < sizeof INTERNAL / sizeof INTERNAL[0] ? INTERNAL[internal] : NULL;
-}
-
-/* `name`: in any case. */
-static bool is_name_of(const struct command *command, const uint8_t *name, size_t size)
-{
-    size_t i = 0;
-    while (i < size && command->name[i] != '\0' && (uint8_t)command->name[i] == lower(name[i])) {
-        i++;
-    }
-    return i == size && command->name[i] == '\0';
+    return internal < sizeof INTERNAL / sizeof INTERNAL[0] ? &INTERNAL[internal] : NULL;
 }
 
 const struct command *command_find(const uint8_t *name, size_t size)
 {
     for (uint32_t place = place_of(name, size); name_index[place] != 0; place = (place + 1) % NAME_PLACES) {
         const struct command *command = &TABLE[name_index[place] - 1];
-        if (is_name_of(command, name, size)) {
+        if (command_word_is(&(struct argument){name, size}, command->name)) {
             return command;
         }
     }

@@ -97,16 +97,9 @@ static void reply_key_search(struct reply *reply, const char *half, const char *
 {
     reply_bulk_text(reply, half);
     reply_map(reply, 2);
-    reply_bulk_text(reply, "type");
-    reply_bulk_text(reply, type);
+    reply_field_text(reply, "type", type);
     reply_bulk_text(reply, "spec");
     reply_map(reply, fields_count);
-}
-
-static void reply_field(struct reply *reply, const char *name, int value)
-{
-    reply_bulk_text(reply, name);
-    reply_integer(reply, value);
 }
 
 /* A specification, up to the fields that say where its keys begin. */
@@ -122,36 +115,35 @@ static void reply_key_begin(struct reply *reply, uint32_t flags, const char *typ
 static void reply_key_range(struct reply *reply, int last, int step, int limit)
 {
     reply_key_search(reply, "find_keys", "range", 3);
-    reply_field(reply, "lastkey", last);
-    reply_field(reply, "keystep", step);
-    reply_field(reply, "limit", limit);
+    reply_field_integer(reply, "lastkey", last);
+    reply_field_integer(reply, "keystep", step);
+    reply_field_integer(reply, "limit", limit);
 }
 
 /* Their number is an argument. */
 static void reply_counted_keys(struct reply *reply, uint32_t flags, const struct command *command)
 {
     reply_key_begin(reply, flags, "index", 1);
-    reply_field(reply, "index", command->keys_count_at);
+    reply_field_integer(reply, "index", command->keys_count_at);
     reply_key_search(reply, "find_keys", "keynum", 3);
-    reply_field(reply, "keynumidx", 0);
-    reply_field(reply, "firstkey", 1);
-    reply_field(reply, "keystep", command->key_step);
+    reply_field_integer(reply, "keynumidx", 0);
+    reply_field_integer(reply, "firstkey", 1);
+    reply_field_integer(reply, "keystep", command->key_step);
 }
 
 /* Keys from `first` on; `last` as in the command's row. */
 static void reply_placed_keys(struct reply *reply, uint32_t flags, int first, int last, int step)
 {
     reply_key_begin(reply, flags, "index", 1);
-    reply_field(reply, "index", first);
+    reply_field_integer(reply, "index", first);
     reply_key_range(reply, last < 0 ? last : last - first, step, 0);
 }
 
 static void reply_keys_behind(struct reply *reply, uint32_t flags, const struct command_key_word *word)
 {
     reply_key_begin(reply, flags, "keyword", 2);
-    reply_bulk_text(reply, "keyword");
-    reply_bulk_text(reply, word->word);
-    reply_field(reply, "startfrom", word->search_from);
+    reply_field_text(reply, "keyword", word->word);
+    reply_field_integer(reply, "startfrom", word->search_from);
     reply_key_range(reply, word->last_key, 1, word->limit);
 }
 

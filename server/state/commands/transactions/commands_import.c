@@ -108,10 +108,8 @@ static void run_status(struct command_context *context)
     const struct map *map = context->map;
     struct item item;
     reply_map(reply, 5);
-    reply_bulk_text(reply, "state");
-    reply_bulk_text(reply, import_state_name(import_row_state(map)));
-    reply_bulk_text(reply, "ended");
-    reply_integer(reply, (int64_t)import_row_ended_count(map));
+    reply_field_text(reply, "state", import_state_name(import_row_state(map)));
+    reply_field_integer(reply, "ended", (int64_t)import_row_ended_count(map));
     reply_bulk_text(reply, "positions");
     reply_map(reply, import_row_count(map, false));
     for (size_t at = 0; import_row_next(map, &at, &item);) {
@@ -120,8 +118,7 @@ static void run_status(struct command_context *context)
             reply_bulk(reply, item.b.bytes, item.b.size);
         }
     }
-    reply_bulk_text(reply, "errors");
-    reply_integer(reply, (int64_t)import_row_errors_count(map));
+    reply_field_integer(reply, "errors", (int64_t)import_row_errors_count(map));
     reply_bulk_text(reply, "first-errors");
     reply_array(reply, import_row_count(map, true));
     for (size_t at = 0; import_row_next(map, &at, &item);) {
@@ -140,7 +137,7 @@ const struct command_subcommand COMMAND_IMPORT_SUBCOMMANDS[] = {
     {"end", -2, COMMAND_WRITE | FOR_ADMINS, run_end,
      "Ends the import. With a source, only if that is at the position.", "[source position]", NULL},
     {"help", 2, COMMAND_LOCAL | COMMAND_LOADING | COMMAND_STALE, command_help, "Prints this help.", "", NULL},
-    {"status", 2, COMMAND_LOCAL | FOR_ADMINS, run_status,
+    {"status", 2, COMMAND_ONLY_ASKS | COMMAND_LOCAL | FOR_ADMINS, run_status,
      "Shows the state, positions and errors of the last import, as this node knows them.", "", NULL},
     {"step", STEP_WORDS, COMMAND_WRITE | FOR_ADMINS, run_step,
      "Moves a source to its next position. Right after MULTI, the transaction runs only if that succeeds.",

@@ -3,12 +3,13 @@
  */
 #include "transaction_walk.h"
 
-#include "command_cost.h"
+#include "command_local.h"
 #include "commands_import.h"
 #include "import_row.h"
 #include "item_limits.h"
 #include "key_access.h"
 #include "large_replies.h"
+#include "map_pace.h"
 #include "once.h"
 #include "request_memory.h"
 #include "transaction_rows.h"
@@ -44,8 +45,7 @@ static void run_one(struct command_context *context, const struct transaction_wa
     inner.arguments = walk->call.arguments;
     inner.arguments_count = walk->call.count;
     inner.database = walk->call.database;
-    inner.read.has_sent = false;
-    inner.counts.keys_found = inner.counts.keys_missed = inner.counts.keys_expired = 0;
+    inner.counts.keys_found = inner.counts.keys_missed = inner.counts.keys_removed = 0;
     inner.items = items != NULL ? *items : (struct command_items){0};
     if (context->session.run_inside != NULL) {
         context->session.run_inside(&inner);
@@ -55,13 +55,13 @@ static void run_one(struct command_context *context, const struct transaction_wa
     if (items != NULL) {
         *items = inner.items;
     }
-    context->read.met_due_key = inner.read.met_due_key;
-    context->write.blocks = inner.write.blocks;
-    context->read.has_sent = context->read.has_sent || inner.read.has_sent;
+    if (inner.outcome >= COMMAND_MUST_BLOCK) {
+        command_end_as(context, inner.outcome);
+    }
     context->counts.keys_found += inner.counts.keys_found;
     context->counts.keys_missed += inner.counts.keys_missed;
-    context->counts.keys_expired += inner.counts.keys_expired;
-    command_maybe_pause(context);
+    context->counts.keys_removed += inner.counts.keys_removed;
+    (void)map_yield(context->map);
 }
 
 static bool takes_long(const struct command_call *call)
@@ -96,10 +96,10 @@ static void run_within(struct command_context *context, const struct transaction
 static void run_limited(struct command_context *context, const struct transaction_walk *walk,
                         struct done *done)
 {
-    enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 512 * 1024 * 1024 };
+    enum { WORK_WITHOUT_KEYS_MAX = 64 * 1024 * 1024, WORK_OF_ELEMENTS_MAX = 1 << 30 };
     const uint64_t work_of_strings_max = UINT64_C(4) << 30;
     const uint64_t flags = walk->call.command->flags;
-    if (context->read.stream != NULL) { /* it holds up nobody */
+    if (context->mode == COMMAND_ON_VIEW) { /* it holds up nobody */
         run_one(context, walk, NULL);
         return;
     }
@@ -131,11 +131,10 @@ static void carry_out(struct command_context *context)
         reply_array(context->reply, walk.left);
     }
     while (transaction_walk_next(&walk)) {
-        const uint64_t work = map_work_bytes(context->map);
         run_limited(context, &walk, &done);
         large_reply_maybe_send(context);
-        if (context->read.met_due_key || ((context->command->flags & COMMAND_WRITE) == 0 &&
-                                          !items_may_work(context, map_work_bytes(context->map) - work))) {
+        if (context->outcome == COMMAND_MET_DUE_KEY ||
+            ((context->command->flags & COMMAND_WRITE) == 0 && !items_may_work(context, 0))) {
             transaction_end_walk(&walk);
             break;
         }
@@ -163,7 +162,7 @@ static void carry_out_once(struct command_context *context, const struct once *o
     context->write.keeps_reply = true;
     carry_out(context);
     context->reply = reply;
-    if (!context->write.blocks) {
+    if (context->outcome != COMMAND_MUST_BLOCK) {
         once_keep(context, once, &answer, map_digest(context->map) != digest);
     }
     byte_buffer_deinit(&answer);
@@ -261,13 +260,11 @@ bool transaction_answer_again(struct command_context *context)
 /* It is read on the node that holds what its connection watches. */
 void command_read_transaction(struct command_context *context)
 {
-    context->read.is_stopped_by_watch = !transaction_is_unchanged(context);
-    if (context->read.is_stopped_by_watch) {
-        if (!context->read.met_due_key) {
-            reply_null_array(context->reply);
-        }
-    } else {
+    if (transaction_is_unchanged(context)) {
         carry_out(context);
+    } else if (context->outcome != COMMAND_MET_DUE_KEY) {
+        command_end_as(context, COMMAND_STOPPED_BY_WATCH);
+        reply_null_array(context->reply);
     }
 }
 
@@ -283,7 +280,7 @@ void command_effects(struct command_context *context)
         run_one(context, &walk, NULL);
     }
     context->reply->out = out;
-    context->write.runs_again = context->arguments[1].size == 0;
+    command_end_as(context, context->arguments[1].size == 0 ? COMMAND_GOES_BACK : COMMAND_DONE);
     if (out != NULL) {
         byte_buffer_append(out, context->arguments[1].bytes, context->arguments[1].size);
     }
@@ -292,8 +289,8 @@ void command_effects(struct command_context *context)
 /* Scripts are run by the session (server/replica/session/scripts/scripting.c). */
 void command_script_elsewhere(struct command_context *context)
 {
-    if (context->session.run_script != NULL) {
-        context->session.run_script(context);
+    if (context->local != NULL && context->local->run_script != NULL) {
+        context->local->run_script(context);
     } else {
         reply_error(context->reply, "ERR scripts cannot be run here");
     }

@@ -63,7 +63,7 @@ const char *once_check_command(const struct command *command, const struct argum
 
 /* ONCE token seconds command [argument ...], as it is sent without MULTI. */
 const char *command_check_once(const struct command *command, const struct argument *arguments,
-                               uint32_t count, char *buffer, size_t buffer_bytes)
+                               uint32_t count, char buffer[COMMAND_ERROR_BYTES_MAX])
 {
     (void)command;
     struct once once;
@@ -76,14 +76,14 @@ const char *command_check_once(const struct command *command, const struct argum
     }
     const struct command *inner = command_find(arguments[3].bytes, arguments[3].size);
     if (inner == NULL) {
-        return command_unknown_error(arguments + 3, count - 3, buffer, buffer_bytes);
+        return command_unknown_error(arguments + 3, count - 3, buffer);
     }
     const bool is_script = command_runs_script(inner) && inner->subcommands == NULL;
     if ((inner->flags & COMMAND_WRITE) == 0 && !is_script) {
         return "ERR ONCE is for writes and scripts: other commands can be sent again as they are";
     }
     error = once_check_command(inner, arguments + 3, count - 3);
-    return error == NULL ? command_validate(inner, arguments + 3, count - 3, buffer, buffer_bytes) : error;
+    return error == NULL ? command_validate(inner, arguments + 3, count - 3, buffer) : error;
 }
 
 /* As a part of the transaction that it covers. */
@@ -117,9 +117,9 @@ static void store_token(struct command_context *context, const struct argument *
         (void)key_delete(context, token);
         feeding_append(context);
     }
-    context->write.changes_token = true;
+    key_events_mark_token(context, true);
     key_store_value(context, token, answer);
-    context->write.changes_token = false;
+    key_events_mark_token(context, false);
 }
 
 void once_keep(struct command_context *context, const struct once *once, const struct byte_buffer *answer,

@@ -16,8 +16,8 @@ void command_replace_scripts(struct command_context *context);
 #endif
 
 COMMAND_ROW(discard, 410, command_unwatch,
-            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
-                COMMAND_ALLOW_BUSY,
+            COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
+                COMMAND_FAST | COMMAND_ALLOW_BUSY,
             .arity = 1, .group = GROUP_TRANSACTIONS, .since = "2.0.0",
             .complexity = "O(N) where N is the number of queued commands",
             .summary = "Forgets the commands since MULTI.", .syntax = "")
@@ -75,13 +75,14 @@ COMMAND_ROW(once, 222, command_once, COMMAND_WRITE | COMMAND_GROWS | COMMAND_NOS
 CONTAINER_ROW(script, 595, COMMAND_SCRIPT_SUBCOMMANDS, COMMAND_READ | COMMAND_NOSCRIPT | COMMAND_RUNS_SCRIPT,
               .group = GROUP_SCRIPTING, .since = "2.6.0", .summary = "Keeps scripts, and forgets them.")
 COMMAND_ROW(unwatch, 413, command_unwatch,
-            COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE | COMMAND_FAST |
-                COMMAND_ALLOW_BUSY,
+            COMMAND_SETS_CONNECTION | COMMAND_LOCAL | COMMAND_NOSCRIPT | COMMAND_LOADING | COMMAND_STALE |
+                COMMAND_FAST | COMMAND_ALLOW_BUSY,
             .arity = 1, .group = GROUP_TRANSACTIONS, .since = "2.2.0", .complexity = "O(1)",
             .summary = "Forgets all watched keys.", .syntax = "")
 COMMAND_ROW(watch, 414, command_watch,
-            COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST | COMMAND_ALLOW_BUSY, .arity = -2,
-            KEYS(1, -1, 1, KEY_RO), .group = GROUP_TRANSACTIONS, .since = "2.2.0",
+            COMMAND_SETS_CONNECTION | COMMAND_READ | COMMAND_LOOKS | COMMAND_NOSCRIPT | COMMAND_FAST |
+                COMMAND_ALLOW_BUSY,
+            .arity = -2, KEYS(1, -1, 1, KEY_RO), .group = GROUP_TRANSACTIONS, .since = "2.2.0",
             .complexity = "O(1) for every key",
             .summary = "The next EXEC does nothing if one of the keys has changed by then.",
             .syntax = "key [key ...]")

@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "key_access.h"
+#include "storage_bytes.h"
 #include "transaction_rows.h"
 
 #include <endian.h>
@@ -30,43 +31,18 @@ struct watched_key {
     struct map_version version;
 };
 
-static uint8_t *write_version(uint8_t *to, struct map_version version)
-{
-    const uint64_t index = htole64(version.index);
-    const uint32_t command = htole32(version.command);
-    memcpy(to, &index, sizeof index);
-    memcpy(to + sizeof index, &command, sizeof command);
-    return to + sizeof index + sizeof command;
-}
-
 /* The one that begins at *at, which goes on to the next. False: there is none. */
-static bool read_watched_in(struct argument list, size_t *at, struct watched_key *found)
-{
-    const size_t left = list.size - *at;
-    uint32_t head, command;
-    uint64_t index;
-    if (left < WATCHED_FIXED_BYTES) {
-        return false;
-    }
-    const uint8_t *bytes = list.bytes + *at;
-    memcpy(&head, bytes, sizeof head);
-    const uint32_t size = le32toh(head) & UINT16_MAX;
-    if (size > left - WATCHED_FIXED_BYTES) {
-        return false;
-    }
-    found->key = (struct argument){.bytes = bytes + sizeof head, .size = size};
-    found->database = (uint8_t)(le32toh(head) >> DATABASE_SHIFT);
-    memcpy(&index, found->key.bytes + size, sizeof index);
-    memcpy(&command, found->key.bytes + size + sizeof index, sizeof command);
-    found->version = (struct map_version){.index = le64toh(index), .command = le32toh(command)};
-    *at += WATCHED_FIXED_BYTES + size;
-    return true;
-}
-
 static bool read_watched(const struct byte_buffer *watched, size_t *at, struct watched_key *found)
 {
-    const struct argument list = {.bytes = byte_buffer_front(watched), .size = byte_buffer_size(watched)};
-    return read_watched_in(list, at, found);
+    struct storage_reader reader = {
+        .bytes = byte_buffer_front(watched), .size = byte_buffer_size(watched), .offset = *at};
+    const uint32_t head = storage_read_u32(&reader), size = head & UINT16_MAX;
+    found->key = (struct argument){storage_read_bytes(&reader, size), size};
+    found->database = (uint8_t)(head >> DATABASE_SHIFT);
+    found->version.index = storage_read_u64(&reader);
+    found->version.command = storage_read_u32(&reader);
+    *at = reader.failed ? *at : reader.offset;
+    return found->key.bytes != NULL && !reader.failed;
 }
 
 static struct map_version version_now(struct command_context *context, const struct argument *key)
@@ -94,7 +70,7 @@ static void append_watched(struct byte_buffer *list, const struct watched_key *w
     const struct argument *key = &watched->key;
     const uint32_t head = htole32((uint32_t)key->size | (uint32_t)watched->database << DATABASE_SHIFT);
     uint8_t version[WATCHED_FIXED_BYTES - sizeof head];
-    write_version(version, watched->version);
+    map_version_write(version, watched->version);
     byte_buffer_append(list, &head, sizeof head);
     byte_buffer_append(list, key->bytes, key->size);
     byte_buffer_append(list, version, sizeof version);
@@ -172,8 +148,8 @@ void command_watch(struct command_context *context)
     const size_t bytes_max = is_new ? TRANSACTION_WATCHED_BYTES_MAX : TRANSACTION_OLD_WATCHED_BYTES_MAX;
     const struct watched_places places = find_places(context);
     watch_database(context);
-    for (uint32_t i = 1;
-         i < context->arguments_count && !context->read.met_due_key && byte_buffer_size(watched) <= bytes_max;
+    for (uint32_t i = 1; i < context->arguments_count && context->outcome != COMMAND_MET_DUE_KEY &&
+                         byte_buffer_size(watched) <= bytes_max;
          i++) {
         struct watched_key wanted = {.key = context->arguments[i], .database = context->database};
         uint32_t *place = find_place(context, places, &wanted);
@@ -184,7 +160,7 @@ void command_watch(struct command_context *context)
         }
     }
     free(places.at);
-    if (context->read.met_due_key) {
+    if (context->outcome == COMMAND_MET_DUE_KEY) {
         watched->end = watched->start + before; /* it will be run again */
     } else if (byte_buffer_size(watched) > bytes_max) {
         watched->end = watched->start + before;
@@ -279,6 +255,6 @@ void transaction_note_puts(const struct map *map, struct byte_buffer *list, uint
                               watched.version.index)) {
             version = HAS_CHANGED;
         }
-        write_version(list->bytes + list->start + at - (WATCHED_FIXED_BYTES - sizeof(uint32_t)), version);
+        map_version_write(list->bytes + list->start + at - (WATCHED_FIXED_BYTES - sizeof(uint32_t)), version);
     }
 }

@@ -100,31 +100,7 @@ void command_blocking_pop(struct command_context *context)
     context->refusal =
         blocking_pop_read(&pop, context->command, context->arguments, context->arguments_count);
     if (context->refusal == NULL && !take(context, &pop)) {
-        context->write.blocks = context->write.may_block;
+        command_end_as(context, context->write.may_block ? COMMAND_MUST_BLOCK : COMMAND_DONE);
         (pop.destination != NULL ? reply_null : reply_null_array)(context->reply);
     }
-}
-
-uint64_t blocking_pop_items(struct map *map, uint8_t database, const struct argument *key,
-                            enum map_value_type *type)
-{
-    struct command_context context = {.command = command_by_opcode(COMMAND_OPCODE_READ_TRANSACTION),
-                                      .map = map,
-                                      .database = database,
-                                      .log_time_ms = map_get_meta(map)->log_time_ms};
-    struct map_value value;
-    struct open_key open;
-    if (!key_look(&context, key, &value)) {
-        return 0;
-    }
-    *type = value.type;
-    if (value.type != MAP_VALUE_LIST && value.type != MAP_VALUE_SORTED_SET) {
-        return value.type == MAP_VALUE_ANSWER ? UINT64_MAX : 0;
-    }
-    if (!open_key_begin(&open, &context, key, (enum collection_type)value.type)) {
-        return 0;
-    }
-    const uint64_t count = open_key_count(&open);
-    open_key_end(&open);
-    return count;
 }

@@ -30,8 +30,5 @@ struct blocking_pop {
 /* NULL, or the error. The arguments fit the command's arity, and `pop` borrows them. */
 const char *blocking_pop_read(struct blocking_pop *pop, const struct command *command,
                               const struct argument *arguments, uint32_t count);
-/* How many pops this key can serve, and of which type. An answer that ONCE has kept serves all. */
-uint64_t blocking_pop_items(struct map *map, uint8_t database, const struct argument *key,
-                            enum map_value_type *type);
 
 #endif

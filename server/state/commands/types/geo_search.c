@@ -4,6 +4,7 @@
 #include "geo_query.h"
 #include "geo_words.h"
 #include "item_limits.h"
+#include "map_pace.h"
 #include "sorted_set_bounds.h"
 #include "sorted_set_members.h"
 

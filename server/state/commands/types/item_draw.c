@@ -158,7 +158,7 @@ static void reply_among_due(struct open_key *open, enum item_form form, int64_t 
         item_reply_head(context->reply, form, wanted);
     }
     collection_walk_begin(&walk, &open->it, draw_below(&draw, open->it.items.count), false);
-    for (uint64_t done = 0; done < wanted && !collection_is_damaged(&open->it) && context->refusal == NULL;) {
+    for (uint64_t done = 0; done < wanted && collection_is_usable(&open->it) && context->refusal == NULL;) {
         if (!collection_walk_next(&walk, &item)) {
             collection_walk_begin(&walk, &open->it, 0, false);
             (void)open_key_may_walk(open, 1);

@@ -202,7 +202,6 @@ static bool may_pass(struct search *search, uint64_t bytes)
     }
     const uint64_t work = search->work;
     search->work = 0;
-    map_add_work(context->map, work / PACE_STEP);
     return items_may_work(context, work);
 }
 

@@ -104,8 +104,8 @@ static bool reply_popped(struct open_key *open, const struct list_pop *pop, uint
 static void pop_from(struct open_key *open, const struct list_pop *pop)
 {
     const uint64_t count = pop->count < open_key_count(open) ? pop->count : open_key_count(open);
-    if (open->context->trial.is_on && !open->context->trial.counts_change && count > 0) {
-        open->context->trial.would_change = true;
+    if (command_is_dry_run(open->context) && open->context->mode != COMMAND_AS_ESTIMATE && count > 0) {
+        command_end_as(open->context, COMMAND_WOULD_CHANGE);
     } else if (reply_popped(open, pop, count) && count > 0 &&
                open_key_remove_range(open, first_at(open, pop->end, count), count)) {
         open_key_save_as(open, POP_EVENTS[pop->end]);
@@ -254,8 +254,8 @@ bool list_move(struct command_context *context, const struct list_move *move)
         return true;
     }
     const bool has_elements = open_key_count(&source) > 0;
-    if (has_elements && context->trial.is_on) {
-        context->trial.would_change = true;
+    if (has_elements && command_is_dry_run(context)) {
+        command_end_as(context, COMMAND_WOULD_CHANGE);
     } else if (has_elements && argument_compare(*move->source, *move->destination) == 0) {
         move_element(&source, &source, move);
     } else if (has_elements && open_key_begin(&destination, context, move->destination, COLLECTION_LIST)) {

@@ -1,5 +1,6 @@
 /* named_items.c: see named_items.h. */
 #include "named_items.h"
+#include "map_pages.h"
 #include "request_memory.h"
 
 struct item *named_items_read(const struct command_context *context, enum collection_type type,
@@ -57,7 +58,9 @@ void named_items_tell(struct command_context *context, enum collection_type type
     if (open_key_look_up_all(&open, items, count)) {
         reply_array(context->reply, count);
     }
-    for (size_t i = 0; i < count && request_memory_take(context, 0); i++) {
+    for (size_t i = 0; i < count && request_memory_take(context, 0) &&
+                       map_need_again(context->map, items[i].b.bytes, items[i].b.size);
+         i++) {
         tell(&open, items[i].b);
     }
     byte_buffer_deinit(&room);

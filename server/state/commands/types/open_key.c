@@ -83,15 +83,18 @@ static void follow_tree(struct open_key *open)
     }
 }
 
+/* The command has run out of memory or time, and all its changes are thrown away. */
+static bool is_dropped(const struct command_context *context)
+{
+    return map_task_is_stopped(context->map) || (context->refusal != NULL && map_draft_is_on(context->map));
+}
+
 /* False: nothing is to be stored. */
 static bool make_record(struct open_key *open, struct map_value *record)
 {
     struct command_context *context = open->context;
-    if (context->refusal != NULL && (map_draft_is_on(context->map) || map_has_missed(context->map))) {
-        context->trial.is_on = true; /* it has run out of memory or time, and its changes are dropped */
-    }
-    context->trial.would_change = context->trial.is_on;
-    if (context->trial.is_on || collection_is_damaged(&open->it)) {
+    command_end_as(context, open->home.is_read_only ? COMMAND_WOULD_CHANGE : COMMAND_DONE);
+    if (is_dropped(context) || !tree_nodes_may_change(&open->it.nodes)) {
         return false;
     }
     assert(context->refusal == NULL && context->database == open->home.database);
@@ -143,40 +146,29 @@ void open_key_save_as(struct open_key *open, const char *event)
 
 void open_key_end(struct open_key *open)
 {
-    if (open->context->trial.is_on) {
-        open->context->trial.would_change =
-            open->context->trial.would_change || collection_is_damaged(&open->it);
+    if (open->home.is_read_only) { /* if it is damaged, the write will say so */
+        command_end_as(open->context, collection_is_usable(&open->it) ? COMMAND_DONE : COMMAND_WOULD_CHANGE);
     } else if (collection_is_damaged(&open->it)) {
         map_report_damage(open->home.map, open->home.database, open->key->bytes, open->key->size);
     } else {
-        assert(map_tree_is_same(open->it.nodes.id, open->stored_tree) ||
-               map_has_missed(open->home.map)); /* what was changed was saved */
+        assert(map_tree_is_same(open->it.nodes.id, open->stored_tree) || !collection_is_usable(&open->it) ||
+               is_dropped(open->context)); /* what was changed was saved */
     }
     collection_close(&open->it);
 }
 
 /* ---- long work ---- */
 
-/* Or if the draft has grown too large. The command ends as a trial does that has met a change. */
-static void stop_if_abandoned(struct open_key *open)
-{
-    struct command_context *context = open->context;
-    const bool is_abandoned = context->pause.is_abandoned != NULL && *context->pause.is_abandoned;
-    if (is_abandoned || (context->memory != NULL && map_draft_is_on(context->map) &&
-                         context->refusal == NULL && !request_memory_take(context, 0))) {
-        context->trial.is_on = true;
-        context->refusal = is_abandoned ? ERROR_ABANDONED : context->refusal;
-        (void)tree_nodes_damaged(&open->it.nodes);
-    }
-}
-
 void open_key_maybe_pause(struct open_key *open)
 {
+    struct command_context *context = open->context;
     follow_tree(open);
-    if (open->context->pause.maybe != NULL) {
-        map_add_work(open->home.map, open->it.nodes.small.size); /* the map sees only the work with nodes */
-        open->context->pause.maybe(open->context->pause.context);
-        stop_if_abandoned(open);
+    map_add_work(context->map, open->it.nodes.small.size); /* the map sees only the work with nodes */
+    if (!map_yield(context->map)) {
+        context->refusal = ERROR_ABANDONED;
+        (void)tree_nodes_stop(&open->it.nodes);
+    } else if (map_draft_is_on(context->map) && !request_memory_take(context, 0)) {
+        (void)tree_nodes_stop(&open->it.nodes);
     }
 }
 
@@ -203,8 +195,7 @@ static size_t piece_of(uint64_t left)
 
 void open_key_insert(struct open_key *open, uint64_t position, const struct item *items, size_t count)
 {
-    stop_if_abandoned(open); /* the pause may have been that of another key */
-    for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
+    for (size_t done = 0; done < count && collection_is_usable(&open->it); done += PIECE_ITEMS) {
         collection_insert(&open->it, position + done, items + done, piece_of(count - done));
         open_key_maybe_pause(open);
     }
@@ -266,7 +257,7 @@ uint64_t open_key_add(struct open_key *open, const struct item *items, size_t co
     uint32_t *order =
         count > PIECE_ITEMS && open->it.type != COLLECTION_STREAM ? order_by_hash(open, items, count) : NULL;
     struct item *room = order == NULL ? NULL : allocate(PIECE_ITEMS * sizeof *room);
-    for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
+    for (size_t done = 0; done < count && collection_is_usable(&open->it); done += PIECE_ITEMS) {
         const struct item *piece =
             order == NULL ? items + done : pick(items, order + done, piece_of(count - done), room);
         added += collection_put_many(&open->it, piece, piece_of(count - done));
@@ -283,7 +274,7 @@ static void fill_order(struct open_key *open, enum collection_order which, const
                        const uint32_t *order, size_t count)
 {
     struct item *room = allocate(PIECE_ITEMS * sizeof *room);
-    for (size_t done = 0; done < count && !collection_is_damaged(&open->it); done += PIECE_ITEMS) {
+    for (size_t done = 0; done < count && collection_is_usable(&open->it); done += PIECE_ITEMS) {
         const size_t size = piece_of(count - done);
         collection_fill(&open->it, which,
                         order == NULL ? items + done : pick(items, order + done, size, room), size);
@@ -327,7 +318,7 @@ bool open_key_may_remove_bytes(struct open_key *open, uint64_t first, uint64_t c
         !items_are_limited(open->context)) {
         return true;
     }
-    while (count > 0 && items_may_remove_bytes(open->context, *bytes) && !collection_is_damaged(&open->it)) {
+    while (count > 0 && items_may_remove_bytes(open->context, *bytes) && collection_is_usable(&open->it)) {
         uint64_t piece = piece_of(count);
         *bytes += measure(open, first, &piece, PIECE_BYTES);
         first += piece;
@@ -386,7 +377,7 @@ void open_key_remove_in_pieces(struct open_key *open, uint64_t first, uint64_t c
         sift_sorted_set(open, first, count);
         return;
     }
-    while (count > 0 && !collection_is_damaged(&open->it)) {
+    while (count > 0 && collection_is_usable(&open->it)) {
         const uint64_t half = open_key_count(open) / 2; /* with more, it would be made anew */
         uint64_t piece = half == 0 ? 1 : piece_of(count < half ? count : half);
         if (piece > FEW_ITEMS && open->it.items.bytes > PIECE_BYTES) {
@@ -462,8 +453,8 @@ bool open_key_remove_range(struct open_key *open, uint64_t first, uint64_t count
 /* A read that has missed a page runs again. Until then its lookups go on, to find what else is missing. */
 static bool find(struct open_key *open, struct argument member, struct item *found)
 {
-    if (collection_is_damaged(&open->it) && map_gathers_pages(open->home.map)) {
-        open->it.nodes.is_damaged = false;
+    if (open->it.nodes.state == TREE_STOPPED && map_gathers_pages(open->home.map)) {
+        open->it.nodes.state = TREE_USABLE;
     }
     return collection_find(&open->it, member, found);
 }

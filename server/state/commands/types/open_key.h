@@ -51,8 +51,8 @@ static inline uint64_t open_key_count(const struct open_key *open)
 
 /* ---- long work ---- */
 
-/* Between two of many changes: the node may serve others. It does so for commands with hundreds of
- * arguments, and for those with COMMAND_TAKES_TURNS. Nothing that was borrowed may be held over it. */
+/* Between two of many changes: the node may serve others (map_yield()). Nothing that was borrowed may be
+ * held over it. If the command has to end, the collection is stopped. */
 void open_key_maybe_pause(struct open_key *open);
 
 /* So many items are handled a node at a time (collection_bulk.h). */

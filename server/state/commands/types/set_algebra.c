@@ -8,6 +8,7 @@
 #include "command_text.h"
 #include "item_limits.h"
 #include "item_replies.h"
+#include "map_pace.h"
 #include "number_parse.h"
 #include "request_memory.h"
 #include "set_order.h"

@@ -11,6 +11,7 @@
 #include "item_limits.h"
 #include "key_access.h"
 #include "large_replies.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "number_parse.h"
 #include "open_key.h"
@@ -289,7 +290,7 @@ static void give_result(struct sort *sort, const uint32_t *gets)
     if (store == 0) {
         reply_array(context->reply, count);
     } else if (count > 0 && context->memory != NULL) {
-        item_list_expect(&stored, count, min_u64(sort->items[sort->first].a.size, PACE_STEP),
+        item_list_expect(&stored, count, min_u64(sort->items[sort->first].a.size, 2 * PACE_STEP),
                          context->memory->bytes_max);
     }
     for (uint64_t i = sort->first;

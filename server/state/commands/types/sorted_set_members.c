@@ -3,6 +3,7 @@
 
 #include "allocate.h"
 #include "item_limits.h"
+#include "map_pace.h"
 #include "minimum.h"
 #include "prefetch.h"
 #include "storage_hash.h"

@@ -164,7 +164,7 @@ static void count_range(struct command_context *context, enum sorted_set_by by, 
         return;
     }
     const uint64_t count = sorted_set_bounds_find(&bounds, &open.it, &first);
-    const bool knows_enough = context->trial.is_on && !context->trial.counts_change;
+    const bool knows_enough = command_is_dry_run(context) && context->mode != COMMAND_AS_ESTIMATE;
     if (removes && count > 0 && (knows_enough || open_key_remove_range(&open, first, count))) {
         open_key_save_as(&open, context->command->name);
     }

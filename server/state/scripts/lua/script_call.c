@@ -67,8 +67,7 @@ const struct command *script_call_find(const struct script_call *call)
     } else if (call->read_only && (called.flags & (COMMAND_WRITE | COMMAND_PUBLISHES)) != 0) {
         error = "ERR Write commands are not allowed from read-only scripts.";
     } else {
-        error =
-            command_validate(called.command, call->arguments, call->arguments_count, buffer, sizeof buffer);
+        error = command_validate(called.command, call->arguments, call->arguments_count, buffer);
     }
     if (error != NULL) {
         reply_error(call->reply, error);

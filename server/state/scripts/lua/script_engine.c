@@ -55,11 +55,6 @@ uint32_t script_engine_compiled_count(const struct script_engine *engine)
     return engine->compiled.count;
 }
 
-void script_engine_interrupt(struct script_engine *engine)
-{
-    script_steps_interrupt(&engine->machine);
-}
-
 /* ---- compiling ---- */
 
 struct compile_job {

@@ -10,8 +10,7 @@
  * A script is compiled once. The engine keeps a limited number of compiled ones, by the SHA-1 of their text,
  * and forgets those that were not used for the longest time.
  *
- * One thread uses an engine, one run at a time: the host's functions must not call the engine, but for
- * script_engine_interrupt().
+ * One thread uses an engine, one run at a time: the host's functions must not call the engine.
  */
 #ifndef SCRIPT_ENGINE_H
 #define SCRIPT_ENGINE_H
@@ -57,8 +56,5 @@ struct function_library *script_engine_load(struct script_engine *engine, const 
 /* FCALL. `function` is a position in the library's list. */
 void script_engine_call(struct script_engine *engine, const struct function_library *library,
                         uint32_t function, const struct script_run *run, struct reply *reply);
-
-/* The host is asked at the script's next instruction. A signal handler may call this, at any time. */
-void script_engine_interrupt(struct script_engine *engine);
 
 #endif

@@ -34,8 +34,8 @@ struct script_host {
     const char *(*refuses)(void *context, uint32_t flags);
     void (*call)(void *context, const struct script_call *call);
     /* Asked at least every SCRIPT_STEPS_BETWEEN_QUESTIONS steps, with the number of steps since the run
-     * began. A step takes some nanoseconds. But a few kinds, on tables and strings of many megabytes, take
-     * up to some milliseconds: who has to be punctual also sets a timer for script_engine_interrupt(). */
+     * began. A step takes some nanoseconds. On values of many megabytes it may take milliseconds, so the host
+     * is asked sooner then. */
     enum script_verdict (*may_go_on)(void *context, uint64_t steps);
     /* Of one run: its tables, strings and code. The process can need four times as much for it, with what is
      * free between them, the reply, and what is being encoded. */

@@ -5,6 +5,7 @@
  */
 #include "script_interpreter.h"
 
+#include "minimum.h"
 #include "script_compile.h"
 #include "script_libraries.h"
 #include "script_protect.h"
@@ -35,6 +36,7 @@ static void *allocate_for_lua(void *context, void *block, size_t old_bytes, size
 {
     struct script_machine *machine = context;
     if (new_bytes >= LARGE_BLOCK_BYTES) {
+        machine->largest_bytes = max_u64(machine->largest_bytes, new_bytes);
         machine->large_bytes += new_bytes;
         if (machine->large_bytes >= LARGE_BYTES_BETWEEN_QUESTIONS) {
             machine->large_bytes = 0;

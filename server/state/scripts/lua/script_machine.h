@@ -18,9 +18,10 @@ struct script_machine {
     lua_State *lua; /* the main thread; at the same address in every run */
     /* Of the present run: */
     const struct script_host *host;
-    lua_State *volatile running; /* the coroutine, or the main thread; NULL: nothing runs */
+    lua_State *running; /* the coroutine, or the main thread; NULL: nothing runs */
     uint64_t steps;
     uint64_t next_question; /* as a number of steps */
+    size_t largest_bytes;   /* of the blocks of this run */
     size_t large_bytes;     /* that large blocks took since the last question */
     size_t collect_bytes;   /* so much memory makes the next question collect garbage */
     enum script_verdict verdict;

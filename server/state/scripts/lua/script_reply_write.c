@@ -13,31 +13,24 @@
 
 enum { STACK_SLOTS = 4 }; /* that one level takes at most */
 
-static void append(struct reply *reply, const void *bytes, size_t size)
-{
-    if (reply->out != NULL) {
-        byte_buffer_append(reply->out, bytes, size);
-    }
-}
-
 /* Line ends in the text become blanks. */
 static void write_line(struct reply *reply, const char *head, const char *text, size_t size)
 {
-    append(reply, head, strlen(head));
+    reply_bytes(reply, head, strlen(head));
     while (size > 0) {
         size_t plain = 0;
         while (plain < size && text[plain] != '\r' && text[plain] != '\n') {
             plain++;
         }
-        append(reply, text, plain);
+        reply_bytes(reply, text, plain);
         if (plain < size) {
-            append(reply, " ", 1);
+            reply_bytes(reply, " ", 1);
             plain++;
         }
         text += plain;
         size -= plain;
     }
-    append(reply, "\r\n", 2);
+    reply_bytes(reply, "\r\n", 2);
 }
 
 /* ---- tables: each of these is given the field's value at the top of the stack, and leaves it there ---- */
@@ -88,9 +81,9 @@ static bool write_verbatim(lua_State *L, struct reply *reply)
             enum { FORMAT_BYTES = 4 }; /* three letters and a colon */
             char head[40];
             snprintf(head, sizeof head, "=%zu\r\n%-3.3s:", size + FORMAT_BYTES, lua_tostring(L, -2));
-            append(reply, head, strlen(head));
-            append(reply, text, size);
-            append(reply, "\r\n", 2);
+            reply_bytes(reply, head, strlen(head));
+            reply_bytes(reply, text, size);
+            reply_bytes(reply, "\r\n", 2);
         } else {
             reply_bulk(reply, text, size);
         }

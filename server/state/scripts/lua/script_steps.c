@@ -8,17 +8,18 @@
  */
 #include "script_steps.h"
 
+#include "minimum.h"
 #include "script_error.h"
 
+/* One instruction may compare the largest strings, which takes about 35 us for each MiB. */
 static void on_count(lua_State *L, lua_Debug *where)
 {
     (void)where;
     struct script_machine *machine = script_machine_of(L);
-    if (lua_gethookcount(L) == 1) { /* somebody interrupted it, or it has to end */
-        lua_sethook(L, on_count, LUA_MASKCOUNT, SCRIPT_STEPS_BETWEEN_QUESTIONS);
-    } else {
-        machine->steps += SCRIPT_STEPS_BETWEEN_QUESTIONS;
-    }
+    const int count = lua_gethookcount(L); /* 1: somebody interrupted it, or it has to end */
+    const int next = (int)max_u64(SCRIPT_STEPS_BETWEEN_QUESTIONS / (1 + (machine->largest_bytes >> 20)), 2);
+    machine->steps += count == 1 ? 0 : (uint64_t)count;
+    lua_sethook(L, on_count, LUA_MASKCOUNT, next);
     script_steps_ask(L);
 }
 
@@ -83,7 +84,7 @@ void script_steps_begin(struct script_machine *machine)
     machine->steps = 0;
     machine->next_question = SCRIPT_STEPS_BETWEEN_QUESTIONS;
     machine->verdict = SCRIPT_GOES_ON;
-    machine->large_bytes = 0;
+    machine->large_bytes = machine->largest_bytes = 0;
     machine->collect_bytes = machine->heap.bytes_max / 2;
     lua_sethook(machine->lua, on_count, LUA_MASKCOUNT, SCRIPT_STEPS_BETWEEN_QUESTIONS);
     machine->running = machine->lua;
@@ -91,8 +92,7 @@ void script_steps_begin(struct script_machine *machine)
 
 void script_steps_interrupt(struct script_machine *machine)
 {
-    lua_State *running = machine->running;
-    if (running != NULL) {
-        lua_sethook(running, on_count, LUA_MASKCOUNT, 1);
+    if (machine->running != NULL) {
+        lua_sethook(machine->running, on_count, LUA_MASKCOUNT, 1);
     }
 }

@@ -34,7 +34,7 @@ const char *script_steps_end_reason(const struct script_machine *machine);
 /* Begins to count, and to ask. */
 void script_steps_begin(struct script_machine *machine);
 
-/* Makes the interpreter ask at its next instruction. A signal handler may call this. */
+/* Makes the interpreter ask at its next instruction. */
 void script_steps_interrupt(struct script_machine *machine);
 
 #endif

@@ -1,11 +1,11 @@
 /* function_payload.c: see function_payload.h. */
 #include "function_payload.h"
 
+#include "dump_payload.h"
 #include "rdb_string.h"
 
 enum {
     TYPE_LIBRARY = 0xf5,
-    VERSION = 10, /* of Redis 7.0. Later ones write libraries in the same way */
     VERSION_BYTES = 2,
     FOOTER_BYTES = VERSION_BYTES + 8,
     CODE_BYTES_MAX = 16 * 1024 * 1024, /* of a library */
@@ -28,11 +28,7 @@ void function_payload_add(struct byte_buffer *payload, const void *code, size_t 
 
 void function_payload_end(struct byte_buffer *payload)
 {
-    uint8_t footer[FOOTER_BYTES];
-    storage_put_u16(footer, VERSION);
-    byte_buffer_append(payload, footer, VERSION_BYTES);
-    storage_put_u64(footer, rdb_checksum(byte_buffer_front(payload), byte_buffer_size(payload)));
-    byte_buffer_append(payload, footer, sizeof(uint64_t));
+    dump_payload_seal(payload, NULL, DUMP_PAYLOAD_VERSION_OF_REDIS_7);
 }
 
 /* ---- reading ---- */

@@ -9,30 +9,22 @@
 
 enum { LIBRARY_ARGUMENTS = 2, FUNCTION_ARGUMENTS = 3, FLAGS_BYTES = 4 };
 
-static void add_step(struct byte_buffer *change, enum script_change_step step,
-                     const struct argument *arguments, uint32_t count)
-{
-    size_t size = command_codec_size(arguments, count);
-    command_codec_write(byte_buffer_reserve(change, size), (uint16_t)step, arguments, count);
-    byte_buffer_commit(change, size);
-}
-
 void script_change_add_text(struct byte_buffer *change, const void *text, size_t size)
 {
     struct argument argument = {.bytes = text, .size = size};
-    add_step(change, SCRIPT_CHANGE_ADD_TEXT, &argument, 1);
+    command_codec_append(change, SCRIPT_CHANGE_ADD_TEXT, &argument, 1);
 }
 
 void script_change_add_sent_text(struct byte_buffer *change, const void *text, size_t size)
 {
     struct argument argument = {.bytes = text, .size = size};
-    add_step(change, SCRIPT_CHANGE_ADD_SENT_TEXT, &argument, 1);
+    command_codec_append(change, SCRIPT_CHANGE_ADD_SENT_TEXT, &argument, 1);
 }
 
 void script_change_remove_sent_text(struct byte_buffer *change, const char sha1[SHA1_HEX_BYTES])
 {
     struct argument argument = {.bytes = (const uint8_t *)sha1, .size = SHA1_HEX_BYTES};
-    add_step(change, SCRIPT_CHANGE_REMOVE_SENT_TEXT, &argument, 1);
+    command_codec_append(change, SCRIPT_CHANGE_REMOVE_SENT_TEXT, &argument, 1);
 }
 
 void script_change_clear_texts(struct byte_buffer *change, uint64_t clears)
@@ -40,18 +32,18 @@ void script_change_clear_texts(struct byte_buffer *change, uint64_t clears)
     uint8_t bytes[sizeof clears];
     const struct argument argument = {.bytes = bytes, .size = sizeof bytes};
     storage_put_u64(bytes, clears);
-    add_step(change, SCRIPT_CHANGE_CLEAR_TEXTS, &argument, 1);
+    command_codec_append(change, SCRIPT_CHANGE_CLEAR_TEXTS, &argument, 1);
 }
 
 void script_change_remove_library(struct byte_buffer *change, const char *name)
 {
     struct argument argument = argument_of_text(name);
-    add_step(change, SCRIPT_CHANGE_REMOVE_LIBRARY, &argument, 1);
+    command_codec_append(change, SCRIPT_CHANGE_REMOVE_LIBRARY, &argument, 1);
 }
 
 void script_change_clear_libraries(struct byte_buffer *change)
 {
-    add_step(change, SCRIPT_CHANGE_CLEAR_LIBRARIES, NULL, 0);
+    command_codec_append(change, SCRIPT_CHANGE_CLEAR_LIBRARIES, NULL, 0);
 }
 
 void script_change_put_library(struct byte_buffer *change, const struct function_library *library)
@@ -71,7 +63,7 @@ void script_change_put_library(struct byte_buffer *change, const struct function
         to[1] = (struct argument){.bytes = bytes, .size = FLAGS_BYTES};
         to[2] = argument_of_text(function->description == NULL ? "" : function->description);
     }
-    add_step(change, SCRIPT_CHANGE_PUT_LIBRARY, arguments, count);
+    command_codec_append(change, SCRIPT_CHANGE_PUT_LIBRARY, arguments, count);
     free(flags);
     free(arguments);
 }

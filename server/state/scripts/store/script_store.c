@@ -190,9 +190,9 @@ static void put_library(struct script_store *store, struct function_library *lib
 }
 
 /* With `store` NULL it only looks whether this is a step. */
-static bool apply_step(struct script_store *store, uint16_t step, const struct argument *arguments,
-                       uint32_t count)
+static bool apply_step(void *context, uint16_t step, const struct argument *arguments, uint32_t count)
 {
+    struct script_store *store = context;
     static const uint32_t ARGUMENTS[] = {[SCRIPT_CHANGE_ADD_TEXT] = 1,
                                          [SCRIPT_CHANGE_CLEAR_TEXTS] = 1,
                                          [SCRIPT_CHANGE_REMOVE_LIBRARY] = 1,
@@ -233,29 +233,12 @@ static bool apply_step(struct script_store *store, uint16_t step, const struct a
     return true;
 }
 
-static bool apply_steps(struct script_store *store, const uint8_t *change, size_t size)
-{
-    struct argument_list arguments = {0};
-    bool is_well = true;
-    while (size > 0 && is_well) {
-        uint16_t step;
-        arguments.count = 0;
-        size_t step_size = command_codec_read(change, size, &step, &arguments);
-        /* The first place is for a command's name. */
-        is_well = step_size > 0 && apply_step(store, step, arguments.items + 1, arguments.count - 1);
-        change += step_size;
-        size -= step_size;
-    }
-    argument_list_deinit(&arguments);
-    return is_well;
-}
-
 bool script_store_apply(struct script_store *store, const uint8_t *change, size_t size)
 {
-    if (!apply_steps(NULL, change, size)) {
+    if (!command_codec_visit_all(change, size, apply_step, NULL)) {
         return false;
     }
-    bool is_well = apply_steps(store, change, size);
+    bool is_well = command_codec_visit_all(change, size, apply_step, store);
     assert(is_well);
     if (store->functions == NULL) {
         sort_functions(store);

@@ -267,64 +267,6 @@ static void who_wants_no_journal_gets_what_is_in_one(void **state)
 
 /* ---- the journal of an older kvd ---- */
 
-static void append_file(const char *directory, const char *name, off_t from, FILE *to)
-{
-    char *path = temp_directory_join(directory, name);
-    FILE *file = fopen(path, "rb");
-    assert_non_null(file);
-    assert_int_equal(fseek(file, from, SEEK_SET), 0);
-    for (int c; (c = fgetc(file)) != EOF;) {
-        assert_int_equal(fputc(c, to), c);
-    }
-    assert_int_equal(fclose(file), 0);
-    assert_int_equal(unlink(path), 0);
-    free(path);
-}
-
-/* It had both parts in one file, and two numbers in LMDB. */
-static void make_old(const char *directory)
-{
-    struct storage_error error = {{0}};
-    struct log_store *store = open_log(directory);
-    for (uint64_t index = 1; index <= 10; index++) {
-        append(store, index, 1);
-    }
-    assert_true(log_store_wants_move(store)); /* there is something in both */
-    const struct log_journal_mark mark = log_journal_get_mark(store->journal, 0);
-    const uint64_t numbers[2] = {mark.salt, 0};
-    const uint8_t format[4] = {LOG_FORMAT_WITH_ONE_FILE};
-    MDB_txn *transaction = NULL;
-    assert_ok(log_store_begin(store, &transaction, &error), error);
-    assert_int_equal(log_store_put_numbers(store, transaction, LOG_STATE_JOURNAL, numbers, 2), 0);
-    assert_int_equal(log_store_put_state(store, transaction, LOG_STATE_FORMAT, format, 4), 0);
-    assert_int_equal(mdb_txn_commit(transaction), 0);
-    log_store_close(store);
-    char *path = temp_directory_join(directory, "journal");
-    FILE *file = fopen(path, "wb");
-    assert_non_null(file);
-    append_file(directory, "journal-1", 0, file);
-    append_file(directory, "journal-2", JOURNAL_BLOCK_BYTES, file);
-    assert_int_equal(fclose(file), 0);
-    free(path);
-}
-
-static void what_an_older_kvd_left_in_its_journal_is_there(void **state)
-{
-    make_old(*state);
-    struct log_store *store = open_log(*state);
-    assert_int_equal(testing_log_state(store).last.index, 10);
-    assert_int_equal(read_all(store, 1, 10).count, 10);
-    char *path = temp_directory_join(*state, "journal");
-    assert_int_equal(access(path, F_OK), -1);
-    free(path);
-    append(store, 11, 2);
-    append(store, 12, 2);
-    log_store_close(store);
-    store = open_log(*state);
-    assert_int_equal(read_all(store, 1, 12).count, 12);
-    log_store_close(store);
-}
-
 int main(void)
 {
     const struct CMUnitTest tests[] = {
@@ -339,7 +281,6 @@ int main(void)
         testing_in_directory(an_older_kvd_can_go_on_after_settling_and_only_then),
         testing_in_directory(the_log_of_another_node_stays_as_it_is),
         testing_in_directory(who_wants_no_journal_gets_what_is_in_one),
-        testing_in_directory(what_an_older_kvd_left_in_its_journal_is_there),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

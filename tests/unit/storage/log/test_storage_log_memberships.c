@@ -113,30 +113,18 @@ static void compacted_memberships_are_gone(void **state)
     log_store_close(store);
 }
 
-static void a_log_of_format_1_is_given_the_table(void **state)
+static void formats_that_no_release_wrote_are_refused(void **state)
 {
     log_store_close(testing_open_log(*state, MAP_BYTES));
-    MDB_env *environment = NULL;
-    MDB_txn *transaction = NULL;
-    MDB_dbi table;
-    assert_int_equal(mdb_env_create(&environment), 0);
-    assert_int_equal(mdb_env_set_maxdbs(environment, 8), 0);
-    assert_int_equal(mdb_env_open(environment, *state, 0, 0600), 0);
-    assert_int_equal(mdb_txn_begin(environment, NULL, 0, &transaction), 0);
-    assert_int_equal(mdb_dbi_open(transaction, "memberships", 0, &table), 0);
-    assert_int_equal(mdb_drop(transaction, table, 1), 0);
-    assert_int_equal(mdb_txn_commit(transaction), 0);
-    mdb_env_close(environment);
-    char name[] = LOG_STATE_LEFT_OVER;
-    const uint8_t format[4] = {1};
-    testing_damage(*state, "state", 0, (MDB_val){strlen(name), name}, NULL);
-    testing_damage_record(*state, "state", LOG_STATE_FORMAT, format, sizeof format);
-
-    for (uint64_t index = 1; index <= 2; index++) {
-        struct log_store *store = testing_open_log(*state, MAP_BYTES);
-        append(store, index, 1, LOG_ENTRY_MEMBERSHIP);
-        assert_memberships(store, index == 1 ? "b" : "bc");
-        log_store_close(store);
+    for (uint8_t number = 1; number <= 3; number += 2) {
+        struct storage_error error = {{0}};
+        struct log_store *store = NULL;
+        const uint8_t format[4] = {number};
+        testing_damage_record(*state, "state", LOG_STATE_FORMAT, format, sizeof format);
+        assert_int_equal(
+            log_store_open(&(struct log_store_options){.directory = *state, .map_bytes = MAP_BYTES}, &store,
+                           &error),
+            STORAGE_INCOMPATIBLE);
     }
 }
 
@@ -233,7 +221,7 @@ int main(void)
         testing_in_directory(membership_entries_are_found_without_a_walk),
         testing_in_directory(pitfall_8_truncated_memberships_are_gone),
         testing_in_directory(compacted_memberships_are_gone),
-        testing_in_directory(a_log_of_format_1_is_given_the_table),
+        testing_in_directory(formats_that_no_release_wrote_are_refused),
         testing_in_directory(pitfall_27_a_table_that_disagrees_with_its_entries_is_reported),
         testing_in_directory(a_membership_that_points_to_no_such_entry_is_reported),
         testing_in_directory(a_membership_that_points_to_another_entry_is_reported),

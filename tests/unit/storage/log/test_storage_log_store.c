@@ -357,7 +357,7 @@ static void pitfall_24_unsafe_flags_are_never_on(void **state)
 {
     struct log_store *store = testing_open_log(*state, MAP_BYTES);
     unsigned flags = 0;
-    assert_int_equal(mdb_env_get_flags(log_store_environment(store), &flags), 0);
+    assert_int_equal(mdb_env_get_flags(store->environment, &flags), 0);
     assert_int_equal(flags & (MDB_NOSYNC | MDB_NOMETASYNC | MDB_MAPASYNC | MDB_WRITEMAP | MDB_NOLOCK), 0);
     assert_int_equal(flags & MDB_NOTLS, MDB_NOTLS);
     log_store_close(store);
@@ -557,7 +557,7 @@ static void pitfall_22_slots_of_readers_killed_later_are_cleared_by_compaction(v
     const struct log_write write = {.compact_to = 1, .compact_entries_max = 1};
     assert_ok(log_store_write(store, &write, &error), error);
     int dead = -1;
-    assert_int_equal(mdb_reader_check(log_store_environment(store), &dead), 0);
+    assert_int_equal(mdb_reader_check(store->environment, &dead), 0);
     assert_int_equal(dead, 0);
     log_store_close(store);
 }

@@ -58,7 +58,6 @@ static void add_all(struct key_sorter *sorter, const struct pair *pairs, size_t 
         const struct key_sorter_pair pair = pair_of(&pairs[i]);
         assert_ok(key_sorter_add(sorter, &pair, &error), error);
     }
-    assert_int_equal(key_sorter_count(sorter), count);
 }
 
 static void sort_and_compare(const char *directory, size_t count, size_t memory_bytes, uint64_t numbers)

@@ -2,8 +2,8 @@
  * histories are in test_storage_map_model.c. */
 #include "backup_restore.h"
 #include "backup_testing.h"
-#include "map_copy_cost.h"
 #include "map_internal.h"
+#include "map_sizes.h"
 #include "storage_hash.h"
 #include "storage_snapshots.h"
 #include "storage_trees.h"
@@ -262,7 +262,6 @@ static void renaming_touches_no_node_and_sizes_are_those_of_the_items(void **sta
     static uint8_t to[2000];
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     const struct testing_tree tree = testing_put_tree(map, 0, "from", 1000, 500);
-    uint64_t bytes = 0;
     testing_checkpoint(map);
     const struct map_version version = {.index = testing_begin(map)};
     assert_true(map_rename(map, 0, (const uint8_t *)"from", 4, to, sizeof to, version));
@@ -271,10 +270,6 @@ static void renaming_touches_no_node_and_sizes_are_those_of_the_items(void **sta
     assert_in_range(buffer_bytes(map), 1, 40000);
     testing_sweep(map);
     testing_assert_tree(map, &tree, 1000, 500);
-    assert_true(map_value_size(map, 0, to, sizeof to, &bytes));
-    assert_int_equal(bytes, 1000 * 500);
-    assert_true(map_copy_cost(map, 0, to, sizeof to, &bytes));
-    assert_int_equal(bytes, MAP_LONG_KEY_HEAD_BYTES + sizeof to + MAP_ROOT_BYTES);
     map_close(map);
 }
 

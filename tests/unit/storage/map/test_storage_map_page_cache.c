@@ -130,7 +130,7 @@ static void cold_keys_bring_little_but_their_own_pages(void **state)
 {
     enum { READ_KEYS = 20, APART = 50 /* about the keys of a page */, PAGES_PER_KEY = 2 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
-    struct page_waiter waiter = {.bytes_max = 1 << 20, .checks_all = true};
+    struct map_task waiter = {.bytes_max = 1 << 20, .checks_all = true};
     struct map_value value;
     char key[32];
     put_keys(map, KEYS);
@@ -141,16 +141,16 @@ static void cold_keys_bring_little_but_their_own_pages(void **state)
     }
     map = testing_open_map(*state, TESTING_MAP_BYTES);
     map->store->checks.mode = PAGE_CHECKS_COLD_DATA;
-    (void)map_set_waiter(map, &waiter);
+    (void)map_set_task(map, &waiter);
     usleep(20 * 1000); /* the disk may still read what nobody waits for: here, after the file was opened */
     const size_t before = count_pages_in_memory(*state, false);
     for (int i = 0; i < READ_KEYS; i++) {
         const size_t size = (size_t)snprintf(key, sizeof key, "key:%d", 5000 + i * APART);
         for (int tries = 0; !map_get(map, 0, (const uint8_t *)key, size, &value); tries++) {
-            assert_true(waiter.has_missed && tries < 5);
+            assert_true(waiter.stop == TASK_MISSED_PAGE && tries < 5);
             page_list_read(&waiter.missing, map_file(map));
             page_list_deinit(&waiter.missing);
-            waiter.has_missed = false;
+            waiter.stop = TASK_GOES_ON;
         }
     }
     usleep(20 * 1000);
@@ -163,13 +163,13 @@ static void checks_end_when_no_page_is_missing_any_more(void **state)
     enum { LOOKUPS_MAX = 1000000 };
     struct map *map = testing_open_map(*state, TESTING_MAP_BYTES);
     struct page_checks *checks = &map->store->checks;
-    struct page_waiter waiter = {0};
+    struct map_task waiter = {0};
     struct map_value value;
     put_keys(map, KEYS);
     testing_checkpoint(map);
     checks->mode = PAGE_CHECKS_COLD_DATA;
     checks->checked_until_ms = UINT64_MAX / 2;
-    (void)map_set_waiter(map, &waiter);
+    (void)map_set_task(map, &waiter);
     for (int i = 0; page_checks_begin(checks); i++) {
         assert_true(i < LOOKUPS_MAX && map_get(map, 0, (const uint8_t *)"key:1", 5, &value));
         page_cache_forget(&checks->cache); /* as with many different keys */

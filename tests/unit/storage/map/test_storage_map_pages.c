@@ -1,4 +1,4 @@
-/* test_storage_map_pages.c: lookups with a waiter touch no page that is not in memory. Here such pages are
+/* test_storage_map_pages.c: lookups with a task touch no page that is not in memory. Here such pages are
  * protected, so a lookup that touches one crashes. */
 #include "lmdb_tree.h"
 #include "map_internal.h"
@@ -54,15 +54,16 @@ static void remove_all_pages(struct map *map)
 
 struct disk {
     struct map *map;
-    struct page_waiter waiter;
+    struct map_task task;
     unsigned reads_count;
     uint64_t bytes;
 };
 
-static bool read_pages(void *context)
+static void read_pages(struct map_task *task, bool holds_bytes)
 {
-    struct disk *disk = context;
-    struct page_list *missing = &disk->waiter.missing;
+    struct disk *disk = task->context;
+    assert_true(holds_bytes);
+    struct page_list *missing = &disk->task.missing;
     for (size_t i = 0; i < missing->count; i++) {
         protect(disk->map, missing->runs[i].at, missing->runs[i].size, PROT_READ);
     }
@@ -70,23 +71,22 @@ static bool read_pages(void *context)
     disk->reads_count += missing->count > 0;
     disk->bytes += missing->bytes;
     page_list_deinit(missing);
-    return true;
 }
 
 static void begin(struct disk *disk, const char *directory, bool waits)
 {
     *disk =
         (struct disk){.map = open_map(directory, PAGE_CHECKS_SIMULATED),
-                      .waiter = {.bytes_max = 1 << 20, .wait = waits ? read_pages : NULL, .context = disk}};
+                      .task = {.bytes_max = 1 << 20, .pause = waits ? read_pages : NULL, .context = disk}};
     remove_all_pages(disk->map);
-    assert_null(map_set_waiter(disk->map, &disk->waiter));
+    assert_null(map_set_task(disk->map, &disk->task));
 }
 
 static void end(struct disk *disk)
 {
     assert_null(map_error(disk->map));
     protect(disk->map, 0, TESTING_MAP_BYTES, PROT_READ);
-    page_list_deinit(&disk->waiter.missing);
+    page_list_deinit(&disk->task.missing);
     map_close(disk->map);
 }
 
@@ -95,12 +95,12 @@ static size_t run(struct disk *disk, size_t (*work)(struct map *map))
 {
     for (int tries = 0; tries < KEYS; tries++) {
         const size_t result = work(disk->map);
-        if (!disk->waiter.has_missed) {
+        if (disk->task.stop == TASK_GOES_ON) {
             return result;
         }
-        assert_true(disk->waiter.missing.count > 0);
-        (void)read_pages(disk);
-        disk->waiter.has_missed = false;
+        assert_true(disk->task.missing.count > 0);
+        read_pages(&disk->task, true);
+        disk->task.stop = TASK_GOES_ON;
     }
     fail();
     return 0;
@@ -186,7 +186,7 @@ static void the_next_expiry_is_found_behind_many_keys_that_have_changed(void **s
     for (int i = 0; i < KEYS - 10; i++) {
         testing_put(disk.map, name, name_key(name, i), "stays", 5, 0);
     }
-    disk.waiter.wait = NULL;
+    disk.task.pause = NULL;
     remove_all_pages(disk.map);
     assert_int_equal(run(&disk, next_expiry), KEYS - 10);
     end(&disk);
@@ -198,9 +198,9 @@ static void no_key_is_found_after_one_was_missed(void **state)
     struct map_value value;
     begin(&disk, *state, true);
     assert_true(map_get(disk.map, 0, (const uint8_t *)"key:1", 5, &value));
-    disk.waiter.wait = NULL;
+    disk.task.pause = NULL;
     assert_false(map_get(disk.map, 0, (const uint8_t *)"key:5001", 8, &value));
-    assert_true(map_has_missed(disk.map));
+    assert_true(map_task_is_stopped(disk.map));
     assert_false(map_get(disk.map, 0, (const uint8_t *)"key:1", 5, &value));
     end(&disk);
 }
@@ -209,7 +209,7 @@ static void of_a_large_value_only_the_first_page_is_preloaded_to_replace_it(void
 {
     struct disk disk;
     begin(&disk, *state, true);
-    disk.waiter.checks_all = true;
+    disk.task.checks_all = true;
     for (int replaces = 1; replaces >= 0; replaces--) {
         do {
             assert_true(map_preload(disk.map, 0, (const uint8_t *)"large", 5, replaces));
@@ -258,12 +258,12 @@ static void damaged_pages_lead_nowhere_else(void **state)
 static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void **state)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_COLD_DATA);
-    struct page_waiter waiter = {.bytes_max = 1 << 20, .checks_all = true};
+    struct map_task task = {.bytes_max = 1 << 20, .checks_all = true};
     struct page_cache *cache = &map->store->checks.cache;
     struct map_value value;
     uint32_t known = 0;
     (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value); /* its pages are in memory now */
-    (void)map_set_waiter(map, &waiter);
+    (void)map_set_task(map, &task);
     (void)map_get(map, 0, (const uint8_t *)"key:1", 5, &value);
     map->store->checks.cold_until_ms = 0;
     cache->is_contended = false;
@@ -273,8 +273,8 @@ static void who_checks_all_pages_remembers_them_also_while_data_is_not_cold(void
         known += cache->known[i] != 0;
     }
     assert_true(known > 0);
-    (void)map_set_waiter(map, NULL);
-    page_list_deinit(&waiter.missing);
+    (void)map_set_task(map, NULL);
+    page_list_deinit(&task.missing);
     map_close(map);
 }
 
@@ -295,14 +295,30 @@ static void a_checkpoint_ends_without_a_look_at_any_page(void **state)
     map_close(map);
 }
 
+/* HMGET looks up all its fields before it copies the first value. */
+static void bytes_that_have_left_memory_are_read_again(void **state)
+{
+    struct disk disk;
+    struct map_value value;
+    begin(&disk, *state, true);
+    assert_true(map_get(disk.map, 0, (const uint8_t *)"key:10", 6, &value));
+    remove_all_pages(disk.map);
+    const unsigned before = disk.reads_count;
+    assert_true(map_need_again(disk.map, filling, 100)); /* not in the file */
+    assert_int_equal(disk.reads_count, before);
+    assert_true(map_need_again(disk.map, value.bytes, value.size));
+    assert_memory_equal(value.bytes, filling, value.size);
+    end(&disk);
+}
+
 static void a_node_that_was_found_before_is_checked_again(void **state)
 {
     struct map *map = open_map(*state, PAGE_CHECKS_SIMULATED);
     const struct testing_tree tree = testing_put_tree(map, 0, "tree", 10, 500);
     testing_checkpoint(map);
-    struct disk disk = {.map = map, .waiter = {.bytes_max = 1 << 20, .wait = read_pages, .context = &disk}};
+    struct disk disk = {.map = map, .task = {.bytes_max = 1 << 20, .pause = read_pages, .context = &disk}};
     struct map_node node;
-    (void)map_set_waiter(map, &disk.waiter);
+    (void)map_set_task(map, &disk.task);
     map_begin_lookups(map);
     for (int i = 0; i < 2; i++) {
         const unsigned before = disk.reads_count;
@@ -317,8 +333,8 @@ static void the_more_pages_were_missing_the_longer_all_lookups_are_checked(void 
 {
     struct map *map = open_map(*state, PAGE_CHECKS_COLD_DATA);
     struct page_checks *checks = &map->store->checks;
-    struct page_waiter waiter = {.bytes_max = 1 << 20};
-    (void)map_set_waiter(map, &waiter);
+    struct map_task task = {.bytes_max = 1 << 20};
+    (void)map_set_task(map, &task);
     checks->cache.is_simulated = true; /* no page is in memory */
     for (int i = 0; i < 1000; i++) {
         assert_false(page_checks_ask_bytes(checks, checks->cache.begin, 1));
@@ -328,8 +344,8 @@ static void the_more_pages_were_missing_the_longer_all_lookups_are_checked(void 
     for (int i = 0; i < 1000; i++) {
         assert_true(page_checks_begin(checks));
     }
-    (void)map_set_waiter(map, NULL);
-    page_list_deinit(&waiter.missing);
+    (void)map_set_task(map, NULL);
+    page_list_deinit(&task.missing);
     map_close(map);
 }
 
@@ -338,6 +354,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         testing_in_directory(lookups_find_the_same_by_waiting_and_by_trying_again),
         testing_in_directory(a_checkpoint_ends_without_a_look_at_any_page),
+        testing_in_directory(bytes_that_have_left_memory_are_read_again),
         testing_in_directory(a_node_that_was_found_before_is_checked_again),
         testing_in_directory(the_more_pages_were_missing_the_longer_all_lookups_are_checked),
         testing_in_directory(a_purge_waits_for_its_pages),

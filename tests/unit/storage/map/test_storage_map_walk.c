@@ -1,6 +1,6 @@
 /* test_storage_map_walk.c: the limit of map_walk.c. What it visits is compared in test_storage_map_model.c.
  * */
-#include "map_pages.h"
+#include "map_pace.h"
 #include "map_walk.h"
 #include "storage_testing.h"
 
@@ -38,11 +38,12 @@ static bool walk(struct map *map, const char *prefix, uint64_t work_max, size_t 
                                   .visit = count,
                                   .context = visited};
     *visited = 0;
-    struct page_waiter waiter = {.is_quick = true, .work = (4 << 20) - work_max};
-    (void)map_set_waiter(map, &waiter);
+    struct map_task task = {.is_quick = true};
+    (void)map_set_task(map, &task);
+    map_add_work(map, PACE_TURN - work_max);
     const bool is_whole = map_walk_keys(map, &walk);
-    (void)map_set_waiter(map, NULL);
-    assert_true(waiter.was_long != is_whole);
+    (void)map_set_task(map, NULL);
+    assert_true((task.stop == TASK_TOO_LONG) != is_whole);
     return is_whole;
 }
 
@@ -62,10 +63,12 @@ static void a_quick_walk_gives_up_in_memory_and_on_disk(void **state)
     map_checkpoint_finish(map, checkpoint);
     assert_false(walk(map, "", 10000, &visited));
     assert_in_range(visited, 1, KEYS_COUNT / 2);
+    assert_true(walk(map, "", KEYS_COUNT * (uint64_t)MAP_WORK_BYTES_PER_US / 5,
+                     &visited)); /* a key counts for less than 0.2 us */
     const uint64_t before = map_work_bytes(map);
     assert_true(walk(map, "b123", 10000, &visited)); /* looks at no others */
     assert_int_equal(visited, 6);
-    assert_in_range(map_work_bytes(map) - before, 1, 1000);
+    assert_in_range(map_work_bytes(map) - before - (PACE_TURN - 10000), 1, 1000);
     map_close(map);
     free(path);
 }

@@ -47,29 +47,20 @@ static void plain_listeners_are_told_from_version_10_on(void **state)
     assert_string_equal(got.hello.plain.list[1].host, "asked1");
     assert_int_equal(got.hello.plain.list[1].port, 26379);
     byte_buffer_deinit(&frame);
-    sent.hello.protocol_version = 9;
-    frame = bus_frame_encode(sent);
-    assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
-    assert_int_equal(got.hello.plain.count, 0);
-    byte_buffer_deinit(&frame);
 }
 
-static void replica_ports_are_told_from_version_12_on(void **state)
+static void replica_ports_are_told(void **state)
 {
     struct bus_message sent = bus_frame_hello(), got;
 
     (void)state;
     sent.hello.plain.list[sent.hello.plain.count++] =
         (struct bus_plain_address){.host = "reads1", .port = 6381, .is_replica = true};
-    for (uint16_t version = 11; version <= 12; version++) {
-        sent.hello.protocol_version = version;
-        struct byte_buffer frame = bus_frame_encode(sent);
-
-        assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
-        assert_int_equal(got.hello.plain.count, version == 12 ? 3 : 2);
-        assert_int_equal(got.hello.plain.list[got.hello.plain.count - 1].is_replica, version == 12);
-        byte_buffer_deinit(&frame);
-    }
+    struct byte_buffer frame = bus_frame_encode(sent);
+    assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
+    assert_int_equal(got.hello.plain.count, 3);
+    assert_true(got.hello.plain.list[2].is_replica);
+    byte_buffer_deinit(&frame);
 }
 
 static void strange_plain_listeners_are_refused(void **state)
@@ -112,24 +103,7 @@ static void the_longest_hello_fits_into_a_handshake(void **state)
     byte_buffer_deinit(&frame);
 }
 
-/* It says nothing of rules but the newest. */
-static void a_hello_of_version_3_is_understood(void **state)
-{
-    struct bus_message sent = bus_frame_hello(), got;
-
-    (void)state;
-    sent.hello.protocol_version = 3;
-    struct byte_buffer frame = bus_frame_encode(sent);
-
-    assert_int_equal(bus_frame_decode(&frame, &got), BUS_CODEC_MESSAGE);
-    assert_int_equal(got.hello.rules_version, 3);
-    assert_int_equal(got.hello.bus_port, 17000);
-    assert_int_equal(got.hello.rules_version_min, 0);
-    byte_buffer_append(&frame, "more", 4);
-    bus_frame_expect_refused(&frame);
-}
-
-/* A node of the first version ends it after the listeners. */
+/* Only as far as all versions agree. That is enough to tell its node what to do. */
 static void a_hello_of_version_1_is_understood(void **state)
 {
     struct bus_message sent = bus_frame_hello(), got;
@@ -144,8 +118,7 @@ static void a_hello_of_version_1_is_understood(void **state)
     assert_int_equal(got.hello.membership_index, 0);
     assert_false(got.hello.joining);
     assert_string_equal(got.hello.bus_host, "");
-    byte_buffer_append(&frame, "more", 4);
-    bus_frame_expect_refused(&frame);
+    byte_buffer_deinit(&frame);
 }
 
 static void host_names_with_line_ends_or_spaces_are_refused(void **state)
@@ -216,11 +189,10 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(a_hello_comes_back_whole),
         cmocka_unit_test(plain_listeners_are_told_from_version_10_on),
-        cmocka_unit_test(replica_ports_are_told_from_version_12_on),
+        cmocka_unit_test(replica_ports_are_told),
         cmocka_unit_test(strange_plain_listeners_are_refused),
         cmocka_unit_test(the_longest_hello_fits_into_a_handshake),
         cmocka_unit_test(a_hello_of_version_1_is_understood),
-        cmocka_unit_test(a_hello_of_version_3_is_understood),
         cmocka_unit_test(a_hello_whose_oldest_rules_are_newer_than_its_newest_is_refused),
         cmocka_unit_test(host_names_with_line_ends_or_spaces_are_refused),
         cmocka_unit_test(strange_hellos_are_refused),

@@ -2,6 +2,7 @@
  * and not at all. */
 #include "stream_wire.h"
 
+#include "clock.h"
 #include "socket.h"
 
 #include <dlfcn.h>
@@ -321,11 +322,11 @@ static bool send_to_trickle(struct ends *ends, size_t size)
 static void who_takes_a_little_now_and_then_is_given_up(void **state)
 {
     struct ends *ends = *state;
-    uint64_t begun_ms = stream_wire_now_ms();
+    uint64_t begun_ms = clock_read_ms(CLOCK_MONOTONIC);
 
     ends->wire.send_ms_max = 200;
     assert_false(send_to_trickle(ends, MUCH_BYTES)); /* would take 15 s */
-    assert_true(stream_wire_now_ms() - begun_ms >= 200);
+    assert_true(clock_read_ms(CLOCK_MONOTONIC) - begun_ms >= 200);
     assert_non_null(strstr(ends->wire.problem, "it is too slow: "));
     assert_non_null(strstr(ends->wire.problem, " of 3145728 bytes got through in 0 s"));
     assert_null(strstr(ends->wire.problem, ": 0 of"));
@@ -368,14 +369,14 @@ static void what_moves_is_found_out_by_trying(void **state)
 static void time_between_two_sends_does_not_count(void **state)
 {
     struct ends *ends = *state;
-    uint64_t begun_ms = stream_wire_now_ms();
+    uint64_t begun_ms = clock_read_ms(CLOCK_MONOTONIC);
 
     ends->wire.send_ms_max = 50;
     for (int i = 0; i < 3; i++) {
         assert_true(stream_wire_send(&ends->wire, "x", 1));
         stream_wire_sleep(&ends->wire, 60);
     }
-    assert_true(stream_wire_now_ms() - begun_ms >= 150);
+    assert_true(clock_read_ms(CLOCK_MONOTONIC) - begun_ms >= 150);
     assert_string_equal(ends->wire.problem, "");
 }
 

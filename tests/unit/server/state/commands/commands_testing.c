@@ -1,6 +1,7 @@
 /* commands_testing.c: see commands_testing.h. */
 #include "commands_testing.h"
 
+#include "command_local.h"
 #include "command_text.h"
 #include "map_inspection.h"
 #include "temp_directory.h"
@@ -203,6 +204,9 @@ static void run_found(struct commands_testing *testing, const struct command *co
     byte_buffer_deinit(&testing->changes);
     if (writes)
         map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
+    const bool has_view = (command->flags & COMMAND_NEEDS_VIEW) != 0 || strcmp(command->name, "time") == 0;
+    struct command_local local = {
+        .client = &testing->client, .node = has_view ? &testing->node : NULL, .log_in = log_in};
     struct command_context context = {
         .command = command,
         .arguments = arguments,
@@ -213,20 +217,16 @@ static void run_found(struct commands_testing *testing, const struct command *co
         .map = has_map ? testing->map : NULL,
         .log_time_ms = testing->log_time_ms,
         .clock_ms = writes || testing->clock_ms == 0 ? testing->log_time_ms : testing->clock_ms,
-        .read.can_wait = !writes && !testing->cannot_wait,
+        .mode = writes || testing->cannot_wait ? COMMAND_IN_ENTRY : COMMAND_AS_READ,
         .write.version = {.index = testing->index, .command = 3},
         .write.keeps_reply = testing->keeps_reply,
         .write.events = writes ? &testing->events : NULL,
-        .session.client = has_map ? NULL : &testing->client,
-        .local.node = (command->flags & COMMAND_NEEDS_VIEW) != 0 || strcmp(command->name, "time") == 0
-                          ? &testing->node
-                          : NULL,
-        .users.log_in = log_in,
+        .local = &local,
         .session.handle = (struct replica_client *)testing,
     };
     command_run(&context);
-    testing->met_due_key = context.read.met_due_key;
-    testing->close_client = context.local.close_client;
+    testing->met_due_key = context.outcome == COMMAND_MET_DUE_KEY;
+    testing->close_client = local.close_client;
     if (writes)
         map_end_entry(testing->map, 100);
     /* In every test: no key changes unnoticed. Internal commands may change rows beside the keys. */
@@ -264,11 +264,10 @@ const char *commands_run_arguments(struct commands_testing *testing, const struc
     struct reply reply = begin_reply(testing);
     const struct command *command = command_find(arguments[0].bytes, arguments[0].size);
     if (command == NULL) {
-        reply_error(&reply, command_unknown_error(arguments, count, buffer, sizeof buffer));
+        reply_error(&reply, command_unknown_error(arguments, count, buffer));
     } else {
-        const char *error = testing->skip_validation
-                                ? NULL
-                                : command_validate(command, arguments, count, buffer, sizeof buffer);
+        const char *error =
+            testing->skip_validation ? NULL : command_validate(command, arguments, count, buffer);
         if (error != NULL)
             reply_error(&reply, error);
         else

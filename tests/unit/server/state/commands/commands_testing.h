@@ -8,6 +8,7 @@
 #define COMMANDS_TESTING_H
 
 #include "command.h"
+#include "command_local.h"
 #include "command_statistics.h"
 #include "key_events.h"
 

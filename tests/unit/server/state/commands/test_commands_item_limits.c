@@ -1,5 +1,6 @@
 /* test_commands_item_limits.c: lookups take time, also those that find nothing. */
 #include "map_internal.h"
+#include "map_pace.h"
 #include "types_testing.h"
 
 #include <stdio.h>
@@ -82,9 +83,10 @@ static void test_many_lookups_share_the_nodes_that_they_read_from_the_disk(void 
     assert_string_equal(reply, "\n$-1\r\n");
 }
 
-static void count_pause(void *count)
+static bool count_pause(void *count)
 {
     ++*(uint32_t *)count;
+    return false;
 }
 
 static void test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_limit(void **state)
@@ -103,14 +105,15 @@ static void test_a_range_of_large_elements_is_removed_with_pauses_and_within_a_l
     expect(testing, "LLEN l", ":80\r\n");
     const struct argument trim[] = {{0}, key, {(const uint8_t *)"30", 2}, {(const uint8_t *)"-1", 2}};
     uint32_t pauses = 0;
+    struct map_task task = {.is_turn_over = count_pause, .context = &pauses};
+    (void)map_set_task(testing->map, &task);
     map_begin_entry(testing->map, ++testing->index, map_get_meta(testing->map)->applied_term, 0);
     command_run(&(struct command_context){.command = command_find((const uint8_t *)"ltrim", 5),
                                           .arguments = trim,
                                           .arguments_count = 4,
                                           .reply = &(struct reply){.protocol = 2},
-                                          .map = testing->map,
-                                          .pause.maybe = count_pause,
-                                          .pause.context = &pauses});
+                                          .map = testing->map});
+    (void)map_set_task(testing->map, NULL);
     map_end_entry(testing->map, 1);
     assert_true(pauses > 50); /* it measures them, and removes them */
     expect(testing, "LLEN l", ":50\r\n");
@@ -128,14 +131,15 @@ static void test_a_write_that_finds_nothing_counts_its_work_and_pauses(void **st
     }
     assert_string_equal(types_run_many(testing, "HSET", "h", "# #", 0, 200), ":200\r\n");
     uint32_t pauses = 0;
+    struct map_task task = {.is_turn_over = count_pause, .context = &pauses};
+    (void)map_set_task(testing->map, &task);
     const uint64_t work_before = map_work_bytes(testing->map);
     command_run(&(struct command_context){.command = command_find((const uint8_t *)"hpersist", 8),
                                           .arguments = arguments,
                                           .arguments_count = 4 + FIELDS,
                                           .reply = &(struct reply){.protocol = 2},
-                                          .map = testing->map,
-                                          .pause.maybe = count_pause,
-                                          .pause.context = &pauses});
+                                          .map = testing->map});
+    (void)map_set_task(testing->map, NULL);
     assert_true(pauses >= FIELDS);
     assert_true(map_work_bytes(testing->map) - work_before > FIELDS * 1000);
 }

@@ -1,5 +1,4 @@
 /* test_commands_key_places.c: commands with keys at two places (command_run.c, command_key_use.c). */
-#include "command_cost.h"
 #include "command_key_use.h"
 #include "commands_testing.h"
 
@@ -82,8 +81,8 @@ static void a_function_alone_may_name_all_keys(void **state)
     expect_keys(&ONLY_ODD, "streams", 7, "3r4r");
     char buffer[COMMAND_ERROR_BYTES_MAX];
     const struct argument words[7] = {[4] = {.size = COMMAND_KEY_BYTES_MAX + 1}};
-    assert_non_null(command_validate(&ONLY_ODD, words, 7, buffer, sizeof buffer));
-    assert_null(command_validate(&ONLY_ODD, words, 5, buffer, sizeof buffer));
+    assert_non_null(command_validate(&ONLY_ODD, words, 7, buffer));
+    assert_null(command_validate(&ONLY_ODD, words, 5, buffer));
     assert_true(command_has_keys(&ONLY_ODD));
 }
 
@@ -97,26 +96,8 @@ static void sizes_are_for_keys_at_both_places(void **state)
         const uint32_t place = PLACES[i % 3];
         struct argument words[5] = {[2] = {(const uint8_t *)"1", 1}};
         words[place].size = COMMAND_KEY_BYTES_MAX + 1;
-        assert_int_equal(command_validate(command, words, 5, buffer, sizeof buffer) != NULL, place != 4);
+        assert_int_equal(command_validate(command, words, 5, buffer) != NULL, place != 4);
     }
-}
-
-static void a_write_weighs_what_is_on_its_way_to_its_odd_key(void **state)
-{
-    (void)state;
-    static const struct command ODD = {
-        .name = "odd", .arity = -2, .flags = COMMAND_WRITE, .key_use = KEY_RW, .next_odd_key = behind_third};
-    static struct large_values coming;
-    static const uint8_t large[64 * 1024];
-    const struct argument value = {large, sizeof large}, key = {(const uint8_t *)"key", 3};
-    const struct argument arguments[] = {command_name_argument(&ODD), value, value, key};
-    const struct command_call call = {.command = &ODD, .arguments = arguments, .count = 4};
-    struct byte_buffer counted = {0};
-
-    assert_true(copy_weight_of_command(NULL, &coming, &call) < sizeof large);
-    copy_weight_note_command(NULL, &coming, &counted, &call, 0);
-    assert_true(copy_weight_of_command(NULL, &coming, &call) >= sizeof large);
-    byte_buffer_deinit(&counted);
 }
 
 int main(void)
@@ -125,7 +106,6 @@ int main(void)
         cmocka_unit_test(a_destination_stands_before_counted_keys),
         cmocka_unit_test(a_destination_stands_behind_a_word),
         cmocka_unit_test(a_function_alone_may_name_all_keys),
-        cmocka_unit_test(a_write_weighs_what_is_on_its_way_to_its_odd_key),
         cmocka_unit_test(sizes_are_for_keys_at_both_places),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);

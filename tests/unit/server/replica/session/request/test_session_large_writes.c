@@ -1,6 +1,6 @@
 /* test_session_large_writes.c: request-memory, for reads, writes, transactions and scripts. */
 #include "apply.h"
-#include "map_copy_cost.h"
+#include "map_sizes.h"
 #include "replica_cluster.h"
 #include "replica_state.h"
 
@@ -56,7 +56,6 @@ static void test_what_takes_too_much_is_refused_and_changes_nothing(void **state
 {
     (void)state;
     static const char *const REQUESTS[] = {
-        "LRANGE l 0 -1",
         "MGET b1 b2 b3",
         "ZUNION 1 z",
         "SORT l ALPHA",
@@ -82,6 +81,7 @@ static void test_what_takes_too_much_is_refused_and_changes_nothing(void **state
         expect_everywhere(cluster, REQUESTS[i], TOO_MUCH);
         assert_int_equal(map_digest(replica_map(cluster_find_leader(cluster)->replica)), digest);
     }
+    expect_everywhere(cluster, "LRANGE l 0 -1", "*15000"); /* it leaves in parts */
     cluster_assert_equal(cluster);
     cluster_destroy(cluster);
 }
@@ -99,11 +99,12 @@ static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
     }
     cluster_tell_leader(cluster, "XGROUP CREATE s g 0", "+OK");
     expect_everywhere(cluster, "COPY s c", TOO_MUCH);
-    expect_everywhere(cluster, "XRANGE s - +", TOO_MUCH);
+    expect_everywhere(cluster, "XRANGE s - +", "*15000");
+    expect_everywhere(cluster, "EVAL \"return #redis.call('XRANGE', 's', '-', '+')\" 0", TOO_MUCH);
     expect_everywhere(cluster, "EVAL \"return #redis.call('DUMP', 's')\" 0", ":");
     expect_everywhere(cluster, "EVAL \"return redis.call('RESTORE', 'c', 0, redis.call('DUMP', 's'))\" 0",
                       TOO_MUCH);
-    expect_everywhere(cluster, "XREAD STREAMS s 0", TOO_MUCH);
+    expect_everywhere(cluster, "XREAD STREAMS s 0", "*1");
     expect_everywhere(cluster, "XREAD COUNT 1000 STREAMS s 0", "*1");
     expect_everywhere(cluster, "MULTI\r\nXREADGROUP GROUP g c NOACK STREAMS s >\r\nEXEC",
                       TOO_MUCH ". Nothing");
@@ -112,6 +113,24 @@ static void test_a_large_stream_is_read_and_trimmed_but_not_copied(void **state)
     expect_everywhere(cluster, "MULTI\r\nXAUTOCLAIM s g d 0 - COUNT 15000\r\nEXEC", TOO_MUCH ". Nothing");
     expect_everywhere(cluster, "XADD s MAXLEN 14900 * f v", "$");
     cluster_assert_equal(cluster);
+    cluster_destroy(cluster);
+}
+
+static void test_copies_of_what_a_transaction_has_just_written_count(void **state)
+{
+    (void)state;
+    static const char *const WRITES[] = {"SET", "APPEND", "GETSET", "RPUSH"};
+    struct cluster *cluster = make(21);
+    for (size_t i = 0; i < 7; i++) { /* a list has no bits */
+        char lines[32 * 1024];
+        int at = sprintf(lines, "MULTI\r\n%s a %020000d\r\n", WRITES[i / 2], 0);
+        for (int copy = 0; copy < 200; copy++) {
+            at += i % 2 == 0 ? sprintf(lines + at, "COPY a c%d\r\n", copy)
+                             : sprintf(lines + at, "BITOP NOT c%d a\r\n", copy);
+        }
+        (void)sprintf(lines + at, "EXEC");
+        expect_everywhere(cluster, lines, TOO_MUCH);
+    }
     cluster_destroy(cluster);
 }
 
@@ -230,14 +249,14 @@ static void test_few_commands_that_make_large_values_are_applied_in_parts(void *
     struct cluster *cluster = make(15);
     replica_options(cluster_find_leader(cluster)->replica)->request_bytes_max = 256 << 20;
     const struct application *application = cluster_follower(cluster, 0)->replica->application;
-    const uint64_t before = application->parts_count;
+    const uint64_t before = application->task.map.pauses_count;
     cluster_tell_leader(
         cluster,
         "EVAL \"for i = 1, 60 do redis.call('BITOP', 'NOT', 'a', 'b1') redis.call('DEL', 'a') "
         "end return 1\" 0",
         ":1");
     cluster_assert_equal(cluster);
-    assert_true(application->parts_count >= before + 5);
+    assert_true(application->task.map.pauses_count >= before + 5);
     cluster_destroy(cluster);
 }
 
@@ -372,6 +391,7 @@ int main(void)
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_what_takes_too_much_is_refused_and_changes_nothing),
         cmocka_unit_test(test_a_large_stream_is_read_and_trimmed_but_not_copied),
+        cmocka_unit_test(test_copies_of_what_a_transaction_has_just_written_count),
         cmocka_unit_test(test_transactions_whose_short_commands_make_large_values_are_refused),
         cmocka_unit_test(test_short_commands_that_come_to_large_elements_are_refused),
         cmocka_unit_test(test_a_pipeline_that_moves_large_elements_takes_many_entries),

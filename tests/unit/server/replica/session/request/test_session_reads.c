@@ -1,6 +1,7 @@
 /* test_session_reads.c: reads that wait for a read index. */
 #include "reads.h"
 #include "replica_cluster.h"
+#include "replica_state.h"
 
 #include <setjmp.h>
 #include <stdarg.h>
@@ -526,6 +527,26 @@ static void test_pitfall_06_a_read_does_not_ride_past_one_that_waits(void **stat
     cluster_destroy(cluster);
 }
 
+/* The read meets a key that is due while its leader hands over, in vain. Nobody else could take it. */
+static void test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 21);
+    struct cluster_node *leader = cluster_find_leader(cluster), *target = cluster_follower(cluster, 0);
+    struct cluster_client *client = cluster_connect(leader, CLUSTER_PLAIN_LISTENER);
+    (void)cluster_ask(leader, "SET e old PX 50");
+    cluster_pause(target);
+    cluster_hold_links_to(cluster, leader->id);
+    cluster_send(client, "GET e\r\nSET e new");
+    cluster_settle(cluster);
+    assert_true(replica_transfer_leadership(leader->replica, target->id));
+    cluster_run(cluster, 60);
+    cluster_heal(cluster);
+    cluster_expect(client, "$-1\r\n+OK\r\n");
+    assert_ptr_equal(cluster_find_leader(cluster), leader);
+    cluster_destroy(cluster);
+}
+
 static void request_value(struct cluster_client *client)
 {
     static const struct argument arguments[] = {{(const uint8_t *)"GET", 3}, {(const uint8_t *)"big", 3}};
@@ -609,6 +630,7 @@ int main(void)
         cmocka_unit_test(test_a_single_node_reads_by_itself),
         cmocka_unit_test(test_pitfall_06_a_read_that_is_tried_again_is_not_overtaken_by_the_next_one),
         cmocka_unit_test(test_pitfall_06_a_read_does_not_ride_past_one_that_waits),
+        cmocka_unit_test(test_a_read_at_a_leader_that_hands_over_is_not_overtaken_by_a_write),
         cmocka_unit_test(test_large_reads_are_spread_over_turns),
         cmocka_unit_test(test_a_quick_read_passes_slow_ones_of_other_clients),
     };

@@ -247,6 +247,50 @@ static void test_a_script_waits_for_a_write_behind_earlier_scripts(void **state)
     cluster_destroy(cluster);
 }
 
+static void commit_next_entry(struct cluster *cluster)
+{
+    struct cluster_node *follower = cluster_follower(cluster, 0);
+    assert_true(cluster_run_job(follower, DISK_QUEUE_LOG, STORAGE_OK));
+    assert_true(cluster_report_job(follower, DISK_QUEUE_LOG));
+    cluster_run(cluster, 5);
+}
+
+/* The draft has another version of the key than the map, although nobody has changed it. */
+static void test_a_watched_transaction_does_not_join_a_round_that_is_partly_applied(void **state)
+{
+    (void)state;
+    struct cluster *cluster = cluster_create_led(3, 1);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *watcher = cluster_connect(leader, 0), *other = cluster_connect(leader, 0);
+    cluster_send(other, WRITES);
+    cluster_expect(other, "+OK\r\n");
+    struct cluster_client *counter = begin_small_entries(cluster, leader);
+    cluster_heal(cluster);
+    cluster_run(cluster, 20);
+    cluster_hold_disk(cluster_follower(cluster, 0), DISK_QUEUE_LOG, true);
+    cluster_hold_disk(cluster_follower(cluster, 1), DISK_QUEUE_LOG, true);
+    cluster_send(other, WRITES);
+    cluster_run(cluster, 5);
+    cluster_send(counter, COUNTING_SCRIPT);
+    cluster_run(cluster, 5);
+    commit_next_entry(cluster);
+    cluster_expect(other, "+OK\r\n");
+    cluster_send(other, WRITES);
+    cluster_run(cluster, 5);
+    commit_next_entry(cluster);
+    cluster_expect(counter, ":2\r\n");
+    cluster_send(watcher, "WATCH n");
+    cluster_expect(watcher, "+OK\r\n");
+    cluster_send(watcher, "MULTI");
+    cluster_send(watcher, "INCR n");
+    cluster_send(watcher, "EXEC");
+    cluster_run(cluster, 10);
+    cluster_hold_disk(cluster_follower(cluster, 0), DISK_QUEUE_LOG, false);
+    cluster_hold_disk(cluster_follower(cluster, 1), DISK_QUEUE_LOG, false);
+    cluster_expect(watcher, "+OK\r\n+QUEUED\r\n*1\r\n:3\r\n");
+    cluster_destroy(cluster);
+}
+
 static void test_scripts_overtake_a_write_only_once(void **state)
 {
     (void)state;
@@ -519,6 +563,7 @@ int main(void)
         cmocka_unit_test(test_scripts_run_while_earlier_ones_are_committed),
         cmocka_unit_test(test_a_script_waits_for_a_write_behind_earlier_scripts),
         cmocka_unit_test(test_a_long_script_counts_the_keys_of_an_earlier_one_once),
+        cmocka_unit_test(test_a_watched_transaction_does_not_join_a_round_that_is_partly_applied),
         cmocka_unit_test(test_scripts_overtake_a_write_only_once),
         cmocka_unit_test(test_others_go_on_while_a_script_takes_long),
         cmocka_unit_test(test_what_has_travelled_to_the_leader_waits_for_a_long_script),

@@ -204,8 +204,8 @@ static void few_bytes_do_not_become_too_many(void **state)
 {
     enum { COPIES = MAP_VALUE_BYTES_MAX / 264 + 1 };
     static const char TOO_LONG[] =
-        "-ERR Bad data format: the value is too long: at most 8 MiB are possible "
-        "for a string or an element, and 64 MiB for a collection" ERROR_UNTIL_FINALIZED "\r\n";
+        "-ERR Bad data format: the value is too long: at most 512 MiB are possible for a string, "
+        "64 MiB for a member, and a quarter of request-memory for a collection\r\n";
     struct byte_buffer value = from_hex("0101c3");
     rdb_length_write(&value, 2 + 3 * COPIES);
     rdb_length_write(&value, 1 + 264 * COPIES);

@@ -12,14 +12,14 @@ static void name_caches(struct commands_testing *testing, const char *list)
 }
 
 /* Sets the keys a and b, and chooses both. */
-static void choose(struct commands_testing *testing, uint8_t versions[2 * EVICT_VERSION_BYTES])
+static void choose(struct commands_testing *testing, uint8_t versions[2 * MAP_VERSION_BYTES])
 {
     expect(testing, "SET a 1 PX 100", "+OK\r\n");
     expect(testing, "SET b 1 PX 200", "+OK\r\n");
     for (size_t i = 0; i < 2; i++) {
         struct map_value value;
         assert_true(map_look(testing->map, 0, (const uint8_t *)&"ab"[i], 1, &value));
-        evict_write_version(versions + i * EVICT_VERSION_BYTES, value.version);
+        map_version_write(versions + i * MAP_VERSION_BYTES, value.version);
     }
 }
 
@@ -32,7 +32,7 @@ static const char *evict(struct commands_testing *testing, const uint8_t *versio
 
 static void only_caches_lose_keys(void **state)
 {
-    uint8_t versions[2 * EVICT_VERSION_BYTES];
+    uint8_t versions[2 * MAP_VERSION_BYTES];
     choose(*state, versions);
     name_caches(*state, "1");
     assert_string_equal(evict(*state, versions, sizeof versions), ":0\r\n");
@@ -46,7 +46,7 @@ static void only_caches_lose_keys(void **state)
 static void a_key_that_was_written_or_has_expired_is_left(void **state)
 {
     struct commands_testing *testing = *state;
-    uint8_t versions[2 * EVICT_VERSION_BYTES];
+    uint8_t versions[2 * MAP_VERSION_BYTES];
     name_caches(testing, "0");
     choose(testing, versions);
     expect(testing, "PERSIST b", ":1\r\n");

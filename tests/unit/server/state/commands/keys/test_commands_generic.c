@@ -85,7 +85,7 @@ static int64_t purge(struct commands_testing *testing, uint64_t until_ms)
     const struct argument arguments[] = {{(const uint8_t *)"kvd.purge", 9}, {until, 8}};
     const struct command *command = command_by_opcode(COMMAND_OPCODE_PURGE);
     char buffer[COMMAND_ERROR_BYTES_MAX];
-    assert_null(command_validate(command, arguments, 2, buffer, sizeof buffer));
+    assert_null(command_validate(command, arguments, 2, buffer));
     struct byte_buffer out = {0};
     struct reply reply = {.out = &out, .protocol = 2};
     struct command_context context = {

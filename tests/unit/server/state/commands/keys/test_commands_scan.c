@@ -3,13 +3,6 @@
 
 #include <stdio.h>
 
-static void set_rules(struct commands_testing *testing, uint32_t version)
-{
-    map_begin_entry(testing->map, ++testing->index, 1, testing->log_time_ms);
-    map_set_rules_version(testing->map, version);
-    map_end_entry(testing->map, 100);
-}
-
 static void set_keys(struct commands_testing *testing, int count)
 {
     for (int i = 0; i < count; i++) {
@@ -122,7 +115,6 @@ static void scan_hides_what_has_expired(void **state)
 static void short_cursors_survive_a_client_that_rounds_them(void **state)
 {
     struct commands_testing *testing = *state;
-    set_rules(testing, COMMAND_RULES_VERSION_OF_SHORT_CURSORS);
     set_keys(testing, 2000);
     double cursor = 0;
     int found = 0, calls = 0;
@@ -139,47 +131,10 @@ static void short_cursors_survive_a_client_that_rounds_them(void **state)
     assert_int_equal(found, 2000);
 }
 
-static uint64_t scan_from(struct commands_testing *testing, uint64_t cursor, bool seen[100])
-{
-    char line[64];
-    snprintf(line, sizeof line, "SCAN %llu COUNT 3", (unsigned long long)cursor);
-    const char *reply = commands_run(testing, line);
-    cursor = strtoull(strchr(reply + 4, '\n') + 1, NULL, 10);
-    for (const char *at = reply; (at = strstr(at, "key:")) != NULL; at++)
-        seen[atoi(at + 4)] = true;
-    return cursor;
-}
-
-/* The rules come into force, or a node is asked that has not heard of them: at every place of a scan. */
-static void a_scan_goes_on_when_the_form_of_cursors_changes(void **state)
-{
-    struct commands_testing *testing = *state;
-    enum { OLD = COMMAND_RULES_VERSION_OF_SHORT_CURSORS - 1 };
-    set_keys(testing, 100);
-    for (int is_back = 0; is_back < 2; is_back++) {
-        for (int change = 0; change < 30; change++) {
-            bool seen[100] = {false};
-            uint64_t cursor = 0;
-            int calls = 0;
-            do {
-                set_rules(testing,
-                          (calls < change) != is_back ? OLD : COMMAND_RULES_VERSION_OF_SHORT_CURSORS);
-                cursor = scan_from(testing, cursor, seen);
-                bool is_short = is_back ? change > 0 : calls >= change;
-                assert_true(cursor == 0 || (cursor < 1ull << 53) == is_short);
-                assert_true(++calls < 40);
-            } while (cursor != 0);
-            for (int i = 0; i < 100; i++)
-                assert_true(seen[i]);
-        }
-    }
-}
-
 /* The first version sent whole hashes. */
 static void a_cursor_that_is_a_whole_hash_is_taken(void **state)
 {
     struct commands_testing *testing = *state;
-    set_rules(testing, COMMAND_RULES_VERSION_OF_SHORT_CURSORS);
     set_keys(testing, 100);
     for (int i = 0; i < 100; i++) {
         char key[16], line[64];
@@ -237,7 +192,6 @@ int main(void)
         commands_test(scan_has_the_form_of_redis),
         commands_test(scan_hides_what_has_expired),
         commands_test(short_cursors_survive_a_client_that_rounds_them),
-        commands_test(a_scan_goes_on_when_the_form_of_cursors_changes),
         commands_test(a_cursor_that_is_a_whole_hash_is_taken),
         commands_test(cursors_are_read_as_redis_reads_them),
     };

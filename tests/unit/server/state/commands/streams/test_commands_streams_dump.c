@@ -1,10 +1,10 @@
 /* test_commands_streams_dump.c: DUMP and RESTORE of streams. Payloads of real servers are tried in
  * tests/cluster/commands/test_streams_against_redis.py. */
-#include "command_cost.h"
 #include "dump_payload.h"
 #include "rdb_packed.h"
 #include "rdb_string.h"
 #include "streams_testing.h"
+#include "write_cost.h"
 
 #define OK         "+OK\r\n"
 #define BAD_FORMAT "-ERR Bad data format\r\n"
@@ -159,7 +159,9 @@ static const char *restore_shared(struct commands_testing *testing, uint64_t cou
         argument_of_text("RESTORE"), argument_of_text("k"), argument_of_text("0"), {value.bytes, value.end}};
     const struct command_call call = {
         .command = command_find(words[0].bytes, words[0].size), .arguments = words, .count = 4};
-    assert_true(write_cost_guess(testing->map, &call, 0, count * size, true).may_exceed);
+    assert_true(
+        write_cost_guess(testing->map, &call, &(struct write_budget){.bytes_max = count * size}).memory >
+        count * size);
     const char *reply = restore(testing, value.bytes, value.end);
     byte_buffer_deinit(&value);
     return reply;

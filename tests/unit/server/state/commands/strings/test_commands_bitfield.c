@@ -61,8 +61,7 @@ static void wrong_words_are_refused_before_anything_is_done(void **state)
         {"GET u8 #536870912", "bit offset is not an integer or out of range"},
         {"GET u8 #", "bit offset is not an integer or out of range"},
         {"SET u8 0 x", "value is not an integer or out of range"},
-        {"SET u8 67108857 1",
-         "value is too long: 8388609 bytes, at most 8388608 are possible" ERROR_UNTIL_FINALIZED},
+        {"SET u8 67108857 1", "value is too long: 8388609 bytes, at most 8388608 are possible"},
         {"SET u63 4294967295 1", "value is too long: 536870920 bytes, at most 8388608 are possible"},
     };
     for (int pass = 0; pass < 2; pass++) { /* before the log, and again when applied */

@@ -61,10 +61,10 @@ static void wrong_offsets_and_bits_are_refused(void **state)
         expect(testing, "SETBIT k 0 x", "-ERR bit is not an integer or out of range\r\n");
         /* Redis' limit is 512 MiB. */
         expect(testing, "SETBIT k 67108864 1",
-               "-ERR value is too long: 8388609 bytes, at most 8388608 are possible" ERROR_UNTIL_FINALIZED
+               "-ERR value is too long: 8388609 bytes, at most 8388608 are possible"
                "\r\n");
         expect(testing, "SETBIT k 4294967295 0",
-               "-ERR value is too long: 536870912 bytes, at most 8388608 are possible" ERROR_UNTIL_FINALIZED
+               "-ERR value is too long: 536870912 bytes, at most 8388608 are possible"
                "\r\n");
     }
     expect(testing, "DBSIZE", ":0\r\n");

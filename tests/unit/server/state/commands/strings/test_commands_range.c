@@ -40,7 +40,8 @@ static void no_value_grows_beyond_the_limit(void **state)
     expect(*state, "SETRANGE k 8388607 x", ":8388608\r\n");
     expect(*state, "SETRANGE k 8388608 x",
            "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are "
-           "possible" ERROR_UNTIL_FINALIZED "\r\n");
+           "possible"
+           "\r\n");
     expect(*state, "SETRANGE k 9223372036854775807 xy",
            "-ERR string exceeds maximum allowed size: 9223372036854775809 bytes, at most 8388608 are "
            "possible\r\n");

@@ -74,11 +74,13 @@ static void a_value_never_grows_over_the_limit(void **state)
     assert_string_equal(commands_run_arguments(testing, append, 3), ":8388607\r\n");
     expect(testing, "APPEND k yz",
            "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are "
-           "possible" ERROR_UNTIL_FINALIZED "\r\n");
+           "possible"
+           "\r\n");
     expect(testing, "APPEND k y", ":8388608\r\n");
     expect(testing, "APPEND k y",
            "-ERR string exceeds maximum allowed size: 8388609 bytes, at most 8388608 are "
-           "possible" ERROR_UNTIL_FINALIZED "\r\n");
+           "possible"
+           "\r\n");
     expect(testing, "STRLEN k", ":8388608\r\n");
     free(bytes);
 }

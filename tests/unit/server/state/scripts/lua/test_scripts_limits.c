@@ -2,10 +2,8 @@
  * had been. */
 #include "scripts_testing.h"
 
-#include <signal.h>
 #include <stdio.h>
 #include <stdlib.h>
-#include <sys/time.h>
 
 static const char TIMED_OUT[] = "ran for too long";
 
@@ -229,41 +227,27 @@ static void a_killed_script_says_so(void **state)
     expect_well(testing);
 }
 
-/* ---- interrupts ---- */
-
-static struct scripts_testing *interrupted;
-
-static void interrupt(int signal)
-{
-    (void)signal;
-    interrupted->verdict = SCRIPT_TIMED_OUT;
-    interrupted->steps_max = 0;
-    script_engine_interrupt(interrupted->engine);
-}
-
-/* Instructions that take long: the steps between two questions would take seconds. */
-static void a_timer_ends_slow_instructions(void **state)
+/* To compare such strings takes milliseconds. A thousand instructions between two questions would take a
+ * second. */
+static void the_host_is_asked_more_often_while_strings_are_large(void **state)
 {
     static const char *const SCRIPTS[] = {
-        "local a, b = string.rep('x', 2e7), string.rep('x', 2e7) .. 'y' while true do local c = a < b end",
-        "local f = coroutine.wrap(function() local a, b = string.rep('x', 2e7), string.rep('x', 2e7) .. 'y' "
-        "while true do local c = a < b end end) f()",
+        "local a = ('x'):rep(2e7) local b = a .. 'y' for i = 1, 2000 do local c = a < '' end return 1",
+        "return coroutine.wrap(function() local a = ('x'):rep(2e7) local b = a .. 'y' "
+        "for i = 1, 2000 do local c = a < '' end return 1 end)()",
     };
-    interrupted = *state;
-    struct sigaction action = {.sa_handler = interrupt, .sa_flags = SA_RESTART};
-    struct sigaction before;
-    sigaction(SIGALRM, &action, &before);
+    struct scripts_testing *testing = *state;
+    testing->steps_max = UINT64_MAX;
     for (size_t i = 0; i < sizeof SCRIPTS / sizeof SCRIPTS[0]; i++) {
-        interrupted->steps_max = UINT64_MAX;
-        struct itimerval timer = {.it_value = {.tv_usec = 200 * 1000}};
-        setitimer(ITIMER_REAL, &timer, NULL);
-        expect_part(scripts_eval(interrupted, SCRIPTS[i]), TIMED_OUT);
-        assert_true(interrupted->questions < 100);
-        interrupted->steps_max = UINT64_MAX;
-        expect_well(interrupted);
-        interrupted->questions = 0;
+        const uint64_t before = testing->questions;
+        expect_eval(testing, "local a = ('x'):rep(2e7) local b = a .. 'y' return 1", ":1\r\n");
+        const uint64_t to_make = testing->questions - before;
+        expect_eval(testing, SCRIPTS[i], ":1\r\n");
+        assert_true(testing->questions - before > 2 * to_make + 2000 / 20);
     }
-    sigaction(SIGALRM, &before, NULL);
+    testing->questions = 0;
+    expect_eval(testing, "for i = 1, 2000 do local c = 'x' < '' end return 1", ":1\r\n");
+    assert_in_range(testing->questions, 1, 20);
 }
 
 int main(void)
@@ -276,7 +260,7 @@ int main(void)
         scripts_test(a_broken_comparison_is_an_error),
         scripts_test(any_value_can_be_an_error),
         scripts_test(a_killed_script_says_so),
-        scripts_test(a_timer_ends_slow_instructions),
+        scripts_test(the_host_is_asked_more_often_while_strings_are_large),
     };
     return cmocka_run_group_tests(tests, NULL, NULL);
 }

@@ -1,4 +1,5 @@
-/* test_entries_copy_weight.c: commands that copy large values share an entry only as far as memory allows. */
+/* test_entries_copied_bytes.c: commands that copy large values share an entry only as far as memory
+ * allows. */
 #include "replica_cluster.h"
 
 #include <setjmp.h>
@@ -11,10 +12,11 @@
 
 enum { VALUES = 24, VALUE_BYTES = 2 << 20, BUFFER_BYTES = 4 << 20, ENTRY_BYTES = 8 << 20 };
 
-static struct cluster *start(uint64_t seed)
+/* `rules`: 0 for the newest. */
+static struct cluster *start(uint64_t seed, uint32_t rules)
 {
     struct cluster *cluster = cluster_create(3, seed);
-    cluster->defaults.rules_version_max = 8; /* newer ones copy only a piece */
+    cluster->defaults.rules_version_max = rules;
     cluster->map_buffer_bytes_max = BUFFER_BYTES;
     cluster->data_map_bytes = 512 << 20;
     cluster->log_map_bytes = 512 << 20;
@@ -57,11 +59,12 @@ static void send_for_each_value(struct cluster_client *client, const char *name,
     }
 }
 
+/* Version 8 has stored them whole, so a change copies all of one. */
 static void test_changes_of_many_large_values_keep_to_the_write_buffers_limit(void **state)
 {
     (void)state;
     static const char *const commands[][2] = {{"EXPIRE", "1000"}, {"PERSIST", ""}, {"APPEND", "x"}};
-    struct cluster *cluster = start(1);
+    struct cluster *cluster = start(1, 8);
     struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
     for (int i = 0; i < VALUES; i++) {
         char key[16];
@@ -69,6 +72,12 @@ static void test_changes_of_many_large_values_keep_to_the_write_buffers_limit(vo
         cluster_send_set(client, key, VALUE_BYTES);
         cluster_expect(client, "+OK\r\n");
     }
+    cluster->defaults.rules_version_max = 0;
+    for (uint64_t id = 1; id <= 3; id++) {
+        cluster_crash(cluster_node(cluster, id));
+    }
+    cluster_start_all(cluster);
+    client = cluster_connect(cluster_await_leader(cluster), 0);
     for (int i = 0; i < 3; i++) {
         cluster_run(cluster, 15000); /* all is on the disk, and the buffer empty */
         hold_maps(cluster, true);
@@ -86,21 +95,43 @@ static void test_changes_of_many_large_values_keep_to_the_write_buffers_limit(vo
     cluster_destroy(cluster);
 }
 
-/* SETRANGE writes one byte far behind the end. What it makes is counted for the commands behind it, too. */
+static void test_transactions_that_copy_what_they_bring_get_entries_of_their_own(void **state)
+{
+    (void)state;
+    enum { TRANSACTIONS = 6 };
+    struct cluster *cluster = start(6, 0);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    const uint64_t last = cluster_last_index(leader);
+    for (int i = 0; i < TRANSACTIONS; i++) {
+        struct cluster_client *client = cluster_connect(leader, 0);
+        char line[64];
+        (void)snprintf(line, sizeof line, "{t}%d", i);
+        cluster_send(client, "MULTI");
+        cluster_send_set(client, line, 30000);
+        for (int copy = 0; copy < 200; copy++) {
+            (void)snprintf(line, sizeof line, "COPY {t}%d {t}%d:%d", i, i, copy);
+            cluster_send(client, line);
+        }
+        cluster_send(client, "EXEC");
+    }
+    cluster_run(cluster, 2000);
+    assert_string_equal(cluster_ask(leader, "DBSIZE"), ":1206\r\n");
+    assert_true(cluster_last_index(leader) - last >= TRANSACTIONS);
+    cluster_destroy(cluster);
+}
+
+/* SETRANGE writes one byte far behind the end, and BITOP NOT fills the gap. */
 static void test_large_values_made_by_short_commands_keep_to_the_limit_too(void **state)
 {
     (void)state;
-    struct cluster *cluster = start(5);
+    struct cluster *cluster = start(5, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
-    const uint64_t entries_min = (uint64_t)VALUES * VALUE_BYTES / ENTRY_BYTES;
-    char rest[32];
-    (void)snprintf(rest, sizeof rest, "%d x", VALUE_BYTES - 1);
-    uint64_t last = cluster_last_index(leader);
-    send_for_each_value(client, "SETRANGE", rest);
-    send_for_each_value(client, "PERSIST", "");
-    await_lines(cluster, client, 2 * VALUES);
-    assert_in_range(cluster_last_index(leader) - last, 2 * entries_min, 2 * VALUES);
+    const uint64_t last = cluster_last_index(leader);
+    cluster_send(client, "SETRANGE gap 2097151 x");
+    send_for_each_value(client, "BITOP NOT", "gap");
+    await_lines(cluster, client, 1 + VALUES);
+    assert_in_range(cluster_last_index(leader) - last, VALUES * VALUE_BYTES / ENTRY_BYTES, 1 + VALUES);
     cluster_destroy(cluster);
 }
 
@@ -108,7 +139,7 @@ static void test_large_values_made_by_short_commands_keep_to_the_limit_too(void 
 static void test_copies_of_a_value_count_as_much_as_it(void **state)
 {
     (void)state;
-    struct cluster *cluster = start(6);
+    struct cluster *cluster = start(6, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
     const uint64_t entries_min = (uint64_t)VALUES * VALUE_BYTES / ENTRY_BYTES;
@@ -127,54 +158,50 @@ static void test_copies_of_a_value_count_as_much_as_it(void **state)
     cluster_destroy(cluster);
 }
 
+/* A short string is whole, with all its zeros. */
 static void test_bitmaps_made_by_short_commands_keep_to_the_limit_too(void **state)
 {
     (void)state;
-    static const char *const commands[][2] = {
-        {"SETBIT", "16777215 1"}, {"BITOP OR", "k0"}, {"BITFIELD", "SET u8 #2097151 2"}};
-    struct cluster *cluster = start(7);
-    struct cluster_client *client = cluster_connect(cluster_find_leader(cluster), 0);
-    for (int i = 0; i < 3; i++) {
-        cluster_run(cluster, 15000); /* all is on the disk, and the buffer empty */
-        hold_maps(cluster, true);
-        send_for_each_value(client, commands[i][0], commands[i][1]);
-        cluster_run(cluster, 500);
-        for (uint64_t id = 1; id <= 3; id++) {
-            struct map_usage usage;
-            map_get_usage(replica_map(cluster_node(cluster, id)->replica), &usage);
-            assert_in_range(usage.buffer_bytes, BUFFER_BYTES, 2 * (BUFFER_BYTES + ENTRY_BYTES));
-        }
-        hold_maps(cluster, false);
-        await_lines(cluster, client, i == 2 ? 2 * VALUES : VALUES);
+    enum { KEYS = 1024, BYTES = 64 * 1024 };
+    struct cluster *cluster = start(7, 0);
+    struct cluster_node *leader = cluster_find_leader(cluster);
+    struct cluster_client *client = cluster_connect(leader, 0);
+    const uint64_t last = cluster_last_index(leader);
+    for (int i = 0; i < KEYS; i++) {
+        char line[64];
+        (void)snprintf(line, sizeof line, "SETBIT k%d %d 1", i, 8 * BYTES - 1);
+        cluster_send(client, line);
     }
-    cluster_assert_equal(cluster);
+    await_lines(cluster, client, KEYS);
+    assert_in_range(cluster_last_index(leader) - last, KEYS * BYTES / ENTRY_BYTES, VALUES);
     cluster_destroy(cluster);
 }
 
-/* When EXPIRE arrives, the value is not in the map yet. */
+/* When COPY arrives, the value is not in the map yet. Later copies of small values share an entry again. */
 static void test_values_that_are_on_their_way_count_too(void **state)
 {
     (void)state;
-    struct cluster *cluster = start(2);
+    struct cluster *cluster = start(2, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
     uint64_t last = cluster_last_index(leader);
+    cluster_send_set(client, "large", VALUE_BYTES);
+    send_for_each_value(client, "COPY large", "");
+    await_lines(cluster, client, 1 + VALUES);
+    assert_in_range(cluster_last_index(leader) - last, VALUES * VALUE_BYTES / ENTRY_BYTES, 1 + VALUES);
+    last = cluster_last_index(leader);
     for (int i = 0; i < VALUES; i++) {
-        char key[16];
-        (void)snprintf(key, sizeof key, "k%d", i);
-        cluster_send_set(client, key, VALUE_BYTES);
+        cluster_send(client, "COPY absent other");
     }
-    send_for_each_value(client, "EXPIRE", "1000");
-    await_lines(cluster, client, 2 * VALUES);
-    uint64_t needed = VALUES + (uint64_t)VALUES * VALUE_BYTES / ENTRY_BYTES;
-    assert_in_range(cluster_last_index(leader) - last, needed, 2 * VALUES);
+    await_lines(cluster, client, VALUES);
+    assert_in_range(cluster_last_index(leader) - last, 1, 2);
     cluster_destroy(cluster);
 }
 
 static void test_many_changes_of_small_values_share_an_entry(void **state)
 {
     (void)state;
-    struct cluster *cluster = start(3);
+    struct cluster *cluster = start(3, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
     cluster_send(client, "SET k1 v");
@@ -191,7 +218,7 @@ static void test_many_changes_of_small_values_share_an_entry(void **state)
 static void test_a_large_value_on_its_way_does_not_spread_small_ones_of_other_keys(void **state)
 {
     (void)state;
-    struct cluster *cluster = start(4);
+    struct cluster *cluster = start(4, 0);
     struct cluster_node *leader = cluster_find_leader(cluster);
     struct cluster_client *client = cluster_connect(leader, 0);
     uint64_t last = cluster_last_index(leader);
@@ -208,6 +235,7 @@ int main(void)
 {
     const struct CMUnitTest tests[] = {
         cmocka_unit_test(test_changes_of_many_large_values_keep_to_the_write_buffers_limit),
+        cmocka_unit_test(test_transactions_that_copy_what_they_bring_get_entries_of_their_own),
         cmocka_unit_test(test_large_values_made_by_short_commands_keep_to_the_limit_too),
         cmocka_unit_test(test_copies_of_a_value_count_as_much_as_it),
         cmocka_unit_test(test_bitmaps_made_by_short_commands_keep_to_the_limit_too),

@@ -1,4 +1,4 @@
-/* test_session_trials.c: writes that change nothing need no entry, and are linearizable all the same. */
+/* test_session_dry_runs.c: writes that change nothing need no entry, and are linearizable all the same. */
 #include "replica_cluster.h"
 
 #include "map.h"
@@ -32,7 +32,7 @@ static void test_writes_that_change_nothing_take_no_entry(void **state)
     cluster_destroy(cluster);
 }
 
-/* The follower has not heard that the member is gone, so its first trial finds nothing to change. */
+/* The follower has not heard that the member is gone, so its first dry run finds nothing to change. */
 static void test_a_trial_that_meets_a_change_goes_into_the_log_and_keeps_its_place(void **state)
 {
     (void)state;

@@ -1,0 +1,128 @@
+/* write_preflight.c: what the cost of a write (write_cost.h) decides before it goes into the log.
+ *
+ * Memory. All nodes must carry out what is in the log, whatever it takes. So a write that may take more than
+ * request-memory goes the way of scripts: the leader runs it on a draft, as an EXEC. There its memory is
+ * measured, and it is refused as a whole if that is too much. A single command is wrapped into such an EXEC,
+ * and its client gets the reply without the array around it.
+ *
+ * Work. A write waits for all that is before it in the log. Fifty SUNIONSTOREs are a short entry, and would
+ * hold everybody for seconds. So each node lets only so much of such work be in flight. The other long writes
+ * wait with their clients, and short ones pass them.
+ */
+#include "write_preflight.h"
+
+#include "admission.h"
+#include "client.h"
+#include "feeds.h"
+#include "long_reads.h"
+#include "minimum.h"
+#include "replica_state.h"
+#include "request_sizes.h"
+#include "transaction_walk.h"
+#include "write_cost.h"
+
+#include <stdlib.h>
+#include <string.h>
+
+enum {
+    WORK_IN_FLIGHT_MAX = 256 * 1024, /* some 10 ms; one more write may go beyond it */
+    LONG_WORK_MIN = 8 * 1024,
+};
+
+struct client_write_preflight {
+    uint64_t moves_end; /* writes from here on that need a budget wait for those before */
+};
+
+const struct feature write_preflight_feature = {.client_bytes = sizeof(struct client_write_preflight)};
+
+/* Not a pop that waits for items, and nothing that is too large for a transaction. */
+static bool can_be_led(const struct replica *replica, const struct command_call *call)
+{
+    const uint64_t bytes_max =
+        request_whole_bytes_max(replica_write_bytes_max(replica)) + REQUEST_OTHER_BYTES;
+    return call->command->opcode != COMMAND_OPCODE_POP &&
+           command_call_size(call) <= bytes_max + COMMAND_CODEC_HEADER_BYTES + call->count * sizeof(uint32_t);
+}
+
+/* Makes the request an EXEC that the leader runs. `call` may borrow from the slot, and is void afterwards. */
+static void wrap(struct replica_client *client, uint64_t number, const struct command_call *call)
+{
+    struct slot *slot = client_slot(client, number);
+    struct command_call led = *call;
+    struct byte_buffer inner = {0}, encoded = {0};
+    struct argument *arguments = NULL;
+    led.command = command_by_opcode(COMMAND_OPCODE_LED_TRANSACTION);
+    slot->replies_alone = !transaction_is(call->command);
+    if (slot->replies_alone) {
+        command_call_append(&inner, call);
+        arguments = transaction_arguments(led.command, (struct argument){0}, byte_buffer_front(&inner), 1);
+        led.arguments = arguments;
+        led.count = TRANSACTION_FIRST_COMMAND + 1;
+    }
+    command_call_append(&encoded, &led);
+    const size_t size = byte_buffer_size(&encoded);
+    free(arguments);
+    byte_buffer_deinit(&inner);
+    memcpy(client_replace_encoded(slot, size), byte_buffer_front(&encoded), size);
+    byte_buffer_deinit(&encoded);
+    slot->command = led.command;
+}
+
+static enum begin_result begin_on_draft(struct replica *replica, const struct request *request)
+{
+    if (map_frozen_is_oversized(replica->map) && replica->map_write != NULL) {
+        return WAIT_ORDER; /* its draft needs the memory that the checkpoint frees */
+    }
+    struct request_memory memory = {.bytes_max = replica_write_bytes_max(replica)};
+    char buffer[COMMAND_ERROR_BYTES_MAX];
+    const char *refusal = !can_be_led(replica, &request->call)
+                              ? request_memory_exceed(&memory)
+                              : admission_refuses(replica, &request->call, buffer);
+    if (refusal != NULL) {
+        return dispatch_refuse(replica, request, refusal);
+    }
+    wrap(request->client, request->number, &request->call);
+    replica_wake(replica);
+    return WAIT_ORDER; /* it begins again, as what it is now */
+}
+
+/* An upload was checked before its first piece. A large RESTORE keeps to the limit by itself. */
+static bool is_exempt(const struct replica *replica, const struct request *request)
+{
+    return client_slot(request->client, request->number)->is_uploaded ||
+           (request->call.command->cost == COST_PAYLOAD && !can_be_led(replica, &request->call));
+}
+
+bool write_preflight_holds(struct replica *replica, const struct request *request, enum begin_result *result)
+{
+    struct replica_client *client = request->client;
+    const uint64_t number = request->number;
+    uint64_t *moves_end = &client->write_preflight->moves_end;
+    const bool needs_budget = (write_cost_needs_budget(&request->call) || feeds_exist(replica->map)) &&
+                              client->kind != CLIENT_INTERNAL;
+    *result = WAIT_ORDER;
+    if (!needs_budget && !write_cost_may_be_long(&request->call)) {
+        return false;
+    }
+    if (needs_budget && client->first_slot < *moves_end && *moves_end <= number) {
+        return true;
+    }
+    const struct write_budget budget = {.bytes_max = replica_write_bytes_max(replica),
+                                        .pending_bytes =
+                                            number == client->first_slot ? 0 : client->pending_bytes,
+                                        .may_dry_run = !replica->is_within_command};
+    const struct write_cost cost = write_cost_guess(
+        replica->map, &request->call, needs_budget && !is_exempt(replica, request) ? &budget : NULL);
+    *moves_end = cost.moves_much ? number + 1 : *moves_end;
+    if (cost.memory > budget.bytes_max) {
+        *result = begin_on_draft(replica, request);
+        return true;
+    }
+    struct slot *slot = client_slot(client, number);
+    slot->work = cost.work < LONG_WORK_MIN ? 0 : (uint32_t)min_u64(cost.work, WORK_IN_FLIGHT_MAX);
+    if (slot->work > 0 && replica->sessions->work_in_flight >= WORK_IN_FLIGHT_MAX) {
+        *result = WAIT_ROOM;
+        return true;
+    }
+    return cost.reply > 0 && long_reads_hold_reply(replica, cost.reply);
+}

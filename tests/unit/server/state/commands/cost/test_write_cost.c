@@ -1,0 +1,108 @@
+/* test_write_cost.c: what a write is guessed to cost, from its row, its arguments and its keys. */
+#include "commands_testing.h"
+#include "map_sizes.h"
+#include "write_cost.h"
+
+#include <stdio.h>
+
+enum { WORDS_MAX = 8, MEMBERS = 5000, MEGABYTE = 1 << 20 };
+
+static const struct write_budget BUDGET = {.bytes_max = MEGABYTE, .may_dry_run = true};
+
+static struct write_cost guess(struct commands_testing *testing, const char *line,
+                               const struct write_budget *budget)
+{
+    struct argument words[WORDS_MAX];
+    uint32_t count = 0;
+    for (const char *at = line; *at != '\0'; at += strspn(at, " ")) {
+        words[count] = (struct argument){(const uint8_t *)at, strcspn(at, " ")};
+        at += words[count++].size;
+    }
+    const struct command_call call = {command_find(words[0].bytes, words[0].size), words, count, 0};
+    return write_cost_guess(testing->map, &call, budget);
+}
+
+/* `large` has about 500 kB of members, `small` one member. */
+static void fill(struct commands_testing *testing)
+{
+    for (int i = 0; i < MEMBERS; i++) {
+        char line[160];
+        (void)snprintf(line, sizeof line, "ZADD large %d %0100d", i, i);
+        expect(testing, line, ":1\r\n");
+    }
+    expect(testing, "ZADD small 1 m", ":1\r\n");
+}
+
+static void a_plain_write_costs_next_to_nothing(void **state)
+{
+    const struct write_cost cost = guess(*state, "SET k v", &BUDGET);
+    assert_int_equal(cost.work + cost.reply + cost.copied + cost.largest + cost.copies_count, 0);
+    assert_in_range(cost.memory, 1, 1000);
+    assert_false(cost.moves_much);
+}
+
+static void a_union_works_on_all_sources_and_an_intersection_on_the_smallest(void **state)
+{
+    fill(*state);
+    assert_in_range(guess(*state, "ZUNIONSTORE to 2 large small", NULL).work, MEMBERS * 100, MEGABYTE);
+    assert_in_range(guess(*state, "ZINTERSTORE to 2 large small", NULL).work, 1, 1000);
+    assert_in_range(guess(*state, "ZINTERSTORE to 2 large large", NULL).work, 2 * MEMBERS * 100,
+                    2 * MEGABYTE);
+}
+
+static void a_dry_run_tells_a_small_removal_from_a_large_one(void **state)
+{
+    fill(*state);
+    assert_true(guess(*state, "ZREMRANGEBYRANK large 0 9", &BUDGET).memory < MEGABYTE);
+    assert_true(guess(*state, "ZREMRANGEBYRANK large 0 2000", &BUDGET).memory > MEGABYTE);
+    assert_true(
+        guess(*state, "ZREMRANGEBYRANK large 0 9", &(struct write_budget){.bytes_max = MEGABYTE}).memory >
+        MEGABYTE);
+    expect((struct commands_testing *)*state, "ZCARD large", ":5000\r\n");
+}
+
+static void a_copy_counts_in_every_part(void **state)
+{
+    fill(*state);
+    const struct write_cost cost = guess(*state, "COPY large to", &BUDGET);
+    assert_true(cost.work >= MEMBERS * 100 && cost.copied >= MEMBERS * 100 && cost.largest >= MEMBERS * 100);
+    assert_true(cost.memory > MEGABYTE && cost.moves_much);
+    assert_int_equal(cost.copies_count, 1);
+}
+
+static void each_key_is_looked_up_once(void **state)
+{
+    struct commands_testing *testing = *state;
+    uint32_t left = 0;
+    map_renew_guesses(testing->map);
+    (void)guess(testing, "ZUNIONSTORE to 2 a b", &BUDGET);
+    while (map_take_guess(testing->map)) {
+        left++;
+    }
+    assert_int_equal(MAP_GUESSES_MAX - left, 3);
+}
+
+/* No guess is left, so the keys count as if only the disk had them. */
+static void a_cold_key_is_taken_for_a_large_one(void **state)
+{
+    struct commands_testing *testing = *state;
+    const struct write_cost warm = guess(testing, "SUNIONSTORE to a", NULL);
+    while (map_take_guess(testing->map)) {
+    }
+    const struct write_cost cold = guess(testing, "SUNIONSTORE to a", NULL);
+    assert_true(warm.work < 1000 && warm.copied == 0);
+    assert_true(cold.work > 10000 && cold.copied > 100000);
+}
+
+int main(void)
+{
+    const struct CMUnitTest tests[] = {
+        commands_test(a_plain_write_costs_next_to_nothing),
+        commands_test(a_union_works_on_all_sources_and_an_intersection_on_the_smallest),
+        commands_test(a_dry_run_tells_a_small_removal_from_a_large_one),
+        commands_test(a_copy_counts_in_every_part),
+        commands_test(each_key_is_looked_up_once),
+        commands_test(a_cold_key_is_taken_for_a_large_one),
+    };
+    return cmocka_run_group_tests(tests, NULL, NULL);
+}
