@@ -11,6 +11,7 @@ import tempfile
 import pytest
 
 sys.path.insert(0, os.path.join(os.path.dirname(os.path.abspath(__file__)), "harness"))
+pytest.register_assert_rewrite(*(name[:-3] for name in os.listdir(sys.path[0]) if name.endswith(".py")))  # so a failure shows its values
 
 import kvd_cluster  # noqa: E402
 

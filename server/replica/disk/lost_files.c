@@ -8,8 +8,8 @@
  * the last copy, and can be saved by a backup.
  *
  * What such a node confirms is not on a disk that counts. So as a leader it hands over, if a voter has its
- * files: then each write is at least on the disk of that one. It does so at the second look. Whoever lost the
- * files at the same time has said so by then.
+ * files: then each write is at least on the disk of that one. It does so at the second look, which
+ * comes later than usual. Whoever lost the files at the same time has looked by then, and said so.
  */
 #include "lost_files.h"
 
@@ -22,7 +22,11 @@
 #include <inttypes.h>
 #include <stdio.h>
 
-enum { LOOK_INTERVAL_MS = 4000, SAY_INTERVAL_MS = 60 * 1000 };
+enum {
+    LOOK_INTERVAL_MS = 4000,
+    NEWS_MS = 2000, /* until another node's vitals have told what it found */
+    SAY_INTERVAL_MS = 60 * 1000,
+};
 
 void lost_files_start(struct replica *replica)
 {
@@ -88,6 +92,8 @@ void lost_files_on_looked(struct replica *replica, const struct disk_job *job)
     }
     if (were_lost) {
         maybe_hand_over(replica);
+    } else {
+        files->next_ms += NEWS_MS;
     }
 }
 

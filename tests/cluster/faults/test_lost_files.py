@@ -26,7 +26,7 @@ def test_all_directories_are_deleted_and_all_data_is_saved(scratch):
             wait_until(lambda node=node: lost(node), 40, "node %d to notice" % node.id)
             assert "event=files-lost" in node.last_log()
         last = cluster.wait_until_equal()["last_index"]
-        fill(cluster.wait_for_leader(), 20000, first=2000)  # a leader that notices first hands over
+        fill(cluster.wait_for_leader(), 20000, first=2000)
         wait_until(lambda: all(node.status()["map_durable_index"] > last for node in cluster.nodes), 60, "checkpoints")
         said = kvcli(cluster.nodes, "status")
         assert said.returncode == SERVER_ERROR
