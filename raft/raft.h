@@ -501,6 +501,12 @@ uint64_t raft_first_index(const struct raft *raft);
 enum raft_role raft_get_role(const struct raft *raft);
 uint64_t raft_get_term(const struct raft *raft);
 uint64_t raft_get_commit(const struct raft *raft);
+/* To time the links: the latest round that has begun, and the latest that is confirmed. A follower counts its
+ * questions for a read index instead. The numbers can be compared while role and term stay. */
+struct raft_rounds {
+    uint64_t begun, confirmed;
+};
+struct raft_rounds raft_get_rounds(const struct raft *raft);
 uint64_t raft_last_index(const struct raft *raft); /* of the log, committed or not */
 uint64_t raft_get_durable(const struct raft *raft);
 /* True, with *term set, if the log (memory or disk) has an entry at `index` or base is there. */

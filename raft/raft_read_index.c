@@ -104,6 +104,14 @@ uint64_t raft_read_index(struct raft *raft)
     return id;
 }
 
+/* The question shows that the asker was in this term after its reads had arrived. So it counts as an answer
+ * to a round. */
+static bool is_confirmed_by_asking(const struct raft *raft, uint32_t asker)
+{
+    return raft->log.commit >= raft->noop_index &&
+           raft_quorum_is_reached(&raft->quorum, raft_quorum_bit(RAFT_SLOT_SELF) | raft_quorum_bit(asker));
+}
+
 void raft_read_on_request(struct raft *raft, const struct raft_message *message)
 {
     raft_assert(message->type == RAFT_MESSAGE_READ_INDEX);
@@ -111,6 +119,9 @@ void raft_read_on_request(struct raft *raft, const struct raft_message *message)
                    raft->transfer.transferee != RAFT_NODE_NONE || raft->reads.count >= RAFT_READ_REQUESTS_MAX;
     if (refused) {
         answer_peer(raft, message->from, message->round, 0, false);
+    } else if (is_confirmed_by_asking(raft, raft_find_slot(raft, message->from))) {
+        answer_peer(raft, message->from, message->round, raft->log.commit, true);
+        raft_await_commit(raft, raft->log.commit); /* the asker has to apply that much */
     } else {
         push_read(raft, message->from, message->round);
     }
@@ -128,12 +139,20 @@ void raft_read_on_response(struct raft *raft, const struct raft_message *message
         if (read->id != message->round) {
             continue;
         }
+        reads->answered_id = message->reject ? reads->answered_id : read->id;
         finish_read(raft, read, message->log.index, !message->reject);
         break;
     }
     while (reads->count > 0 && read_at(reads, 0)->id == 0) {
         pop_read(reads);
     }
+}
+
+struct raft_rounds raft_get_rounds(const struct raft *raft)
+{
+    const struct raft_reads *reads = &raft->reads;
+    return raft->role == RAFT_LEADER ? (struct raft_rounds){reads->last_round, reads->confirmed_round}
+                                     : (struct raft_rounds){reads->last_id, reads->answered_id};
 }
 
 bool raft_read_wants_round(const struct raft *raft)

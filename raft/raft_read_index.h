@@ -3,7 +3,7 @@
  * What it is: the queue of those who asked for a read index. On the leader an item is confirmed by a
  * round of heartbeats that started after it arrived; one round confirms all that arrived before it. A round
  * that starts for a read goes to as many as are needed; one that is due in any case goes to all.
- * On a follower an item waits for the leader's answer.
+ * On a follower an item waits for the leader's answer. If the two are a majority, that takes no round.
  *
  * What it is not: it sends no heartbeats (raft_replication does) and counts no clocks: there are no
  * lease reads.
@@ -23,7 +23,7 @@
 #include "raft.h"
 
 enum {
-    RAFT_READ_ROUNDS_MAX = 8,      /* started and not confirmed; further reads gather for the next */
+    RAFT_READ_ROUNDS_MAX = 64,     /* started and not confirmed; further reads gather for the next */
     RAFT_READ_REQUESTS_MAX = 4096, /* queue length at which requests of peers are refused */
     RAFT_READ_PATIENCE_PART = 8, /* of the heartbeat interval: so long those are waited for that were asked */
     RAFT_READ_MARKS = 2,
@@ -46,6 +46,7 @@ struct raft_reads {
     uint32_t capacity;
     uint32_t assigned; /* how many of the first have a round */
     uint64_t last_id;
+    uint64_t answered_id;     /* follower: the last one that the leader has answered */
     uint64_t last_round;      /* the latest heartbeat round; never reused */
     uint64_t confirmed_round; /* the latest that a majority answered */
     uint64_t all_round;       /* the latest that went to all */

@@ -124,6 +124,11 @@ static uint64_t wall_clock_us(void *context)
     return wall_us(context);
 }
 
+static uint64_t now_us(void *context)
+{
+    return local_us(context);
+}
+
 /* Scripts have a limit of time, which passes with each look at it. */
 static uint64_t clock_ns(void *context)
 {
@@ -258,6 +263,7 @@ void sim_node_start(struct sim_node *node)
         .fill_view = fill_view,
         .fill_random = fill_random,
         .take_setting = sim_settings_take,
+        .now_us = now_us,
         .clock_ns = clock_ns,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = sim->knobs.snapshots != 0 ? send_snapshot : NULL,

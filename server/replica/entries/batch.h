@@ -62,6 +62,7 @@ struct batches {
     uint32_t users_changes;          /* batches with `changes_users` that are not applied */
     uint64_t large_entries_until_ms; /* large entries may be on their way until then: see patience.c */
     uint64_t announcements_until_ms; /* a new cluster's first entry waits no longer; 0: it has not waited */
+    uint64_t sealed_us;              /* when the last entry left: see link_time.h */
     uint64_t busy_ms;                /* when a large entry was committed last: see patience.c */
     uint64_t work_seen;              /* of map_work_bytes(), when the last entry was committed */
     bool purge_in_flight;

@@ -6,13 +6,17 @@
 #include "clocks.h"
 #include "commit_times.h"
 #include "entry_codec.h"
+#include "link_time.h"
 #include "map.h"
 #include "proposal_pace.h"
 #include "replica_state.h"
 #include "rules.h"
 #include "versions.h"
 
-enum { SLOW_LINK_BYTES_PER_MS = 4000 }; /* 100 Mbit/s for three followers */
+enum {
+    SLOW_LINK_BYTES_PER_MS = 4000, /* 100 Mbit/s for three followers */
+    PACED_BYTES_MAX = 256 * 1024,  /* in flight. With more, a link may be slow and not only long */
+};
 
 /* No change of users is ahead of what is next in the log (users_mark.h). What leaders before this one have
  * left is applied when an entry of its own is. */
@@ -27,8 +31,10 @@ static bool users_are_settled(const struct replica *replica)
  * each of which costs a commit on every node, while disks and links are busy all the time.
  *
  * A committed entry is not on its way any more, so the next one may leave before it is applied. But only so
- * many may wait to be applied: clients' commands should not be taken faster than they are answered. */
-static bool may_seal(const struct replica *replica, const struct batch *next, bool is_last_chance)
+ * many may wait to be applied: clients' commands should not be taken faster than they are answered.
+ *
+ * On a long link small entries also leave at a steady pace (link_time.h). */
+static bool may_seal(struct replica *replica, const struct batch *next, bool is_last_chance)
 {
     if (next->script_clock_ms == 0 && !users_are_settled(replica)) {
         return false; /* scripts were judged when all was applied */
@@ -43,8 +49,14 @@ static bool may_seal(const struct replica *replica, const struct batch *next, bo
     }
     bool is_full = next->next != NULL || next->payload->size >= replica->options.entry_bytes_max;
     bool may_be_small = is_full || is_last_chance || replica->options.gather_idle_turns == 0;
-    return count < limit && (may_be_small || batch_commands_bytes(next) >= bytes) &&
-           replica->batches->in_flight.count < 2 * limit;
+    if (count < limit && (may_be_small || batch_commands_bytes(next) >= bytes) &&
+        replica->batches->in_flight.count < 2 * limit) {
+        return true;
+    }
+    return limit > 1 && count < limit * LINK_TIME_FACTOR &&
+           replica->batches->in_flight.count - count < limit &&
+           bytes + batch_commands_bytes(next) <= PACED_BYTES_MAX &&
+           link_time_allows_next(replica, replica->batches->sealed_us);
 }
 
 /* Clients of other nodes may wait for it. And followers should apply many scripts while the next ones run
@@ -112,6 +124,7 @@ void sealing_propose(struct replica *replica)
         switch (raft_propose(replica->raft, batch->payload, &batch->id)) {
         case RAFT_PROPOSE_OK:
             proposal_pace_note(replica, batch->payload->size);
+            replica->batches->sealed_us = link_time_now_us(replica);
             commit_times_begin(replica, batch->id);
             if (announces_commit(replica, batch)) {
                 raft_await_commit(replica->raft, batch->id.index);

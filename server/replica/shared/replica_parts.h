@@ -35,6 +35,7 @@
     ROW(history, history, NO_STEP, NEVER, NO_STEP)                                                           \
     ROW(join, join, NO_STEP, join_deadline_ms, NO_STEP)                                                      \
     ROW(leader_story, leader_story, NO_STEP, NEVER, NO_STEP)                                                 \
+    ROW(link_time, link_time, NO_STEP, link_time_deadline_ms, NO_STEP)                                       \
     ROW(lost_files, lost_files, NO_STEP, lost_files_deadline_ms, NO_STEP)                                    \
     ROW(map_readers, map_readers, NO_STEP, NEVER, NO_STEP)                                                   \
     ROW(member_story, member_story, NO_STEP, NEVER, NO_STEP)                                                 \

@@ -19,6 +19,7 @@
 #include "history.h"
 #include "join.h"
 #include "leader_story.h"
+#include "link_time.h"
 #include "locked_read.h"
 #include "lost_files.h"
 #include "map_readers.h"

@@ -17,11 +17,12 @@
 #include "settling.h"
 #include "vitals.h"
 
-/* The answers by which a node promises something. They are counted. */
+/* The messages by which a node promises something. They are counted. */
 static bool is_promise(const struct raft_message *message)
 {
     return message->type == RAFT_MESSAGE_PRE_VOTE_RESPONSE || message->type == RAFT_MESSAGE_VOTE_RESPONSE ||
-           message->type == RAFT_MESSAGE_APPEND_RESPONSE || message->type == RAFT_MESSAGE_HEARTBEAT_RESPONSE;
+           message->type == RAFT_MESSAGE_APPEND_RESPONSE ||
+           message->type == RAFT_MESSAGE_HEARTBEAT_RESPONSE || message->type == RAFT_MESSAGE_READ_INDEX;
 }
 
 /* By our address book, the id of a node may belong to another disk, if that node knows a newer membership

@@ -19,6 +19,7 @@
 #include "leader_commands.h"
 #include "leader_story.h"
 #include "least_memory.h"
+#include "link_time.h"
 #include "locked_read.h"
 #include "long_reads.h"
 #include "lost_files.h"
@@ -30,6 +31,7 @@
 #include "peers.h"
 #include "persist.h"
 #include "priorities.h"
+#include "read_rounds.h"
 #include "reads.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
@@ -147,9 +149,10 @@ static void work(struct replica *replica)
                 sealing_propose(replica);
             }
         }
-        reads_ask(replica);
+        read_rounds_ask(replica);
         forwarding_tick(replica);
         persist_take_ready(replica);
+        link_time_follow(replica);
         if (apply_is_due(replica)) {
             /* Applying takes time. So messages and disk jobs leave first, and other nodes and disks work
              * meanwhile. */
@@ -182,7 +185,7 @@ static void take_turn(struct replica *replica)
         raft_tick(replica->raft, replica->now_ms);
         page_reads_note_progress(replica);
         batch_expire(replica);
-        reads_expire(replica);
+        reads_begin_turn(replica);
         shutdown_tick(replica);
         returning_clients_tick(replica);
         scripting_go_on(replica);

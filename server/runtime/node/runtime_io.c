@@ -113,6 +113,12 @@ static void io_release_memory(void *context)
     runtime->resident_read_ms = 0; /* the next INFO shows it */
 }
 
+static uint64_t io_now_us(void *context)
+{
+    (void)context;
+    return clock_read_us(CLOCK_BOOTTIME);
+}
+
 static uint64_t io_clock_ns(void *context)
 {
     (void)context;
@@ -248,6 +254,7 @@ struct replica_io runtime_io(struct runtime *runtime)
         .stop = runtime_stop,
         .log = io_log,
         .fill_view = io_fill_view,
+        .now_us = io_now_us,
         .clock_ns = io_clock_ns,
         .processor_ns = io_processor_ns,
         .wall_clock_us = io_wall_clock_us,

@@ -352,7 +352,7 @@ static void rounds_without_answers_are_limited(void **state)
     struct fixture f = fixture_create_leader_of(3);
     uint64_t last = 0;
     uint32_t asked = 0;
-    for (int i = 0; i < 50; i++) {
+    for (int i = 0; i < 2 * RAFT_READ_ROUNDS_MAX; i++) {
         assert_true(raft_read_index(f.raft) != 0);
         asked++;
         uint64_t round = round_of_turn(&f);
@@ -454,16 +454,33 @@ static void a_followers_read_fails_when_unanswered_or_the_leader_is_lost(void **
     fixture_destroy(&f);
 }
 
-static void the_leader_answers_followers(void **state)
+static void a_follower_that_makes_a_majority_is_answered_without_a_round(void **state)
 {
     (void)state;
     struct fixture f = fixture_create_leader_of(3);
     struct raft_message request = fixture_message(RAFT_MESSAGE_READ_INDEX, 3, 1);
     request.round = 33;
     fixture_step(&f, &request);
+    fixture_turn(&f);
+    const struct raft_message *answer = fixture_now(&f, RAFT_MESSAGE_READ_INDEX_RESPONSE, 3);
+    assert_non_null(answer);
+    assert_int_equal(answer->round, 33);
+    assert_int_equal(answer->log.index, 1);
+    assert_false(answer->reject);
+    fixture_destroy(&f);
+}
+
+static void the_leader_answers_followers(void **state)
+{
+    (void)state;
+    struct fixture f = fixture_create_leader_of(5);
+    struct raft_message request = fixture_message(RAFT_MESSAGE_READ_INDEX, 3, 1);
+    request.round = 33;
+    fixture_step(&f, &request);
     uint64_t round = round_of_turn(&f);
     assert_null(fixture_now(&f, RAFT_MESSAGE_READ_INDEX_RESPONSE, 3));
     fixture_answer_round(&f, 2, round);
+    fixture_answer_round(&f, 4, round);
     fixture_turn(&f);
     const struct raft_message *answer = fixture_now(&f, RAFT_MESSAGE_READ_INDEX_RESPONSE, 3);
     assert_int_equal(answer->round, 33);
@@ -532,6 +549,7 @@ int main(void)
         cmocka_unit_test(an_append_of_the_same_turn_carries_the_round),
         cmocka_unit_test(a_follower_asks_the_leader),
         cmocka_unit_test(a_followers_read_fails_when_unanswered_or_the_leader_is_lost),
+        cmocka_unit_test(a_follower_that_makes_a_majority_is_answered_without_a_round),
         cmocka_unit_test(the_leader_answers_followers),
         cmocka_unit_test(pitfall_02_an_answer_to_a_question_from_before_a_restart_confirms_nothing),
     };

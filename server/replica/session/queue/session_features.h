@@ -26,6 +26,7 @@
     ROW(shared_state)                                                                                        \
     ROW(all_clients)                                                                                         \
     ROW(writes_in_flight)                                                                                    \
+    ROW(read_rounds)                                                                                         \
     ROW(reads)                                                                                               \
     ROW(locked_read)                                                                                         \
     ROW(long_reads)                                                                                          \

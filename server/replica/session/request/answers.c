@@ -14,7 +14,7 @@
 #include "monitors.h"
 #include "patience.h"
 #include "pipeline.h"
-#include "reads.h"
+#include "read_rounds.h"
 #include "remote_scripts.h"
 #include "replica_state.h"
 #include "statistics.h"
@@ -170,5 +170,5 @@ const struct requester_functions CLIENT_ANSWERS = {
     .refuse = refuse,
     .leave_unknown = leave_unknown,
     .run_script = run_script,
-    .on_read_index = reads_on_result,
+    .on_read_index = read_rounds_on_result,
 };

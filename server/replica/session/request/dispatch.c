@@ -40,6 +40,7 @@
 #include "patience.h"
 #include "pause.h"
 #include "polling.h"
+#include "read_rounds.h"
 #include "reads.h"
 #include "redirect.h"
 #include "replica_state.h"
@@ -295,7 +296,7 @@ static enum begin_result await_read_index(struct replica *replica, const struct 
     if (slot->is_unconfirmed) {
         reads_add_unconfirmed(replica, client, request->number);
     } else {
-        reads_add(replica, client, request->number);
+        read_rounds_add(replica, client, request->number);
     }
     return BEGUN;
 }

@@ -1,10 +1,4 @@
-/* reads.c: reads that wait for a read index (thesis 6.4).
- *
- * The reads that arrive in a turn share one *round*: at the end of the turn, one read index is asked for.
- * Each has an id that is never used again (pitfall 2), and answers only the reads that arrived before it.
- * When the round is confirmed and its index is applied, its reads are served. If it fails, because the leader
- * changed or did not answer, its reads go back to their clients' queues. Reads may be tried again until their
- * time is over.
+/* reads.c: serves the reads whose round is confirmed (read_rounds.h), and lets scripts run.
  *
  * The reads of a connection see the data in the order in which they were sent, even if one has to be tried
  * again. So a read waits until all earlier requests are answered.
@@ -15,203 +9,36 @@
  */
 #include "reads.h"
 
-#include "allocate.h"
 #include "blocked_reads.h"
 #include "client.h"
 #include "cold_reads.h"
+#include "minimum.h"
 #include "page_reads.h"
+#include "read_rounds.h"
 #include "replica_state.h"
 #include "scripting.h"
 
 #include <stdlib.h>
-#include <string.h>
-
-struct reader_list {
-    struct reader *readers;
-    uint32_t first, count, capacity; /* those before `first` were served */
-    uint64_t work;                   /* of `waiting_turn`: the work beyond the budgets of the turns so far */
-};
-
-/* Reads that share a read index. */
-struct read_round {
-    uint64_t read_id;
-    uint64_t asked_ms;
-    bool confirmed;
-    uint64_t index;
-    struct reader_list list;
-};
 
 struct reads {
+    uint64_t work;                   /* beyond the budgets of the turns so far */
     uint64_t slow_work;              /* that counts against READS_SLOW_WORK_PER_TURN */
-    struct reader_list gathering;    /* for the next round */
     struct reader_list waiting_turn; /* for earlier requests, the budget, the disk or the log; no round */
-    struct read_round rounds[READ_ROUNDS_MAX * 2]; /* waiting for an answer or for entries; read_id 0: free */
 };
-
-static void list_append(struct reader_list *list, struct reader reader)
-{
-    list->readers = allocate_reserve(list->readers, &list->capacity, list->count + 1, sizeof *list->readers);
-    list->readers[list->count++] = reader;
-}
-
-void reads_add(struct replica *replica, struct replica_client *client, uint64_t slot)
-{
-    list_append(&replica->sessions->reads->gathering, (struct reader){.client = client, .slot = slot});
-}
-
-/* Ends the slot of a client that is gone. True: there is nothing more to do for it. */
-static bool drop_if_closed(struct replica *replica, struct replica_client *client, uint64_t slot)
-{
-    if (client_takes_replies(client)) {
-        return false;
-    }
-    client_finish_slot(replica, client, slot);
-    client_maybe_free(replica, client);
-    return true;
-}
-
-static void give_back(struct replica *replica, struct reader_list *list)
-{
-    for (uint32_t i = list->first; i < list->count; i++) {
-        struct reader reader = list->readers[i];
-        if (drop_if_closed(replica, reader.client, reader.slot)) {
-            continue;
-        }
-        uint64_t begun_ms = client_slot(reader.client, reader.slot)->read_begun_ms;
-        if (replica->now_ms - begun_ms >= replica->options.command_timeout_ms) {
-            client_answer_error(replica, reader.client, reader.slot, REPLICA_CLUSTERDOWN_ERROR);
-        } else {
-            client_requeue_slot(replica, reader.client, reader.slot, NULL);
-        }
-    }
-    list->first = list->count = 0;
-}
-
-static void requeue(struct replica *replica, struct reader_list *list)
-{
-    for (uint32_t i = list->first; i < list->count; i++) {
-        struct reader reader = list->readers[i];
-        if (!drop_if_closed(replica, reader.client, reader.slot)) {
-            client_requeue_slot(replica, reader.client, reader.slot, NULL);
-        }
-        cold_reads_forget(replica, &reader);
-    }
-    list->first = list->count = 0;
-}
 
 void reads_judge_anew(struct replica *replica)
 {
+    reader_list_requeue(replica, &replica->sessions->reads->waiting_turn);
+    read_rounds_requeue(replica);
+}
+
+void reads_begin_turn(struct replica *replica)
+{
     struct reads *reads = replica->sessions->reads;
-    requeue(replica, &reads->waiting_turn);
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        requeue(replica, &reads->rounds[i].list);
-    }
-    requeue(replica, &reads->gathering);
+    reads->work -= min_u64(reads->work, READS_WORK_PER_TURN);
+    reads->slow_work -= min_u64(reads->slow_work, READS_SLOW_WORK_PER_TURN);
+    read_rounds_expire(replica);
 }
-
-/* ---- asking -------------------------------------------------------------------------------------- */
-
-static struct read_round *find_free_round(struct replica *replica)
-{
-    uint32_t unanswered = 0;
-    struct read_round *free_round = NULL;
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        struct read_round *round = &replica->sessions->reads->rounds[i];
-        if (round->read_id == 0) {
-            free_round = round;
-        } else if (!round->confirmed) {
-            unanswered++;
-        }
-    }
-    return unanswered < READ_ROUNDS_MAX ? free_round : NULL;
-}
-
-void reads_ask(struct replica *replica)
-{
-    if (replica->sessions->reads->gathering.count == 0 && !replica->sessions->freshness.wants_to_know) {
-        return;
-    }
-    struct read_round *round = find_free_round(replica);
-    if (round == NULL) {
-        return; /* they wait for the next round */
-    }
-    replica->sessions->freshness.wants_to_know = false;
-    uint64_t read_id = raft_read_index(replica->raft);
-    if (read_id == 0) {
-        give_back(replica, &replica->sessions->reads->gathering);
-        return;
-    }
-    struct reader_list empty = round->list;
-    assert(empty.count == 0);
-    *round = (struct read_round){
-        .read_id = read_id, .asked_ms = replica->now_ms, .list = replica->sessions->reads->gathering};
-    replica->sessions->reads->gathering = empty;
-}
-
-void reads_on_result(struct replica *replica, const struct raft_read_result *result)
-{
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        struct read_round *round = &replica->sessions->reads->rounds[i];
-        if (round->read_id != result->read_id) {
-            continue;
-        }
-        assert(!round->confirmed);
-        if (result->ok) {
-            round->confirmed = true;
-            round->index = result->index;
-        } else {
-            round->read_id = 0;
-            give_back(replica, &round->list);
-        }
-        return;
-    }
-}
-
-/* The round is confirmed, but entries up to its index are missing. */
-static bool waits_for_entries(const struct replica *replica, const struct read_round *round)
-{
-    return round->read_id != 0 && round->confirmed &&
-           round->index > map_get_meta(replica->map)->applied_index;
-}
-
-/* The time in which entries cannot be applied because the disk is read does not count. */
-static uint64_t round_due_ms(const struct replica *replica, const struct read_round *round)
-{
-    const uint64_t held_up_ms = replica->page_reads->held_up_ms;
-    return (round->asked_ms > held_up_ms ? round->asked_ms : held_up_ms) +
-           replica->options.command_timeout_ms;
-}
-
-/* Ends rounds whose entries do not arrive. The Raft core ends those that are not confirmed. */
-void reads_expire(struct replica *replica)
-{
-    uint64_t *work = &replica->sessions->reads->waiting_turn.work;
-    uint64_t *slow_work = &replica->sessions->reads->slow_work;
-    *work -= *work < READS_WORK_PER_TURN ? *work : READS_WORK_PER_TURN;
-    *slow_work -= *slow_work < READS_SLOW_WORK_PER_TURN ? *slow_work : READS_SLOW_WORK_PER_TURN;
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        struct read_round *round = &replica->sessions->reads->rounds[i];
-        if (waits_for_entries(replica, round) && replica->now_ms >= round_due_ms(replica, round)) {
-            round->read_id = 0;
-            round->confirmed = false;
-            give_back(replica, &round->list);
-        }
-    }
-}
-
-static uint64_t next_due_ms(const struct replica *replica)
-{
-    uint64_t deadline_ms = UINT64_MAX;
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        const struct read_round *round = &replica->sessions->reads->rounds[i];
-        if (waits_for_entries(replica, round) && round_due_ms(replica, round) < deadline_ms) {
-            deadline_ms = round_due_ms(replica, round);
-        }
-    }
-    return deadline_ms;
-}
-
-/* ---- serving ------------------------------------------------------------------------------------- */
 
 /* The disk hangs, or others' scripts take too long. */
 static bool has_waited_too_long(const struct replica *replica, struct reader reader)
@@ -242,7 +69,7 @@ static void run_script(struct replica *replica, struct replica_client *client, u
     if (replica_leads(replica)) {
         const uint64_t work_before = map_work_bytes(replica->map);
         scripting_run(replica, client, number);
-        replica->sessions->reads->waiting_turn.work += map_work_bytes(replica->map) - work_before;
+        replica->sessions->reads->work += map_work_bytes(replica->map) - work_before;
     } else {
         client_requeue_slot(replica, client, number, NULL);
     }
@@ -253,7 +80,7 @@ static bool run(struct replica *replica, struct reader *reader)
 {
     struct replica_client *client = reader->client;
     const uint64_t number = reader->slot;
-    if (drop_if_closed(replica, client, number)) {
+    if (reader_drop_if_closed(replica, *reader)) {
         return true;
     }
     if (has_waited_too_long(replica, *reader)) {
@@ -271,8 +98,7 @@ static bool run(struct replica *replica, struct reader *reader)
         return true;
     }
     const uint64_t work_before = map_work_bytes(replica->map);
-    uint64_t *work =
-        is_slow(slot) ? &replica->sessions->reads->slow_work : &replica->sessions->reads->waiting_turn.work;
+    uint64_t *work = is_slow(slot) ? &replica->sessions->reads->slow_work : &replica->sessions->reads->work;
     const bool has_run = cold_reads_try(replica, reader);
     *work += map_work_bytes(replica->map) - work_before;
     return has_run;
@@ -313,13 +139,13 @@ static bool waits_for_turn(struct replica *replica, struct reader reader)
 /* Or the map is in the middle of a command. */
 static bool share_is_used_up(const struct replica *replica)
 {
-    return replica->is_within_command || replica->sessions->reads->waiting_turn.work >= READS_WORK_PER_TURN;
+    return replica->is_within_command || replica->sessions->reads->work >= READS_WORK_PER_TURN;
 }
 
 static void run_or_wait(struct replica *replica, struct reader reader)
 {
     if (share_is_used_up(replica) || waits_for_turn(replica, reader) || !serve(replica, &reader)) {
-        list_append(&replica->sessions->reads->waiting_turn, reader);
+        reader_list_append(&replica->sessions->reads->waiting_turn, reader);
     }
 }
 
@@ -332,7 +158,8 @@ void reads_add_stale(struct replica *replica, struct replica_client *client, uin
 
 void reads_add_unconfirmed(struct replica *replica, struct replica_client *client, uint64_t slot)
 {
-    list_append(&replica->sessions->reads->waiting_turn, (struct reader){.client = client, .slot = slot});
+    reader_list_append(&replica->sessions->reads->waiting_turn,
+                       (struct reader){.client = client, .slot = slot});
 }
 
 /* Serves the reads whose turn has come now. */
@@ -357,20 +184,6 @@ static void serve_waiting(struct replica *replica)
     }
 }
 
-/* The oldest round that can be served; -1: none. */
-static int find_served_round(const struct replica *replica)
-{
-    int oldest = -1;
-    for (int i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        const struct read_round *round = &replica->sessions->reads->rounds[i];
-        if (round->read_id != 0 && round->confirmed && !waits_for_entries(replica, round) &&
-            (oldest < 0 || round->read_id < replica->sessions->reads->rounds[oldest].read_id)) {
-            oldest = i;
-        }
-    }
-    return oldest;
-}
-
 /* Keys are spread all over the memory, and waiting for it would be much of the work. */
 static void maybe_prefetch_keys(const struct replica *replica, const struct reader_list *list)
 {
@@ -381,8 +194,9 @@ static void maybe_prefetch_keys(const struct replica *replica, const struct read
         return;
     }
     for (uint32_t i = list->first; i < list->count && i < list->first + STEP; i++) {
-        const struct slot *slot = client_slot(list->readers[i].client, list->readers[i].slot);
-        if (slot->encoded != NULL && slot->command->first_key == 1) {
+        const struct reader *reader = &list->readers[i];
+        const struct slot *slot = reader->client == NULL ? NULL : client_slot(reader->client, reader->slot);
+        if (slot != NULL && slot->encoded != NULL && slot->command->first_key == 1) {
             const struct argument key = command_codec_first_argument(slot->encoded);
             keys[count++] = (struct map_next_key){key.bytes, key.size, command_codec_database(slot->encoded)};
         }
@@ -390,30 +204,18 @@ static void maybe_prefetch_keys(const struct replica *replica, const struct read
     map_prefetch_keys(replica->map, keys, count);
 }
 
-/* All that had been acknowledged when the round began is applied. */
-static void note_known(struct replica *replica, const struct read_round *round)
+static void serve_rounds(struct replica *replica)
 {
-    if (round->asked_ms > replica->sessions->freshness.known_ms) {
-        replica->sessions->freshness.known_ms = round->asked_ms;
+    struct reader_list *list;
+    while (!share_is_used_up(replica) && (list = read_rounds_next(replica)) != NULL) {
+        while (list->first < list->count && !share_is_used_up(replica)) {
+            maybe_prefetch_keys(replica, list);
+            const struct reader reader = list->readers[list->first++];
+            if (reader.client != NULL) {
+                run_or_wait(replica, reader);
+            }
+        }
     }
-    if (replica->sessions->freshness.is_awaited) {
-        replica_wake(replica);
-    }
-    replica->sessions->freshness.is_awaited = false;
-}
-
-/* False: some are left, for which there is no time now. */
-static bool serve_list(struct replica *replica, struct reader_list *list)
-{
-    while (list->first < list->count && !share_is_used_up(replica)) {
-        maybe_prefetch_keys(replica, list);
-        run_or_wait(replica, list->readers[list->first++]);
-    }
-    if (list->first < list->count) {
-        return false;
-    }
-    list->first = list->count = 0;
-    return true;
 }
 
 static void serve_blocked(struct replica *replica)
@@ -430,16 +232,7 @@ static void serve_all(struct replica *replica)
     /* A script that still waits says so again, if it is asked. */
     replica->scripts_wait &= share_is_used_up(replica) && replica->sessions->reads->waiting_turn.count > 0;
     serve_waiting(replica); /* first: they have waited longest */
-    int number;
-    while (!share_is_used_up(replica) && (number = find_served_round(replica)) >= 0) {
-        struct read_round *round = &replica->sessions->reads->rounds[number];
-        note_known(replica, round);
-        if (!serve_list(replica, &round->list)) {
-            return;
-        }
-        round->read_id = 0;
-        round->confirmed = false;
-    }
+    serve_rounds(replica);
     serve_waiting(replica);
 }
 
@@ -447,7 +240,7 @@ void reads_serve(struct replica *replica)
 {
     serve_blocked(replica);
     serve_all(replica);
-    reads_ask(replica); /* there may be room for another round */
+    read_rounds_ask(replica); /* there may be room for another round */
 }
 
 bool reads_are_left(const struct replica *replica)
@@ -459,7 +252,7 @@ bool reads_are_left(const struct replica *replica)
         return true;
     }
     return share_is_used_up(replica) &&
-           (replica->sessions->reads->waiting_turn.count > 0 || find_served_round(replica) >= 0);
+           (replica->sessions->reads->waiting_turn.count > 0 || read_rounds_have_next(replica));
 }
 
 bool reads_scripts_are_left(const struct replica *replica)
@@ -477,25 +270,9 @@ bool reads_scripts_are_left(const struct replica *replica)
 
 static void destroy(struct replica *replica)
 {
-    struct reader_list *lists[READ_ROUNDS_MAX * 2 + 2];
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2; i++) {
-        lists[i] = &replica->sessions->reads->rounds[i].list;
-    }
-    lists[READ_ROUNDS_MAX * 2] = &replica->sessions->reads->gathering;
-    lists[READ_ROUNDS_MAX * 2 + 1] = &replica->sessions->reads->waiting_turn;
-    for (uint32_t i = 0; i < READ_ROUNDS_MAX * 2 + 2; i++) {
-        for (uint32_t r = lists[i]->first; r < lists[i]->count; r++) {
-            struct reader reader = lists[i]->readers[r];
-            cold_reads_forget(replica, &reader);
-            client_finish_slot(replica, reader.client, reader.slot);
-            client_maybe_free(replica, reader.client);
-        }
-        free(lists[i]->readers);
-        *lists[i] = (struct reader_list){0};
-    }
+    reader_list_requeue(replica, &replica->sessions->reads->waiting_turn);
+    free(replica->sessions->reads->waiting_turn.readers);
 }
 
-const struct feature reads_feature = {.node_bytes = sizeof(struct reads),
-                                      .destroy = destroy,
-                                      .deadline_ms = next_due_ms,
-                                      .is_busy = reads_are_left};
+const struct feature reads_feature = {
+    .node_bytes = sizeof(struct reads), .destroy = destroy, .is_busy = reads_are_left};

@@ -1,8 +1,7 @@
-/* reads.h: reads that wait for a read index. See reads.c. */
+/* reads.h: serves reads, and lets scripts run. See reads.c. */
 #ifndef REPLICA_READS_H
 #define REPLICA_READS_H
 
-#include "raft.h"
 #include "read_run.h"
 
 #include <stdbool.h>
@@ -13,20 +12,16 @@ struct replica;
 struct replica_client;
 
 enum {
-    READ_ROUNDS_MAX = 4,                /* rounds without an answer */
     READS_WORK_PER_TURN = 4 << 20,      /* in map_work_bytes(): the budget of a turn */
     READS_SLOW_WORK_PER_TURN = 1 << 20, /* ... for reads that are not O(1) or O(log n) */
 };
 
-void reads_add(struct replica *replica, struct replica_client *client, uint64_t slot);
 /* A read that accepts the local map as it is. It is its client's first request. */
 void reads_add_stale(struct replica *replica, struct replica_client *client, uint64_t slot);
 /* A script that will most likely write. If it does not, it has to come again. */
 void reads_add_unconfirmed(struct replica *replica, struct replica_client *client, uint64_t slot);
-void reads_ask(struct replica *replica);
-void reads_on_result(struct replica *replica, const struct raft_read_result *result);
-void reads_serve(struct replica *replica);  /* serves what can be served in this turn */
-void reads_expire(struct replica *replica); /* once in a turn: ends what has waited too long */
+void reads_serve(struct replica *replica);      /* serves what can be served in this turn */
+void reads_begin_turn(struct replica *replica); /* renews the budgets, and ends what has waited too long */
 /* All reads and scripts that have not run yet go back to their clients' queues. */
 void reads_judge_anew(struct replica *replica);
 

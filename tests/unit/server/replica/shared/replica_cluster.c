@@ -115,6 +115,12 @@ static void note_send_now(void *context)
     node->sent_now_applied = map_get_meta(replica_map(node->replica))->applied_index;
 }
 
+static uint64_t now_us(void *context)
+{
+    const struct cluster_node *node = context;
+    return node->cluster->has_long_links ? node->cluster->now_ms * 1000 : 0;
+}
+
 static uint64_t clock_ns(void *context)
 {
     struct cluster_node *node = context;
@@ -251,6 +257,7 @@ bool cluster_start_node(struct cluster_node *node)
         .fill_view = fill_view,
         .fill_random = fill_random,
         .clock_ns = clock_ns,
+        .now_us = now_us,
         .wall_clock_us = wall_clock_us,
         .send_snapshot = cluster_send_snapshot,
         .map_replaced = note_map_replaced,

@@ -119,8 +119,9 @@ struct cluster {
     uint64_t random;
     /* Drawn anew for each message and job: */
     uint32_t delay_ms_min, delay_ms_max;
-    uint32_t disk_ms_max;
+    uint32_t disk_ms_min, disk_ms_max;
     uint32_t drop_per_mille; /* of messages */
+    bool has_long_links;     /* nodes can time the delay; otherwise it looks like loopback to them */
     bool clients_first;      /* in a turn requests are read before messages */
     uint64_t next_client_id;
     uint32_t turns_at_this_time;

@@ -27,7 +27,8 @@ struct disk_job *cluster_first_job(struct cluster_node *node, enum disk_queue qu
 static void plan(struct cluster_node *node, enum disk_queue queue)
 {
     struct cluster *cluster = node->cluster;
-    node->disk_due_ms[queue] = cluster->now_ms + cluster_random_below(cluster, cluster->disk_ms_max + 1);
+    node->disk_due_ms[queue] = cluster->now_ms + cluster->disk_ms_min +
+                               cluster_random_below(cluster, cluster->disk_ms_max - cluster->disk_ms_min + 1);
 }
 
 void cluster_submit_job(void *context, struct disk_job *job)

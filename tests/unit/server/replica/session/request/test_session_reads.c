@@ -338,7 +338,6 @@ static void test_pitfall_02_an_old_answer_does_not_confirm_a_new_try(void **stat
     cluster_run(cluster, 200);
     struct cluster_link *link = cluster_link(cluster, leader->id, follower->id);
     cluster_send(reader, "GET k");
-    cluster_run(cluster, 2);
     link->held = true;
     cluster_run(cluster, 10);
     assert_true(cluster_count_messages(link, RAFT_MESSAGE_READ_INDEX_RESPONSE) == 1);

@@ -1,0 +1,73 @@
+/* link_time.c: see link_time.h. */
+#include "link_time.h"
+
+#include "minimum.h"
+#include "replica_state.h"
+
+enum { LONG_US = 300, MINUTE_MS = 60 * 1000 };
+
+uint64_t link_time_now_us(const struct replica *replica)
+{
+    return replica->io.now_us(replica->io.context);
+}
+
+/* A minute without rounds does not count, so an idle follower keeps what it knows. */
+static void note_round(struct replica *replica, uint64_t us)
+{
+    struct link_time *link = replica->link_time;
+    if (replica->now_ms >= link->minute_end_ms) {
+        link->minute_end_ms = replica->now_ms + MINUTE_MS;
+        link->least_us[1] = link->least_us[0] == 0 ? us : link->least_us[0];
+        link->least_us[0] = us;
+    }
+    link->least_us[0] = min_u64(link->least_us[0], us);
+}
+
+void link_time_follow(struct replica *replica)
+{
+    struct link_time *link = replica->link_time;
+    const struct raft_rounds rounds = raft_get_rounds(replica->raft);
+    if (link->term != raft_get_term(replica->raft) || link->leader != raft_leader(replica->raft)) {
+        link->term = raft_get_term(replica->raft);
+        link->leader = raft_leader(replica->raft);
+        link->seen_round = rounds.begun;
+        link->timed_round = 0;
+    }
+    if (link->timed_round != 0 && rounds.confirmed >= link->timed_round) {
+        note_round(replica, max_u64(1, link_time_now_us(replica) - link->timed_since_us));
+        link->timed_round = 0;
+    }
+    if (link->timed_round == 0 && rounds.begun > link->seen_round) {
+        link->timed_round = rounds.begun;
+        link->timed_since_us = link_time_now_us(replica);
+    }
+    link->seen_round = rounds.begun;
+}
+
+uint64_t link_time_round_trip_us(const struct replica *replica)
+{
+    return min_u64(replica->link_time->least_us[0], replica->link_time->least_us[1]);
+}
+
+bool link_time_is_long(const struct replica *replica)
+{
+    return link_time_round_trip_us(replica) > LONG_US;
+}
+
+bool link_time_allows_next(struct replica *replica, uint64_t last_us)
+{
+    if (!link_time_is_long(replica)) {
+        return false;
+    }
+    const uint64_t due_us = last_us + link_time_round_trip_us(replica) / LINK_TIME_FACTOR;
+    if (link_time_now_us(replica) >= due_us) {
+        return true;
+    }
+    replica->link_time->due_ms = min_u64(link_time_deadline_ms(replica), (due_us + 999) / 1000);
+    return false;
+}
+
+uint64_t link_time_deadline_ms(const struct replica *replica)
+{
+    return replica->link_time->due_ms > replica->now_ms ? replica->link_time->due_ms : UINT64_MAX;
+}
